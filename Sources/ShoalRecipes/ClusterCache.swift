@@ -12,7 +12,7 @@ import Synchronization
 ///
 /// ```
 /// reader ── no entry ─▶ sets a placeholder ── makes the value ─▶ sets it, if the placeholder is still there
-/// remove ── sets another placeholder, so that an outdated value is not kept
+/// remove ── removes the placeholder as well, so that an outdated value is not kept
 /// ```
 public final class ClusterCache<Value: Codable & Sendable>: Sendable {
   /// Placeholder in the store for a value that is being made. It is neither JSON nor Protobuf, so members of releases
@@ -89,7 +89,7 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
     self.limit = limit
     self.timeout = timeout
     follower = Mutex(nil)
-    let changes = entries.bytes.changes(under: "", byteLimit: .max)
+    let changes = entries.bytes.changes { [weak self] partition in self?.dropCopies(of: partition) }
     // The task is detached, so that it goes on while the service that created this object shuts down: other services
     // may still use the object.
     let task = Task.detached { [weak self] in
@@ -154,14 +154,7 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
         state.removals += 1
       }
     }
-    do throws(StoreError) {
-      // The placeholder tells all members of the removal. Those that have read the value, but did not hear of its entry
-      // yet, would not hear of the entry's end either.
-      try await entries.bytes.set(place.name, Self.mark, expiresAfter: max(life, Self.markLife))
-    } catch {
-      guard error.code == .full else { throw error }
-      try await entries.remove(place.name)
-    }
+    try await entries.remove(place.name)
   }
 
   // MARK: Reading and changing the cache's entries in the store
@@ -263,6 +256,13 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
 
   /// Makes a local copy, which expires with its entry at the latest.
   private func copy(of entry: StoredValue<Value>) -> Copy { .present(entry, until: .now + (entry.timeLeft ?? life)) }
+
+  /// Drops the local copies of a partition's entries, since some of them may have been removed without notice.
+  private func dropCopies(of partition: Int) {
+    let keys = state.withLock { Array($0.copies.keys) }
+    let outdated = keys.filter { mesh.placement.partition(of: String(decoding: $0, as: UTF8.self)) == partition }
+    state.withLock { state in for key in outdated { state.copies[key] = nil } }
+  }
 
   private func follow(_ change: StoreChange<[UInt8]>) {
     let value: Value? = if case .set(let key, let entry) = change { read(entry.value, at: CacheKey(key)) } else { nil }

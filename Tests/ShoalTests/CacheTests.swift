@@ -152,6 +152,33 @@ import Testing
     await MeshHarness.shutdown(nodes)
   }
 
+  @Test("a value that is removed right after a member has opened the cache and made it does not stay there")
+  func removedAtOnce() async throws {
+    let nodes = try await MeshHarness.storeCluster(2)
+    let other = cache(on: nodes[0])
+    for round in 0..<20 {
+      let (new, key) = (cache(on: nodes[1]), "page-\(round)")
+      #expect(try await new.value(for: key) { 1 } == 1)
+      try await other.remove(key)
+      #expect(await nodes[1].waitsFor { (try? await new.value(for: key) { 2 }) == 2 })
+    }
+    await MeshHarness.shutdown(nodes)
+  }
+
+  @Test("a removal leaves no entry, and reaches caches of version 0.2, which follow the typed changes of the store")
+  func removedForEarlierRelease() async throws {
+    let nodes = try await cluster()
+    let cache = cache(on: nodes[0])
+    #expect(try await cache.value(for: "a") { 1 } == 1)
+    let store = nodes[1].store("cache.pages", of: Int.self)
+    var changes = store.changes().makeAsyncIterator()
+    while await changes.next() != .caughtUp {}
+    for key in ["never cached", "a"] { try await cache.remove(key) }
+    try #require(try await store.bytes.keys() == [])
+    #expect(await changes.next() == .removed("a"))
+    await MeshHarness.shutdown(nodes)
+  }
+
   @Test("after a removal, no reader gets a value that was begun before, also while the store is not asked")
   func removedInSilence() async throws {
     let nodes = try await cluster()

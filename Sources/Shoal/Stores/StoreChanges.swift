@@ -99,6 +99,16 @@ extension ByteStore {
     return AsyncStream { await feed.next() }
   }
 
+  /// All changes of the store, for a reader that also keeps entries from `get` and `set`. Removals are delivered even
+  /// for entries that the sequence never had.
+  ///
+  /// - Parameter onGap: called with a partition when its list of entries begins anew. Earlier removals of entries that
+  ///   the sequence never had are not delivered, so the reader has to drop what it keeps of that partition.
+  package func changes(onGap: @escaping @Sendable (_ partition: Int) -> Void) -> AsyncStream<StoreChange<[UInt8]>> {
+    let feed = ChangeFeed(self, "", onGap: onGap)
+    return AsyncStream { await feed.next() }
+  }
+
   /// All entries whose keys begin with a prefix, as they are now.
   ///
   /// A store compares keys by their bytes, but for a Swift dictionary "é" as one character equals "é" as two. The
@@ -209,7 +219,11 @@ final class ChangeFeed: Sendable {
   ///   - key: the only key to follow, so that only its owner is asked for changes. Default nil: the owners of all
   ///     partitions are asked.
   ///   - byteLimit: size of unread changes at which owners are asked no more until the reader goes on. Default: none.
-  init(_ store: ByteStore, _ prefix: String, of key: String? = nil, byteLimit: Int = .max) {
+  ///   - onGap: see `ByteStore.changes(onGap:)`. Default nil: only removals of delivered entries are delivered.
+  init(
+    _ store: ByteStore, _ prefix: String, of key: String? = nil, byteLimit: Int = .max,
+    onGap: (@Sendable (Int) -> Void)? = nil
+  ) {
     buffer = ChangeBuffer(byteLimit: byteLimit)
     task = Task { [buffer] in
       defer { buffer.finish() }
@@ -222,7 +236,9 @@ final class ChangeFeed: Sendable {
         buffer.begin(partitions)
         await withTaskGroup { group in
           for partition in partitions {
-            group.addTask { await Self.follow(partition, of: count, in: store, under: prefix, into: buffer) }
+            group.addTask {
+              await Self.follow(partition, of: count, in: store, under: prefix, into: buffer, onGap: onGap)
+            }
           }
         }
       }
@@ -261,9 +277,10 @@ final class ChangeFeed: Sendable {
   }
 
   private static func follow(
-    _ partition: Int, of count: Int, in store: ByteStore, under prefix: String, into buffer: ChangeBuffer
+    _ partition: Int, of count: Int, in store: ByteStore, under prefix: String, into buffer: ChangeBuffer,
+    onGap: (@Sendable (Int) -> Void)?
   ) async {
-    var follower = ChangeFollower()
+    var follower = ChangeFollower(tellsAllRemovals: onGap != nil)
     // Calls wait for changes only once all entries have arrived. If earlier calls waited, a lost answer would cost 20
     // seconds.
     var isCaughtUp = false
@@ -278,6 +295,7 @@ final class ChangeFeed: Sendable {
         try? await Task.sleep(for: .milliseconds(200))
         continue
       }
+      if page.isReset { onGap?(partition) }
       buffer.add(follower.take(page), of: partition, isWhole: page.isWhole)
       isCaughtUp = page.isWhole
     }

@@ -11,8 +11,10 @@ package struct ChangeFollower: Sendable {
   /// Number of known entries when the last list of all entries ended. A new list begins when this number has more than
   /// doubled.
   private var count = 0
+  private let tellsAllRemovals: Bool
 
-  package init() {}
+  /// - Parameter tellsAllRemovals: whether to tell of removed entries even if no earlier page had them.
+  package init(tellsAllRemovals: Bool = false) { self.tellsAllRemovals = tellsAllRemovals }
 
   /// Takes the next page of changed entries.
   ///
@@ -26,7 +28,7 @@ package struct ChangeFollower: Sendable {
       if item.entry.value != nil {
         known.insert(item.key)
         changes.append((item.key, item.entry))
-      } else if known.remove(item.key) != nil {
+      } else if known.remove(item.key) != nil || tellsAllRemovals {
         changes.append((item.key, nil))
       }
     }
