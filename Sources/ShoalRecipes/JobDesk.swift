@@ -64,12 +64,13 @@ package final class JobDesk<Job: Codable & Sendable>: Sendable {
     let plans = scheduler.plans
     do throws(StoreError) {
       guard let entry = try await plans.get(name), entry.timeLeft ?? .zero <= .zero else { return nil }
-      var (token, asked) = (entry.version, ContinuousClock.now)
-      repeat {
-        asked = .now
+      var token = entry.version
+      // After a late answer the lease is nearly over, so it begins anew, at most twice.
+      for _ in 0..<3 {
+        let asked = ContinuousClock.now
         token = try await plans.set(name, entry.value, dueAfter: lease, if: .hasVersion(token))
-        // After a late answer the lease is nearly over, so it begins anew.
-      } while ContinuousClock.now - asked > lease / 2 && !Task.isCancelled
+        guard ContinuousClock.now - asked > lease / 2, !Task.isCancelled else { break }
+      }
       return TakenJob(name: name, job: entry.value.job, token: token)
     } catch {
       switch error.code {

@@ -123,13 +123,16 @@ extension Store {
       return await offer(due, again: desk.noteFailure(of: due.key))
     }
     var (token, asked) = (due.version, ContinuousClock.now)
-    repeat {
+    // After a late answer the lease is nearly over, so it begins anew, at most twice.
+    for _ in 0..<3 {
       asked = .now
       // If the claim fails, another member works on the entry already, or the entry was changed.
       guard let version = try? await claim(due, for: Self.lease, token) else { return }
       token = version
-      // After a late answer the lease is nearly over, so it begins anew.
-    } while ContinuousClock.now - asked > Self.lease / 2
+      guard ContinuousClock.now - asked > Self.lease / 2 else { break }
+    }
+    // When the lease is over already, another member may work on the entry, which is due again.
+    guard .now < Self.end(ofLeaseFrom: asked) else { return }
     let hold = DueHold(until: Self.end(ofLeaseFrom: asked))
     var (isDone, next, last) = (false, Duration?.none, token)
     await withTaskGroup(of: Outcome.self) { [token] group in
