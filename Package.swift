@@ -134,7 +134,7 @@ let package = Package(
     .target(
       name: "ShoalConfiguration",
       dependencies: [
-        "Shoal", .target(name: "ShoalDisk", condition: disk),
+        "Shoal", "ShoalCompression", .target(name: "ShoalDisk", condition: disk),
         .product(name: "ArgumentParser", package: "swift-argument-parser", condition: configuration),
         .product(name: "Configuration", package: "swift-configuration", condition: configuration),
         .product(name: "Logging", package: "swift-log"),
@@ -319,7 +319,7 @@ let package = Package(
       ],
       swiftSettings: testSettings),
     .testTarget(
-      name: "ShoalGRPCTests", dependencies: ["Programs", "ShoalAdmin"], exclude: ["calls.py"],
+      name: "ShoalGRPCTests", dependencies: ["Programs", "ShoalAdmin"], exclude: ["calls.py", "confirmation.py"],
       swiftSettings: testSettings
     ),
     .testTarget(

@@ -79,11 +79,13 @@ struct SetCommand: AsyncParsableCommand {
     help: ArgumentHelp("After this time the entry is gone; default: it stays.", valueName: "seconds"))
   var ttl: Double?
 
+  @OptionGroup var change: ChangeOptions
+
   func run() async throws {
     try ArgumentBytes.requireText()
     let bytes = try value.map { Array($0.utf8) } ?? [UInt8](FileHandle.standardInput.readToEnd() ?? Data())
     try await agent.ask("to set an entry", timeout: .seconds(15)) { client in
-      try await client.setEntry(entry.key, of: entry.store, to: bytes, life: ttl)
+      try await client.setEntry(entry.key, of: entry.store, to: bytes, life: ttl, confirmation: change.confirmation)
     }
   }
 }
@@ -99,10 +101,11 @@ struct RemoveCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
   @OptionGroup var entry: EntryArguments
+  @OptionGroup var change: ChangeOptions
 
   func run() async throws {
     try await agent.ask("to remove an entry", timeout: .seconds(15)) { client in
-      try await client.removeEntry(entry.key, of: entry.store)
+      try await client.removeEntry(entry.key, of: entry.store, confirmation: change.confirmation)
     }
   }
 }
@@ -118,3 +121,13 @@ struct EntryArguments: ParsableArguments {
     if store.isEmpty || key.isEmpty { throw ValidationError("The store's name and the key must not be empty.") }
   }
 }
+
+struct ChangeOptions: ParsableArguments {
+  @Option(
+    help: ArgumentHelp(
+      "Which copies must have the change before the command ends. Fewer are faster, but outlive fewer deaths.",
+      valueName: "copies"))
+  var confirmation = ConfirmationName.all
+}
+
+extension ConfirmationName: ExpressibleByArgument {}

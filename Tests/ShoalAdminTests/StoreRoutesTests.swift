@@ -29,6 +29,7 @@ struct StoreRoutesTests {
       #expect(try await ask("PUT", path, agent, body: "two", ("If-Match", tag)).status == 204)
       #expect(try await ask("PUT", path, agent, body: "three", ("If-Match", tag)).status == 412)
       #expect(try await ask("PUT", path + "?ttl=soon", agent, body: "three").status == 400)
+      #expect(try await ask("PUT", path + "?confirmation=most", agent, body: "three").status == 400)
       let stranger = HTTPExchange(address: agent.server.address, timeout: .seconds(60))
       for path in [path, "/\(path)", "/v1//stores/sessions/entries/user%3A7/"] {
         #expect(try await stranger.perform("GET", path, headers: [], body: Data()).status == 401, "\(path)")

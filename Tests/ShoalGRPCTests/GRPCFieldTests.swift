@@ -23,6 +23,26 @@ import Testing
     }
   }
 
+  @Test("changes over gRPC, curl and the command line wait only for the copies that their confirmation names")
+  func confirmation() async throws {
+    try await withFolder { folder in
+      let options = ["--copies", "3", "--partitions", "3"]
+      try await AgentProcess.run(named: "a", in: "\(folder)/a", options) { a in
+        try await AgentProcess.run(named: "b", in: "\(folder)/b", options + ["--seed", a.endpoint]) { b in
+          try await AgentProcess.run(named: "c", in: "\(folder)/c", options + ["--seed", a.endpoint]) { c in
+            _ = try await PythonProgram.run(
+              try ProjectFile.text("Tests/ShoalGRPCTests/confirmation.py"), in: folder,
+              environment: [
+                "SHOAL_TEST_A": a.grpc, "SHOAL_TEST_ADMIN": "\(a.admin)", "SHOAL_TEST_TOKEN_FILE": a.tokenFile,
+                "SHOAL_TEST_B_PROCESS": "\(b.program.processID)", "SHOAL_TEST_C_PROCESS": "\(c.program.processID)",
+                "SHOAL_TEST_PROGRAM": BuiltPrograms.shoal,
+              ])
+          }
+        }
+      }
+    }
+  }
+
   @Test("with the certificate of the control API, gRPC is served over TLS alone")
   func certificate() async throws {
     try await withFolder { folder in

@@ -81,6 +81,7 @@ class Calls(unittest.TestCase):
         self.assertFalse(a.GetEntry(pb.GetEntryRequest(**place), metadata=TOKEN).HasField("entry"))
         for wrong in {"store": "a/b"}, {"store": "a", "ttl_seconds": -1}, {"store": "a", "value": bytes((1 << 20) + 1)}:
             self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.SetEntry, pb.SetEntryRequest(**wrong))
+        self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.SetEntry, pb.SetEntryRequest(**place, confirmation=9))
 
     def test_watch(self):
         """A watch tells what is there, then that this was all, and then each change."""

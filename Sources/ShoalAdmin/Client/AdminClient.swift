@@ -202,13 +202,24 @@ package struct AdminClient: Sendable {
   /// Sets the value of an entry.
   ///
   /// - Parameter life: how long the entry stays, in seconds; nil for ever.
-  package func setEntry(_ key: String, of store: String, to value: [UInt8], life: Double?) async throws(AdminError) {
-    let query = life.map { "?ttl=\($0)" } ?? ""
+  package func setEntry(
+    _ key: String, of store: String, to value: [UInt8], life: Double?, confirmation: ConfirmationName = .all
+  ) async throws(AdminError) {
+    let query = Self.query(life: life, confirmation: confirmation)
     _ = try await ask("PUT", Self.path(key, of: store) + query, body: Data(value))
   }
 
-  package func removeEntry(_ key: String, of store: String) async throws(AdminError) {
-    _ = try await ask("DELETE", Self.path(key, of: store))
+  package func removeEntry(
+    _ key: String, of store: String, confirmation: ConfirmationName = .all
+  ) async throws(AdminError) {
+    _ = try await ask("DELETE", Self.path(key, of: store) + Self.query(life: nil, confirmation: confirmation))
+  }
+
+  /// The query of a change. The default confirmation is left out, since agents of version 0.2 refuse the parameter.
+  private static func query(life: Double?, confirmation: ConfirmationName) -> String {
+    var parameters = life.map { ["ttl=\($0)"] } ?? []
+    if confirmation != .all { parameters.append("confirmation=\(confirmation.rawValue)") }
+    return parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
   }
 
   private static func path(_ key: String, of store: String) -> String {

@@ -65,5 +65,16 @@ struct QueryParameters {
     }
   }
 
+  /// The parameter `confirmation`, which says when a change of an entry returns; `all` when it is missing.
+  var confirmation: ConfirmationName {
+    get throws {
+      guard let text = text("confirmation") else { return .all }
+      guard let name = ConfirmationName(rawValue: text) else {
+        throw AdminFailure(.badRequest, "confirmation is \(text.debugDescription), but must be all, majority or owner.")
+      }
+      return name
+    }
+  }
+
   func list(_ name: String) -> [String] { parameters.filter { $0.name == name }.map(\.value) }
 }

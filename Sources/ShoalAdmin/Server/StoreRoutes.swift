@@ -30,10 +30,9 @@ struct StoreRoutes: Sendable {
       return Response(status: .ok, headers: headers, body: ResponseBody(byteBuffer: ByteBuffer(bytes: entry.value)))
     }
     router.put(path) { request, context in
-      let life = try QueryParameters(of: request, texts: ["ttl"]).text("ttl").map {
-        try ClientCalls.life(Double($0), "ttl", shown: $0.debugDescription)
-      }
-      let (store, key) = try place(in: context)
+      let parameters = try QueryParameters(of: request, texts: ["ttl", "confirmation"])
+      let life = try parameters.text("ttl").map { try ClientCalls.life(Double($0), "ttl", shown: $0.debugDescription) }
+      let (store, key) = try place(in: context, confirmedBy: parameters.confirmation)
       guard let value = try? await request.body.collect(upTo: ByteStore.valueLimit) else {
         throw AdminFailure(
           .contentTooLarge, "The value for \(key) is longer than \(ByteStore.valueLimit) bytes.", mayBeApplied: false)
@@ -44,8 +43,8 @@ struct StoreRoutes: Sendable {
       return Response(status: .noContent, headers: [.eTag: "\"\(version)\""])
     }
     router.delete(path) { request, context in
-      try QueryParameters(of: request)
-      let (store, key) = try place(in: context)
+      let parameters = try QueryParameters(of: request, texts: ["confirmation"])
+      let (store, key) = try place(in: context, confirmedBy: parameters.confirmation)
       try await change(key, in: store, by: request) { condition throws(StoreError) in
         try await store.remove(key, if: condition)
       }
@@ -56,9 +55,13 @@ struct StoreRoutes: Sendable {
   /// The header that says how long an entry still stays, in seconds.
   private static let timeLeft = HTTPField.Name("Shoal-Time-Left")!
 
-  private func place(in context: BasicRequestContext) throws -> (ByteStore, key: String) {
+  private func place(
+    in context: BasicRequestContext, confirmedBy members: ConfirmationName = .all
+  ) throws -> (ByteStore, key: String) {
     try AdminRoutes.requireJoined(mesh)
-    return (mesh.store(try AdminRoutes.text("store", in: context)), try AdminRoutes.text("key", in: context))
+    var store = mesh.store(try AdminRoutes.text("store", in: context))
+    store.confirmation = members.confirmation
+    return (store, try AdminRoutes.text("key", in: context))
   }
 
   /// How often a conditional change is tried while other clients change the entry. Then the request fails with 503.

@@ -133,6 +133,58 @@ nonisolated enum Shoal_V1_TopicOrder: SwiftProtobuf.Enum, Swift.CaseIterable {
 
 }
 
+/// The members that must have a change of an entry before the call returns.
+nonisolated enum Shoal_V1_Confirmation: SwiftProtobuf.Enum, Swift.CaseIterable {
+  typealias RawValue = Int
+
+  /// As CONFIRMATION_ALL.
+  case unspecified // = 0
+
+  /// All members with a copy. When one of them dies or hangs, changes wait for about three seconds.
+  case all // = 1
+
+  /// More than half of them, such as two of three. One slow member delays no change, and the change outlives any one member.
+  /// With fewer than three copies, this is the same as CONFIRMATION_ALL.
+  case majority // = 2
+
+  /// The owner of the key. The change is lost if this member dies right afterwards.
+  case owner // = 3
+  case UNRECOGNIZED(Int)
+
+  init() {
+    self = .unspecified
+  }
+
+  init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .all
+    case 2: self = .majority
+    case 3: self = .owner
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .all: return 1
+    case .majority: return 2
+    case .owner: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  static let allCases: [Shoal_V1_Confirmation] = [
+    .unspecified,
+    .all,
+    .majority,
+    .owner,
+  ]
+
+}
+
 nonisolated struct Shoal_V1_Member: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -626,6 +678,8 @@ nonisolated struct Shoal_V1_SetEntryRequest: Sendable {
     set {condition = .ifVersion(newValue)}
   }
 
+  var confirmation: Shoal_V1_Confirmation = .unspecified
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// What must be true of the present entry. If it is not, the call fails with ABORTED, and nothing is changed.
@@ -670,6 +724,8 @@ nonisolated struct Shoal_V1_RemoveEntryRequest: Sendable {
   var hasIfVersion: Bool {self._ifVersion != nil}
   /// Clears the value of `ifVersion`. Subsequent reads from it will return its default value.
   mutating func clearIfVersion() {self._ifVersion = nil}
+
+  var confirmation: Shoal_V1_Confirmation = .unspecified
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1117,6 +1173,10 @@ nonisolated extension Shoal_V1_MemberStatus: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Shoal_V1_TopicOrder: SwiftProtobuf._ProtoNameProviding {
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0TOPIC_ORDER_UNSPECIFIED\0\u{1}TOPIC_ORDER_FIFO\0\u{1}TOPIC_ORDER_CAUSAL\0\u{1}TOPIC_ORDER_TOTAL\0\u{1}TOPIC_ORDER_LATEST\0")
+}
+
+nonisolated extension Shoal_V1_Confirmation: SwiftProtobuf._ProtoNameProviding {
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CONFIRMATION_UNSPECIFIED\0\u{1}CONFIRMATION_ALL\0\u{1}CONFIRMATION_MAJORITY\0\u{1}CONFIRMATION_OWNER\0")
 }
 
 nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -2058,7 +2118,7 @@ nonisolated extension Shoal_V1_GetEntryResponse: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Shoal_V1_SetEntryRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SetEntryRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}store\0\u{1}key\0\u{1}value\0\u{3}ttl_seconds\0\u{3}if_absent\0\u{3}if_version\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}store\0\u{1}key\0\u{1}value\0\u{3}ttl_seconds\0\u{3}if_absent\0\u{3}if_version\0\u{1}confirmation\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2086,6 +2146,7 @@ nonisolated extension Shoal_V1_SetEntryRequest: SwiftProtobuf.Message, SwiftProt
           self.condition = .ifVersion(v)
         }
       }()
+      case 7: try { try decoder.decodeSingularEnumField(value: &self.confirmation) }()
       default: break
       }
     }
@@ -2119,6 +2180,9 @@ nonisolated extension Shoal_V1_SetEntryRequest: SwiftProtobuf.Message, SwiftProt
     }()
     case nil: break
     }
+    if self.confirmation != .unspecified {
+      try visitor.visitSingularEnumField(value: self.confirmation, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2128,6 +2192,7 @@ nonisolated extension Shoal_V1_SetEntryRequest: SwiftProtobuf.Message, SwiftProt
     if lhs.value != rhs.value {return false}
     if lhs.ttlSeconds != rhs.ttlSeconds {return false}
     if lhs.condition != rhs.condition {return false}
+    if lhs.confirmation != rhs.confirmation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2165,7 +2230,7 @@ nonisolated extension Shoal_V1_SetEntryResponse: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Shoal_V1_RemoveEntryRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RemoveEntryRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}store\0\u{1}key\0\u{3}if_version\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}store\0\u{1}key\0\u{3}if_version\0\u{1}confirmation\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2176,6 +2241,7 @@ nonisolated extension Shoal_V1_RemoveEntryRequest: SwiftProtobuf.Message, SwiftP
       case 1: try { try decoder.decodeSingularStringField(value: &self.store) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.key) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self._ifVersion) }()
+      case 4: try { try decoder.decodeSingularEnumField(value: &self.confirmation) }()
       default: break
       }
     }
@@ -2195,6 +2261,9 @@ nonisolated extension Shoal_V1_RemoveEntryRequest: SwiftProtobuf.Message, SwiftP
     try { if let v = self._ifVersion {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
     } }()
+    if self.confirmation != .unspecified {
+      try visitor.visitSingularEnumField(value: self.confirmation, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2202,6 +2271,7 @@ nonisolated extension Shoal_V1_RemoveEntryRequest: SwiftProtobuf.Message, SwiftP
     if lhs.store != rhs.store {return false}
     if lhs.key != rhs.key {return false}
     if lhs._ifVersion != rhs._ifVersion {return false}
+    if lhs.confirmation != rhs.confirmation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

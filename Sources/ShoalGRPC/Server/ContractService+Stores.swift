@@ -21,7 +21,7 @@
       request: ServerRequest<Calls.SetEntry.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.SetEntry.Output> {
       let entry = request.message
-      let store = try admin.calls.mesh.store(entry.store)
+      let store = try store(entry.store, confirmedBy: entry.confirmation)
       let life =
         entry.ttlSeconds == 0
         ? nil : try ClientCalls.life(entry.ttlSeconds, "ttl_seconds", shown: "\(entry.ttlSeconds)")
@@ -39,7 +39,7 @@
       request: ServerRequest<Calls.RemoveEntry.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.RemoveEntry.Output> {
       let entry = request.message
-      try await admin.calls.mesh.store(entry.store).remove(
+      try await store(entry.store, confirmedBy: entry.confirmation).remove(
         entry.key, if: entry.hasIfVersion ? .hasVersion(entry.ifVersion) : .always)
       return ServerResponse(message: .init())
     }
@@ -69,6 +69,19 @@
           if case .change(let change) = item { try await writer.write(Shoal_V1_EntryChange(change)) }
         }
       }
+    }
+
+    private func store(_ name: String, confirmedBy members: Shoal_V1_Confirmation) throws -> ByteStore {
+      var store = try admin.calls.mesh.store(name)
+      store.confirmation =
+        switch members {
+        case .unspecified, .all: .allCopies
+        case .majority: .majority
+        case .owner: .owner
+        case .UNRECOGNIZED(let number):
+          throw RPCError(code: .invalidArgument, message: "confirmation is \(number), which this agent does not know.")
+        }
+      return store
     }
   }
 
