@@ -1,6 +1,7 @@
 import Foundation
 package import Logging
 package import Shoal
+import ShoalCompression
 
 #if Disk
   import ShoalDisk
@@ -38,6 +39,7 @@ extension MemberOptions {
     configuration.detection.toleratedPause = max(
       toleratedPause.map { .seconds($0) } ?? configuration.detection.toleratedPause,
       configuration.detection.toleratedFreeze)
+    if compress { configuration.compression = .zlib }
     coordination.apply(to: &configuration)
     configuration.coordination.isEligible = !notEligible
     if let copies {

@@ -96,6 +96,9 @@ package struct MemberOptions: ParsableArguments {
       valueName: "seconds"))
   package var toleratedPause: Double?
 
+  @Flag(help: "Compress messages and entries above 1 KiB for members that have this option, too. For slow links.")
+  package var compress = false
+
   @Flag(help: "Run without a key: everyone who can reach the port is trusted. For experiments.")
   package var insecure = false
 

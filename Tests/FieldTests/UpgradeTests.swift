@@ -71,6 +71,44 @@ extension FieldTests {
       }
     }
 
+    @Test("agents with --compress compress long entries for each other, but not for an agent of the last release")
+    func compression() async throws {
+      let former = try #require(BuiltPrograms.lastRelease)
+      try await FieldNetwork.run { network in
+        let names = Array(Self.names[..<3])
+        for (number, name) in names.enumerated() {
+          try network.addMachine(name, "10.77.0.\(number + 1)")
+          let options =
+            ["--copies", "3", "--store-limit", "16"]
+            + (name == "n1" ? [] : ["--compress", "--seed", FieldNetwork.seed])
+          try network.startAgent(on: name, options, program: name == "n1" ? former : BuiltPrograms.shoal)
+          try await network.until("\(name) is a member") { network.living(at: name) == number + 1 }
+        }
+        func shoal(at name: String) -> String { "HOME=\(network.folder)/\(name) \(BuiltPrograms.shoal)" }
+        func counters(at name: String, show condition: String) -> Bool {
+          network.succeeds(
+            "curl --silent http://127.0.0.1:7947/v1/self | jq '.counters | \(condition)' | grep -q true", on: name)
+        }
+        let file = "\(network.folder)/numbers"
+        try network.on("n1", "seq 20000 > \(file)")
+        var written = 0
+        try await network.until("n2 and n3 have compressed entries") {
+          for name in names {
+            written += 1
+            guard network.succeeds("\(shoal(at: name)) set texts key-\(written) < \(file)", on: name) else { continue }
+            for reader in names {
+              #expect(network.succeeds("\(shoal(at: reader)) get texts key-\(written) | cmp - \(file)", on: reader))
+            }
+          }
+          return ["n2", "n3"].allSatisfy { counters(at: $0, show: ".stream_bytes_saved > 50000") }
+        }
+        for name in names {
+          #expect(
+            counters(at: name, show: ".channel_fault_unknown_kind == 0 and .channel_fault_malformed == 0"), "\(name)")
+        }
+      }
+    }
+
     @Test("commands, options, fields of answers and metrics of the last release are all there")
     func surface() async throws {
       let former = try #require(BuiltPrograms.lastRelease)

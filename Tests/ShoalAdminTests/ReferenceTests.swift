@@ -123,8 +123,8 @@ import Testing
       ("messaging", configuration.messaging), ("placement", PlacementConfiguration()),
       ("client", MeshClientConfiguration().client),
     ]
-    // Deprecated ones have no effect, and the last one is not for applications.
-    let hidden = ["suspicionMultiplier", "suspicionMaxTimeoutMultiplier", "isOnDisk"]
+    // Deprecated ones have no effect, and the last two are not for applications.
+    let hidden = ["suspicionMultiplier", "suspicionMaxTimeoutMultiplier", "isOnDisk", "offersCompression"]
     return parts.reduce(into: [:]) { settings, part in
       for child in Mirror(reflecting: part.1).children where !hidden.contains(child.label ?? "") {
         settings["\(part.0).\(child.label ?? "")"] = child.value

@@ -16,6 +16,7 @@ final class ClientDriver: StreamDriver, NIOScheduledCallbackHandler, @unchecked 
   let configuration: MeshClientConfiguration
   let logger: Logger
   var transport = TransportCounters()
+  let compressor: FrameCompressor?
   var streams: [StreamID: StreamConnection] = [:]
   var closing: [StreamID: StreamConnection] = [:]
   private(set) var isClosed = false
@@ -57,12 +58,15 @@ final class ClientDriver: StreamDriver, NIOScheduledCallbackHandler, @unchecked 
     var logger = RelayedLogHandler.relaying(configuration.logger)
     logger[metadataKey: "client"] = "\(nodeID.short)"
     self.logger = logger
+    compressor = configuration.compression.map(FrameCompressor.init)
+    var messaging = configuration.messaging
+    messaging.offersCompression = compressor != nil
     node = Mutex(
       Node(
         ClientEngine(
           identity: nodeID, configuration: configuration.client, messaging: configuration.messaging,
           randomSeed: Sodium.randomUInt64()),
-        identity: nodeID, configuration: configuration.messaging, randomSeed: Sodium.randomUInt64(), isClient: true))
+        identity: nodeID, configuration: messaging, randomSeed: Sodium.randomUInt64(), isClient: true))
     let reference = DriverReference()
     self.reference = reference
     gate = MessageGate(configuration.messaging, randomSeed: Sodium.randomUInt64()) {

@@ -15,6 +15,9 @@ public struct MeshClientConfiguration: Sendable {
   public var client = ClientConfiguration()
   /// Limits and timings of messages.
   public var messaging = MessagingConfiguration()
+  /// Compresses messages and entries above 1 KiB on their way to and from members that have this setting, too. Default
+  /// nil: nothing is compressed. See `.zlib` in the product `ShoalCompression`.
+  public var compression: MessageCompression?
   /// The tracer for spans around messages. Default nil: the tracer of the process, if there is one.
   public var tracer: (any Tracer)?
   /// The logger. By default its label is `shoal`.

@@ -92,6 +92,9 @@ public struct MeshConfiguration: Sendable {
   package var settings: ShoalCore.CoreConfiguration
   /// Handlers for messages from other processes. Default: none, so requests are refused.
   public var handlers = MessageHandlers()
+  /// Compresses messages and entries above 1 KiB on their way to processes that have this setting, too. Default nil:
+  /// nothing is compressed. See `.zlib` in the product `ShoalCompression`.
+  public var compression: MessageCompression?
   /// The tracer for spans around messages. Default nil: the tracer of the process, if there is one.
   public var tracer: (any Tracer)?
   /// The backend for this member's metrics. Default nil: the backend that was set with `MetricsSystem.bootstrap`.

@@ -26,6 +26,7 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
   var sealed: SealedDatagram
   var outbox = Outbox()
   var transport = TransportCounters()
+  let compressor: FrameCompressor?
   /// Figures about suspicions and timers, for monitoring.
   private var times = ObservedTimes()
   var streams: [StreamID: StreamConnection] = [:]
@@ -120,11 +121,14 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
     tracing = MessageTracing(tracer: configuration.tracer)
     logger = RelayedLogHandler.relaying(configuration.logger)
     logger[metadataKey: "self"] = "\(identity.name)"
+    compressor = configuration.compression.map(FrameCompressor.init)
+    var messaging = configuration.messaging
+    messaging.offersCompression = compressor != nil
     node = Node(
       Engine(
         identity: identity, configuration: configuration.settings, randomSeed: Sodium.randomUInt64(),
         memory: stateFile?.memory, now: now),
-      identity: identity.id, configuration: configuration.messaging, randomSeed: Sodium.randomUInt64(),
+      identity: identity.id, configuration: messaging, randomSeed: Sodium.randomUInt64(),
       components: configuration.components
         + (configuration.placement.map { settings in
           var settings = settings

@@ -99,6 +99,7 @@ enum CounterHelp {
     "datagrams_opened": "Datagrams that were authentic.",
     "stream_writes": "Writes to connections.",
     "stream_bytes_written": "Bytes of these, sealed, without IP and TCP headers.",
+    "stream_bytes_saved": "Bytes that were not written to connections, thanks to compression.",
     "streams_dialled": "Connections that this process tried to make, of all kinds.",
     "streams_accepted": "Connections that this process accepted.",
     "streams_opened": "Connections of the membership protocol that were made and authenticated.",

@@ -16,6 +16,9 @@ final class StreamConnection: ChannelInboundHandler {
   private(set) var isAuthenticated = false
   private let driver: any StreamOwner
   private var stream: SecureStream
+  private let compressor: FrameCompressor?
+  /// Whether both sides can compress and expand frames.
+  private var isCompressing = false
   private var channel: (any Channel)?
   private var deadline: Scheduled<Void>?
   /// Whether the connection has ended for its driver, which gets no more events of it.
@@ -42,6 +45,7 @@ final class StreamConnection: ChannelInboundHandler {
     self.remote = remote
     self.stream = stream
     self.driver = driver
+    compressor = driver.compressor
   }
 
   func handlerAdded(context: ChannelHandlerContext) {
@@ -130,8 +134,16 @@ final class StreamConnection: ChannelInboundHandler {
   /// Whether the socket accepts more data without buffering it in memory.
   var isWritable: Bool { channel?.isWritable ?? false }
 
-  /// Encrypts one frame, which `flush` then sends.
+  /// Encrypts one frame, which `flush` then sends. A long frame is compressed first, if both sides can do that.
   func write(_ frame: RawSpan) {
+    guard isCompressing, let compressed = compressor?.compress(frame, at: SystemClock.now().monotonic) else {
+      return seal(frame)
+    }
+    driver.transport.streamBytesSaved += UInt64(frame.byteCount - compressed.count)
+    seal(compressed.rawSpan)
+  }
+
+  private func seal(_ frame: RawSpan) {
     guard let channel else { return }
     let size = frame.byteCount + SecureStream.overhead
     var buffer = channel.allocator.buffer(capacity: size)
@@ -206,12 +218,20 @@ final class StreamConnection: ChannelInboundHandler {
     case .frame:
       // The driver reads the frame in place, without a copy. That works because it does not write to this stream
       // meanwhile.
-      stream.withFrame { driver.streamReceived(id, frame: $0) }
+      stream.withFrame { received($0) }
     case .failed(let failure):
       if !isAuthenticated { driver.handshakeFailed() }
       end(failure)
       finish()
     }
+  }
+
+  private func received(_ frame: RawSpan) {
+    guard let compressor else { return driver.streamReceived(id, frame: frame) }
+    if FrameCompressor.isOffer(frame) { isCompressing = true }
+    // A damaged compressed frame is passed on as it is. The engine counts it as a fault and closes the connection.
+    guard let expanded = compressor.expand(frame) else { return driver.streamReceived(id, frame: frame) }
+    driver.streamReceived(id, frame: expanded.rawSpan)
   }
 
   private func end(_ failure: StreamFailure) {

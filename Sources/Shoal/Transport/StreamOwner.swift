@@ -6,6 +6,8 @@ import ShoalSecurity
 protocol StreamOwner: AnyObject, Sendable {
   var eventLoop: any EventLoop { get }
   var transport: TransportCounters { get set }
+  /// Nil when this process does not compress messages.
+  var compressor: FrameCompressor? { get }
   /// Whether a benchmark or test has paused this member.
   var isStandingStill: Bool { get }
 

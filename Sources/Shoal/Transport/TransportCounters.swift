@@ -18,6 +18,8 @@ struct TransportCounters: NamedCounters, Sendable, Equatable {
   var streamWrites: UInt64 = 0
   /// The encrypted bytes that were written to TCP connections, without IP and TCP headers.
   var streamBytesWritten: UInt64 = 0
+  /// The bytes by which compression has shortened frames before they were written.
+  var streamBytesSaved: UInt64 = 0
   var saltsDrawn: UInt64 = 0
   var stalls: UInt64 = 0
 }

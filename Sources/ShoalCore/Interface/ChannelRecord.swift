@@ -5,7 +5,7 @@
 /// |---|---|---|
 /// | 1 | acknowledgement | next expected sequence number (varint), bytes that may follow (varint) |
 /// | 2 | ping | token (8) |
-/// | 3 | pong | the ping's token (8) |
+/// | 3 | pong | the ping's token (8); or the offer of `CompressedFrame` |
 /// | 4 | first chunk | sequence (varint), message head, length of all (varint), length of the chunk (varint), bytes |
 /// | 5 | further chunk | sequence (varint), length (varint), bytes |
 ///

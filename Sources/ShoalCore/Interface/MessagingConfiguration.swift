@@ -60,6 +60,8 @@ public struct MessagingConfiguration: Sendable, Hashable {
   /// How long a session between a client and a member outlives its connection. Then waiting messages end as
   /// `notDelivered` or `unknown`. Default 10 s, 100 ms to 1 h.
   public var clientTimeout: Duration = .seconds(10)
+  /// Whether the transport can expand compressed frames. Each connection then tells its peer so.
+  package var offersCompression = false
 
   /// Makes the default settings.
   public init() {}

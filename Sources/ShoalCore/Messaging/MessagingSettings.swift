@@ -15,6 +15,7 @@ struct MessagingSettings {
   let redialInterval: Nanoseconds
   let redialLimit: Nanoseconds
   let clientTimeout: Nanoseconds
+  let offersCompression: Bool
 
   /// How long a member that is leaving may still answer requests: longer than a process takes to stop.
   static let farewellTime = Nanoseconds.seconds(3)
@@ -48,6 +49,7 @@ struct MessagingSettings {
     redialInterval = Nanoseconds(configuration.redialInterval)
     redialLimit = Nanoseconds(configuration.redialLimit)
     clientTimeout = Nanoseconds(configuration.clientTimeout)
+    offersCompression = configuration.offersCompression
   }
 
   /// Longest payload of a message of this kind, in bytes. Publications also carry an envelope, which the application

@@ -115,7 +115,7 @@ extension Messenger {
     let known = sessions[slot]?.connections ?? 0
     sessions[slot]?.connections = max(known, hello.connection) &+ 1
     sayHello(slot, isAnswer: true, into: &outbox)
-    ready(slot)
+    ready(slot, into: &outbox)
   }
 
   /// Handles the peer's answer to this node's hello, and opens the connection.
@@ -143,7 +143,7 @@ extension Messenger {
     sessions[slot]?.connection = connection
     try agreed.get()
     sessions[slot]?.connections = hello.connection
-    ready(slot)
+    ready(slot, into: &outbox)
   }
 
   /// Continues the session: sends everything that the peer lacks. If the peer's hello names a newer session (a higher
@@ -187,12 +187,16 @@ extension Messenger {
   }
 
   /// Marks a session's connection as open for messages, because both sides have said hello.
-  private mutating func ready(_ slot: Int) {
+  private mutating func ready(_ slot: Int, into outbox: inout Outbox) {
     sessions[slot]?.connection?.isOpen = true
     sessions[slot]?.redialAt = nil
     openConnections += 1
     counters.channelsOpened += 1
     mark(slot)
+    guard settings.offersCompression, let stream = sessions[slot]?.connection?.stream else { return }
+    let start = outbox.bytes.count
+    outbox.bytes += CompressedFrame.offer
+    outbox.streamActions.append(.write(stream, start..<outbox.bytes.count))
   }
 
   // MARK: Lost connections, and dialling again

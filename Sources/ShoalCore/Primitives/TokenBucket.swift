@@ -20,10 +20,10 @@ package struct TokenBucket: Sendable, BitwiseCopyable {
   /// Adds a token, unless the bucket is full.
   package mutating func add() { tokens = min(burst, tokens + 1) }
 
-  /// Takes a token; false when none is left.
-  package mutating func take(at now: Instant) -> Bool {
-    guard available(at: now) > 0 else { return false }
-    tokens -= 1
+  /// Takes tokens. Returns false, and takes none, when too few are left.
+  package mutating func take(_ count: UInt64 = 1, at now: Instant) -> Bool {
+    guard available(at: now) >= count else { return false }
+    tokens -= count
     return true
   }
 

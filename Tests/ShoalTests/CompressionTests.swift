@@ -1,0 +1,119 @@
+import Logging
+import Shoal
+import ShoalCompression
+import ShoalCore
+import Testing
+
+/// Compression of what members and clients send each other.
+@Suite(.timeLimit(.minutes(5))) struct CompressionTests {
+  private static let text = String(repeating: "All work and no play. ", count: 10_000)
+
+  private func cluster(compressing names: Set<String>, key: ClusterKey) async throws -> [Mesh] {
+    try await MeshHarness.cluster(2, key: key) { configuration in
+      if names.contains(configuration.name) { configuration.compression = .zlib }
+      configuration.handlers.onRequest(String.self) { text, _ in text }
+    }
+  }
+
+  @Test(
+    "a request and its answer are compressed if both members have the setting, and arrive whole in any case",
+    arguments: [["node-0", "node-1"], ["node-0"], ["node-1"]] as [Set<String>])
+  func members(compressing names: Set<String>) async throws {
+    let nodes = try await cluster(compressing: names, key: MeshHarness.key())
+    for text in ["first", Self.text] {
+      let answer: String = try await nodes[1].request(text, to: nodes[0].id)
+      #expect(answer == text)
+    }
+    for node in nodes {
+      if names.count == 2 {
+        #expect(await node.counts("stream_bytes_saved", atLeast: 200_000))
+        #expect(node.counter("stream_bytes_written") < 20_000)
+      } else {
+        #expect(await node.counts("stream_bytes_written", atLeast: 220_000))
+        #expect(node.counter("stream_bytes_saved") == 0)
+      }
+      for name in ["channel_fault_unknown_kind", "channel_fault_malformed"] {
+        #expect(node.counters.first { $0.name == name }?.value == 0, "\(name)")
+      }
+    }
+    await MeshHarness.shutdown(nodes)
+  }
+
+  @Test("a member compresses its answers only for a client that has the setting", arguments: [true, false])
+  func client(compresses: Bool) async throws {
+    let key = try MeshHarness.key()
+    let nodes = try await cluster(compressing: ["node-0"], key: key)
+    var configuration = MeshClientConfiguration(clusterID: "test")
+    configuration.logger.logLevel = .critical
+    if compresses { configuration.compression = .zlib }
+    let client = try await MeshClient.connect(to: ["\(nodes[0].endpoint)"], key: key, configuration: configuration)
+    let answer: String = try await client.request(Self.text, to: nodes[0].id)
+    #expect(answer == Self.text)
+    #expect(await nodes[0].counts(compresses ? "stream_bytes_saved" : "stream_bytes_written", atLeast: 200_000))
+    await client.close()
+    await MeshHarness.shutdown(nodes)
+  }
+
+  @Test("entries are compressed on their way to their copies")
+  func entries() async throws {
+    let nodes = try await MeshHarness.storeCluster(2) { $0.compression = .zlib }
+    let owner = try #require(nodes.first { $0.placement.isOwner(of: "home") })
+    let other = try #require(nodes.first { $0.id != owner.id })
+    try await owner.store("pages", of: String.self).set("home", Self.text)
+    #expect(await owner.counts("stream_bytes_saved", atLeast: 200_000))
+    await owner.shutdown()
+    #expect(try await other.store("pages", of: String.self).get("home")?.value == Self.text)
+    await other.shutdown()
+  }
+
+  @Test("frames above 1 KiB are compressed, unless that makes them no shorter")
+  func frames() throws {
+    let compressor = FrameCompressor(.zlib)
+    var random = PRNG(seed: 1)
+    let noise = (0..<StreamLimits.frameBytes).map { _ in UInt8(truncatingIfNeeded: random.next()) }
+    for frame in [[], [UInt8](repeating: 4, count: 1_024), noise] {
+      #expect(compressor.compress(frame) == nil)
+    }
+    for count in [1_025, StreamLimits.frameBytes] {
+      let frame = [UInt8](repeating: 4, count: count)
+      let compressed = try #require(compressor.compress(frame))
+      #expect(compressed.count < count / 10)
+      #expect(compressor.expand(compressed) == frame)
+      #expect(compressor.expand(frame) == nil)
+    }
+  }
+
+  @Test("a frame in zlib's format is expanded, unless it is cut off or longer than frames may be")
+  func format() throws {
+    let compressor = FrameCompressor(.zlib)
+    // Python's zlib.compress(b"\x04" * 1025), behind the tag and the length.
+    let golden: [UInt8] = [127, 0x81, 0x08] + [120, 156, 99, 97, 25, 5, 163, 96, 20, 140, 88, 0, 0, 29, 229, 16, 5]
+    #expect(compressor.expand(golden) == [UInt8](repeating: 4, count: 1_025))
+    for count in golden.indices { #expect(compressor.expand(Array(golden.prefix(count))) == nil) }
+    let long = [UInt8](repeating: 4, count: StreamLimits.frameBytes + 1)
+    let compressed = try #require(compressor.compress(long))
+    #expect(compressor.expand(compressed) == nil)
+  }
+
+  @Test("at most 1 MiB is compressed at once, and 16 MiB in a second")
+  func budget() {
+    let compressor = FrameCompressor(.zlib)
+    let frame = [UInt8](repeating: 4, count: 60 << 10)
+    func count(atMillisecond time: UInt64) -> Int {
+      (0..<100).count { _ in compressor.compress(frame, atMillisecond: time) != nil }
+    }
+    // Each frame counts as 64 KiB.
+    #expect(count(atMillisecond: 0) == 16)
+    #expect((1...1_000).reduce(0) { $0 + count(atMillisecond: $1) } == 256)
+    #expect(count(atMillisecond: 60_000) == 16)
+  }
+}
+
+/// The macros of tests cannot take spans.
+extension FrameCompressor {
+  fileprivate func compress(_ frame: [UInt8], atMillisecond time: UInt64 = 0) -> [UInt8]? {
+    compress(frame.rawSpan, at: Instant(nanoseconds: time * 1_000_000))
+  }
+
+  fileprivate func expand(_ frame: [UInt8]) -> [UInt8]? { expand(frame.rawSpan) }
+}
