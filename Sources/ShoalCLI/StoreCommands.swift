@@ -60,7 +60,7 @@ struct GetCommand: AsyncParsableCommand {
 struct SetCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "set",
-    abstract: "Set an entry of a store, and return when its copies have it.",
+    abstract: "Set an entry of a store, and return when the change is confirmed.",
     discussion: """
       Needs the agent's token.
 
@@ -125,8 +125,8 @@ struct EntryArguments: ParsableArguments {
 struct ChangeOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Which copies must have the change before the command ends. Fewer are faster, but outlive fewer deaths.",
-      valueName: "copies"))
+      "The members that must have the change: all with a copy, a majority of them, or the key's owner alone, whose death then loses it.",
+      valueName: "members"))
   var confirmation = ConfirmationName.all
 }
 

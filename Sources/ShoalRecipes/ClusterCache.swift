@@ -10,6 +10,9 @@ import Synchronization
 /// When any member changes or removes an entry, the local copies follow a moment later. A full cluster evicts the
 /// entries that were not used for the longest time.
 ///
+/// A member that cannot reach a key's owner goes on with its local copy. A member that lags misses a change whose entry
+/// is evicted meanwhile. In both cases, the outdated copy ends with its time to live at the latest.
+///
 /// ```
 /// reader ── no entry ─▶ sets a placeholder ── makes the value ─▶ sets it, if the placeholder is still there
 /// remove ── removes the placeholder as well, so that an outdated value is not kept
@@ -260,7 +263,11 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
   /// Drops the local copies of a partition's entries, since some of them may have been removed without notice.
   private func dropCopies(of partition: Int) {
     let keys = state.withLock { Array($0.copies.keys) }
-    let outdated = keys.filter { mesh.placement.partition(of: String(decoding: $0, as: UTF8.self)) == partition }
+    let outdated = keys.filter { bytes in
+      let key = String(decoding: bytes, as: UTF8.self)
+      // Stores put a key that begins with a combining mark into another partition than placement names for it.
+      return mesh.placement.partition(of: key) == partition || "/\(key)".first != "/"
+    }
     state.withLock { state in for key in outdated { state.copies[key] = nil } }
   }
 

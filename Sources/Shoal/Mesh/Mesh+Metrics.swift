@@ -48,7 +48,9 @@ extension Mesh {
         "Seconds by which the event loop was late, in all. Divide by shoal_timers_total for the mean.", times.lagSeconds
       ),
       MeshMetric(
-        "channel_faults", .counter, "Connections for messages that ended because of what the peer sent.", Double(faults)
+        "channel_faults", .counter,
+        "Connections for messages that ended because of what the peer sent, or because both sides had dialled.",
+        Double(faults)
       ),
       MeshMetric("timers", .counter, "Timers of this process that were due.", Double(times.timers)),
     ]

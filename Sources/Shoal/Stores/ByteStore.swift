@@ -61,8 +61,10 @@ public struct ByteStore: Sendable {
     /// All members with a copy. The change is there as long as one of them lives. When one of them dies or hangs,
     /// changes wait for about three seconds.
     case allCopies
-    /// More than half of the members with a copy, such as two of three. One slow or dead member delays no change, and
-    /// the change outlives any one member. It is lost if two of three members die or leave while the third one lags
+    /// More than half of the members with a copy, such as two of three. One slow or dead member delays only changes
+    /// of the keys that it owns, and the first such change in each partition.
+    ///
+    /// The change outlives any one member. It is lost if two of three members die or leave while the third one lags
     /// behind. So let members leave one after the other. With two copies, the default of `placement.copies`, this is the
     /// same as `allCopies`.
     case majority

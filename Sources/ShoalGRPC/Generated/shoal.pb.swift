@@ -143,8 +143,8 @@ nonisolated enum Shoal_V1_Confirmation: SwiftProtobuf.Enum, Swift.CaseIterable {
   /// All members with a copy. When one of them dies or hangs, changes wait for about three seconds.
   case all // = 1
 
-  /// More than half of them, such as two of three. One slow member delays no change, and the change outlives any one member.
-  /// With fewer than three copies, this is the same as CONFIRMATION_ALL.
+  /// More than half of them, such as two of three. The change outlives any one member, and a slow copy does not delay it, unless
+  /// that is the key's owner. The first such change in a partition waits for all copies. So does each with fewer than three copies.
   case majority // = 2
 
   /// The owner of the key. The change is lost if this member dies right afterwards.
