@@ -1,16 +1,23 @@
 # Shoal. `make help` lists the targets.
 
-# One configuration serves build, tests, simulator and demo, so that nothing is compiled twice. The trait brings the tools and what they need;
-# programs that embed the library do without them.
-# Without the variable, Swift orders the traits at random, and a step with other variables would compile all modules again.
+# There are three builds, and none of them makes another one compile again:
+#   .build/debug    the library without traits, as embedders get it: the demo, and a plain `swift run` of an example
+#   .build/release  everything, optimised, with the trait Tools: the agent, the benchmark and the tests
+#   .build/quick    one test target and what it needs, compiled file by file
+# Without the variable, Swift orders the traits at random, and would compile all modules again when their order changes.
 SWIFT := env SWIFT_DETERMINISTIC_HASHING=1 swift
 BUILD := $(SWIFT) build -c release --traits Tools
-TEST := $(SWIFT) test -c release --disable-testable-imports --traits Tools
+# The plan that SwiftPM keeps from a build of one product has the programs of all dependencies, even protoc. A build of
+# everything must not reuse it.
+EVERYTHING := --disable-build-manifest-caching
+TEST := $(SWIFT) test -c release --disable-testable-imports --traits Tools $(EVERYTHING)
 # Tests on virtual time keep every thread busy for minutes. Tests with sockets and processes wait for real answers, so they run after them, and
 # have a second try where an answer came too late.
 VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.'
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
+# Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
+SERIAL = $(if $(findstring Swift version 6.2,$(shell swift --version 2>&1)),--no-parallel)
 SOURCES := Package.swift Sources Tests bench Examples
 
 NODES ?=
@@ -23,47 +30,84 @@ FIRST := $(shell date +%s)000
 endif
 # Arguments of your own: make bench ARGS="detect --nodes 50", make goals ARGS=--quick
 ARGS ?=
+# A module, or the name of a suite or test: make quick ONLY=ShoalStore, make test ONLY=StoreStoryTests
+ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo docs package baseline test field upgrade allocations build sim campaign bench bench-full goals ablation rivals format lint check clean
+.PHONY: help demo demo-agent agent shoal-bench build example quick test field upgrade allocations embedding sim campaign baseline
+.PHONY: bench bench-full goals ablation rivals format lint check package docs clean
 
 help: ## List the targets.
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r target text; do \
 		printf 'make %-11s %s\n' "$$target" "$$text"; done
 
-demo: ## Five agents as processes: join, kill, restart, leave; KEEP=1 leaves three running. Installs what is missing.
+demo: ## Five processes join, elect a coordinator, exchange a message and fail over. Installs what is missing.
+ifdef KEEP
+	$(MAKE) demo-agent
+else
+	@.ci/install
+	@.ci/quietly "Building the library; the first time takes some minutes" swift build --product ShoalDemo
+	@.build/debug/ShoalDemo
+endif
+
+demo-agent: agent ## Five agents: join, kill, restart, leave; KEEP=1 leaves three running.
+	@KEEP=$(KEEP) .ci/demo-agent .build/release/shoal
+
+agent: ## Build the agent, .build/release/shoal. Installs what is missing.
 	@.ci/install
 	$(BUILD) --product shoal
-	@KEEP=$(KEEP) .ci/demo .build/release/shoal
 
-test: build allocations ## All tests. Installs what is missing.
+shoal-bench: ## Build the benchmark, .build/release/shoal-bench. Installs what is missing.
+	@.ci/install
+	$(BUILD) --product shoal-bench
+
+build: ## Build everything. Installs what is missing.
+	@.ci/install
+	$(BUILD) $(EVERYTHING)
+
+example: ## Run an example with optimisation: make example ARGS="Carts 50000"
+	@.ci/install
+	$(BUILD) --product $(firstword $(or $(ARGS),ShoalDemo))
+	.build/release/$(or $(ARGS),ShoalDemo)
+
+quick: ## After an edit: the tests of ShoalCore, or of another module or suite: make quick ONLY=ShoalStore
+	@.ci/install
+	@.ci/quick '$(or $(ONLY),ShoalCore)'
+
+test: build ## All tests; ONLY=NAME selects some. Installs what is missing.
+	@.ci/install-field
+ifneq ($(ONLY),)
+	@.ci/test $(TEST) -- --filter '$(ONLY)'
+else
+	.build/release/AllocationProbe
 	@.ci/test $(TEST) -- --filter $(VIRTUAL)
-	@.ci/test --twice $(TEST) -- --skip $(VIRTUAL) --skip FieldTests
-	$(MAKE) field
+	@.ci/test --twice $(TEST) $(SERIAL) -- --skip $(VIRTUAL) --skip FieldTests
+	@.ci/test --twice $(TEST) $(SERIAL) -- --filter FieldTests
+endif
 
-field: export SHOAL_AXE = $(CURDIR)/.build/field/axe.min.js
+test field: export SHOAL_AXE = $(CURDIR)/.build/field/axe.min.js
 field: build ## What breaks on real machines: agents in network namespaces, with cables pulled and firewalls in the way. Part of `test`.
 	@.ci/install-field
-	@.ci/test --twice $(TEST) -- --filter FieldTests
+	@.ci/test --twice $(TEST) $(SERIAL) -- --filter FieldTests
 
 # The release whose members may be in one cluster with this one's.
-LAST_RELEASE := 246b4cc
+LAST_RELEASE := eeba5ad4
 
-upgrade: export SHOAL_LAST_RELEASE = $(CURDIR)/.build/last-release/.build/release/shoal
+upgrade: export SHOAL_LAST_RELEASE = $(CURDIR)/.build/last-release/shoal
 upgrade: build ## Build the last release from the history, compare what users see, and update five agents to this one and back.
 	@.ci/install-field
 	@.ci/build-release $(LAST_RELEASE) .build/last-release
-	@.ci/check-api .build/last-release
-	@.ci/test --twice $(TEST) -- --filter UpgradeTests
+	@.ci/check-api .build/last-release/api.json
+	@.ci/test --twice $(TEST) $(SERIAL) -- --filter UpgradeTests
+
+embedding: ## Run README's first example in a new package that gets Shoal by a git URL and a version, without traits.
+	@.ci/install
+	@.ci/try-embedding
 
 allocations: build ## Count what a warm engine allocates per packet (nothing), and what a packet and a member cost.
 	.build/release/AllocationProbe
 
-build: ## Build everything. Installs what is missing.
-	@.ci/install
-	$(BUILD)
-
-sim: build ## The faults that one seed draws, as a story: make sim SEED=7. At a size, with its figures: make sim NODES=200 SEED=7
+sim: shoal-bench ## The faults that one seed draws, as a story: make sim SEED=7. At a size, with its figures: make sim NODES=200 SEED=7
 	.build/release/shoal-bench sim --seed $(SEED) $(if $(NODES),--nodes $(NODES))
 ifdef NODES
 	.build/release/shoal-bench converge --nodes $(NODES) --seed $(SEED) --runs 1
@@ -71,24 +115,25 @@ ifdef NODES
 	.build/release/shoal-bench detect --nodes $(NODES) --seed $(SEED) --runs 1
 endif
 
-campaign: build ## New stories each time, checked: SEEDS of a minute, and STORIES of 150 s with stores on disk: make campaign SEEDS=100 STORIES=300
+campaign: shoal-bench ## New stories each time, checked: SEEDS of a minute, and STORIES of 150 s with stores on disk: make campaign SEEDS=100 STORIES=300
 	.build/release/shoal-bench campaign --seeds $(SEEDS) --seed $(FIRST)
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --ticks 1500 --stores
 
 baseline: build ## Write down anew what the protocol does, after a change that is meant to change it; tests compare with it.
 	SHOAL_WRITE_BASELINE=1 $(TEST) --filter BaselineTests
 
-bench: build ## A tour of a few minutes, or a command of your own: make bench ARGS="detect --nodes 50 --loss 0.1"
+bench: shoal-bench ## A tour of a few minutes, or a command of your own: make bench ARGS="detect --nodes 50 --loss 0.1"
+	$(if $(filter tour message results,$(or $(ARGS),tour)),$(BUILD) --product shoal-bench-tls)
 	.build/release/shoal-bench $(or $(ARGS),tour)
 
 bench-full: build ## Measure all of bench/RESULTS.md, up to two hours; a broken run goes on where it was: make bench-full ARGS="--only join-1000"
 	@[ -x .build/rivals/memberlist ] || $(MAKE) rivals
 	.build/release/shoal-bench results $(ARGS)
 
-goals: build ## Measure every goal beside its bound, minutes: make goals ARGS=--quick
+goals: shoal-bench ## Measure every goal beside its bound, minutes: make goals ARGS=--quick
 	.build/release/shoal-bench goals $(ARGS)
 
-ablation: build ## What each feature is worth, minutes: the same figures with each of them switched off.
+ablation: shoal-bench ## What each feature is worth, minutes: the same figures with each of them switched off.
 	.build/release/shoal-bench ablation $(ARGS)
 
 rivals: ## Build what Shoal is measured beside: memberlist and gRPC Swift. Installs what is missing.
@@ -98,8 +143,10 @@ rivals: ## Build what Shoal is measured beside: memberlist and gRPC Swift. Insta
 format: ## Format all sources in place.
 	$(SWIFT) format format --in-place --parallel --recursive $(SOURCES)
 
-lint: ## Fail on anything that is not formatted as .swift-format says.
+lint: ## Fail on code that is not formatted as .swift-format says, or needs a later system than the manifest names.
 	$(SWIFT) format lint --strict --parallel --recursive $(SOURCES)
+	.ci/check-portability $(SOURCES)
+	.ci/check-workflow
 
 # Warnings are errors here and nowhere else; the variable is the same for all steps, so that there is one build.
 check: export SHOAL_WARNINGS_AS_ERRORS := 1

@@ -45,6 +45,7 @@ let package = Package(
     .library(name: "ShoalGRPC", targets: ["ShoalGRPC"]),
     .executable(name: "shoal", targets: ["ShoalCLI"]),
     .executable(name: "shoal-bench", targets: ["ShoalBench"]),
+    .executable(name: "shoal-bench-tls", targets: ["ShoalBenchTLS"]),
   ],
   traits: [
     .trait(
@@ -52,7 +53,8 @@ let package = Package(
       description:
         "The agent, its control API and the benchmark, with the packages that only they need. Off by default.",
       enabledTraits: ["Configuration", "Disk", "GRPC"]),
-    .trait(name: "Disk", description: "Stores on disk, in SQLite: the product ShoalDisk. Off by default."),
+    .trait(
+      name: "Disk", description: "The setting store-file in ShoalConfiguration, which links SQLite. Off by default."),
     .trait(
       name: "Configuration",
       description: "A member's settings from files and variables: the product ShoalConfiguration. Off by default."),
@@ -75,9 +77,11 @@ let package = Package(
         .trait(name: "JSON", condition: .when(traits: ["Configuration"])),
         .trait(name: "YAML", condition: .when(traits: ["Configuration"])),
       ]),
-    .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
+    // Hummingbird's default traits would compile swift-configuration for the agent, which does not use it.
+    .package(
+      url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1",
+      traits: [.trait(name: "FullFoundation", condition: .when(traits: ["Tools"]))]),
     .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
-    .package(url: "https://github.com/groue/GRDB.swift", from: "7.10.0"),
     .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
     .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
     .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.1"),
@@ -90,6 +94,7 @@ let package = Package(
       providers: [.apt(["libsodium-dev"]), .brew(["libsodium"])]
     ),
     .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
+    .systemLibrary(name: "CShoalSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(name: "CResolver", linkerSettings: [.linkedLibrary("resolv")]),
     .target(name: "ShoalCore", swiftSettings: coreSettings),
     .target(name: "ShoalSecurity", dependencies: ["CSodium", "ShoalCore"], swiftSettings: settings),
@@ -128,13 +133,19 @@ let package = Package(
       swiftSettings: settings
     ),
     .target(name: "ShoalCompression", dependencies: ["CZlib", "Shoal", "ShoalCore"], swiftSettings: settings),
+    .target(name: "ShoalDisk", dependencies: ["CShoalSQLite", "Shoal"], swiftSettings: settings),
     .target(
-      name: "ShoalDisk", dependencies: ["Shoal", .product(name: "GRDB", package: "GRDB.swift", condition: disk)],
+      name: "ShoalOptions",
+      dependencies: [
+        "Shoal", "ShoalCompression", .target(name: "ShoalDisk", condition: disk),
+        .product(name: "ArgumentParser", package: "swift-argument-parser", condition: configuration),
+        .product(name: "Logging", package: "swift-log"),
+      ],
       swiftSettings: settings),
     .target(
       name: "ShoalConfiguration",
       dependencies: [
-        "Shoal", "ShoalCompression", .target(name: "ShoalDisk", condition: disk),
+        "Shoal", "ShoalOptions",
         .product(name: "ArgumentParser", package: "swift-argument-parser", condition: configuration),
         .product(name: "Configuration", package: "swift-configuration", condition: configuration),
         .product(name: "Logging", package: "swift-log"),
@@ -182,7 +193,7 @@ let package = Package(
     .executableTarget(
       name: "ShoalCLI",
       dependencies: [
-        "Shoal", "ShoalAdmin", "ShoalConfiguration", "ShoalCore", "ShoalGRPC",
+        "Shoal", "ShoalAdmin", "ShoalCore", "ShoalGRPC", "ShoalOptions",
         .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
         .product(name: "Yams", package: "Yams", condition: tools),
         .product(name: "Logging", package: "swift-log"),
@@ -196,8 +207,6 @@ let package = Package(
         "EngineWorkload", "Programs",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "NIOTLS", package: "swift-nio"),
-        .product(name: "NIOSSL", package: "swift-nio-ssl", condition: tools),
         .product(name: "Logging", package: "swift-log"),
         .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
       ],
@@ -205,6 +214,19 @@ let package = Package(
       exclude: ["results", "rivals", "RESULTS.md"],
       swiftSettings: settings
     ),
+    .executableTarget(
+      name: "ShoalBenchTLS",
+      dependencies: [
+        .product(name: "NIOCore", package: "swift-nio"),
+        .product(name: "NIOPosix", package: "swift-nio"),
+        .product(name: "NIOTLS", package: "swift-nio"),
+        .product(name: "NIOSSL", package: "swift-nio-ssl", condition: tools),
+      ],
+      path: "bench/rivals/tls",
+      swiftSettings: settings
+    ),
+    .executableTarget(
+      name: "ShoalDemo", dependencies: ["Shoal"], path: "Examples/Demo", swiftSettings: exampleSettings),
     .executableTarget(name: "Hello", dependencies: ["Shoal"], path: "Examples/Hello", swiftSettings: exampleSettings),
     .executableTarget(name: "Chat", dependencies: ["Shoal"], path: "Examples/Chat", swiftSettings: exampleSettings),
     .executableTarget(
@@ -340,3 +362,20 @@ let package = Package(
     ),
   ]
 )
+
+// `make quick` names one test target. SwiftPM builds all targets before any test, so the others are left out here.
+if let tests = Context.environment["SHOAL_ONLY_TESTS"] {
+  var needed: Set<String> = []
+  func add(_ name: String) {
+    guard let target = package.targets.first(where: { $0.name == name }), needed.insert(name).inserted else { return }
+    for dependency in target.dependencies {
+      if case .byNameItem(let name, _) = dependency { add(name) }
+      if case .targetItem(let name, _) = dependency { add(name) }
+    }
+  }
+  add(tests)
+  // Tests that start programs may start any of them.
+  if needed.contains("Programs") { package.targets.filter { $0.type == .executable }.forEach { add($0.name) } }
+  package.targets.removeAll { !needed.contains($0.name) }
+  package.products.removeAll { !Set(($0 as? Product.Executable)?.targets ?? [""]).isSubset(of: needed) }
+}

@@ -7,8 +7,8 @@ import ShoalActors
 /// Runs shopping carts as actors in three processes. Each customer has one cart, whichever process asks for it. One
 /// process is killed, the others are restarted, and no item is lost or bought twice.
 ///
-///     swift run -c release Carts         puts 20,000 items into carts
-///     swift run -c release Carts 50000   puts 50,000 items into carts
+///     swift run Carts         puts 20,000 items into carts
+///     swift run Carts 50000   puts 50,000 items into carts
 @main
 struct Carts {
   static func main() async throws {

@@ -2,7 +2,7 @@ import Shoal
 
 /// Compares three ways to write values to a store: how fast each is, and what it guarantees.
 ///
-///     swift run KeyValue          three members in this process, 2,000 changes in each way
+///     make example ARGS=KeyValue    three members in this process, 2,000 changes in each way
 @main
 struct KeyValue {
   static let count = 2_000

@@ -3,7 +3,7 @@ import Foundation
 import Logging
 import Shoal
 import ShoalAdmin
-import ShoalConfiguration
+import ShoalOptions
 
 struct AgentCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

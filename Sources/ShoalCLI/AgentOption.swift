@@ -1,5 +1,5 @@
 import Foundation
-import ShoalConfiguration
+import ShoalOptions
 
 extension AgentOption {
   var variable: String { Self.prefix + name.uppercased().replacing("-", with: "_") }

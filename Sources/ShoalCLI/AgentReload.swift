@@ -2,7 +2,7 @@ import ArgumentParser
 import Logging
 import Shoal
 import ShoalAdmin
-import ShoalConfiguration
+import ShoalOptions
 
 /// Reads the settings of a running agent again, and applies what can change while it runs: tags, metadata and the level
 /// of its log.

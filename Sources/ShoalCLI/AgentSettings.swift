@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
 import ShoalAdmin
-import ShoalConfiguration
+import ShoalOptions
 
 /// The options of `shoal agent` from three places: a file, the environment, and the command line. A later place
 /// overrides an earlier one, option by option.

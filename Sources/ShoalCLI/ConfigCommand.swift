@@ -2,7 +2,7 @@ import ArgumentParser
 import Foundation
 import Shoal
 import ShoalAdmin
-import ShoalConfiguration
+import ShoalOptions
 
 struct ConfigCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

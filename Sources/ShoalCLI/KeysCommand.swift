@@ -1,7 +1,7 @@
 import ArgumentParser
 import Shoal
 import ShoalAdmin
-import ShoalConfiguration
+import ShoalOptions
 
 struct KeysCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

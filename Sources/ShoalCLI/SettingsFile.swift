@@ -1,6 +1,6 @@
 import Foundation
 import Shoal
-import ShoalConfiguration
+import ShoalOptions
 import Yams
 
 /// Reads the settings of an agent from a file of YAML or JSON.

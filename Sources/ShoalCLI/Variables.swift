@@ -1,5 +1,5 @@
 import Foundation
-import ShoalConfiguration
+import ShoalOptions
 
 /// Reads environment variables. Spaces around a value are ignored, and an empty variable counts as unset.
 struct Variables {

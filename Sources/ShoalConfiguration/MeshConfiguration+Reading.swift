@@ -3,6 +3,7 @@ public import Configuration
 import Foundation
 import Logging
 public import Shoal
+import ShoalOptions
 
 extension MeshConfiguration {
   /// Reads the settings of a member under the names that `shoal agent` gives them, such as `seed` and `expected-size`.

@@ -1,5 +1,5 @@
+import CShoalSQLite
 public import Foundation
-import GRDB
 public import Shoal
 import Synchronization
 
@@ -12,7 +12,7 @@ import Synchronization
 public final class SQLiteStorage: EntryStorage {
   /// The path of the database file. The file beside it, whose name ends with -wal, belongs to the database.
   public let path: String
-  private let database = Mutex<DatabaseQueue?>(nil)
+  private let database = Mutex<SQLiteConnection?>(nil)
 
   /// The format that this version writes. Files of a later format are refused.
   private static let format = 1
@@ -22,29 +22,19 @@ public final class SQLiteStorage: EntryStorage {
   public init(path: String) { self.path = path }
 
   public func load() throws -> [[UInt8]: [UInt8]] {
-    try use { database in
-      try database.read { database in
-        var records: [[UInt8]: [UInt8]] = [:]
-        let rows = try Row.fetchCursor(database, sql: "SELECT key, value FROM record")
-        while let row = try rows.next() {
-          guard let key = row[0] as Data?, let value = row[1] as Data? else { continue }
-          records[Array(key)] = Array(value)
-        }
-        return records
-      }
-    }
+    var records: [[UInt8]: [UInt8]] = [:]
+    try use { try $0.run("SELECT key, value FROM record") { records[$0[0]] = $0[1] } }
+    return records
   }
 
   public func write(_ records: [StoredRecord]) throws {
     try use { database in
-      try database.write { database in
-        let insert = try database.cachedStatement(sql: "INSERT OR REPLACE INTO record VALUES (?, ?)")
-        let delete = try database.cachedStatement(sql: "DELETE FROM record WHERE key = ?")
+      try database.transaction { () throws(SQLiteConnection.Failure) in
         for record in records {
           if let value = record.value {
-            try insert.execute(arguments: [Data(record.key), Data(value)])
+            try database.run("INSERT OR REPLACE INTO record VALUES (?, ?)", record.key, value)
           } else {
-            try delete.execute(arguments: [Data(record.key)])
+            try database.run("DELETE FROM record WHERE key = ?", record.key)
           }
         }
       }
@@ -55,29 +45,27 @@ public final class SQLiteStorage: EntryStorage {
     try write(records.map { StoredRecord(key: $0.key, value: $0.value) })
   }
 
-  private func use<Result>(_ body: (DatabaseQueue) throws -> Result) throws -> Result {
-    let queue = try database.withLock { database in
-      let queue = try database ?? open()
-      database = queue
-      return queue
-    }
-    do { return try body(queue) } catch let error as DatabaseError {
-      throw SQLiteStorageError(path: path, reason: Self.reason(for: error))
+  private func use(_ body: (SQLiteConnection) throws -> Void) throws {
+    try database.withLock { database in
+      if database == nil { database = try open() }
+      do { try database.map(body) } catch let error as SQLiteConnection.Failure {
+        throw SQLiteStorageError(path: path, reason: Self.reason(for: error))
+      }
     }
   }
 
-  private static func reason(for error: DatabaseError) -> String {
-    switch error.resultCode {
-    case .SQLITE_BUSY, .SQLITE_LOCKED: "another process uses it; give each node a file of its own"
-    case .SQLITE_NOTADB: "it is no SQLite database; name another file, or remove this one"
-    case .SQLITE_CORRUPT:
+  private static func reason(for error: SQLiteConnection.Failure) -> String {
+    switch error.code {
+    case SQLITE_BUSY, SQLITE_LOCKED: "another process uses it; give each node a file of its own"
+    case SQLITE_NOTADB: "it is no SQLite database; name another file, or remove this one"
+    case SQLITE_CORRUPT:
       "it is damaged; remove it and its -wal file. This node then copies its entries from other members; those that no other member has are lost"
-    case .SQLITE_FULL: "the disk is full; free some space"
-    default: "\(error.message ?? "\(error)"); it must be a file that this process may read and write"
+    case SQLITE_FULL: "the disk is full; free some space"
+    default: "\(error.message); it must be a file that this process may read and write"
     }
   }
 
-  private func open() throws(SQLiteStorageError) -> DatabaseQueue {
+  private func open() throws(SQLiteStorageError) -> SQLiteConnection {
     guard !path.isEmpty else { throw SQLiteStorageError(path: path, reason: "a path is missing") }
     let path = FilePath.target(of: path)
     func failure(_ reason: String) -> SQLiteStorageError { SQLiteStorageError(path: path, reason: reason) }
@@ -89,35 +77,32 @@ public final class SQLiteStorage: EntryStorage {
     if !FileManager.default.isWritableFile(atPath: path), let remedy = FileFailure.ownerRemedy(path) {
       throw failure(remedy)
     }
-    var configuration = Configuration()
-    configuration.prepareDatabase { database in
-      // Only one process uses the file at a time, and each commit is on the disk before it returns.
-      try database.execute(
-        sql: """
-          PRAGMA locking_mode = EXCLUSIVE;
-          PRAGMA journal_mode = WAL;
-          PRAGMA synchronous = FULL;
-          """)
-    }
-    let format: Int
-    let queue: DatabaseQueue
+    let database: SQLiteConnection
+    let format: Int?
     do {
-      queue = try DatabaseQueue(path: path, configuration: configuration)
-      format = try queue.write { database in
-        let format = try Int.fetchOne(database, sql: "PRAGMA user_version") ?? 0
-        guard format == 0 else { return format }
-        try database.execute(
-          sql: """
-            CREATE TABLE IF NOT EXISTS record (key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
-            PRAGMA user_version = \(Self.format);
-            """)
-        return Self.format
-      }
-    } catch let error as DatabaseError {
-      throw failure(Self.reason(for: error))
-    } catch { throw failure("\(error)") }
+      database = try SQLiteConnection(path: path)
+      format = try Self.prepare(database)
+    } catch { throw failure(Self.reason(for: error)) }
     guard format == Self.format else { throw failure("a later version of Shoal has written it") }
-    return queue
+    return database
+  }
+
+  /// Locks the file, and makes the table in a new one. Returns the file's format.
+  private static func prepare(_ database: SQLiteConnection) throws(SQLiteConnection.Failure) -> Int? {
+    // Only one process uses the file at a time, and each commit is on the disk before it returns. On macOS, only
+    // fullfsync empties the drive's cache.
+    for setting in ["locking_mode = EXCLUSIVE", "journal_mode = WAL", "synchronous = FULL", "fullfsync = ON"] {
+      try database.run("PRAGMA \(setting)")
+    }
+    var found: Int?
+    try database.transaction { () throws(SQLiteConnection.Failure) in
+      try database.run("PRAGMA user_version") { found = Int(String(decoding: $0[0], as: UTF8.self)) }
+      guard found == 0 else { return }
+      try database.run("CREATE TABLE IF NOT EXISTS record (key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID")
+      try database.run("PRAGMA user_version = \(format)")
+      found = format
+    }
+    return found
   }
 }
 

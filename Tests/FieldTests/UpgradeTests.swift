@@ -54,9 +54,8 @@ extension FieldTests {
             #expect(try await network.ending(of: name) == .success)
             try start(name, program)
             try await network.until("all agree after the restart of \(name)") { agree() }
-            // Only agents of this release report the releases of others. After the last restart of a round, all agents have the same release.
-            let knowing = program == former ? "n5" : name
-            #expect(succeeds(BuiltPrograms.shoal, at: knowing, "members | grep -q 'before 0.3'") == (number < 4))
+            // Releases are shown while they differ. After the last restart of a round, all agents have the same release.
+            #expect(succeeds(BuiltPrograms.shoal, at: name, "members | grep -q RELEASE") == (number < 4))
             for (sender, receiver) in [(name, other), (third, name)] {
               for program in [former, BuiltPrograms.shoal] {
                 #expect(succeeds(program, at: sender, "send \(receiver) hello --acknowledged"))
@@ -71,7 +70,7 @@ extension FieldTests {
       }
     }
 
-    @Test("agents with --compress compress long entries for each other, but not for an agent of the last release")
+    @Test("agents with --compress compress long entries for each other, but not for an agent of the last release without it")
     func compression() async throws {
       let former = try #require(BuiltPrograms.lastRelease)
       try await FieldNetwork.run { network in

@@ -9,8 +9,17 @@ package enum BuiltPrograms {
 
   /// The path of a program of this package. `swift test` builds all of them.
   package static func path(of name: String) -> String {
+    folder.appendingPathComponent(name).path
+  }
+
+  private static var folder: URL {
+    #if canImport(Darwin)
+      // On macOS, a program of the toolchain loads the tests as a bundle.
+      final class Marker {}
+      let bundle = Bundle(for: Marker.self).bundleURL
+      if bundle.pathExtension == "xctest" { return bundle.deletingLastPathComponent() }
+    #endif
     // The first argument is only a fallback, because it is not a path if the shell has found the program by its name.
-    URL(fileURLWithPath: Bundle.main.executablePath ?? CommandLine.arguments[0]).deletingLastPathComponent()
-      .appendingPathComponent(name).path
+    return URL(fileURLWithPath: Bundle.main.executablePath ?? CommandLine.arguments[0]).deletingLastPathComponent()
   }
 }

@@ -103,7 +103,7 @@ struct DocumentationTests {
     }.filter { $0.count > 10 }
     let calls = /(?:\.(?:warning|error)|complain|noteUnhandled)\(\s*(?:message, )?"((?:[^"\\]|\\.)*)"/
     var count = 0
-    for module in ["Shoal", "ShoalAdmin", "ShoalCLI", "ShoalConfiguration"] {
+    for module in ["Shoal", "ShoalAdmin", "ShoalCLI", "ShoalConfiguration", "ShoalOptions"] {
       let folder = Self.root.appendingPathComponent("Sources/\(module)")
       let files = try #require(FileManager.default.enumerator(at: folder, includingPropertiesForKeys: nil))
       for case let file as URL in files where file.pathExtension == "swift" {

@@ -25,6 +25,46 @@ struct SQLiteStorageTests {
     #expect(rights == 0o600)
   }
 
+  /// Runs SQL on a file with Python's SQLite, as another program would.
+  private func run(_ sql: String, on name: String) async throws {
+    let script = "import sqlite3, sys; sqlite3.connect(sys.argv[1]).executescript(sys.argv[2])"
+    let result = try await FinishedProgram.run(
+      ["/usr/bin/env", "python3", "-c", script, path(name), sql], environment: ProcessInfo.processInfo.environment)
+    try #require(result.status == 0, "\(result.errors)")
+  }
+
+  @Test("empty, long and binary keys and values come back unchanged")
+  func bytes() throws {
+    defer { try? FileManager.default.removeItem(at: folder) }
+    let all = Array(UInt8.min...UInt8.max)
+    let records: [[UInt8]: [UInt8]] = [[]: [0], [0]: [], [0, 0]: all, all: Array(repeating: 0, count: 2 << 20)]
+    try SQLiteStorage(path: path("entries")).write(records.map { ($0.key, $0.value) })
+    #expect(try SQLiteStorage(path: path("entries")).load() == records)
+  }
+
+  @Test("a write that fails halfway leaves nothing, and the next one works")
+  func rollback() async throws {
+    defer { try? FileManager.default.removeItem(at: folder) }
+    try await run(
+      """
+      CREATE TABLE record (key BLOB PRIMARY KEY, value BLOB NOT NULL CHECK (value != x'66')) WITHOUT ROWID;
+      INSERT INTO record VALUES (x'01', x'02');
+      PRAGMA user_version = 1;
+      """, on: "entries")
+    let storage = SQLiteStorage(path: path("entries"))
+    #expect(throws: SQLiteStorageError.self) { try storage.write([([1], nil), ([2], [3]), ([4], [0x66])]) }
+    try storage.write([([5], [6])])
+    #expect(try storage.load() == [[1]: [2], [5]: [6]])
+  }
+
+  @Test("a file of a later format is refused")
+  func laterFormat() async throws {
+    defer { try? FileManager.default.removeItem(at: folder) }
+    try await run("PRAGMA user_version = 2", on: "entries")
+    let error = #expect(throws: SQLiteStorageError.self) { try SQLiteStorage(path: path("entries")).load() }
+    #expect(error?.reason.contains("a later version") == true)
+  }
+
   @Test("a file that cannot be used is named, with what to do")
   func failures() throws {
     defer { try? FileManager.default.removeItem(at: folder) }

@@ -214,7 +214,7 @@ import Testing
     }
   }
 
-  @Test("SIGHUP while an agent joins does not end it")
+  @Test("SIGHUP while an agent joins does not end it", .enabled(if: hasProc))
   func hangUpWhileJoining() async throws {
     // The agent starts `timeout`, which runs the seed's command. So the parent of `timeout` is the agent.
     let seed = "seed: 'exec:set -- $(cat /proc/$PPID/stat); kill -HUP $4'\n"
@@ -224,7 +224,9 @@ import Testing
     }
   }
 
-  @Test("a program that names seeds inherits no sockets, so that what it leaves running keeps no port")
+  @Test(
+    "a program that names seeds inherits no sockets, so that what it leaves running keeps no port",
+    .enabled(if: hasProc))
   func inheritance() async throws {
     try await withFolder { folder in
       let seed = "seed: 'exec:ls -l /proc/self/fd > \(folder)/files'\n"
@@ -275,3 +277,6 @@ import Testing
     #expect(text.contains(table), "run: shoal config options")
   }
 }
+
+/// Whether the system describes its processes in /proc, which macOS does not.
+private let hasProc = FileManager.default.fileExists(atPath: "/proc/self")

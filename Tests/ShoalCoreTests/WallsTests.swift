@@ -2,7 +2,7 @@ import Testing
 
 /// The walls of the sources: which folder builds on which, who owns what, and how the sources speak.
 ///
-/// `swift test --filter WallsTests` prints the folders with their sizes and what they use.
+/// `make quick ONLY=WallsTests` prints the folders with their sizes and what they use.
 @Suite("Walls of the sources") struct WallsTests {
   /// Each folder uses only those before it.
   private static let folders = [

@@ -25,7 +25,7 @@ import Testing
       var story = StoreStory(plot, seed: seed, isTold: seeds.count == 1)
       story.play()
       successes += story.judge.successes
-      let again = "swift test -c release --disable-testable-imports --filter StoreStoryTests.\(plot)"
+      let again = "make test ONLY=StoreStoryTests.\(plot)"
       #expect(story.judge.faults == [], "SHOAL_STORY_SEED=\(seed) \(again)")
     }
     // A store that answers hardly any call would prove nothing. In a single story, that can be right.

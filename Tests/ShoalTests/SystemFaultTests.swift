@@ -50,8 +50,7 @@ import Testing
 
   @Test("after failures of every system call there is one view", arguments: seeds)
   func campaign(seed: UInt64) async throws {
-    let again: Comment =
-      "SHOAL_FAULT_SEED=\(seed) swift test -c release --disable-testable-imports --filter SystemFaultTests"
+    let again: Comment = "SHOAL_FAULT_SEED=\(seed) make test ONLY=SystemFaultTests"
     let faults = DrawnFaults(seed: seed)
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-faults-\(UUID().uuidString)").path
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)

@@ -15,7 +15,7 @@ struct MessageCommand: ParsableCommand {
       measured in turns. Messages one way are of 100 B, 1 KiB and 64 KiB; requests, which a quick handler answers, replies and broadcasts of 100 B.
       A stalled reader's handler never returns: the figures are what then waits at either end.
 
-      --beside grpc compares with gRPC Swift over TLS instead, which make rivals builds.
+      The handlers run in shoal-bench-tls, a program beside this one. --beside grpc compares with gRPC Swift over TLS instead, which make rivals builds.
       Example: shoal-bench message --rounds 7 --json message.json
       """)
 
@@ -25,16 +25,13 @@ struct MessageCommand: ParsableCommand {
   @Option(help: "For how many seconds each figure is taken.")
   var duration = 1.0
 
-  /// The other system that is measured, in turns with Shoal.
-  package enum Rival: String, ExpressibleByArgument, CaseIterable { case tls, grpc }
-
   @Option(help: "Beside what: handlers of SwiftNIO over TLS (tls), or gRPC Swift (grpc).")
-  var beside = Rival.tls
+  var beside = MessageRival.tls
 
   @OptionGroup var output: Output
 
-  private static let sizes = [100, 1_024, 65_536]
-  private static let inFlights = [1, 64]
+  fileprivate static let sizes = [100, 1_024, 65_536]
+  fileprivate static let inFlights = [1, 64]
   private static let peers = [5, 50]
   private static let smallBytes = 100
 
@@ -45,7 +42,7 @@ struct MessageCommand: ParsableCommand {
   private static let broadcasts = peers.map { Metric("broadcast_\($0)", "s") }
   private static let stalledSender = Metric("stalled_sender_bytes", "B")
   private static let stalledReceiver = Metric("stalled_receiver_bytes", "B")
-  private static func metrics(beside rival: Rival) -> [Metric] {
+  private static func metrics(beside rival: MessageRival) -> [Metric] {
     shared + shared.map { Metric("\(rival)_\($0.name)", $0.unit) }
       + shared.map { Metric("\($0.name)_over_\(rival)", "1") }
       + broadcasts + [stalledSender, stalledReceiver]
@@ -63,11 +60,10 @@ struct MessageCommand: ParsableCommand {
     try output.finish(report, metrics: Self.metrics(beside: beside))
   }
 
-  static func measure(rounds: Int, seconds: Double, beside rival: Rival) throws -> Report {
+  static func measure(rounds: Int, seconds: Double, beside rival: MessageRival) throws -> Report {
     var samples = Samples()
-    let tls = try TLSExchange()
-    defer { tls.end() }
-    func other() throws -> [Double] { rival == .tls ? try tls.exchanges(seconds) : try askGRPC(seconds) }
+    try rival.requireProgram()
+    func other() throws -> [Double] { try rival.measure(shared.count, seconds: seconds) }
     try stall(&samples)
     let cluster = try messageCluster(2)
     defer { cluster.end() }
@@ -95,36 +91,11 @@ struct MessageCommand: ParsableCommand {
       runs: rounds, figures: metrics(beside: rival).map { ($0, samples.figures(of: $0)) })
   }
 
-  /// Measures the metrics of `shared` with gRPC Swift, in a process of its own.
-  private static func askGRPC(_ seconds: Double) throws -> [Double] {
-    let program = ".build/rivals/grpc-exchange"
-    guard FileManager.default.isExecutableFile(atPath: program) else {
-      throw StepFailure("'\(program)' is not there: 'make rivals' builds it.")
-    }
-    let child = try ChildProcess.run(
-      program, [Text.plain(seconds), TLSExchange.certificate, TLSExchange.key], label: "gRPC Swift")
-    guard let values = try? JSONDecoder().decode([Double].self, from: child.output), values.count == shared.count else {
-      throw StepFailure("'\(program)' has failed: \(child.errors)")
-    }
-    return values
-  }
-
   /// Starts members, and waits until they see each other.
   private static func messageCluster(_ count: Int) throws -> RealCluster {
     let cluster = try RealCluster(ClusterPlan(nodes: count), seed: 1, isForMessages: true)
     try cluster.startForMessages()
     return cluster
-  }
-
-  /// Measures the metrics listed in `shared`, and returns their values in that order.
-  fileprivate static func values(
-    oneWay: (Int) throws -> [Double], requests: (_ inFlight: Int, _ end: UInt64) throws -> [Double], _ seconds: Double
-  ) throws -> [Double] {
-    try sizes.flatMap(oneWay)
-      + inFlights.flatMap { inFlight in
-        let figures = Figures(of: try requests(inFlight, Machine.now + UInt64(seconds * 1e9)), unit: "s")
-        return [figures.p50 ?? 0, figures.p99 ?? 0]
-      }
   }
 
   /// Messages that arrive in a second, and the CPU time that one message costs both ends. If no message arrives in that
@@ -168,21 +139,6 @@ package func measureMessages(rounds: Int, seconds: Double) throws -> Report {
   try MessageCommand.measure(rounds: rounds, seconds: seconds, beside: .tls)
 }
 
-extension TLSExchange {
-  fileprivate func exchanges(_ seconds: Double) throws -> [Double] {
-    try MessageCommand.values(
-      oneWay: { bytes in
-        let (tally, flag) = (Counter(), Counter())
-        var values: [Double] = []
-        try flood(bytes: bytes, tally: tally, until: flag) {
-          values = MessageCommand.throughput(tally, seconds)
-          flag.add()
-        }
-        return values
-      }, requests: { try requests(inFlight: $0, bytes: 100, until: $1) }, seconds)
-  }
-}
-
 extension RealCluster {
   fileprivate func startForMessages() throws {
     _ = try converge(over: .zero, limit: .zero)
@@ -192,10 +148,14 @@ extension RealCluster {
     }
   }
 
+  /// Measures the metrics that rivals have too, and returns their values in the order of `MessageCommand.shared`.
   fileprivate func exchanges(_ seconds: Double) throws -> [Double] {
-    try MessageCommand.values(
-      oneWay: { try oneWay(bytes: $0, seconds) }, requests: { try requests(inFlight: $0, bytes: 100, until: $1) },
-      seconds)
+    try MessageCommand.sizes.flatMap { try oneWay(bytes: $0, seconds) }
+      + MessageCommand.inFlights.flatMap { inFlight in
+        let times = try requests(inFlight: inFlight, bytes: 100, until: Machine.now + UInt64(seconds * 1e9))
+        let figures = Figures(of: times, unit: "s")
+        return [figures.p50 ?? 0, figures.p99 ?? 0]
+      }
   }
 
   /// Sends messages from one task of the first member to the second, as fast as they are taken.

@@ -30,7 +30,7 @@ final class Publisher: Sendable {
   }
 
   fileprivate struct WeakMailbox: Sendable {
-    weak let mailbox: Mailbox?
+    weak var mailbox: Mailbox?
   }
 
   private let state = Mutex(State())

@@ -19,7 +19,7 @@ package final class JobCalls: Sendable {
   private static let deskLimit = 16
 
   private struct Desk: Sendable {
-    weak let desk: JobDesk<JSONValue>?
+    weak var desk: JobDesk<JSONValue>?
     /// Keeps `desk` in memory for a while after its last use.
     let keeper: Task<Void, Never>
   }

@@ -23,7 +23,7 @@ package final class MessageListeners: Sendable {
   }
 
   private struct Listener: Sendable {
-    weak let queue: (any MessageQueue)?
+    weak var queue: (any MessageQueue)?
     let interests: Set<Interest>
   }
 

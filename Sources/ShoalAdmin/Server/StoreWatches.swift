@@ -9,7 +9,7 @@ package final class StoreWatches: Sendable {
   private static let limit = 16
 
   private struct WeakWatch: Sendable {
-    weak let watch: StoreWatch?
+    weak var watch: StoreWatch?
   }
 
   private struct State {

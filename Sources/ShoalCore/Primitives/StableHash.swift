@@ -22,8 +22,7 @@ package enum StableHash {
 
   package static func hash(of bytes: [UInt8]) -> UInt64 { hash(of: bytes.rawSpan) }
 
-  // Hashes a part of an array. Safe: single bytes have no padding, so all memory that is read is initialised.
-  package static func hash(of bytes: ArraySlice<UInt8>) -> UInt64 { hash(of: unsafe bytes.span.bytes) }
+  package static func hash(of bytes: ArraySlice<UInt8>) -> UInt64 { hash(of: bytes.rawSpan) }
 
   /// Hashes bytes, eight at a time, and then their number.
   package static func hash(of bytes: RawSpan) -> UInt64 {

@@ -145,8 +145,24 @@ extension [UInt8] {
   package var rawSpan: RawSpan {
     @_lifetime(borrow self)
     get {
-      // Safe: single bytes have no padding, and the compiler forbids changes to the array while the view exists.
-      unsafe span.bytes
+      // The array's own span needs macOS 26. Safe: an array of bytes keeps its storage in place, and the compiler
+      // forbids changes to the array while the view exists.
+      let buffer = unsafe withUnsafeBytes { unsafe $0 }
+      let view = unsafe RawSpan(_unsafeBytes: buffer)
+      return unsafe _overrideLifetime(view, borrowing: self)
+    }
+  }
+}
+
+extension ArraySlice<UInt8> {
+  /// A view of these bytes, for as long as the slice is not changed.
+  package var rawSpan: RawSpan {
+    @_lifetime(borrow self)
+    get {
+      // Safe: a slice keeps its storage in place, and the compiler forbids changes to it while the view exists.
+      let buffer = unsafe withUnsafeBytes { unsafe $0 }
+      let view = unsafe RawSpan(_unsafeBytes: buffer)
+      return unsafe _overrideLifetime(view, borrowing: self)
     }
   }
 }

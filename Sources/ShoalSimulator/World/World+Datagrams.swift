@@ -31,7 +31,7 @@ extension World {
     let size = plaintext.count + SealedDatagram.overhead
     if scratch.count < size { scratch = [UInt8](repeating: 0, count: size) }
     let count = unsafe scratch.withUnsafeMutableBytes { buffer in
-      unsafe node.sealed?.seal(plaintext.span.bytes, for: transmit.receiver, into: buffer) ?? 0
+      unsafe node.sealed?.seal(plaintext.rawSpan, for: transmit.receiver, into: buffer) ?? 0
     }
     guard count > 0 else { return }
     noteSealed(scratch[..<count], by: node)

@@ -15,7 +15,7 @@ extension World {
       return
     }
     var output: [UInt8] = []
-    if unsafe end.stream.write(frame.span.bytes, into: &output) {
+    if end.stream.write(frame.rawSpan, into: &output) {
       sendSegment(.bytes, output[...], on: link, toDialer: !isDialer)
     }
   }

@@ -100,6 +100,6 @@ struct RecordInternerTests {
 extension Record {
   /// Whether both are one and the same piece of memory.
   fileprivate func isSameMemory(as other: Record) -> Bool {
-    body.span.isIdentical(to: other.body.span)
+    body.rawSpan.isIdentical(to: other.body.rawSpan)
   }
 }

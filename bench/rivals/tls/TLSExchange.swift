@@ -1,4 +1,3 @@
-import Foundation
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -10,11 +9,12 @@ struct TLSExchange {
   private let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
   private let (server, client): (NIOSSLContext, NIOSSLContext)
 
-  init() throws {
-    let certificate = try NIOSSLCertificate(bytes: Array(Self.certificate.utf8), format: .pem)
+  /// Takes the server's certificate and private key as PEM.
+  init(certificate: String, key: String) throws {
+    let certificate = try NIOSSLCertificate(bytes: Array(certificate.utf8), format: .pem)
     var configuration = TLSConfiguration.makeServerConfiguration(
       certificateChain: [.certificate(certificate)],
-      privateKey: .privateKey(try NIOSSLPrivateKey(bytes: Array(Self.key.utf8), format: .pem)))
+      privateKey: .privateKey(try NIOSSLPrivateKey(bytes: Array(key.utf8), format: .pem)))
     configuration.minimumTLSVersion = .tlsv13
     server = try NIOSSLContext(configuration: configuration)
     var asking = TLSConfiguration.makeClientConfiguration()
@@ -62,7 +62,7 @@ struct TLSExchange {
     let listener = try ServerBootstrap(group: loops[1]).childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
       .childChannelInitializer(initializer({ [server = self.server] in NIOSSLServerHandler(context: server) }, server))
       .bind(host: "127.0.0.1", port: 0).wait()
-    guard let address = listener.localAddress else { throw StepFailure("A listening socket has no address.") }
+    guard let address = listener.localAddress else { throw ChannelError.unknownLocalAddress }
     let connection = try ClientBootstrap(group: loops[0]).channelOption(.tcpOption(.tcp_nodelay), value: 1)
       .channelInitializer(
         initializer(
@@ -167,40 +167,16 @@ private final class Asker: ChannelInboundHandler {
   }
 
   private func ask(_ context: ChannelHandlerContext) {
-    starts.append(Machine.now)
+    starts.append(now)
     context.answer(message)
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    times.append(Double(Machine.now - starts[times.count]) / 1e9)
-    if Machine.now < end { ask(context) }
+    times.append(Double(now - starts[times.count]) / 1e9)
+    if now < end { ask(context) }
     if times.count == starts.count { promise.succeed(times) }
   }
 
   func channelReadComplete(context: ChannelHandlerContext) { context.flush() }
   func errorCaught(context: ChannelHandlerContext, error: any Error) { promise.fail(error) }
-}
-
-extension TLSExchange {
-  /// A certificate for this comparison alone, which never leaves the machine.
-  static let certificate = """
-    -----BEGIN CERTIFICATE-----
-    MIIBgDCCASWgAwIBAgIUfS+6CU5Lf1vN3KvD8Y5T8mLNxDcwCgYIKoZIzj0EAwIw
-    FDESMBAGA1UEAwwJbG9jYWxob3N0MCAXDTI2MTIyMTEwMjEwN1oYDzIxMjYxMTI3
-    MTAyMTA3WjAUMRIwEAYDVQQDDAlsb2NhbGhvc3QwWTATBgcqhkjOPQIBBggqhkjO
-    PQMBBwNCAARZBQh5h7dYOYVgO0o7XCwAkPQ22mjXFPEz6XJlzWNlP81hruguwaB3
-    TXR2Z97eRoLm2CmIF1uBmvF5qaXn0hr1o1MwUTAdBgNVHQ4EFgQUl6mj+XOCRz5b
-    LAboSE6Jg/78aGQwHwYDVR0jBBgwFoAUl6mj+XOCRz5bLAboSE6Jg/78aGQwDwYD
-    VR0TAQH/BAUwAwEB/zAKBggqhkjOPQQDAgNJADBGAiEA+2hoRjLAiWEnXYzVwiic
-    bIBrvRdUxVMHF/rDTjy4SigCIQCkLFn9wLxResgn30ZbeB+fj6JopE2px8isSlyd
-    4RI6Ew==
-    -----END CERTIFICATE-----
-    """
-  static let key = """
-    -----BEGIN PRIVATE KEY-----
-    MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQg4GCVG/ClLdxktKAm
-    vgRjU7oqcs2rpLwY1kW2fotFa+ahRANCAARZBQh5h7dYOYVgO0o7XCwAkPQ22mjX
-    FPEz6XJlzWNlP81hruguwaB3TXR2Z97eRoLm2CmIF1uBmvF5qaXn0hr1
-    -----END PRIVATE KEY-----
-    """
 }

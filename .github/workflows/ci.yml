@@ -1,0 +1,64 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  linux:
+    name: Debian, ${{ matrix.swift }} Swift
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          # Formatters and warnings differ between releases of Swift, so only the newest one runs `make check`.
+          - { swift: oldest, image: "swift:6.2.0-bookworm", command: make demo embedding test }
+          - { swift: newest, image: "swift:bookworm", command: .ci/run }
+    container:
+      image: ${{ matrix.image }}
+      # The field tests make network namespaces.
+      options: --privileged
+    steps:
+      - run: apt-get update && apt-get install --yes make git
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the last release is built from the history
+      - run: git config --global --add safe.directory '*'
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/shoal
+          key: last-release-${{ matrix.image }}-${{ hashFiles('Makefile', '.ci/api') }}
+      - run: ${{ matrix.command }}
+
+  macos:
+    name: ${{ matrix.runner }}, ${{ matrix.swift }} Swift
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { swift: oldest, runner: macos-15, xcode: Xcode_26.0.1 }
+          - { swift: newest, runner: macos-26, xcode: Xcode }
+    env:
+      DEVELOPER_DIR: /Applications/${{ matrix.xcode }}.app/Contents/Developer
+    steps:
+      - uses: actions/checkout@v5
+      - run: brew install libsodium pkg-config
+      - run: make demo embedding test
+
+  workflow:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+      - uses: docker://rhysd/actionlint:1.7.7
