@@ -34,8 +34,8 @@ ARGS ?=
 ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent shoal-bench build example quick test field upgrade allocations embedding sim campaign baseline
-.PHONY: bench bench-full goals ablation rivals format lint check package docs clean
+.PHONY: help demo demo-agent agent shoal-bench build example quick test field upgrade allocations embedding sim campaign scenarios baseline
+.PHONY: bench bench-full goals ablation rivals format lint check spare-time package docs clean
 
 help: ## List the targets.
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r target text; do \
@@ -74,7 +74,7 @@ quick: ## After an edit: the tests of ShoalCore, or of another module or suite: 
 	@.ci/install
 	@.ci/quick '$(or $(ONLY),ShoalCore)'
 
-test: build ## All tests; ONLY=NAME selects some. Installs what is missing.
+test: build ## All tests but the long searches; ONLY=NAME selects some. Installs what is missing.
 	@.ci/install-field
 ifneq ($(ONLY),)
 	@.ci/test $(TEST) -- --filter '$(ONLY)'
@@ -92,6 +92,7 @@ field: build ## What breaks on real machines: agents in network namespaces, with
 
 # The release whose members may be in one cluster with this one's.
 LAST_RELEASE := eeba5ad4
+HAS_LAST_RELEASE = $(shell git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
 
 upgrade: export SHOAL_LAST_RELEASE = $(CURDIR)/.build/last-release/shoal
 upgrade: build ## Build the last release from the history, compare what users see, and update five agents to this one and back.
@@ -115,7 +116,11 @@ ifdef NODES
 	.build/release/shoal-bench detect --nodes $(NODES) --seed $(SEED) --runs 1
 endif
 
-campaign: shoal-bench ## New stories each time, checked: SEEDS of a minute, and STORIES of 150 s with stores on disk: make campaign SEEDS=100 STORIES=300
+campaign: build ## The long searches: new scenarios each time, and all seeds of the tests: make campaign SEEDS=100 STORIES=300
+	$(MAKE) scenarios FIRST=$(FIRST)
+	SHOAL_LONG_SEARCH=1 SHOAL_STORY_SEED=1-60 $(TEST) --filter '^ShoalSimulatorTests\.|StoreStoryTests'
+
+scenarios: shoal-bench ## New scenarios, checked: SEEDS of a minute, and STORIES of 150 s with stores on disk.
 	.build/release/shoal-bench campaign --seeds $(SEEDS) --seed $(FIRST)
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --ticks 1500 --stores
 
@@ -150,16 +155,21 @@ lint: ## Fail on code that is not formatted as .swift-format says, or needs a la
 
 # Warnings are errors here and nowhere else; the variable is the same for all steps, so that there is one build.
 check: export SHOAL_WARNINGS_AS_ERRORS := 1
-check: ## What continuous integration runs: lint, build, tests, simulator, demo, the update from the last release, packages.
+check: ## What continuous integration runs: lint, demos, simulator, tests, embedding, the update from the last release, packages.
 	$(MAKE) lint
-	$(MAKE) build
-	$(MAKE) campaign SEEDS=30 FIRST=1
-	$(MAKE) sim
 	$(MAKE) demo
-	$(MAKE) test
-	@if git cat-file -e "$(LAST_RELEASE)^{commit}"; then $(MAKE) upgrade; \
-		else echo "check: this clone has no commit $(LAST_RELEASE), so no update from it was tried" >&2; fi
+	$(MAKE) build
+	$(MAKE) scenarios SEEDS=30 STORIES=10 FIRST=1
+	$(MAKE) sim
+	$(MAKE) demo-agent
+	.ci/beside '$(MAKE) spare-time' '$(MAKE) test'
+	$(if $(HAS_LAST_RELEASE),$(MAKE) upgrade,@echo "check: this clone has no commit $(LAST_RELEASE), so no update from it was tried" >&2)
 	$(MAKE) package
+
+# Builds that run beside the tests, at the lowest priority: tests with sockets leave the processors idle much of the time.
+spare-time:
+	.ci/try-embedding
+	$(if $(HAS_LAST_RELEASE),.ci/build-release $(LAST_RELEASE) .build/last-release)
 
 package: build ## Write a Debian package, an image for containers and the program alone to .build/packages, and try them.
 	.ci/package .build/release

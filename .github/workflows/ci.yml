@@ -34,10 +34,11 @@ jobs:
         with:
           fetch-depth: 0 # the last release is built from the history
       - run: git config --global --add safe.directory '*'
+      - run: swift --version > swift-version.log
       - uses: actions/cache@v4
         with:
           path: ~/.cache/shoal
-          key: last-release-${{ matrix.image }}-${{ hashFiles('Makefile', '.ci/api') }}
+          key: last-release-${{ hashFiles('Makefile', '.ci/api', 'swift-version.log') }}
       - run: ${{ matrix.command }}
 
   macos:

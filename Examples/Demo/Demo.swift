@@ -26,7 +26,7 @@ struct Demo {
 
   private static func play(_ cluster: DemoCluster) async throws {
     let names = ["a", "b", "c", "d", "e"]
-    print("1. Five processes join through one seed, on encrypted UDP and TCP")
+    say("1. Five processes join through one seed, on encrypted UDP and TCP")
     let started = ContinuousClock.now
     try cluster.start("a", seeds: [])
     try await cluster.wait(for: "a listens") { _ in true }
@@ -34,35 +34,38 @@ struct Demo {
     for name in names.dropFirst() { try cluster.start(name, seeds: [seed]) }
     let joined = try await cluster.wait(for: "all five see each other") { $0.alive == names }
     for name in names {
-      print("   \(name)  \(cluster.address(of: name))  pid \(cluster.pid(of: name))\(name == "a" ? "  the seed" : "")")
+      say("   \(name)  \(cluster.address(of: name))  pid \(cluster.pid(of: name))\(name == "a" ? "  the seed" : "")")
     }
-    print("   all five see each other \(milliseconds(from: started, to: joined)) after the first start")
+    say("   all five see each other \(milliseconds(from: started, to: joined)) after the first start")
 
-    print("\n2. They elect a coordinator")
+    say("\n2. They elect a coordinator")
     let elected = try await cluster.wait(for: "all follow the oldest member, a") { $0.coordinator == "a" }
-    print("   all follow a, the oldest member, \(milliseconds(from: started, to: elected)) after the first start")
+    say("   all follow a, the oldest member, \(milliseconds(from: started, to: elected)) after the first start")
 
-    print("\n3. e broadcasts \"hello\"")
+    say("\n3. e broadcasts \"hello\"")
     let sent = ContinuousClock.now
     try cluster.broadcast("hello", from: "e")
     let delivered = try await cluster.wait(for: "all have the message, and have acknowledged it") {
       $0.name == "e" ? $0.acknowledged == "hello" : $0.received == "hello"
     }
-    print("   a, b, c and d have received and acknowledged it after \(milliseconds(from: sent, to: delivered))")
+    say("   a, b, c and d have received and acknowledged it after \(milliseconds(from: sent, to: delivered))")
 
-    print("\n4. kill -9 \(cluster.pid(of: "a")): the coordinator dies")
+    say("\n4. kill -9 \(cluster.pid(of: "a")): the coordinator dies")
     let killed = ContinuousClock.now
     cluster.kill("a")
     let detected = try await cluster.wait(for: "all know that a is dead") { $0.dead == ["a"] }
-    print("   b, c, d and e know that a is dead after \(milliseconds(from: killed, to: detected))")
+    say("   b, c, d and e know that a is dead after \(milliseconds(from: killed, to: detected))")
     let failedOver = try await cluster.wait(for: "all follow one successor") {
       $0.coordinator != "a" && $0.coordinator == cluster.coordinator
     }
-    print("   failover: all follow \(cluster.coordinator) after \(milliseconds(from: killed, to: failedOver))")
+    say("   failover: all follow \(cluster.coordinator) after \(milliseconds(from: killed, to: failedOver))")
 
     try await cluster.leave()
-    print("\nThe other four have left gracefully. Examples/Demo/DemoMember.swift is what each of them ran.")
+    say("\nThe other four have left gracefully. Examples/Demo/DemoMember.swift is what each of them ran.")
   }
+
+  /// Prints a line at once, also into a pipe.
+  private static func say(_ line: String) { try? FileHandle.standardOutput.write(contentsOf: Data("\(line)\n".utf8)) }
 
   private static func milliseconds(from start: ContinuousClock.Instant, to end: ContinuousClock.Instant) -> String {
     "\(Int(((end - start) / .milliseconds(1)).rounded(.up))) ms"

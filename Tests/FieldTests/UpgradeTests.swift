@@ -70,7 +70,7 @@ extension FieldTests {
       }
     }
 
-    @Test("agents with --compress compress long entries for each other, but not for an agent of the last release without it")
+    @Test("agents with --compress compress long entries for each other, but not for an earlier agent without it")
     func compression() async throws {
       let former = try #require(BuiltPrograms.lastRelease)
       try await FieldNetwork.run { network in

@@ -4,18 +4,19 @@ import Testing
 /// Random stories of a store, in which no answer may contradict another one.
 ///
 /// SHOAL_STORY_SEED plays another story instead, and prints what happens. `SHOAL_STORY_SEED=1-5000` plays 5,000 stories.
+/// `make campaign` plays 60 of each kind.
 @Suite struct StoreStoryTests {
   @Test("changes stay and additions count once when a member dies")
-  func oneDeath() { play(.oneDeath, count: 60) }
+  func oneDeath() { play(.oneDeath, count: 20) }
 
   @Test("changes stay and additions count once when power fails, even if a machine does not return")
-  func powerLosses() { play(.powerLosses, count: 60) }
+  func powerLosses() { play(.powerLosses, count: 20) }
 
   @Test("changes stay and additions count once while a member runs an earlier release")
-  func earlierRelease() { play(.earlierRelease, count: 15) }
+  func earlierRelease() { play(.earlierRelease, count: 5) }
 
   @Test("changes stay and additions count once without a quorum")
-  func noQuorum() { play(.noQuorum, count: 60) }
+  func noQuorum() { play(.noQuorum, count: 20) }
 
   /// - Parameter count: how many stories are played unless SHOAL_STORY_SEED names others.
   private func play(_ plot: StoreStory.Plot, count: UInt64) {

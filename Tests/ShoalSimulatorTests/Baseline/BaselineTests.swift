@@ -13,13 +13,15 @@ struct BaselineTests {
   private static let isWriting = ProcessInfo.processInfo.environment["SHOAL_WRITE_BASELINE"] != nil
 
   /// Compares lines with those of a file, or writes them there.
-  private static func compare(_ lines: [String], with file: String) throws {
+  ///
+  /// - Parameter isWhole: whether the lines are all of the file, or only its beginning.
+  private static func compare(_ lines: [String], with file: String, isWhole: Bool = true) throws {
     let url = folder.appendingPathComponent(file)
     if isWriting { return try Data((lines.joined(separator: "\n") + "\n").utf8).write(to: url) }
     let known = try String(contentsOf: url, encoding: .utf8).split(separator: "\n", omittingEmptySubsequences: false)
       .dropLast().map(String.init)
     let changed = zip(lines, known).filter { $0 != $1 }
-    #expect(lines.count == known.count)
+    #expect(isWhole ? lines.count == known.count : lines.count < known.count)
     #expect(
       changed.isEmpty,
       """
@@ -37,12 +39,13 @@ struct BaselineTests {
     return outcomes.withLock { $0 }
   }
 
-  @Test("500 drawn stories, with quorums, messages and classic timings among them, have the traces that they had")
+  @Test("random scenarios, with quorums, messages and classic timings among them, have the traces that they had")
   func traces() throws {
-    let sorted = Self.play(1..<501).sorted { $0.seed < $1.seed }
+    let isWhole = Self.isWriting || LongSearch.isOn
+    let sorted = Self.play(1..<(isWhole ? 501 : 61)).sorted { $0.seed < $1.seed }
     let traces = sorted.map { "\($0.seed) \(String($0.traceHash, radix: 16)) \($0.eventsHandled)" }
     let counts = sorted.reduce(FaultCounts()) { $0 + $1.faults }.all.map { "\($0.name): \($0.count)" }
-    try Self.compare(traces + counts, with: "traces.txt")
+    try Self.compare(isWhole ? traces + counts : traces, with: "traces.txt", isWhole: isWhole)
   }
 
   @Test("a thousand nodes that join, and lose one, have the trace that they had")

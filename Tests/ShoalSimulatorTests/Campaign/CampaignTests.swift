@@ -3,7 +3,7 @@ import ShoalSimulator
 import Testing
 
 @Suite struct CampaignTests {
-  @Test("a campaign breaks no invariant, and its faults really happen")
+  @Test("a campaign breaks no invariant, and its faults really happen", .enabled(if: LongSearch.isOn))
   func campaign() {
     let report = Campaign(firstSeed: 1, count: 80, ticks: 300, jobs: 2).run()
     for failure in report.failures {

@@ -50,7 +50,9 @@ import Testing
 
   @Test("the same seeds break nothing without a bug")
   func sound() {
-    for seed in UInt64(1)...16 { #expect(Scenario(seed: seed).run().violations.isEmpty, "seed \(seed)") }
+    for seed in UInt64(1)...LongSearch.seeds(4, long: 16) {
+      #expect(Scenario(seed: seed).run().violations.isEmpty, "seed \(seed)")
+    }
     for seed in UInt64(1)...2 { #expect(Self.frozenCoordinator(seed).run().violations.isEmpty, "seed \(seed)") }
   }
 }

@@ -45,7 +45,7 @@ struct PlacementLedgerTests {
   func found(bug: PlacementBug?) {
     // Near the first seed that shows the bug.
     let first: UInt64 = bug == .needsNoPermission ? 50 : 1
-    let isFound = (first..<first + (bug == nil ? 15 : 40)).contains { seed in
+    let isFound = (first..<first + (bug == nil ? LongSearch.seeds(4, long: 15) : 40)).contains { seed in
       Self.scenario(seed).run(breaking: bug.map { .placement($0) }).violations.contains {
         $0.invariant == .placementHolds || $0.invariant == .storesAgree
       }
@@ -83,7 +83,7 @@ struct PlacementLedgerTests {
   func silentMembers(bug: PlacementBug?) {
     // Near the first seed that shows the bug.
     let first: UInt64 = bug == .ownsWhatNobodyOwns ? 34 : 14
-    let isFound = (first..<first + (bug == nil ? 5 : 60)).contains { seed in
+    let isFound = (first..<first + (bug == nil ? LongSearch.seeds(2, long: 5) : 60)).contains { seed in
       Self.silences(seed).check(breaking: bug.map { .placement($0) }).violations.contains {
         $0.invariant == .storesAgree
       }
