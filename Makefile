@@ -18,6 +18,7 @@ VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.'
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
 SERIAL = $(if $(findstring Swift version 6.2,$(shell swift --version 2>&1)),--no-parallel)
+PACKAGE := .ci/package .build/release && .ci/try-packages
 SOURCES := Package.swift Sources Tests bench Examples
 
 NODES ?=
@@ -163,8 +164,7 @@ check: ## What continuous integration runs: lint, demos, simulator, tests, embed
 	$(MAKE) sim
 	$(MAKE) demo-agent
 	.ci/beside '$(MAKE) spare-time' '$(MAKE) test'
-	$(if $(HAS_LAST_RELEASE),$(MAKE) upgrade,@echo "check: this clone has no commit $(LAST_RELEASE), so no update from it was tried" >&2)
-	$(MAKE) package
+	.ci/beside '$(PACKAGE)' '$(if $(HAS_LAST_RELEASE),$(MAKE) upgrade,echo "check: this clone has no commit $(LAST_RELEASE), so no update from it was tried" >&2)'
 
 # Builds that run beside the tests, at the lowest priority: tests with sockets leave the processors idle much of the time.
 spare-time:
@@ -172,8 +172,7 @@ spare-time:
 	$(if $(HAS_LAST_RELEASE),.ci/build-release $(LAST_RELEASE) .build/last-release)
 
 package: build ## Write a Debian package, an image for containers and the program alone to .build/packages, and try them.
-	.ci/package .build/release
-	.ci/try-packages
+	$(PACKAGE)
 
 docs: build ## One site of all pages and symbols, in .build/docs.
 	.ci/docs
