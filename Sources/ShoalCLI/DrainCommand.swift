@@ -7,9 +7,9 @@ struct DrainCommand: AsyncParsableCommand {
     commandName: "drain",
     abstract: "Prepare a member for maintenance: it gives its work to others.",
     discussion: """
-      It stops coordinating, gives its partitions away, and is sent no new work. If it coordinates, its reign goes on until its \
-      last fencing token has been returned, or the timeout has passed; the command waits for that. Without a name it is about \
-      the agent that is asked. Needs that agent's token.
+      It stops coordinating, gives its partitions and its vote away, and is sent no new work. If it coordinates, its reign goes on \
+      until its last fencing token has been returned, or the timeout has passed. The command waits for all that, and ends with \
+      status 1 when nothing has moved for a minute. Without a name it is about the agent that is asked. Needs that agent's token.
 
         shoal drain --timeout 60
         shoal drain db-2
@@ -34,21 +34,58 @@ struct DrainCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    if let node { return try await agent.drain(node, timeout: timeout, json: json) }
-    var report = try await agent.ask("to drain", timeout: .seconds(15)) { client in
-      try await client.drain(timeout: timeout)
-    }
     let client = try agent.client()
-    // Waits until the agent has stopped coordinating, or until an operator ends the drain.
-    while report.draining, report.coordinating {
+    guard let node else {
+      let first = try await agent.ask("to drain", timeout: .seconds(15)) { try await $0.drain(timeout: timeout) }
+      return try await follow(first) { try await client.drainProgress() }
+    }
+    let first = try await agent.ask("to drain \(node)", timeout: .seconds(15)) {
+      try await $0.drain(node, timeout: timeout)
+    }
+    var isKnown = false
+    try await follow(first) {
+      // The agent learns by gossip that the member drains, which may take a moment.
+      let report = try await client.drainProgress(of: node)
+      isKnown = isKnown || report.draining
+      return isKnown ? report : first
+    }
+  }
+
+  /// Time without progress after which the command stops waiting for a handover.
+  private static let patience = Duration.seconds(60)
+
+  /// Shows progress until the member has handed over its work, or until an operator ends the drain.
+  private func follow<Report: DrainState>(_ first: Report, next: () async throws -> Report) async throws {
+    var (report, movedAt) = (first, ContinuousClock.now)
+    while report.draining, report.coordinating || report.handover?.pending == true && .now < movedAt + Self.patience {
       StandardError.progress(report.sentence)
       try await Task.sleep(for: .milliseconds(200))
-      report = try await client.drainProgress()
+      let later = try await next()
+      if later.coordinating || later.handover != report.handover { movedAt = .now }
+      report = later
     }
     StandardError.clear()
     try StandardOutput.say(json ? try jsonText(report) : report.sentence)
     guard report.draining else { throw CommandFailure("\(report.name) was undrained meanwhile.") }
+    guard report.handover?.pending != true else {
+      throw CommandFailure("Nothing has moved for a minute. The drain goes on; \"shoal status\" says what is wrong.")
+    }
   }
+}
+
+/// How far the drain of the asked agent or of another member has come.
+private protocol DrainState: Codable {
+  var name: String { get }
+  var draining: Bool { get }
+  var coordinating: Bool { get }
+  var handover: HandoverReport? { get }
+  var sentence: String { get }
+}
+
+extension DrainReport: DrainState {}
+
+extension RemoteDrainReport: DrainState {
+  fileprivate var coordinating: Bool { false }
 }
 
 struct UndrainCommand: AsyncParsableCommand {
@@ -71,21 +108,13 @@ struct UndrainCommand: AsyncParsableCommand {
   var json = false
 
   func run() async throws {
-    if let node { return try await agent.drain(node, timeout: nil, json: json) }
+    if let node {
+      let report = try await agent.ask("to undrain \(node)", timeout: .seconds(15)) {
+        try await $0.drain(node, timeout: nil)
+      }
+      return try StandardOutput.say(json ? try jsonText(report) : report.sentence)
+    }
     let report = try await agent.ask("to undrain", timeout: .seconds(15)) { client in try await client.undrain() }
     try StandardOutput.say(json ? try jsonText(report) : report.sentence)
-  }
-}
-
-extension AdminOptions {
-  /// Drains another member, or ends its drain if there is no timeout.
-  fileprivate func drain(_ node: String, timeout: Double?, json: Bool) async throws {
-    let report = try await ask("to \(timeout == nil ? "undrain" : "drain") \(node)", timeout: .seconds(15)) { client in
-      try await client.drain(node, timeout: timeout)
-    }
-    try StandardOutput.say(
-      json
-        ? try jsonText(report) : "\(report.name) \(report.draining ? "is draining" : "takes part in everything again")."
-    )
   }
 }

@@ -23,6 +23,7 @@ struct ShoalCommand: AsyncParsableCommand {
       WhyCommand.self, MetadataCommand.self, CoordinatorCommand.self, PlacementCommand.self, ActorsCommand.self,
       EntriesCommand.self, GetCommand.self, SetCommand.self, RemoveCommand.self, LockCommand.self, OnceCommand.self,
       TagsCommand.self, ReloadCommand.self, ConfigCommand.self, DrainCommand.self, UndrainCommand.self,
+      RecoverCommand.self,
       AbdicateCommand.self, ElectCommand.self, EvictCommand.self,
       SendCommand.self, BroadcastCommand.self, ListenCommand.self, PingCommand.self, LeaveCommand.self,
       KeygenCommand.self, KeysCommand.self, VersionCommand.self,

@@ -47,6 +47,7 @@ extension MemberOptions {
       placement.copies = copies
       placement.partitions = partitions ?? placement.partitions
       placement.storeMemoryLimit = storeLimit.map { $0 << 20 }
+      if let lostPartitionWait { placement.lostPartitionWait = Double(lostPartitionWait).map { .seconds($0) } }
       configuration.placement = placement
     }
     if let storeFile {

@@ -80,6 +80,12 @@ package struct MemberOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
+      "With --store-file: seconds for which a partition waits when all agents with its entries are away, before it restarts without them. With the value never, only an operator restarts it. Default 3600.",
+      valueName: "seconds"))
+  package var lostPartitionWait: String?
+
+  @Option(
+    help: ArgumentHelp(
       "With --copies: number of partitions for keys. It never changes in a cluster. Default 256.",
       valueName: "number"))
   package var partitions: Int?
@@ -124,6 +130,13 @@ package struct MemberOptions: ParsableArguments {
     if storeFile?.isEmpty == true { throw ValidationError("--store-file is empty; name a file.") }
     if let storeFile, storeFile == coordination.stateFile {
       throw ValidationError("--state and --store-file are both \(storeFile); give each a file of its own.")
+    }
+    if let lostPartitionWait {
+      if storeFile == nil { throw ValidationError("--lost-partition-wait does nothing without --store-file.") }
+      guard lostPartitionWait == "never" || (0...31_536_000).contains(Double(lostPartitionWait) ?? -1) else {
+        throw ValidationError(
+          "--lost-partition-wait is \(lostPartitionWait), but must be 0 to 31536000 seconds, or never.")
+      }
     }
     if storeLimit != nil, copies == nil { throw ValidationError("--store-limit does nothing without --copies.") }
     if let storeLimit, !(1...1_048_576).contains(storeLimit) {

@@ -206,50 +206,30 @@ import Testing
     #expect(table.run(for: .seconds(3)) { $0.isDone(call) } != nil)
   }
 
-  @Test("an owner that reaches a majority of the copies, but not most voters, answers no change")
-  func fewVoters() {
+  @Test("a copy that lags behind answers nothing as the owner until it has heard from a former holder")
+  func laggingOwner() {
     var table = three(of: 5)
-    table.loses = { message, _, receiver in
-      switch message {
-      case .patch: receiver == 2
-      case .question: receiver > 1
-      default: false
-      }
-    }
-    let call = table.call(Self.change(2), at: 0)
-    table.run(for: .seconds(1))
-    #expect(table.outcome(of: call) == nil)
     cutOff(2, in: &table)
+    let call = table.call(Self.change(2), at: 0)
     #expect(table.run(for: .seconds(1)) { $0.isDone(call) } != nil)
+    table.loses = { _, sender, receiver in sender < 2 || receiver < 2 }
+    table.place([2], moves: [3], majority: [0, 1, 2])
+    #expect(table.value(at: 4) == nil && !table.isComplete(at: 3, from: 2))
+    table.loses = { _, sender, receiver in sender == 0 || receiver == 0 }
+    #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 3, from: 2) } != nil)
+    table.place([2, 3], majority: [0, 1, 2])
+    #expect(table.value(at: 4) == 2)
   }
 
-  @Test("voters that answered before a majority of the copies had a change are asked again")
-  func oldVotes() {
+  @Test("an owner waits for all copies while the map allows a majority among other members only")
+  func otherSet() {
     var table = three(of: 5)
-    func cutOff(fromVoters isCutOff: Bool) {
-      table.loses = { message, _, receiver in
-        switch message {
-        case .patch: receiver == 2
-        case .question: isCutOff
-        default: false
-        }
-      }
-    }
-    cutOff(fromVoters: true)
-    let first = table.call(Self.change(2), at: 0)
-    table.run(for: .milliseconds(50))
-    table.heldDisks = [1]
-    let second = table.call(Self.change(3), at: 0)
-    table.run(for: .milliseconds(10))
-    cutOff(fromVoters: false)
-    #expect(table.run(for: .milliseconds(100)) { $0.isDone(first) } != nil)
-    cutOff(fromVoters: true)
-    table.run(for: .seconds(3))
-    table.heldDisks = []
-    table.run(for: .seconds(2))
-    #expect(table.outcome(of: second) == nil)
-    cutOff(fromVoters: false)
-    #expect(table.run(for: .seconds(1)) { $0.isDone(second) } != nil)
+    table.place([0, 1, 2], majority: [0, 1, 3])
+    cutOff(2, in: &table)
+    let call = table.call(Self.change(2), at: 0)
+    #expect(table.run(for: .seconds(1)) { $0.isDone(call) } == nil)
+    table.place([0, 1, 2])
+    #expect(table.run(for: .seconds(1)) { $0.isDone(call) } != nil)
   }
 
   @Test("in a cluster, a paused member with a copy delays no change", arguments: [Quorum.none, .expectedSize(3)])
@@ -259,6 +239,7 @@ import Testing
     let holders = simulation.holders(of: "key", in: world)
     let (owner, other) = (try #require(holders.first), try #require(holders.last))
     #expect(simulation.version(simulation.call(1, Self.change(1), on: "key", at: owner, in: world)) != nil)
+    world.run(for: .milliseconds(100))
     world.schedule([.from(world.now + .milliseconds(1), for: .seconds(2), .pause(.named([other])))])
     world.run(for: .milliseconds(100))
     for number in UInt64(2)..<12 {
@@ -281,6 +262,7 @@ import Testing
       let outcome = simulation.call(UInt64(number), Self.change(1), on: EntryKey(key), at: "node-1", in: world)
       #expect(simulation.version(outcome) != nil)
     }
+    world.run(for: .milliseconds(100))
     world.schedule([.from(world.now + .milliseconds(1), for: .milliseconds(1_200), .pause(.named(["node-2"])))])
     world.run(for: .milliseconds(2))
     for (number, key) in keys.enumerated() {

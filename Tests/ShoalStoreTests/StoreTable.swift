@@ -93,19 +93,28 @@ struct StoreTable {
 
   /// Gives running members a map in which `holders` have all partitions. The first holder is the owner.
   ///
-  /// - Parameter side: the members that get the map, on one side of a split; nil for all.
+  /// - Parameters:
+  ///   - side: the members that get the map, on one side of a split; nil for all.
+  ///   - majority: the members of the `MajoritySet`; nil for the holders.
   mutating func place(
-    _ holders: [Int], moves: [Int] = [], away: [Int] = [], partitions: Int? = nil, on side: Set<Int>? = nil
+    _ holders: [Int], moves: [Int] = [], away: [Int] = [], partitions: Int? = nil, on side: Set<Int>? = nil,
+    majority: [Int]? = nil
   ) {
     let epoch = map.version.epoch + 1
     if let partitions { map = PlacementMap(count: partitions) }
     map.version = PlacementMap.Version(epoch: epoch, coordinator: Self.coordinator)
     map.copies = max(2, holders.count)
+    map.disks = Dictionary(
+      uniqueKeysWithValues: members.indices.filter { !earlierReleases.contains($0) }.map { (id($0), 1) })
     for number in map.partitions.indices {
       map.partitions[number] = PlacementMap.Partition(
         holders: holders.map(id),
         moves: moves.map { PlacementMap.Move(target: id($0), source: holders.first.map(id), id: epoch) },
         away: away.map(id))
+      let set = majority ?? holders
+      if hasQuorum, set.count > 2 {
+        map.partitions[number].majority = MajoritySet(members: set.map(id), lag: (set.count - 1) / 2)
+      }
     }
     for number in members.indices where members[number].isRunning && side?.contains(number) ?? true {
       let living = members.filter(\.isRunning).map(\.node.nodeID)
@@ -273,10 +282,7 @@ struct StoreTable {
     let other = members.firstIndex { $0.node.nodeID == receiver }
     let isEarlier = earlierReleases.contains(sender) || other.map(earlierReleases.contains) ?? false
     guard let message = isEarlier ? earlierMessage(bytes) : try? StoreMessage(bytes.rawSpan) else { return }
-    if case .question(let time, _) = message, let other, members[other].isRunning, !loses(message, sender, other) {
-      // The voters know no later map.
-      members[sender].act { $0.receive(.vote(time), from: receiver, in: &$1) }
-    } else if receiver == Self.coordinator {
+    if receiver == Self.coordinator {
       guard case .report(let time, _) = message else { return }
       members[sender].act { $0.receive(.permit(time), from: Self.coordinator, in: &$1) }
     } else if let number = members.firstIndex(where: { $0.isRunning && $0.node.nodeID == receiver }),

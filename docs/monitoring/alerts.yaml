@@ -85,6 +85,12 @@ groups:
         annotations:
           summary: Something in the cluster does not work.
           action: Run "shoal status" at any agent; it names the cause and the next step.
+      - alert: ShoalEntriesLost
+        expr: max by (job) (shoal_partitions_restarted) > 0 or max by (job) (shoal_store_set_aside_files) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Stores may have lost entries.
+          action: Run "shoal recover"; it lists the partitions, and the files with entries that an agent has set aside.
       - alert: ShoalPartitionsIncomplete
         expr: max by (job) (shoal_partitions_incomplete) > 0
         for: 5m

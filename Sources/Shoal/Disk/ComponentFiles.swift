@@ -9,12 +9,14 @@ final class ComponentFiles: @unchecked Sendable {
   private unowned let owner: any StateOwner
   private let stateFile: String
   private let storage: (any EntryStorage)?
+  private let setAside: SetAsideFiles?
   private var writers: [String: StateWriter<ComponentState>] = [:]
 
   /// The largest file of a component that is read, in bytes. A longer file counts as damaged.
   private static let byteLimit = 1 << 26
 
-  init(_ stateFile: String, storage: (any EntryStorage)?, owner: any StateOwner) {
+  init(_ stateFile: String, storage: (any EntryStorage)?, setAside: SetAsideFiles?, owner: any StateOwner) {
+    self.setAside = setAside
     self.stateFile = stateFile
     self.storage = storage
     self.owner = owner
@@ -79,11 +81,19 @@ final class ComponentFiles: @unchecked Sendable {
     let path = Self.path(of: name, beside: stateFile)
     return StateWriter(
       owner: owner, consequence: "the component \(name) says nothing to other members until its state can be kept"
-    ) { [storage] change in
+    ) { [storage, setAside] change in
       if let state = change.state { try DurableFile.replace(path, with: state) }
-      if !change.records.isEmpty {
-        try storage?.write(change.records.map { StoredRecord(key: $0.key, value: $0.value) })
+      var (records, entries) = ([StoredRecord](), [SetAsideEntry]())
+      for record in change.records {
+        if let entry = SetAsideEntry(recordKey: record.key, value: record.value) {
+          entries.append(entry)
+        } else {
+          records.append(StoredRecord(key: record.key, value: record.value))
+        }
       }
+      // Entries are set aside before the records that delete them are written.
+      if !entries.isEmpty { try setAside?.write(entries) }
+      if !records.isEmpty { try storage?.write(records) }
     } combine: {
       $0.followed(by: $1)
     } written: { [unowned owner] version in

@@ -89,9 +89,25 @@ extension EngineDriver {
       self.complain(
         "a member cannot read what this node says about stores; bring both to one version of Shoal",
         ["member": "\(name(member))"])
-    case .foreignDisk:
+    case .setAside(let partition, let entries):
       self.complain(
-        "this node's disk had entries of stores that the other members do not have, and has them no more; what the others have holds"
+        "this node had entries of stores that the other members do not have, and has set them aside; run shoal recover",
+        [
+          "partition": "\(partition)", "entries": "\(entries)",
+          "files":
+            "\(configuration.stateFile.map { "\($0).set-aside-*" } ?? "none, since this node has no state file")",
+        ])
+    case .lostEntries(let partitions):
+      // Each loss is logged, however soon it follows another one.
+      logger.error(
+        "partitions restart without their complete replicas, and may have lost entries; run shoal recover",
+        metadata: [
+          "count": "\(partitions.count)",
+          "partitions": "\(partitions.prefix(32).map { "\($0)" }.joined(separator: " "))",
+        ])
+    case .awaitsVoters:
+      self.complain(
+        "stores wait for absent voters, since other voters have lost their disks; start them, or run shoal recover --accept-data-loss"
       )
     case .hotKey(let key):
       self.complain(

@@ -64,6 +64,8 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
   /// Writes the state that survives restarts; nil without a state file.
   private var stateWriter: StateWriter<CoordinationMemory>?
   private var componentFiles: ComponentFiles?
+  /// The files with entries that stores have set aside; nil without a state file or without stores.
+  let setAsideFiles: SetAsideFiles?
   /// The checks that run while the disk or the service fails; nil while both are well.
   var selfWatch: SelfWatch?
 
@@ -139,6 +141,7 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
     sealed = SealedDatagram(
       identity: identity.id, clusterID: configuration.clusterID, keyring: keyring, salt: identity.salt)
     publisher = Publisher()
+    setAsideFiles = configuration.placement?.hasStores == true ? stateFile.map { SetAsideFiles(beside: $0.path) } : nil
     saltGuard = SaltGuard(now: now)
     outcome = JoinOutcome(promise: eventLoop.makePromise())
     let reference = DriverReference()
@@ -148,7 +151,8 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
     }
     reference.connect(to: self)
     guard let stateFile else { return }
-    componentFiles = ComponentFiles(stateFile.path, storage: configuration.entryStorage, owner: self)
+    componentFiles = ComponentFiles(
+      stateFile.path, storage: configuration.entryStorage, setAside: setAsideFiles, owner: self)
     stateWriter = StateWriter(
       owner: self, consequence: "this node neither votes nor coordinates until its state can be kept",
       save: stateFile.save

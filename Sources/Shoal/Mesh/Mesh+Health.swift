@@ -54,14 +54,16 @@ extension Member {
 }
 
 extension Placement {
-  /// For each member, the number of partitions that make its restart unsafe: a copy is missing, or no other responsive
-  /// member has their entries.
+  /// For each member, the number of partitions that make its restart unsafe: a copy is missing, no other member has
+  /// one, or no other responsive member has their entries.
   package var partitionsAtRisk: [NodeID: Int] {
     var counts: [NodeID: Int] = [:]
+    let hasData = driver.configuration.placement?.hasData ?? false
     for (partition, isComplete, answering) in standings {
       for member in Set(partition.holders + partition.moves.map(\.target)) {
         let others = answering.count { $0 != member }
-        if !isComplete || keepsOnlyCopies && others < 1 { counts[member, default: 0] += 1 }
+        let isOnlyCopy = hasData && partition.holders == [member]
+        if !isComplete || isOnlyCopy || keepsOnlyCopies && others < 1 { counts[member, default: 0] += 1 }
       }
     }
     return counts
@@ -107,13 +109,15 @@ extension Placement {
     var formerHolders: Set<String> = []
     for partition in map.partitions {
       let present = partition.holders.count(where: living.contains)
-      if present == 0 {
+      if let awaited = partition.awaited(isLiving: living.contains) {
         facts.lost += 1
-        formerHolders.formUnion((partition.holders + partition.away).compactMap { map.names[$0] })
+        formerHolders.formUnion(awaited.compactMap { map.names[$0] })
       } else if present < map.copies || !partition.moves.isEmpty {
         facts.incomplete += 1
       }
     }
+    facts.restarted = map.unacknowledgedLosses.count
+    facts.setAsideFiles = setAsideFiles.count
     facts.formerHolders = formerHolders.sorted()
     (facts.usedBytes, facts.byteLimit) = (board.usage, driver.configuration.placement?.storeMemoryLimit ?? 0)
     return facts

@@ -309,8 +309,8 @@ public final class Mesh: MessageSender {
   /// `.left`, never a failure. Does nothing when this member has stopped already.
   ///
   /// ```
-  /// announced ─▶ requests refused ─▶ handlers done ─▶ calls to stores refused ─▶ calls and messages done ─▶ goodbye ─▶ stopped
-  /// 200 ms       as .leaving                          as .stopped                all within `timeout`       600 ms
+  /// announced ─▶ partitions and vote handed over ─▶ requests refused ─▶ handlers, calls and messages done ─▶ goodbye
+  /// 200 ms       within 9/10 of `timeout`           as .leaving         within `timeout`                     600 ms
   /// ```
   /// With preset `wan`, the first step takes 500 ms and the last 1.5 s. A handler that wants its own member to leave
   /// must call this in a new `Task`, because `leave()` waits for handlers.
@@ -320,12 +320,16 @@ public final class Mesh: MessageSender {
   /// without acting on them (`mayHaveArrived` is false). So a caller can ask another member, and no call is lost or
   /// made twice.
   ///
+  /// A member that keeps data stays until each of its partitions is on two members that stay, and until another member
+  /// has its vote. If time runs out, it logs a warning with what it leaves behind. Entries on disk stay there, and
+  /// partitions wait for them as after a crash.
+  ///
   /// Calls of this process to stores get their outcomes before the goodbye. Handlers can use stores until they have
   /// finished. Later calls are refused and change nothing (`mayBeApplied` is false).
   ///
-  /// - Parameter timeout: how long to wait for running handlers, and for unfinished calls and messages. Default 10 s.
-  ///   The rest is cut off then: request handlers are cancelled, changes of stores end as `.unknown`, and messages as
-  ///   `.notDelivered` or `.unknown`.
+  /// - Parameter timeout: how long to wait for the handover, running handlers, and unfinished calls and messages.
+  ///   Default 10 s. The rest is cut off then: request handlers are cancelled, changes of stores end as `.unknown`,
+  ///   and messages as `.notDelivered` or `.unknown`.
   public func leave(timeout: Duration = .seconds(10)) async {
     guard phase != .stopped else { return }
     let end = SystemClock.now().monotonic + Nanoseconds(timeout)
@@ -333,10 +337,13 @@ public final class Mesh: MessageSender {
       let now = SystemClock.now().monotonic
       return .nanoseconds(Int64(clamping: end > now ? end.since(now) : 0))
     }
-    let ownsEntries = driver.configuration.placement.map { $0.hasStores } ?? false
-    if driver.handlers.answersRequests || ownsEntries, phase == .admitted, members.count > 1 {
+    let keepsData = driver.configuration.placement?.hasData ?? false
+    if phase == .admitted, members.count > 1,
+      driver.handlers.answersRequests || keepsData || handover(of: myself).hasVote
+    {
       try? await perform(.announceLeave)
       try? await Task.sleep(for: min(timeLeft(), driver.configuration.gossip.interval))
+      await handOver(within: timeLeft() * 9 / 10)
     }
     if let receiver = try? await driver.eventLoop.submit({ [driver] in driver.messages.receiver }).get() {
       await receiver.finish(within: timeLeft())

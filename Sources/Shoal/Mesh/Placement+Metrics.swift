@@ -13,6 +13,14 @@ extension Placement {
         MeshMetric(
           "store_bytes", .gauge, "Memory that entries of stores take up on this member, in bytes.", Double(board.usage)),
         MeshMetric("store_limit_bytes", .gauge, "Memory that they may take up, in bytes.", Double(limit)),
+        MeshMetric(
+          "store_set_aside_files", .gauge,
+          "Files with entries that this member has set aside, until an operator removes them.",
+          Double(facts.setAsideFiles)),
+        MeshMetric(
+          "partitions_restarted", .gauge,
+          "Partitions of the whole cluster that have restarted and may have lost entries, until an operator acknowledges that.",
+          Double(facts.restarted)),
       ]
     return stores + [
       MeshMetric(

@@ -82,12 +82,16 @@ package struct HealthFacts: Sendable {
     package var copies: Int
     /// The number of copies that each partition gets once there are enough members.
     package var wantedCopies = 1
-    /// Partitions without any living copy.
+    /// Partitions without any living copy, or with too few to know every acknowledged write.
     package var lost = 0
     /// Partitions with a living copy, but without all of their copies.
     package var incomplete = 0
     /// The members that had copies of the partitions without any living copy.
     package var formerHolders: [String] = []
+    /// Partitions that have restarted without some of their entries, until an operator acknowledges that.
+    package var restarted = 0
+    /// Number of files with entries that this member has set aside.
+    package var setAsideFiles = 0
     package var hasMap = true
     package var usedBytes = 0
     /// The memory that entries of stores may take up on this member, in bytes; 0 when the member keeps no entries.
@@ -214,7 +218,21 @@ package struct HealthFacts: Sendable {
       findings.append(
         Finding(
           level: .failing, cause: "\(keys.lost) of \(keys.partitions) partitions have no living copy.",
-          effect: "Their keys can be neither read nor written.", remedy: "Start \(names)."))
+          effect: "Their keys can be neither read nor written.",
+          remedy: keys.byteLimit > 0 ? "Start \(names), or run \"shoal recover\"." : "Start \(names)."))
+    }
+    if keys.restarted > 0 {
+      findings.append(
+        Finding(
+          level: .degraded,
+          cause: "\(keys.restarted) of \(keys.partitions) partitions have restarted without a complete replica.",
+          effect: "Entries may be lost.", remedy: "Run \"shoal recover\"."))
+    }
+    if keys.setAsideFiles > 0 {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "\(name) has set aside entries that the other members do not have.",
+          effect: "Stores do not return them.", remedy: "Run \"shoal recover\" at \(name)."))
     }
     if keys.copies == 1, keys.wantedCopies > 1, keys.byteLimit > 0 {
       findings.append(

@@ -64,9 +64,9 @@ public struct ByteStore: Sendable {
     /// More than half of the members with a copy, such as two of three. One slow or dead member delays only changes
     /// of the keys that it owns, and the first such change in each partition.
     ///
-    /// The change outlives any one member. It is lost if two of three members die or leave while the third one lags
-    /// behind. So let members leave one after the other. With two copies, the default of `placement.copies`, this is the
-    /// same as `allCopies`.
+    /// The change survives the loss of one of three copies. With a quorum, a partition whose owner and one more copy
+    /// are away waits for one of them. With two copies, the default of `placement.copies`, this is the same as
+    /// `allCopies`.
     case majority
     /// The member that owns the key. The change is lost if this member dies right afterwards. An `EntryUpdate` waits for
     /// all copies in this case, too.

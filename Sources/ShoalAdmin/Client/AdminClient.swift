@@ -118,6 +118,19 @@ package struct AdminClient: Sendable {
     return try await ask("POST", "/v1/members/\(Self.encoded(name))/\(operation)", for: RemoteDrainReport.self)
   }
 
+  package func drainProgress(of name: String) async throws(AdminError) -> RemoteDrainReport {
+    try await ask("GET", "/v1/members/\(Self.encoded(name))/drain", for: RemoteDrainReport.self)
+  }
+
+  package func recovery() async throws(AdminError) -> RecoveryReport {
+    try await ask("GET", "/v1/recovery", for: RecoveryReport.self)
+  }
+
+  /// - Parameter action: `acknowledge` or `accept-data-loss`.
+  package func recover(_ action: String) async throws(AdminError) -> RecoveryReport {
+    try await ask("POST", "/v1/recovery/\(action)", for: RecoveryReport.self)
+  }
+
   package func drainProgress() async throws(AdminError) -> DrainReport {
     try await ask("GET", "/v1/drain", for: DrainReport.self)
   }

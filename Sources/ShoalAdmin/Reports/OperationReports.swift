@@ -1,4 +1,5 @@
 package import Shoal
+import ShoalStore
 
 /// `POST /v1/drain`, `POST /v1/undrain` and `GET /v1/drain`: how far a drain has come.
 package struct DrainReport: Codable, Sendable, Hashable {
@@ -13,6 +14,8 @@ package struct DrainReport: Codable, Sendable, Hashable {
   /// Longest time that the member may still coordinate, in seconds; nil when the drain does not wait for fencing
   /// tokens.
   package var secondsLeft: Double?
+  /// What the member has not handed over yet; nil unless it drains.
+  package var handover: HandoverReport?
 
   package init(_ mesh: Mesh) {
     let progress = mesh.drainProgress
@@ -21,13 +24,14 @@ package struct DrainReport: Codable, Sendable, Hashable {
     coordinating = progress.isCoordinator
     openTokens = progress.openTokens
     secondsLeft = progress.timeLeft.map { $0 / .seconds(1) }
+    handover = draining ? HandoverReport(of: mesh.myself, in: mesh) : nil
   }
 
   /// The report in a plain sentence, for operators.
   package var sentence: String {
     switch (draining, coordinating) {
     case (true, true): "\(name) is draining and still coordinates: \(openTokens) fencing tokens are out\(limit)."
-    case (true, false): "\(name) is draining and does not coordinate."
+    case (true, false): "\(name) is draining and does not coordinate.\(handover?.sentence ?? "")"
     case (false, true): "\(name) is not draining, and coordinates."
     case (false, false): "\(name) is not draining, and may coordinate when it is its turn."
     }
@@ -40,6 +44,35 @@ package struct DrainReport: Codable, Sendable, Hashable {
 package struct RemoteDrainReport: Codable, Sendable, Hashable {
   package var name: String
   package var draining: Bool
+  /// What the member has not handed over yet; nil unless it drains.
+  package var handover: HandoverReport?
+
+  /// The report in a plain sentence, for operators.
+  package var sentence: String {
+    draining ? "\(name) is draining.\(handover?.sentence ?? "")" : "\(name) takes part in everything again."
+  }
+}
+
+/// What a draining member has not handed over to other members yet.
+package struct HandoverReport: Codable, Sendable, Hashable {
+  /// Number of partitions whose data the cluster still needs from the member.
+  package var partitions: Int
+  /// Whether the member still has a vote that another member can take.
+  package var vote: Bool
+  /// Whether other members are taking over. False when they have, or when none can.
+  package var pending: Bool
+
+  init(of member: Member, in mesh: Mesh) {
+    let rest = mesh.handover(of: member)
+    (partitions, vote, pending) = (rest.partitions, rest.hasVote, rest.isPending)
+  }
+
+  /// What is left as a sentence after a space; empty when nothing is.
+  fileprivate var sentence: String {
+    let parts = [partitions > 0 ? "\(partitions) partitions" : nil, vote ? "a vote" : nil].compactMap(\.self)
+    guard !parts.isEmpty else { return "" }
+    return " It still has \(parts.joined(separator: " and "))\(pending ? "" : ", which no other member can take now")."
+  }
 }
 
 /// Answer to `POST /v1/abdicate`, once the next coordinator is in office, or after 10 s without one.

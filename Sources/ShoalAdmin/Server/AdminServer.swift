@@ -35,6 +35,7 @@ import Synchronization
 /// GET  /v1/coordinator/history       the latest coordinators
 /// GET  /v1/drain             how far a drain has come
 /// POST /v1/drain             stop coordinating, after ?timeout=30 seconds at most if fencing tokens are in use
+/// GET  /v1/recovery          what stores have lost or wait for; POST …/acknowledge and …/accept-data-loss act on it
 /// POST /v1/undrain           coordinate again
 /// POST /v1/abdicate          stop coordinating now; answers when the next coordinator is in office
 /// POST /v1/elect             elect the coordinator anew, under a higher epoch

@@ -39,8 +39,13 @@ struct OperationRoutes: Sendable {
           case (false, false): try await mesh.undrain(member)
           }
         }
-        return try AdminRoutes.answer(RemoteDrainReport(name: member.name, draining: isDrain))
+        return try AdminRoutes.answer(report(on: member, isDraining: isDrain))
       }
+    }
+    router.get("v1/members/:name/drain") { request, context in
+      try QueryParameters(of: request)
+      let member = try AdminRoutes.livingMember(try AdminRoutes.name(in: context), in: mesh)
+      return try AdminRoutes.answer(report(on: member, isDraining: member.flags.contains(.draining)))
     }
     router.post("v1/abdicate") { request, _ in
       try QueryParameters(of: request)
@@ -88,6 +93,11 @@ struct OperationRoutes: Sendable {
       }
       return try AdminRoutes.answer(EvictionReport(evicted))
     }
+  }
+
+  private func report(on member: Member, isDraining: Bool) -> RemoteDrainReport {
+    RemoteDrainReport(
+      name: member.name, draining: isDraining, handover: isDraining ? HandoverReport(of: member, in: mesh) : nil)
   }
 
   private func abdicate() async throws -> AbdicationReport {

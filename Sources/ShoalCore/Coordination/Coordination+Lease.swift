@@ -350,8 +350,8 @@ extension Coordination {
   }
 
   /// Moves the list of voters towards the members that were admitted first. The next member gets a free vote, or
-  /// replaces a voter that has left, has been missing for `seatPatience`, or is in a crowded zone. Only one name
-  /// changes at a time, and only if a member can take the vote.
+  /// replaces a voter that drains, leaves, has left, has been missing for `seatPatience`, or is in a crowded zone. Only
+  /// one name changes at a time, and only if a member can take the vote.
   private func nextSeats(after seats: SeatList, towards size: Int, in context: borrowing Context) -> (
     names: [UInt64], size: Int
   )? {
@@ -365,8 +365,10 @@ extension Coordination {
     }
     let (zones, gone) = (SeatZones(seats, in: context), goneHolder(of: seats, in: context))
     if seats.names.count < size { return zones.next(in: context).map { (seats.names + [$0.name], seats.size) } }
-    guard gone != nil || zones.areShared, seats.names.count > seats.majority, let next = zones.next(in: context),
-      let given = gone ?? zones.surplus(for: next.zone, in: context)
+    let retiring = zones.retiring
+    guard gone != nil || retiring != nil || zones.areShared, seats.names.count > seats.majority,
+      let next = zones.next(in: context),
+      let given = gone ?? (next.isRetiring ? nil : retiring ?? zones.surplus(for: next.zone, in: context))
     else { return nil }
     return (seats.names.filter { $0 != given }, seats.size)
   }

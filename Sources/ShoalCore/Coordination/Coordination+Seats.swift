@@ -1,4 +1,18 @@
 extension Coordination {
+  /// Whether the member with this hash of its name has a vote that a member which stays can take over. O(members).
+  func hasVoteToHandOver(_ name: UInt64, in context: borrowing Context) -> Bool {
+    guard case .expectedSize = context.settings.quorum, let seats = vote.seats, seats.size > seats.majority,
+      seats.contains(name), hasLivingMajority(in: context)
+    else { return false }
+    // Coordinators of earlier releases move a vote only after its member has left.
+    if let index = reign.flatMap({ context.members.find($0.coordinator) }),
+      context.members.record(index).release?.hasPrefix("0.3.") ?? true
+    {
+      return false
+    }
+    return SeatZones(seats, in: context).next(in: context)?.isRetiring == false
+  }
+
   /// The quorum's voters with their names, sorted. After them come voters whose names are unknown, and then the free
   /// votes. Empty without a quorum, and before the first voters are chosen. O(members).
   func namedSeats(in context: borrowing Context) -> [Seat] {

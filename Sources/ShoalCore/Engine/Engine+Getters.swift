@@ -174,6 +174,11 @@ extension Engine {
   /// The number of fencing tokens that this member has issued as coordinator and not got back.
   package var openTokens: Int { coordination.openTokens }
 
+  /// Whether a member has a vote that another member takes over when the first one drains or leaves.
+  package func hasVoteToHandOver(_ name: String) -> Bool {
+    coordination.hasVoteToHandOver(StableHash.hash(of: name), in: context)
+  }
+
   /// How much longer this draining member may stay coordinator because fencing tokens that it has issued are in use;
   /// nil when it is not draining, or no longer coordinates.
   package func drainTimeLeft(at now: Instant) -> Nanoseconds? { coordination.drainTimeLeft(at: now, in: context) }

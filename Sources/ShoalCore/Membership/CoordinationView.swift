@@ -88,6 +88,8 @@ struct CoordinationView {
       isCrowd = true
       version += 1
     }
+    // A voter that drains or leaves hands over its vote.
+    if older.isRetiring != newer.isRetiring { version += 1 }
     let claim = newer.reign
     guard claim != older.reign else { return }
     if older.reign != nil { withdrawClaim(at: index) }

@@ -26,6 +26,8 @@ struct ComponentHost {
   private let keepsStates: Bool
   /// Whether this member is the coordinator now. Each component learns it when it is called.
   var isCoordinating = false
+  /// Number of the latest change of the voters that components know.
+  private(set) var seatChanges: UInt32 = 0
   /// This machine's clock, in milliseconds since 1970, as components see it during a call.
   var wallMilliseconds: UInt64 = 0 {
     didSet { for index in residents.indices { residents[index].context.wallMilliseconds = wallMilliseconds } }
@@ -70,6 +72,12 @@ struct ComponentHost {
       if case .coordinatorChanged(let reign) = event { residents[index].context.coordinator = reign }
       residents[index].call(now: now, isCoordinating: isCoordinating) { $0.follow(event, in: &$1) }
     }
+  }
+
+  /// Tells components that a vote has gone to another member, which no event reports.
+  mutating func follow(_ seats: SeatHolders?, after changes: UInt32) {
+    seatChanges = changes
+    for index in residents.indices { residents[index].context.seats = seats }
   }
 
   /// Passes a message to the component that it names. Without that component, the message is dropped.

@@ -270,6 +270,9 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     let instant = now.monotonic
     if !components.isEmpty {
       components.isCoordinating = engine.ownEpoch(at: instant) != nil
+      if components.seatChanges != engine.seatChanges {
+        components.follow(engine.seatHolders, after: engine.seatChanges)
+      }
       components.wallMilliseconds = now.wallMilliseconds
     }
     if broadcaster.isSequencing { broadcaster.noteReign(engine.ownEpoch(at: instant)) }

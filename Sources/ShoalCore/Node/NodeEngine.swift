@@ -14,6 +14,8 @@ package protocol NodeEngine: ~Copyable {
   func livingPeers() -> [NodeID]
   /// Members that vote for coordinators; nil without a quorum.
   var seatHolders: SeatHolders? { get }
+  /// Rises when a vote goes to another member.
+  var seatChanges: UInt32 { get }
 
   mutating func advance(to now: Now, into outbox: inout Outbox)
   mutating func streamReceived(_ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox)
@@ -36,6 +38,8 @@ extension Engine: NodeEngine {
     return found.sorted()
   }
 
+  package var seatChanges: UInt32 { coordination.vote.seats?.change ?? 0 }
+
   package var seatHolders: SeatHolders? {
     guard let seats = coordination.seats(in: context) else { return nil }
     let living = seats.names.compactMap { name in
@@ -53,6 +57,7 @@ extension ClientEngine: NodeEngine {
   package func ownEpoch(at instant: Instant) -> UInt64? { nil }
   package func livingPeers() -> [NodeID] { [] }
   package var seatHolders: SeatHolders? { nil }
+  package var seatChanges: UInt32 { 0 }
   package mutating func clientGone(_ peer: NodeID) {}
 
   package mutating func advance(to now: Now, into outbox: inout Outbox) { advance(to: now.monotonic, into: &outbox) }

@@ -28,7 +28,9 @@ extension Scenario {
     configuration.coordination.policy = Self.policies[Int(seed % UInt64(Self.policies.count))]
     let (drawnQuorum, drawnState) = Self.drawQuorum(seed: seed, nodes: count)
     let keepsState = drawnState || storesOnDisk
-    let quorum = storesOnDisk && drawnQuorum == .none ? .expectedSize(min(count, Quorum.seatLimit)) : drawnQuorum
+    // Votes move between members where there are more members than votes.
+    let seats = seed % 3 == 0 ? min(count, 3) : min(count, Quorum.seatLimit)
+    let quorum = storesOnDisk && drawnQuorum == .none ? .expectedSize(seats) : drawnQuorum
     configuration.coordination.quorum = quorum
     if storesOnDisk { configuration.coordination.isEnabled = true }
     configuration.coordination.leaseTime = Self.leases[Int(seed % UInt64(Self.leases.count))]
@@ -37,7 +39,9 @@ extension Scenario {
     let seeds = min(count, 1 + random.below(3))
     var draw = FaultDraw(random: random, nodes: count, seeds: seeds, length: length)
     let operations = FaultDraw.operations(seed: seed, nodes: count, length: length)
-    let faults = draw.faults() + operations.faults
+    // With more members than votes, two groups that start apart could each have a majority.
+    let calm = Duration.seconds(quorum == .expectedSize(seats) && seats < count ? 10 : 0)
+    let faults = (draw.faults() + operations.faults).filter { $0.starts >= calm }
     self.init(
       seed: seed, nodeCount: count, seedCount: seeds, configuration: configuration, preset: preset,
       conditions: conditions, sealing: count <= Self.sealedLimit ? .real : .counted, length: length,

@@ -39,13 +39,18 @@ struct ScenarioRun {
       world.callStores(placements.stores, until: scenario.length, random: random)
       world.workOnStores(placements, random: PRNG(seed: StableHash.combine(scenario.seed, 8)))
       // The other scenarios keep their stories without these calls.
-      if StableHash.combine(scenario.seed, 10) % 4 == 0 {
+      if StableHash.combine(scenario.seed, 10) % 2 == 0 {
         let random = PRNG(seed: StableHash.combine(scenario.seed, 11))
         world.callByMajority(placements.majority, until: scenario.length, random: random)
         if loss == nil {
           world.schedule(
             MajorityLedger.drawFaults(nodes: scenario.nodeCount, until: scenario.length, random: random))
         }
+      }
+      if isOneRegister, loss == nil, !scenario.allowed.isEmpty {
+        StoreFaults.schedule(
+          in: world, nodes: scenario.nodeCount, until: scenario.length, mayWipe: scenario.placement?.isOnDisk == true,
+          random: PRNG(seed: StableHash.combine(scenario.seed, 12)))
       }
       if let loss {
         world.schedule(loss, random: PRNG(seed: StableHash.combine(scenario.seed, 9)))
@@ -61,6 +66,9 @@ struct ScenarioRun {
     let lifetime = scenario.configuration.membership.tombstoneLifetime
     let isReaped = lifetime <= Scenario.awaitedLifetime
     if healedAfter == nil { report(LivenessChecker.check(world)) }
+    if hasStores {
+      world.after(scenario.quietTime / 2) { [placements] in $0.readStores(placements, random: PRNG(seed: 13)) }
+    }
     world.run(for: scenario.quietTime + (isReaped ? lifetime : .zero))
     // Members that had the same view must still have it after a quiet time.
     if healedAfter != nil {
@@ -70,8 +78,8 @@ struct ScenarioRun {
     }
     if isReaped { report(LivenessChecker.checkReaped(world)) }
     report(world.checkMessages(areAllHealed: healedAfter != nil))
-    if hasStores, isOneRegister { report(world.checkStores(placements, isAtEnd: healedAfter != nil)) }
     if let placement = scenario.placement {
+      if hasStores, isOneRegister { report(world.checkStores(placements, placement, isAtEnd: healedAfter != nil)) }
       report(world.checkPlacement(placements, placement, isAtEnd: healedAfter != nil))
     }
     return outcome(world.verify())

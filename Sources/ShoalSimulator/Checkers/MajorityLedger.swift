@@ -2,19 +2,23 @@ import ShoalCore
 import ShoalStore
 import Synchronization
 
-/// Checks changes that stores answer when a majority of the copies has them.
+/// Checks changes that stores answer when a majority of the copies has them, or the owner alone.
 ///
-/// Each later read must find such a change, unless two members that had the partition have lost it since the change
-/// began. A change that was refused must never be found.
+/// Each later read must find such a change, unless the partition map has reported a loss since the change began. A
+/// change that the owner alone has answered may also be lost with that owner. A change that was refused must never be
+/// found.
 final class MajorityLedger: Sendable {
+  /// The keys that are written: the last one for the owner alone, the others for a majority.
+  static let keys = ["most-0", "most-1", "most-2", "own-0"]
+  /// Time for which a former owner may go on answering, with a margin for clocks.
+  private static let ownerOverlap = Duration.seconds(15)
+
   /// A change that was answered.
   private struct Change {
     let version: UInt64
-    let partition: Int
-    /// How many members had lost the partition when the change began.
+    let begun: Duration
+    /// How often the partition had lost entries when the change began.
     let losses: Int
-    /// Number of further members whose loss can cost the change: two, or one if there was a single copy.
-    let costlyLosses: Int
   }
 
   private struct Call {
@@ -22,9 +26,8 @@ final class MajorityLedger: Sendable {
     /// The number that the call writes; nil for a read.
     let value: UInt64?
     let partition: Int
+    let begun: Duration
     let losses: Int
-    /// How many maps there were when the call began.
-    let maps: Int
     /// The latest change of the key that was answered before the call began.
     let known: Change?
   }
@@ -34,13 +37,10 @@ final class MajorityLedger: Sendable {
     var latest: [String: Change] = [:]
     var found: Set<UInt64> = []
     var refused: Set<UInt64> = []
-    var holders: [[NodeID]] = []
-    /// How many maps there were so far.
-    var maps = 0
-    /// For each partition, the number of the latest map in which it had fewer than two copies.
-    var latestSingle: [Int: Int] = [:]
-    /// For each partition, the members that have lost it, one after the other.
-    var lost: [Int: [NodeID]] = [:]
+    /// The owner of each partition, and since when it is.
+    var owners: [(id: NodeID?, since: Duration)] = []
+    /// How often each partition has lost entries.
+    var losses: [Int: Int] = [:]
     var findings: [String] = []
 
     /// Records a value that a call has found or written.
@@ -60,18 +60,14 @@ final class MajorityLedger: Sendable {
     }
   }
 
-  func follow(_ map: PlacementMap) {
+  /// - Parameter lost: the partitions for which the map reports a new loss of entries.
+  func follow(_ map: PlacementMap, lost: [Int], at now: Duration) {
     state.withLock { state in
-      let before = state.holders
-      state.holders = map.partitions.map(\.holders)
-      state.maps += 1
-      for (number, holders) in state.holders.enumerated() where holders.count < 2 {
-        state.latestSingle[number] = state.maps
+      let before = state.owners
+      state.owners = map.partitions.enumerated().map { number, partition in
+        number < before.count && before[number].id == partition.owner ? before[number] : (partition.owner, now)
       }
-      for (number, holders) in before.enumerated() {
-        let next = number < state.holders.count ? state.holders[number] : []
-        state.lost[number, default: []] += holders.filter { !next.contains($0) }
-      }
+      for number in lost { state.losses[number, default: 0] += 1 }
     }
   }
 
@@ -79,12 +75,12 @@ final class MajorityLedger: Sendable {
   ///
   /// - Parameter value: the number that the call writes; nil for a read.
   /// - Returns: the version of the key's latest change that was answered; 0 for none.
-  func begin(_ token: UInt64, key: String, writing value: UInt64?) -> UInt64 {
+  func begin(_ token: UInt64, key: String, writing value: UInt64?, at now: Duration) -> UInt64 {
     state.withLock { state in
-      let partition = state.holders.isEmpty ? 0 : KeyHash.partition(of: key, count: state.holders.count)
+      let partition = KeyHash.partition(of: key, count: max(1, state.owners.count))
       let known = state.latest[key]
       state.calls[token] = Call(
-        key: key, value: value, partition: partition, losses: state.lost[partition]?.count ?? 0, maps: state.maps,
+        key: key, value: value, partition: partition, begun: now, losses: state.losses[partition] ?? 0,
         known: known)
       return known?.version ?? 0
     }
@@ -97,18 +93,17 @@ final class MajorityLedger: Sendable {
       switch (call.value, outcome) {
       case (nil, .found(let entry)):
         if let known = call.known, (entry?.version ?? 0) < known.version,
-          Set(state.lost[known.partition, default: []].dropFirst(known.losses)).count < known.costlyLosses
+          known.losses == state.losses[call.partition] ?? 0,
+          call.key != Self.keys.last || state.owners[call.partition].since + Self.ownerOverlap < known.begun
         {
           state.findings.append(
-            "\(call.key) had version \(entry?.version ?? 0) after \(known.version), which a majority had confirmed")
+            "\(call.key) had version \(entry?.version ?? 0) after \(known.version), which was confirmed")
         }
         if let entry { state.note(StoreLedger.number(entry.value), of: call.key) }
       case (let value?, .done(let version)):
         state.note(value, of: call.key)
         guard state.latest[call.key].map({ $0.version < version }) ?? true else { break }
-        let hadSingle = state.latestSingle[call.partition] ?? 0 >= call.maps
-        state.latest[call.key] = Change(
-          version: version, partition: call.partition, losses: call.losses, costlyLosses: hadSingle ? 1 : 2)
+        state.latest[call.key] = Change(version: version, begun: call.begun, losses: call.losses)
       case (let value?, .notApplied):
         state.refused.insert(value)
         if state.found.contains(value) { state.findings.append("\(call.key) had a value that was not applied") }
@@ -140,21 +135,22 @@ extension MajorityLedger {
 
 extension World {
   /// Has members read and write a few keys from now on until `end`. Changes are answered when a majority of the copies
-  /// has them.
+  /// has them, or the owner alone.
   func callByMajority(_ ledger: MajorityLedger, until end: Duration, random: PRNG) {
     var random = random
     if let name = admitted.isEmpty ? nil : admitted[random.below(admitted.count)] {
       let token = random.next() >> 1
-      let key = "most-\(random.below(3))"
+      let key = MajorityLedger.keys[random.below(MajorityLedger.keys.count)]
+      let traits: EntryTraits = key == MajorityLedger.keys.last ? .isAnsweredAtOnce : .isAnsweredByMajority
       let isRead = random.below(3) == 0
-      let version = ledger.begin(token, key: key, writing: isRead ? nil : token)
+      let version = ledger.begin(token, key: key, writing: isRead ? nil : token, at: now)
       let condition: StoreCondition =
         random.below(3) > 0 ? .always : version == 0 ? .isAbsent : .hasVersion(version)
       // Owners send a copy what it lacks in parts of 64 KiB. Long values make them send more than one part.
       var value = [UInt8](repeating: 0, count: random.below(8) == 0 ? 70_000 : 0)
       value.write(token)
       let operation: StoreOperation =
-        isRead ? .get : .set(value, life: nil, traits: .isAnsweredByMajority, condition: condition)
+        isRead ? .get : .set(value, life: nil, traits: traits, condition: condition)
       withComponent(PlacementComponent.self, at: name) { component, context in
         component.begin(operation, on: EntryKey(key), timeout: .seconds(5), token: token, in: &context)
       }

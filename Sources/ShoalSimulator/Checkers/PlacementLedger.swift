@@ -12,6 +12,9 @@ final class PlacementLedger: PlacementObserver {
     var latest: [NodeID: PlacementMap.Version] = [:]
     /// The partition map with the highest version so far.
     var highest: PlacementMap?
+    var losses = LossLedger()
+    /// Partitions of which members have set entries aside.
+    var setAside: [Int] = []
     var findings: [(member: NodeID, sentence: String)] = []
   }
 
@@ -32,7 +35,7 @@ final class PlacementLedger: PlacementObserver {
   init(_ configuration: PlacementConfiguration?, hasQuorum: Bool, haveClocksJumped: Bool = false) {
     self.hasQuorum = hasQuorum
     keepsData = configuration?.hasData ?? false
-    stores = StoreLedger(isOnDisk: configuration?.isOnDisk ?? false, haveClocksJumped: haveClocksJumped)
+    stores = StoreLedger(haveClocksJumped: haveClocksJumped)
   }
 
   /// Returns the errors in maps of partitions that were found since the last call of this method.
@@ -54,8 +57,11 @@ final class PlacementLedger: PlacementObserver {
         return
       }
       state.maps[map.version] = map
-      stores.follow(map)
-      if state.highest.map({ $0.version < map.version }) ?? true { majority.follow(map) }
+      if state.highest.map({ $0.version < map.version }) ?? true {
+        let lost = state.losses.follow(map, at: stores.now)
+        stores.follow(map, lost: lost)
+        majority.follow(map, lost: lost, at: stores.now)
+      }
       guard let highest = state.highest else { return state.highest = map }
       guard map.version > highest.version else { return }
       if keepsData, hasQuorum || highest.version.isSameReign(as: map.version),
@@ -68,7 +74,17 @@ final class PlacementLedger: PlacementObserver {
     return false
   }
 
-  func fail(_ failure: PlacementFailure) {}
+  func fail(_ failure: PlacementFailure) {
+    if case .setAside(let partition, _) = failure { state.withLock { $0.setAside.append(partition) } }
+  }
+
+  /// The losses of entries that maps have reported.
+  var losses: [LossLedger.Loss] { state.withLock { $0.losses.losses } }
+
+  /// Partitions of which members have set entries aside, although none can have been lost.
+  var needlesslySetAside: [Int] {
+    state.withLock { state in state.setAside.filter { !state.losses.explainsSettingAside(in: $0) } }
+  }
 
   func finished(_ call: UInt64, _ outcome: StoreOutcome) {
     if !follower.finished(call, outcome), !majority.finished(call, outcome) { stores.finished(call, outcome) }
@@ -106,10 +122,15 @@ extension World {
     }
     let takers = Set(
       members(at: first).filter { $0.status.isLiving && $0.placementWeight > 0 }.map(\.id))
+    let living = Set(members(at: first).filter(\.status.isLiving).map(\.id))
     guard !takers.isEmpty else { return violations }
     for (number, partition) in map.partitions.enumerated() {
-      // A partition without copies may wait for the return of a member that has its entries on disk.
-      if configuration.isOnDisk, partition.holders.isEmpty, takers.isDisjoint(with: partition.away) { continue }
+      // A partition without enough copies may wait for the return of a member that has its entries on disk.
+      if configuration.isOnDisk, let awaited = partition.awaited(isLiving: living.contains), !awaited.isEmpty,
+        living.isDisjoint(with: awaited)
+      {
+        continue
+      }
       let kept = configuration.isOnDisk ? partition.away.count { !takers.contains($0) } : 0
       let copies = min(configuration.copies, takers.count)
       guard

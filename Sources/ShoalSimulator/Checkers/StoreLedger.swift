@@ -5,8 +5,8 @@ import Synchronization
 /// Records every call to a store, and reports answers that contradict each other.
 ///
 /// With a quorum, each key is one linearizable register: a call finds at least the latest version that any call had
-/// shown before it began. Changes that were reported as not applied are never seen. When all members with a partition
-/// have died, its entries are lost, and the checks begin anew.
+/// shown before it began. Changes that were reported as not applied are never seen. When the partition map reports
+/// that a partition has lost entries, its checks begin anew; `LossLedger` checks that report.
 final class StoreLedger: Sendable {
   /// What a call to a store does.
   enum Intent: Hashable {
@@ -47,9 +47,8 @@ final class StoreLedger: Sendable {
     var refused: Set<UInt64> = []
     var seen: Set<UInt64> = []
     var losses: [Int: Int] = [:]
-    /// The last members with a copy of each partition: processes, or names of members if entries survive a restart.
-    var holders: [Int: Set<String>] = [:]
-    var emptied: Set<Int> = []
+    /// Partitions that have a single holder, or had one last.
+    var single: Set<Int> = []
     var partitionCount = 1
     var done = 0
     /// Number of calls that add to a counter (`raises`) or take from it (`takes`), by the counter's key.
@@ -128,15 +127,10 @@ final class StoreLedger: Sendable {
     }
   }
 
-  /// Whether members still have their entries after a restart.
-  private let isOnDisk: Bool
   private let state = Mutex(State())
-
   private let haveClocksJumped: Bool
 
-  init(isOnDisk: Bool, haveClocksJumped: Bool) {
-    (self.isOnDisk, self.haveClocksJumped) = (isOnDisk, haveClocksJumped)
-  }
+  init(haveClocksJumped: Bool) { self.haveClocksJumped = haveClocksJumped }
 
   /// Returns the contradictions between answers of stores that were found since the last call of this method.
   func takeFindings() -> [String] {
@@ -152,23 +146,21 @@ final class StoreLedger: Sendable {
   /// How many changes stores have acknowledged.
   var changeCount: Int { state.withLock { $0.done } }
 
-  /// Records a new map of partitions. If a partition had no copies left and comes back at other members, its entries
-  /// are lost.
-  func follow(_ map: PlacementMap) {
+  /// Records a new map of partitions.
+  ///
+  /// - Parameter lost: the partitions for which the map reports a new loss of entries.
+  func follow(_ map: PlacementMap, lost: [Int]) {
     state.withLock { state in
       state.partitionCount = map.partitions.count
-      for (number, partition) in map.partitions.enumerated() {
-        guard !partition.holders.isEmpty else {
-          state.emptied.insert(number)
-          continue
-        }
-        let holders = Set(partition.holders.map { isOnDisk ? map.names[$0] ?? "" : "\($0)" })
-        let last = state.holders.updateValue(holders, forKey: number) ?? []
-        guard state.emptied.remove(number) != nil, last.isDisjoint(with: holders) else { continue }
-        state.lose(number)
+      for (number, partition) in map.partitions.enumerated() where !partition.holders.isEmpty {
+        if partition.holders.count == 1 { state.single.insert(number) } else { state.single.remove(number) }
       }
+      for number in lost { state.lose(number) }
     }
   }
+
+  /// The time of the latest call of `advance` or `begin`.
+  var now: Duration { state.withLock { $0.now } }
 
   /// Sets the current time, because the answers to calls carry none.
   func advance(to now: Duration) { state.withLock { $0.now = now } }
@@ -211,7 +203,7 @@ final class StoreLedger: Sendable {
   func start(withClockWrongBy error: Duration) {
     state.withLock { state in
       for key in state.registers.keys {
-        let isAlone = state.holders[state.partition(of: key)]?.count == 1
+        let isAlone = state.single.contains(state.partition(of: key))
         state.registers[key]?.start(withClockWrongBy: error, isAlone: isAlone)
       }
     }
@@ -269,12 +261,17 @@ extension World {
   /// Reports answers of stores that contradict each other.
   ///
   /// - Parameter isAtEnd: whether there was time for all changes to arrive.
-  func checkStores(_ placements: PlacementLedger, isAtEnd: Bool) -> [Violation] {
+  func checkStores(_ placements: PlacementLedger, _ configuration: PlacementConfiguration, isAtEnd: Bool) -> [Violation]
+  {
     let ledger = placements.stores
     ledger.advance(to: now)
     let missed = isAtEnd ? ledger.present.filter { placements.follower.hasMissed($0.version, of: $0.key) } : []
     let counts = ledger.close { isAtEnd ? placements.follower.latest(of: $0) : nil }
-    let findings = ledger.takeFindings() + placements.majority.takeFindings() + counts
+    let losses = placements.losses.filter { !isExplained($0, configuration) }.map { loss in
+      "partition \(loss.partition) restarted at \(Clock.text(loss.time)), although \(loss.replicas.map(\.name)) had it"
+    }
+    let setAside = placements.needlesslySetAside.map { "entries of partition \($0) were set aside without a loss" }
+    let findings = losses + setAside + ledger.takeFindings() + placements.majority.takeFindings() + counts
     return (findings + missed.map { "nobody was told of version \($1) of \($0)" }).map {
       Violation(invariant: .storesAgree, time: now, observer: "store", subject: nil, finding: $0)
     }
@@ -290,6 +287,23 @@ extension World {
     let wait = Duration.milliseconds(Int64(20 + random.below(400)))
     guard now + wait < end else { return }
     after(wait) { [random] world in world.callStores(ledger, until: end, random: random) }
+  }
+
+  /// Has a member read every key that `callStores` and `callByMajority` write.
+  func readStores(_ placements: PlacementLedger, random: PRNG) {
+    guard let name = admitted.first else { return }
+    var random = random
+    for key in (0..<6).map({ "key-\($0)" }) + MajorityLedger.keys {
+      let token = random.next() >> 1
+      if MajorityLedger.keys.contains(key) {
+        _ = placements.majority.begin(token, key: key, writing: nil, at: now)
+      } else {
+        placements.stores.begin(token, key: key, .read, at: now)
+      }
+      withComponent(PlacementComponent.self, at: name) { component, context in
+        component.begin(.get, on: EntryKey(key), timeout: .seconds(5), token: token, in: &context)
+      }
+    }
   }
 
   private func callStore(_ ledger: StoreLedger, at name: String, _ random: inout PRNG) {

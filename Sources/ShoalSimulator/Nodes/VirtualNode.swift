@@ -49,6 +49,8 @@ package final class VirtualNode {
 
   /// Whether the whole machine is stopped, so that its kernel does not answer either.
   var isFrozen = false
+  /// Whether the process has left after it had handed all its partitions to other members.
+  var hasHandedOver = false
   /// Whether all that the process sends and receives waits until a fault ends, while the process runs.
   var isBlocked = false
   /// Whether what the process should receive waits until a fault ends, while the process runs and sends.

@@ -146,7 +146,7 @@ extension World {
 
   func isAtItsFirstAddress(_ name: String) -> Bool {
     // Evicted members do not count, although they run until they hear of their eviction.
-    guard let node = node(named: name), node.isAdmitted, departureOf[node.index] == nil else { return false }
+    guard let node = node(named: name), node.isAdmitted, !isDeparting(node) else { return false }
     return machines.firstIndex { $0.name == name } == Int(node.machine)
   }
 

@@ -223,16 +223,6 @@ extension World {
     return true
   }
 
-  /// Asks a node to say goodbye and stop.
-  @discardableResult
-  public func leave(_ name: String) -> Bool {
-    guard let node = node(named: name), node.isAdmitted, departureOf[node.index] == nil else { return false }
-    beginDeparture(of: node, kind: .leave)
-    call(node) { engine, now, outbox in engine.perform(.leave, now: now, into: &outbox) }
-    faults.leaves += 1
-    return true
-  }
-
   /// Gives a node other tags: one update that all members have to learn.
   @discardableResult
   public func setTags(_ tags: [String: String], of name: String) -> Bool {

@@ -55,6 +55,8 @@ public final class World {
   var machineByName: [String: Int32] = [:]
   /// Whether a process that restarts on another machine finds its old disk there.
   var disksMove = false
+  /// Names of the machines that have lost a disk.
+  var wiped: Set<String> = []
   var nodeByID: [NodeID: Int32] = [:]
 
   var trace = Trace()

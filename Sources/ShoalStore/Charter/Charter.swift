@@ -38,6 +38,10 @@ struct Charter {
     var isOffering = false
     /// Members that may have missed the latest partition map.
     var behind: Set<NodeID> = []
+    /// Members that have answered without any map, this one included. They may have lost their disks.
+    var blank: Set<NodeID> = []
+    /// Until when the coordinator waits for absent voters that may have a later map than all others; nil for ever.
+    var lossEnd: Duration?
     /// Members that have answered this coordinator. Others may run without placement, and get no partitions.
     var participants: Set<NodeID> = []
   }
@@ -61,8 +65,12 @@ struct Charter {
   /// A bug that tests plant: a new coordinator does not ask other members for their maps.
   private let asksNobody: Bool
 
-  init(partitions: Int, asksNobody: Bool) {
-    map = PlacementMap(count: partitions)
+  /// Time for which a new coordinator waits for absent voters when others have lost their disks; nil for ever.
+  private let lossTime: Duration?
+
+  init(_ configuration: PlacementConfiguration, asksNobody: Bool) {
+    lossTime = configuration.isOnDisk && configuration.hasStores ? configuration.lostPartitionWait : .zero
+    map = PlacementMap(count: configuration.partitions)
     latest = map
     self.asksNobody = asksNobody
   }
@@ -125,6 +133,21 @@ struct Charter {
     return claimed > 0 && claimed < latest.partitions.count
   }
 
+  /// Whether to delay the first partition map, because absent voters may have a later one than all living members. A
+  /// voter that has lost its disk may have been part of the majority that had it.
+  func awaitsVoters(in context: borrowing ComponentContext) -> Bool {
+    guard let reign, !reign.isReady, let seats = context.seats, latest.version.epoch > 0,
+      reign.lossEnd.map({ context.now < $0 }) ?? true
+    else { return false }
+    let answered = seats.living.filter(reign.answers.contains)
+    let witnesses = answered.count { !reign.blank.contains($0) }
+    return answered.count >= seats.majority && answered.count < seats.holderCount
+      && seats.holderCount - witnesses >= seats.majority
+  }
+
+  /// Ends the wait for absent voters, as an operator has asked.
+  mutating func giveUpVoters() { reign?.lossEnd = .zero }
+
   private mutating func keep(in context: inout ComponentContext) {
     context.keep(CharterRecord(epoch: epoch, map: latest).bytes)
     keptVersion = context.stateVersion
@@ -141,6 +164,8 @@ struct Charter {
     reign = Reign(
       version: latest.version.isSameReign(as: first) ? latest.version : first, claimsEnd: context.now + Self.claimTime)
     reign?.participants.insert(context.nodeID)
+    reign?.lossEnd = lossTime.map { context.now + $0 }
+    if latest.version.epoch == 0 { reign?.blank.insert(context.nodeID) }
     ask(in: &context)
     return beginIfKnown(in: context)
   }
@@ -185,7 +210,10 @@ struct Charter {
       reign?.participants.insert(sender)
       gather(map)
       guard reign?.isReady == false else { return .mayChange }
-      if map.version > latest.version, context.accepts(epoch: map.version.epoch) { latest = map }
+      // A member of Shoal 0.3 keeps only a part of each map.
+      let isFuller = map.version == latest.version && map.disks.count > latest.disks.count
+      if map.version > latest.version || isFuller, context.accepts(epoch: map.version.epoch) { latest = map }
+      if map.version.epoch == 0 { reign?.blank.insert(sender) }
       reign?.answers.insert(sender)
       return beginIfKnown(in: context)
     case .offer(let map, let holds):
@@ -222,7 +250,9 @@ struct Charter {
   /// Asks members for their partition maps again, or goes on without the missing answers.
   mutating func advance(in context: inout ComponentContext) -> News? {
     guard let reign, !reign.isReady, context.now >= reign.readingUntil else { return nil }
-    guard context.seats == nil || hasEnoughAnswers(in: context), !awaitsClaims(at: context.now) else {
+    guard context.seats == nil || hasEnoughAnswers(in: context), !awaitsClaims(at: context.now),
+      !awaitsVoters(in: context)
+    else {
       ask(in: &context)
       return nil
     }
@@ -261,7 +291,7 @@ struct Charter {
     // Members without a vote are asked as well: most voters may have lost their disks, and the partition map with them.
     let haveAllAnswered = context.peers.allSatisfy { reign?.answers.contains($0) ?? false }
     guard reign?.isReady == false, haveAllAnswered && hasEnoughAnswers(in: context) || asksNobody,
-      !awaitsClaims(at: context.now)
+      !awaitsClaims(at: context.now), !awaitsVoters(in: context)
     else { return nil }
     reign?.isReady = true
     return .mayChange

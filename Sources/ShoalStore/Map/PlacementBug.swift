@@ -33,4 +33,12 @@ package enum PlacementBug: Sendable, Hashable, CaseIterable {
   case believesEachRefusal
   /// Deliberate bug for tests: after a network split, only one side's changes are kept.
   case losesOneSide
+  /// Deliberate bug for tests: a member deletes a replica without proof that other members have its entries.
+  case dropsWithoutProof
+  /// Deliberate bug for tests: a member leaves before other members have its partitions.
+  case leavesAtOnce
+  /// Deliberate bug for tests: a partition waits only for its last holders, and not for other complete replicas.
+  case forgetsEligible
+  /// Deliberate bug for tests: a new owner serves before it has heard from enough replicas.
+  case hearsTooFew
 }

@@ -18,6 +18,12 @@ public struct PlacementConfiguration: Sendable, Hashable {
   ///
   /// A partition without a living copy goes to another member at once, unless it holds data.
   public var returnTime: Duration = .seconds(30)
+  /// Time for which a partition waits when all members that have its entries on disk are away. Default 1 hour, 0 to 1
+  /// year, but never less than `returnTime`. Nil for never: the partition waits until an operator gives them up.
+  ///
+  /// After this time the partition restarts with the entries that living members have, or empty. `Mesh.health` reports
+  /// that until an operator acknowledges it.
+  public var lostPartitionWait: Duration? = .seconds(3_600)
   /// Time without progress after which the copying of a partition is given up. Default 10 s, 1 s to 1 hour.
   public var moveTimeout: Duration = .seconds(10)
   /// Number of partitions that a member copies at a time. Default 8, 1 to 1,024.
@@ -49,6 +55,7 @@ public struct PlacementConfiguration: Sendable, Hashable {
         "movesPerMember", movesPerMember, 1...1_024) ?? check(
         "returnTime", returnTime, 0...3_600)
       ?? check("moveTimeout", moveTimeout, 1...3_600)
+      ?? check("lostPartitionWait", lostPartitionWait ?? .zero, 0...31_536_000)
   }
 }
 

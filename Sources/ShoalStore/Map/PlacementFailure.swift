@@ -10,8 +10,12 @@ package enum PlacementFailure: Sendable, Hashable {
   case silent(MoveKey)
   /// This member's disk has older entries than another member's disk. This member takes over the later ones.
   case olderDisk(than: NodeID)
-  /// This member's disk had entries that the owner of their partition does not have. They were removed.
-  case foreignDisk
+  /// This member had entries that may have been acknowledged, and that the owner of their partition does not have.
+  case setAside(partition: Int, entries: Int)
+  /// Partitions restart without some of their entries, or with none.
+  case lostEntries(partitions: [Int])
+  /// The coordinator waits for absent voters, since voters that have lost their disks may have had a later map.
+  case awaitsVoters
   /// Most calls to this member's entries concern this key.
   case hotKey(String)
   /// The cluster has `count` partitions and keeps them, although this member is configured for another number.

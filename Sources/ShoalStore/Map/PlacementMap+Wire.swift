@@ -7,6 +7,10 @@ package import ShoalCore
 /// | epoch, coordinator, revision, copies | |
 /// | number of members, then 16 bytes and a name each | every member that the partitions name |
 /// | number of partitions, then for each | lists of copies, moves and absent members, each after its length |
+/// | 1 | this byte and what follows are for stores; Shoal 0.3 neither writes nor reads them |
+/// | version up to which losses are acknowledged | |
+/// | for each member, the identity of its disk | 0 for none |
+/// | for each partition, flags and what they announce | 1: eligible members; 2: majority set and lag; 4: latest loss |
 ///
 /// Partitions refer to a member by its position in the list of members plus 1; 0 means no member. A move has a target,
 /// a source, a replaced member and an identifier.
@@ -22,7 +26,7 @@ extension PlacementMap {
   private var members: [NodeID] {
     var known: Set<NodeID> = []
     return partitions.flatMap { partition in
-      partition.holders + partition.away
+      partition.keepers
         + partition.moves.flatMap { move in [move.target, move.source, move.replaced].compactMap { $0 } }
     }.filter { known.insert($0).inserted }
   }
@@ -33,10 +37,20 @@ extension PlacementMap {
     names = Dictionary(uniqueKeysWithValues: members.compactMap { id in (name(id) ?? former[id]).map { (id, $0) } })
   }
 
+  /// Updates the identities of the disks of all members that partitions refer to, and removes other identities.
+  mutating func noteDisks(_ disk: (NodeID) -> UInt64?) {
+    let former = disks
+    disks = Dictionary(uniqueKeysWithValues: members.compactMap { id in (disk(id) ?? former[id]).map { (id, $0) } })
+  }
+
   package func write(to bytes: inout [UInt8]) {
     let members = members
     let places = Dictionary(uniqueKeysWithValues: zip(members, 1...))
     func place(_ id: NodeID?) -> UInt64 { UInt64(id.flatMap { places[$0] } ?? 0) }
+    func write(_ list: [NodeID]) {
+      bytes.writeVarint(UInt64(list.count))
+      for id in list { bytes.writeVarint(place(id)) }
+    }
     version.write(to: &bytes)
     bytes.writeVarint(UInt64(copies))
     bytes.writeVarint(UInt64(members.count))
@@ -46,15 +60,27 @@ extension PlacementMap {
     }
     bytes.writeVarint(UInt64(partitions.count))
     for partition in partitions {
-      bytes.writeVarint(UInt64(partition.holders.count))
-      for holder in partition.holders { bytes.writeVarint(place(holder)) }
+      write(partition.holders)
       bytes.writeVarint(UInt64(partition.moves.count))
       for move in partition.moves {
         for id in [move.target, move.source, move.replaced] { bytes.writeVarint(place(id)) }
         bytes.writeVarint(move.id)
       }
-      bytes.writeVarint(UInt64(partition.away.count))
-      for id in partition.away { bytes.writeVarint(place(id)) }
+      write(partition.away)
+    }
+    guard !disks.isEmpty || partitions.contains(where: { !$0.eligible.isEmpty || $0.lostAt != nil }) else { return }
+    bytes.write(1 as UInt8)
+    acknowledged.write(to: &bytes)
+    for member in members { bytes.writeVarint(disks[member] ?? 0) }
+    for partition in partitions {
+      let (eligible, majority, lostAt) = (partition.eligible, partition.majority, partition.lostAt)
+      bytes.write((eligible.isEmpty ? 0 : 1) | (majority == nil ? 0 : 2) | (lostAt == nil ? 0 : 4) as UInt8)
+      if !eligible.isEmpty { write(eligible) }
+      if let majority {
+        write(majority.members)
+        bytes.writeVarint(UInt64(majority.lag))
+      }
+      lostAt?.write(to: &bytes)
     }
   }
 
@@ -81,20 +107,40 @@ extension PlacementMap {
       guard let id = try optional(&reader) else { throw .malformed }
       return id
     }
+    func list(_ reader: inout ByteReader) throws(WireError) -> [NodeID] {
+      var list: [NodeID] = []
+      for _ in 0..<(try count(&reader, limit: Self.listLimit)) { list.append(try member(&reader)) }
+      return list
+    }
     partitions = []
     let number = try count(&reader, limit: Self.partitionLimit)
     guard number > 0 else { throw .malformed }
     for _ in 0..<number {
-      var partition = Partition()
-      for _ in 0..<(try count(&reader, limit: Self.listLimit)) { partition.holders.append(try member(&reader)) }
+      var partition = Partition(holders: try list(&reader))
       for _ in 0..<(try count(&reader, limit: Self.listLimit)) {
         let target = try member(&reader)
         let source = try optional(&reader)
         let replaced = try optional(&reader)
         partition.moves.append(Move(target: target, source: source, replaced: replaced, id: try reader.readVarint()))
       }
-      for _ in 0..<(try count(&reader, limit: Self.listLimit)) { partition.away.append(try member(&reader)) }
+      partition.away = try list(&reader)
       partitions.append(partition)
+    }
+    // In a file of Shoal 0.3, the letters of `CharterRecord` follow here.
+    guard reader.remaining > 0, try reader.readUInt8() == 1 else { return }
+    acknowledged = try Version(from: &reader)
+    for member in members {
+      let disk = try reader.readVarint()
+      if disk != 0 { disks[member] = disk }
+    }
+    for number in partitions.indices {
+      let flags = try reader.readUInt8()
+      if flags & 1 != 0 { partitions[number].eligible = try list(&reader) }
+      if flags & 2 != 0 {
+        let members = try list(&reader)
+        partitions[number].majority = MajoritySet(members: members, lag: try count(&reader, limit: Self.listLimit))
+      }
+      if flags & 4 != 0 { partitions[number].lostAt = try Version(from: &reader) }
     }
   }
 }

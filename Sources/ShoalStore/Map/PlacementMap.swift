@@ -45,6 +45,12 @@ public struct PlacementMap: Sendable, Hashable {
     /// Members that had a copy, and are absent or returning. Each stays in this list until its copy is complete again,
     /// or `returnTime` is over.
     public package(set) var away: [NodeID]
+    /// Members that are no holders, but have every acknowledged write; see `ReplicaRules`.
+    package var eligible: [NodeID] = []
+    /// The replicas among which writes may be acknowledged by majority; nil when every write is on all holders.
+    package var majority: MajoritySet?
+    /// Version of the last map before the partition restarted without some of its entries; nil if it never has.
+    package var lostAt: Version?
 
     package init(holders: [NodeID] = [], moves: [Move] = [], away: [NodeID] = []) {
       self.holders = holders
@@ -55,10 +61,8 @@ public struct PlacementMap: Sendable, Hashable {
     /// The member that owns the partition, and decides about its data; nil when no member has a complete copy.
     public var owner: NodeID? { holders.first }
 
-    /// Whether a member has a copy of this partition, or is getting one.
-    func hasCopy(at id: NodeID?) -> Bool {
-      holders.contains { $0 == id } || moves.contains { $0.target == id }
-    }
+    /// Members that have a replica which the partition may need.
+    var keepers: [NodeID] { holders + away + eligible + (majority?.members ?? []) }
   }
 
   /// A copy of a partition that a member is making.
@@ -89,6 +93,10 @@ public struct PlacementMap: Sendable, Hashable {
   public package(set) var partitions: [Partition]
   /// Names of all members in the map. They identify a member after its restart, when it has a new NodeID.
   public package(set) var names: [NodeID: String] = [:]
+  /// Identities of the disks of members in the map. Members of Shoal 0.3 have none.
+  package var disks: [NodeID: UInt64] = [:]
+  /// An operator has acknowledged all losses of entries before the map of this version.
+  package var acknowledged = Version(epoch: 0, coordinator: 0, revision: 0)
 
   /// Creates a map of partitions that no member has yet.
   package init(count: Int) {

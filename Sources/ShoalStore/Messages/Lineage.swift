@@ -47,9 +47,6 @@ package struct Lineage: Sendable, Hashable {
     tenure == self.tenure || past.contains { tenure == $0.tenure && version <= $0.last }
   }
 
-  /// Whether an owner's term is older than all terms that are remembered here.
-  func isForgotten(_ tenure: PlacementMap.Version) -> Bool { past.count == Self.limit && tenure < past[0].tenure }
-
   /// Whether two replicas may have had a common owner.
   func isRelated(to other: Lineage) -> Bool {
     let owners = Set(other.owners)
@@ -59,14 +56,18 @@ package struct Lineage: Sendable, Hashable {
   /// Terms of all owners, without the initial term that all partitions share.
   private var owners: [PlacementMap.Version] { (past.map(\.tenure) + [tenure]).filter { $0.epoch > 0 } }
 
-  /// The version of the last change that two histories of a partition have in common.
+  /// The version of the last change that two histories of a partition have in common, as far as they remember; 0 when
+  /// they remember no common owner.
+  func lastKnownVersion(sharedWith other: Lineage) -> UInt64 {
+    (other.past + [Past(tenure: other.tenure, last: 1 << 62)]).map { part in
+      part.tenure == tenure ? part.last : min(part.last, past.first { $0.tenure == part.tenure }?.last ?? 0)
+    }.max() ?? 0
+  }
+
+  /// The version of the last change that two histories of a partition have in common. If this history no longer
+  /// contains the last common owner, the end of the oldest remembered term is the best estimate.
   func lastVersion(sharedWith other: Lineage) -> UInt64 {
-    // This history may no longer contain the last common owner. The end of the oldest remembered term is then the best
-    // estimate.
-    let shared =
-      (other.past + [Past(tenure: other.tenure, last: 1 << 62)]).map { part in
-        part.tenure == tenure ? part.last : min(part.last, past.first { $0.tenure == part.tenure }?.last ?? 0)
-      }.max() ?? 0
+    let shared = lastKnownVersion(sharedWith: other)
     return shared == 0 && past.count == Self.limit ? past[0].last : shared
   }
 }

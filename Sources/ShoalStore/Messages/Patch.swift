@@ -27,7 +27,8 @@ package struct Patch {
   let isReset: Bool
   /// Whether the receiver has all entries once it has applied this patch.
   let isWhole: Bool
-  /// The partition's history of owners, when the receiver may not know it yet; otherwise nil.
+  /// The partition's history of owners, when the receiver may not know it yet; otherwise nil. Unless the patch
+  /// `isWhole`, it is written last, where members of Shoal 0.3 do not take it for their own history.
   let lineage: Lineage?
   /// Changed entries, with the time left as their `end`. Nil for an entry that the owner does not have.
   let entries: [(key: EntryKey, entry: Entry?)]
@@ -46,8 +47,9 @@ package struct Patch {
 
   func write(to bytes: inout [UInt8]) {
     for value in [UInt64(partition), session, number, settled] { bytes.writeVarint(value) }
-    bytes.write((isReset ? 1 : 0) | (isWhole ? 2 : 0) | (lineage == nil ? 0 : 4) | (isForgetful ? 8 : 0) as UInt8)
-    lineage?.write(to: &bytes)
+    let place: UInt8 = lineage == nil ? 0 : isWhole ? 4 : 16
+    bytes.write((isReset ? 1 : 0) | (isWhole ? 2 : 0) | (isForgetful ? 8 : 0) | place)
+    if isWhole { lineage?.write(to: &bytes) }
     bytes.writeVarint(UInt64(entries.count))
     for (key, entry) in entries {
       bytes.writeString(key.text)
@@ -59,7 +61,12 @@ package struct Patch {
     guard let forgotten else { return }
     bytes.writeVarint(forgotten)
     bytes.writeRest(sampleRest)
-    if let last { bytes.writeVarint(last) }
+    if !isWhole, let lineage {
+      bytes.writeVarint(last ?? 0)
+      lineage.write(to: &bytes)
+    } else if let last {
+      bytes.writeVarint(last)
+    }
   }
 }
 
@@ -73,7 +80,7 @@ extension Patch {
     isReset = flags & 1 != 0
     isWhole = flags & 2 != 0
     isForgetful = flags & 8 != 0
-    lineage = flags & 4 == 0 ? nil : try Lineage(from: &reader)
+    let first = flags & 4 == 0 ? nil : try Lineage(from: &reader)
     var entries: [(key: EntryKey, entry: Entry?)] = []
     for _ in 0..<(try reader.readLength()) {
       let key = try readKey(&reader)
@@ -86,6 +93,7 @@ extension Patch {
     forgotten = reader.remaining > 0 ? try readEntryVersion(&reader) : nil
     sampleRest = forgotten == nil ? nil : try readRest(&reader)
     last = reader.remaining > 0 ? try readEntryVersion(&reader) : nil
+    lineage = flags & 16 != 0 && reader.remaining > 0 ? try Lineage(from: &reader) : first
   }
 }
 

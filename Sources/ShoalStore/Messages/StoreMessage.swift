@@ -11,9 +11,6 @@ package import ShoalCore
 /// owner ── patch ─▶ other copy     first the missing entries, then each change
 /// owner ◀─ have ── other copy      and for a second this member accepts no other owner
 ///
-/// owner ── question ─▶ voters      is my map the latest? asked before a change is answered that only a majority has
-/// owner ◀─ vote ── voters
-///
 /// former owner ── release ─▶ owner the next owner need not wait for that second
 ///
 /// member ── report ─▶ coordinator  sent each second; a silent member loses its partitions
@@ -33,8 +30,8 @@ package enum StoreMessage {
   /// version of the sender's partition map.
   case report(UInt64, PlacementMap.Version)
   case permit(UInt64)
-  /// An owner's question to a voter whether it knows a later partition map, with the time in nanoseconds on the
-  /// sender's clock, and the version of the sender's map. Members of earlier releases take it for a `report`.
+  /// The question to a voter whether it knows a later partition map, with the time in nanoseconds on the sender's
+  /// clock, and the version of the sender's map. Owners of Shoal 0.3 ask it before they acknowledge a write by majority.
   case question(UInt64, PlacementMap.Version)
   /// A voter's answer to `question`, with its time: the voter knows no later partition map.
   case vote(UInt64)

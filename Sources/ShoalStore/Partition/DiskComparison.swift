@@ -24,6 +24,8 @@ struct DiskComparison {
   private(set) var hasGaps: Bool
   /// Whether the owner's entries come from its disk. Otherwise they are a copy that may lack the latest changes.
   let isOfDisks: Bool
+  /// Whether the partition restarts after a loss of entries. Any member's entries are then better than none.
+  private let isAfterLoss: Bool
   /// The latest reports of other members on which changes they have.
   private(set) var states: [NodeID: HolderState] = [:]
   /// When members that have no copy according to the partition map were asked for a report: the first time and the last
@@ -32,8 +34,8 @@ struct DiskComparison {
   /// The member whose entries this owner is taking over.
   private(set) var source: NodeID?
 
-  init(from place: Lineage.Place, hasGaps: Bool, at now: Duration) {
-    (begun, self.place, self.hasGaps, isOfDisks) = (now, place, hasGaps, true)
+  init(from place: Lineage.Place, hasGaps: Bool, isAfterLoss: Bool, at now: Duration) {
+    (begun, self.place, self.hasGaps, isOfDisks, self.isAfterLoss) = (now, place, hasGaps, true, isAfterLoss)
   }
 
   /// Begins to compare a copy in memory with the copies of other members.
@@ -41,6 +43,7 @@ struct DiskComparison {
   /// - Parameter lineage: the history of the copy before this member became the owner.
   init(from reach: Reach, of lineage: Lineage, at now: Duration) {
     (begun, place, hasGaps, isOfDisks) = (now, lineage.place(of: reach.version), !reach.isExact, false)
+    isAfterLoss = false
   }
 
   mutating func note(_ state: HolderState, of member: NodeID) {
@@ -78,15 +81,17 @@ struct DiskComparison {
 
   /// The member with the latest entries, if they are later than the owner's and share their history.
   ///
-  /// - Parameter followers: members that have a copy according to the partition map, or are getting one.
-  func latest(of lineage: Lineage, among followers: [Follower]) -> NodeID? {
+  /// - Parameters:
+  ///   - followers: members that have a copy according to the partition map, or are getting one.
+  ///   - former: members of the partition's `MajoritySet`.
+  func latest(of lineage: Lineage, among followers: [Follower], former: [NodeID]) -> NodeID? {
     let known = states.compactMap { id, state -> (id: NodeID, place: Lineage.Place, isExact: Bool)? in
       let isExact = state.answered?.reach.isExact ?? true
       guard let history = state.history, let reached = state.place else { return nil }
-      if isOfDisks { return history.isRelated(to: lineage) ? (id, reached, isExact) : nil }
+      if isOfDisks { return isAfterLoss || history.isRelated(to: lineage) ? (id, reached, isExact) : nil }
       // A former owner that returns has changes that no other member has. While a later owner undoes them, this member
       // still has the results of their calls.
-      guard followers.contains(where: { $0.id == id && ($0.isHolder || isExact) }),
+      guard former.contains(id) || followers.contains(where: { $0.id == id && ($0.isHolder || isExact) }),
         history.contains(place.version, of: place.tenure)
       else { return nil }
       return (id, reached, isExact)
@@ -98,7 +103,7 @@ struct DiskComparison {
   /// Whether the owner lacks changes that were confirmed to callers, and not only changes that were under way when all
   /// members stopped.
   func isBehind(_ source: NodeID) -> Bool {
-    isOfDisks && !hasGaps && states[source].map { $0.settled > place.version } ?? false
+    isOfDisks && !hasGaps && !isAfterLoss && states[source].map { $0.settled > place.version } ?? false
   }
 
   mutating func begin(with source: NodeID) { self.source = source }

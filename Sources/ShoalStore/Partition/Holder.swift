@@ -129,6 +129,7 @@ extension LocalPartition {
       noteGaps(in: &context)
       return tellState(in: &context)
     }
+    if patch.number == 1, let history = patch.lineage { setAside(missingIn: history, in: &context) }
     if !patch.isWhole {
       // After a loss of power, the copy that goes furthest counts, and this one may be stopped again before it is whole.
       if records.isUnconfirmed, !records.hasGaps { replica.beginReach(at: replica.end) }
@@ -146,13 +147,12 @@ extension LocalPartition {
     for note in patch.notes { replica.note(note) }
     replica.extendReach(by: patch)
     if patch.isWhole, replica.isNaming {
-      if isForeign(to: patch, in: context) { context.observer?.fail(.foreignDisk) }
       removeUnnamed(in: &context)
       replica.become(
         copyOf: patch.lineage ?? Lineage(), settled: patch.settled, forgotten: patch.forgotten ?? patch.settled)
     }
-    if let lineage = patch.lineage { replica.follow(lineage) }
     if patch.isWhole {
+      if let lineage = patch.lineage { replica.follow(lineage) }
       // Only a complete copy has all changes up to this version: others may lack older ones.
       replica.settle(patch.settled)
       records.confirm()
@@ -160,22 +160,16 @@ extension LocalPartition {
     }
     if patch.lineage != nil { keepState(in: &context) } else { records.noteState(isOutdated: true) }
     holder.confirm(patch, from: sender, at: context.now)
-    let have = StoreMessage.have(
-      partition: number, session: patch.session, number: patch.number, isPrepared: replica.reach?.isExact == true)
-    context.send(have, to: sender)
-  }
-
-  /// Whether this replica has living entries that the owner neither has nor has forgotten. With a quorum there is only
-  /// one history, so these entries come from another cluster, or the owner has lost them.
-  private func isForeign(to patch: Patch, in context: borrowing StoreContext) -> Bool {
-    let position = replica.position
-    let isForgotten =
-      position.settled < patch.forgotten ?? .max || patch.lineage?.isForgotten(position.tenure) ?? true
-    return context.hasQuorum && !isForgotten && replica.unnamedKeys.contains { living($0, at: context.now) != nil }
+    // An owner of Shoal 0.3, which has no disk in the map, ignores the `MajoritySet`. So it has to wait for this copy.
+    let isPrepared = replica.reach?.isExact == true && (!context.hasQuorum || context.map.disks[sender] != nil)
+    context.send(
+      .have(partition: number, session: patch.session, number: patch.number, isPrepared: isPrepared), to: sender)
   }
 
   /// Replaces an entry by another member's version of it; nil removes it.
   mutating func take(_ entry: Entry?, for key: EntryKey, in context: inout StoreContext) {
+    // A member of Shoal 0.3 may pass on the record of its `DiskIdentity`.
+    guard number != 0 || key != "" else { return }
     replica.take(entry, for: key)
     keep(key, in: &context)
     if let entry { noteEnd(of: entry, key, in: &context) }

@@ -13,30 +13,44 @@ extension LocalPartition {
 
   mutating func compareDisks(in context: inout StoreContext) {
     guard owner?.comparison != nil, let tenure = owner?.tenure, let followers = owner?.followers else { return }
+    let place = context.map.partitions[number]
     let known = followers.map(\.id)
+    // Former holders that may have acknowledged a write which the present holders lack.
+    let former = (place.majority?.members ?? []).filter { context.node.peers.contains($0) }
     if let comparison = owner?.comparison, !comparison.isOfDisks, let source = comparison.source,
-      !known.contains(source)
+      !known.contains(source), !former.contains(source)
     {
       giveUpSource()
     }
     guard let comparison = owner?.comparison, comparison.source == nil else { return }
+    let strangers = context.node.peers.lazy.filter { !known.contains($0) && !former.contains($0) }
     let witnesses =
-      comparison.isOfDisks
-      ? Array(context.node.peers.lazy.filter { !known.contains($0) }.prefix(Self.witnessLimit)) : []
+      former.filter { !known.contains($0) } + strangers.prefix(comparison.isOfDisks ? Self.witnessLimit : 0)
     let asked = owner?.updateComparison { $0.witnessesToAsk(among: witnesses, at: context.now) }
     for id in asked ?? [] { context.send(.open(partition: number, tenure: tenure), to: id) }
-    let away = context.map.partitions[number].away.filter { $0 != context.nodeID }
-    guard
+    let away = place.away.filter { $0 != context.nodeID }
+    guard hasHeardEnough(in: context),
       comparison.isComplete(
         holders: followers.filter(\.isHolder).map(\.id),
         others: followers.filter { !$0.isHolder }.map(\.id) + away, witnesses: witnesses,
         isFull: context.node.seats.map { $0.living.count >= $0.holderCount } ?? true, at: context.now)
     else { return }
-    guard let source = comparison.latest(of: replica.lineage, among: followers) else {
+    guard let source = comparison.latest(of: replica.lineage, among: followers, former: former) else {
       return endComparison(in: &context)
     }
     owner?.updateComparison { $0.begin(with: source) }
     if comparison.isBehind(source) { context.observer?.fail(.olderDisk(than: source)) }
+    if let history = comparison.states[source]?.history { setAside(missingIn: history, in: &context) }
+    fetch(from: source, after: comparison, in: &context)
+  }
+
+  /// Whether this owner has heard from enough replicas to find every write that was acknowledged by majority.
+  func hasHeardEnough(in context: borrowing StoreContext) -> Bool {
+    guard let comparison = owner?.comparison, !context.plants(.hearsTooFew) else { return true }
+    return context.map.partitions[number].hasAllWrites { comparison.states[$0] != nil }
+  }
+
+  private mutating func fetch(from source: NodeID, after comparison: DiskComparison, in context: inout StoreContext) {
     // If this process ends before it has all entries, the next process must know that some are missing.
     let place = comparison.place
     if !records.hasGaps { replica.beginReach(at: place.version) }
@@ -71,11 +85,13 @@ extension LocalPartition {
     let forgotten = replica.isNaming ? page.position.version : replica.forgotten
     removeUnnamed(in: &context)
     replica.become(copyOf: history, settled: state.settled, forgotten: forgotten)
-    if let answered = state.answered {
+    // While a later owner undoes the last changes of a former holder, that member still has the results of their calls.
+    let isHolder = context.map.partitions[number].holders.contains(source)
+    if let answered = state.answered, isHolder || answered.reach.isExact {
       replica.forgetResults(until: answered.isForgetful ? context.now + Self.memoryOfCalls : nil)
       for note in answered.notes { replica.note(note) }
-    } else if !comparison.isOfDisks {
-      // A copy that came from an owner of an earlier release does not tell the results of calls.
+    } else {
+      // The source has not told the results of calls, or they cannot be trusted.
       replica.refuseRepeatedCalls(until: context.now + Self.memoryOfCalls)
     }
     let complete = context.hasQuorum ? nil : state.answered?.reach.version ?? state.last
@@ -93,33 +109,5 @@ extension LocalPartition {
     correctLives(by: comparison.difference(to: replica, at: context.now), in: &context)
     for (id, state) in comparison.states.sorted(by: { $0.key < $1.key }) { begin(with: state, of: id, in: &context) }
     settle(in: &context)
-  }
-
-  // MARK: Members without a copy according to the partition map
-
-  /// Time for which a partition stays on this member's disk after other members have taken it over.
-  private static let surplusTime = Duration.seconds(30)
-
-  /// Keeps a partition for a while after other members have taken it over, since the owner's disk may be older.
-  ///
-  /// - Parameter isSuccessor: whether the owner had a copy, or was getting one, by the last map that this member knew.
-  /// - Returns: false when the partition is to be dropped.
-  mutating func keepSurplus(isSuccessor: Bool, in context: inout StoreContext) -> Bool {
-    let mayBeLater = records.isUnconfirmed || surplusUntil != nil || context.isOnDisk && !isSuccessor
-    guard mayBeLater, context.hasQuorum, !context.plants(.trustsOldDisks) else { return false }
-    let end = surplusUntil ?? context.now + Self.surplusTime
-    surplusUntil = end
-    context.wake(at: end)
-    return context.now < end
-  }
-
-  /// Keeps the partition for longer, since its owner is taking over entries from this member.
-  mutating func prolongSurplus(at now: Duration) { surplusUntil = surplusUntil.map { max($0, now + Self.surplusTime) } }
-
-  /// Drops this member's copy of the partition once the partition's owner has had enough time to ask for its entries.
-  mutating func dropSurplus(in context: inout StoreContext) {
-    guard let end = surplusUntil else { return }
-    guard context.now >= end else { return context.wake(at: end) }
-    drop(in: &context)
   }
 }

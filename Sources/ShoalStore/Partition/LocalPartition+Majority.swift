@@ -15,42 +15,32 @@ extension LocalPartition {
     let own = min(replica.last, records.writtenVersion)
     let lag = replica.unsettled
     let isFarBehind = lag.count > Self.lagLimit || lag.bytes > Self.lagByteLimit
-    let version = isFarBehind ? 0 : owner?.majorityVersion(own: own, copies: context.map.copies) ?? 0
-    while let next = owner?.majorityAnswers.first, next.after <= max(version, replica.settled) {
-      // The voters may have answered for another change, before a majority of the copies had this one.
-      let asked = max(next.begun, context.now - MapQuestions.memory)
-      guard next.after <= replica.settled || context.isLatestMap(since: asked) else { return }
+    let version = isFarBehind ? nil : allowedLag(in: context).flatMap { owner?.majorityVersion(own: own, lag: $0) }
+    while let next = owner?.majorityAnswers.first, next.after <= max(version ?? 0, replica.settled) {
       owner?.popMajorityAnswer(settled: replica.settled)
       context.answer(next.call.number, of: next.call.caller, next.outcome, next.verdict)
     }
   }
-}
 
-/// Finds out whether most voters know no later partition map than this member.
-///
-/// In a split, a majority of a partition's copies may be on the side without most voters. The other side then goes on
-/// without them. So with a quorum, an owner asks the voters before it answers a change that not all copies have.
-struct MapQuestions {
-  /// Time for which the answers of voters count. A member that is cut off keeps its partitions for longer than this.
-  static let memory = Duration.seconds(1)
-
-  /// For each voter that has answered: when it was asked.
-  private var answered: [NodeID: Duration] = [:]
-  private var askedAt: Duration?
-
-  /// Whether most voters were asked since an instant, and have answered. This member counts as well if it votes.
-  func haveAnswered(_ seats: SeatHolders, since time: Duration, at own: NodeID) -> Bool {
-    seats.living.count { id in id == own || answered[id].map { $0 >= time } ?? false } >= seats.majority
+  /// How many holders may lack a change when it is acknowledged; nil while the partition map does not allow any.
+  private func allowedLag(in context: borrowing StoreContext) -> Int? {
+    let place = context.map.partitions[number]
+    guard context.hasQuorum else { return max(0, min(context.map.copies, place.holders.count) - 1) / 2 }
+    return place.allowsMajority ? place.majority?.lag : nil
   }
 
-  mutating func note(_ voter: NodeID, askedAt time: Duration) { answered[voter] = max(answered[voter] ?? time, time) }
-
-  /// Selects the voters to ask now; none if they were asked a moment ago.
-  mutating func voters(of seats: SeatHolders, at now: Duration, by own: NodeID) -> [NodeID] {
-    let isAwaited = askedAt.map { now < $0 + StoreSettings.pause && !haveAnswered(seats, since: $0, at: own) }
-    guard isAwaited != true else { return [] }
-    askedAt = now
-    answered = answered.filter { seats.living.contains($0.key) }
-    return seats.living
+  /// What this owner has to tell the coordinator, so that the partition's `MajoritySet` follows its holders; nil for
+  /// nothing.
+  func majorityState(in context: borrowing StoreContext) -> ReplicaReport.State? {
+    guard context.hasQuorum, owner != nil else { return nil }
+    let place = context.map.partitions[number]
+    guard owner?.comparison == nil else { return hasHeardEnough(in: context) ? nil : .waits }
+    guard !place.allowsMajority else { return nil }
+    if owner?.isFrozen == true {
+      return place.majority?.members.contains(context.nodeID) == true && records.isEmpty ? .inSync : nil
+    }
+    guard owner?.isServing == true, owner?.lastByMajority ?? 0 <= replica.settled else { return nil }
+    if replica.reach != nil, min(context.map.copies, place.holders.count) > 2 { return .wantsMajority }
+    return place.majority == nil ? nil : .inSync
   }
 }

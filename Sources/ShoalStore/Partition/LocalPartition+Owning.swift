@@ -9,8 +9,10 @@ extension LocalPartition {
       return context.answer(call.number, of: caller, .notApplied(.notOwner), verdict)
     }
     // Refuses calls from before this member became the owner: another owner may have carried them out.
-    guard owner?.isServing == true, call.map >= tenure else {
-      return context.answer(call.number, of: caller, .notApplied(.notReady), verdict)
+    guard owner?.isServing == true || isSettledRead(call), call.map >= tenure else {
+      // An earlier attempt of a repeated call may be on the disk of an absent replica, so its refusal is not certain.
+      let isAlone = owner?.isFrozen == true && call.operation.isChange && !call.isRepeated
+      return context.answer(call.number, of: caller, .notApplied(isAlone ? .tooFewCopies : .notReady), verdict)
     }
     if call.operation.isOfOneEntry, let hot = context.hotKeys.note(call.key, at: context.now) {
       context.observer?.fail(.hotKey(hot.text))
@@ -38,11 +40,22 @@ extension LocalPartition {
         .init(call: id, sending: call.sending, answeredBelow: call.answeredBelow, update: update), of: call.key,
         in: &context)
     case .list: list(call, for: caller, in: &context)
+    case .compare(let lineage) where context.hasQuorum:
+      // The caller deletes its replica after this answer.
+      let common = replica.lineage.lastKnownVersion(sharedWith: lineage)
+      answer(id, .done(version: common), verdict, after: replica.last, isReading: false, in: &context)
     case .compare(let lineage):
       let common = replica.lineage.lastVersion(sharedWith: lineage)
       answer(id, .done(version: common), verdict, after: 0, isReading: false, in: &context)
     case .merge(let entry, let common): merge(entry, changedAfter: common, for: call, by: id, in: &context)
     }
+  }
+
+  /// Whether a call reads an entry that all complete replicas have. An owner without a second holder answers only such
+  /// calls: it cannot begin its term, since an absent replica may go on without this member.
+  private func isSettledRead(_ call: StoreCall) -> Bool {
+    call.operation == .get && owner?.isFrozen == true && owner?.comparison == nil
+      && replica.entries[call.key]?.version ?? 0 <= replica.settled
   }
 
   private mutating func set(
@@ -74,7 +87,6 @@ extension LocalPartition {
     guard case .list(let position, waits: false) = call.operation, call.key == "", self.owner == nil,
       holder.leader?.id == owner, holder.session != 0
     else { return false }
-    prolongSurplus(at: context.now)
     let page = replica.page(of: call.key, after: position, at: context.now, withEnded: true)
     context.answer(call.number, of: owner, .listed(page), .ofAll)
     return true
@@ -161,7 +173,7 @@ extension LocalPartition {
 
   /// Why the owner refuses a value; nil when it accepts the value. If the value needs room, this evicts other entries.
   func refusal(of value: [UInt8]?, for key: EntryKey, in context: inout StoreContext) -> StoreRefusal? {
-    guard owner?.inSyncCount ?? 0 >= context.leastCopies else { return .tooFewCopies }
+    guard owner?.inSyncCount ?? 0 >= context.leastCopies, owner?.isFrozen == false else { return .tooFewCopies }
     let stored = replica.entries[key]
     let next = Entry(value: value, version: 0)
     let growth = Replica.size(of: next, key) - (stored.map { Replica.size(of: $0, key) } ?? 0)

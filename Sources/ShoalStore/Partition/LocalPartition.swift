@@ -25,9 +25,8 @@ struct LocalPartition {
   var mergingUntil: Duration?
   /// Whether this partition waits for something, so that the stores have to check it again soon.
   var isBusy = false
-  /// Until when this member keeps the partition although the partition map no longer gives it a copy: the owner may
-  /// have an older disk, and need entries from here.
-  var surplusUntil: Duration?
+  /// Set while this member keeps a replica that the partition map no longer needs.
+  var surplus: Surplus?
 
   init(_ number: Int) { self.number = number }
 
@@ -46,7 +45,7 @@ struct LocalPartition {
 
   /// Bytes that count towards the memory limit. Entries that the map gives to other members do not count, since they
   /// are soon dropped.
-  var byteCount: Int { surplusUntil == nil ? replica.byteCount : 0 }
+  var byteCount: Int { surplus == nil ? replica.byteCount : 0 }
 
   func isMerging(at now: Duration) -> Bool { mergingUntil.map { now < $0 } ?? false }
 
@@ -70,7 +69,7 @@ struct LocalPartition {
   ) {
     let nodeID = context.nodeID
     guard place.owner != nodeID else {
-      surplusUntil = nil
+      surplus = nil
       return lead(place, in: &context)
     }
     if let owner = place.owner {
@@ -82,16 +81,13 @@ struct LocalPartition {
     // may be old.
     let isAskedAnew = place.moves.contains { $0.target == nodeID && before?.moves.contains($0) == false }
     if isAskedAnew, holder.isWhole, !context.plants(.trustsOldCopies) { tellState(in: &context) }
+    let keepers = place.keepers
     let isNamed =
-      place.holders.contains(nodeID) || place.away.contains(nodeID) || place.moves.contains { $0.target == nodeID }
-      || context.isOnDisk && !former.isDisjoint(with: place.holders + place.away)
+      keepers.contains(nodeID) || place.moves.contains { $0.target == nodeID }
+      || context.isOnDisk && !former.isDisjoint(with: keepers)
     // This member's copy stays on disk if it may be the last one, or if its entries still have to be merged.
-    let isKept = context.isOnDisk && (isLeaving || place.holders.isEmpty || isMerging(at: context.now))
-    if isNamed || isKept {
-      surplusUntil = nil
-    } else if !keepSurplus(isSuccessor: before?.hasCopy(at: place.owner) ?? true, in: &context) {
-      drop(in: &context)
-    }
+    let isKept = context.isOnDisk && (isLeaving || place.holders.isEmpty || mergingUntil != nil)
+    if isNamed || isKept { surplus = nil } else { retire(in: &context) }
   }
 
   private mutating func lead(_ place: PlacementMap.Partition, in context: inout StoreContext) {
@@ -101,10 +97,12 @@ struct LocalPartition {
       owner = Owner(since: version)
       // With a quorum, a restarted owner looks for later entries on other disks. Without one, other members merge
       // theirs into its entries.
-      if records.isUnconfirmed, context.hasQuorum, !context.plants(.trustsOldDisks) {
+      let isAfterLoss = predatesLoss(in: context)
+      if records.isUnconfirmed || isAfterLoss, context.hasQuorum, !context.plants(.trustsOldDisks) {
         let hasGaps = records.hasGaps
         owner?.compare(
-          from: DiskComparison(from: replica.place(hasGaps: hasGaps), hasGaps: hasGaps, at: context.now))
+          from: DiskComparison(
+            from: replica.place(hasGaps: hasGaps), hasGaps: hasGaps, isAfterLoss: isAfterLoss, at: context.now))
       } else {
         correctLives(by: .zero, in: &context)
         if let reach = replica.reach, !records.isUnconfirmed {
@@ -118,7 +116,7 @@ struct LocalPartition {
       replica.begin(version, after: records.hasGaps && !context.hasQuorum ? complete : nil)
       keepState(in: &context)
     }
-    owner?.follow(place)
+    owner?.follow(place, isFrozen: context.hasQuorum && place.isFrozen(copies: context.map.copies))
     openFollowers(in: &context)
     settle(in: &context)
   }
@@ -126,7 +124,7 @@ struct LocalPartition {
   /// Accepts another member as the partition's owner, from a version of the partition map on.
   mutating func follow(_ owner: NodeID, since version: PlacementMap.Version, in context: inout StoreContext) {
     guard holder.follow(owner, since: version) else { return }
-    if records.isRestored {
+    if records.isRestored || self.owner == nil && predatesLoss(in: context) {
       records.noteOrigin(isRestored: false)
       keepChanges(in: &context) { _ in true }
     }
@@ -146,18 +144,7 @@ struct LocalPartition {
     for follower in owner.followers { context.send(.release(partition: number), to: follower.id) }
   }
 
-  /// Drops this member's copy of a partition that belongs to other members now. Patches that are still on their way are
-  /// ignored: they belong to an old session.
-  mutating func drop(in context: inout StoreContext) {
-    surplusUntil = nil
-    guard holder.session != 0 || replica.last > 0 || replica.lineage != Lineage() else { return }
-    eraseRecords(in: &context)
-    replica = Replica()
-    holder.drop()
-    records.drop()
-  }
-
-  /// Sets this member's entries aside, to merge them into those of a new owner that may lack its changes. A quorum
+  /// Keeps a copy of this member's entries, to merge them into those of a new owner that may lack its changes. A quorum
   /// makes this unnecessary.
   ///
   /// - Parameter isConfirmed: whether the change with this version was confirmed to its caller.

@@ -17,6 +17,10 @@ struct Owner {
   /// Whether calls are answered. This begins once all copies have this member's entries and the term's first version,
   /// and no former owner serves reads any more.
   private(set) var isServing = false
+  /// Whether no change may be acknowledged or shown, since the partition has no second holder.
+  private(set) var isFrozen = false
+  /// Version of the latest change that was acknowledged although some copies lacked it.
+  private(set) var lastByMajority: UInt64 = 0
   /// Answers that wait until all copies in sync have a change, in the order of their calls.
   private var answers: [WaitingAnswer] = []
   private var answered = 0
@@ -48,7 +52,7 @@ struct Owner {
   // MARK: Answers to callers
 
   /// The latest change that all copies in sync have, this member's disk included. Callers may see changes up to it. Nil
-  /// while it is unknown what a copy lacks.
+  /// while it is unknown what a copy lacks, and while the owner `isFrozen`.
   ///
   /// - Parameters:
   ///   - last: the latest change.
@@ -56,12 +60,13 @@ struct Owner {
   func settledVersion(
     last: UInt64, _ records: inout PartitionRecords, in node: borrowing ComponentContext
   ) -> UInt64? {
+    records.noteWritten(in: node)
+    guard !isFrozen else { return nil }
     var version = last
     for follower in followers where follower.isInSync {
       guard let have = follower.have else { return nil }
       version = min(version, have)
     }
-    records.noteWritten(in: node)
     return min(version, records.writtenVersion)
   }
 
@@ -99,21 +104,21 @@ struct Owner {
   ///
   /// - Parameters:
   ///   - own: the latest change that this member has, on disk where it keeps entries there.
-  ///   - copies: how many copies the partition is to have.
+  ///   - lag: how many holders may lack the change.
   /// - Returns: nil while a copy would begin to serve as the next owner without asking the others for what it lacks.
-  func majorityVersion(own: UInt64, copies: Int) -> UInt64? {
+  func majorityVersion(own: UInt64, lag: Int) -> UInt64? {
     let others = followers.filter(\.isInSync)
     guard others.allSatisfy(\.isPrepared) else { return nil }
-    // A member that still makes its copy may take the place of any other in the next map. Counting how many copies lack
-    // the change, and not how many have it, leaves a majority with it whatever that map says.
-    let lacking = (min(copies, 1 + others.count(where: \.isHolder)) - 1) / 2
-    return (others.map { $0.have ?? 0 } + [own]).sorted()[max(0, lacking)]
+    let versions = (others.filter(\.isHolder).map { $0.have ?? 0 } + [own]).sorted()
+    // A member that still makes its copy must have every acknowledged change: the next owner may hear from it alone.
+    return others.filter { !$0.isHolder }.reduce(versions[min(lag, versions.count - 1)]) { min($0, $1.have ?? 0) }
   }
 
   /// - Parameter settled: all copies have every change up to this version.
   mutating func popMajorityAnswer(settled: UInt64) {
     guard let answer = majorityAnswers.popFirst(), answer.after > settled else { return }
     answeredByMajority.insert(answer.after)
+    lastByMajority = max(lastByMajority, answer.after)
     if answeredByMajority.count > 2 * LocalPartition.lagLimit {
       answeredByMajority = answeredByMajority.filter { $0 > settled }
     }
@@ -162,7 +167,8 @@ struct Owner {
   var inSyncCount: Int { 1 + followers.count(where: \.isInSync) }
 
   /// Takes the followers from the partition map: the other members with a copy, and members that are making one.
-  mutating func follow(_ place: PlacementMap.Partition) {
+  mutating func follow(_ place: PlacementMap.Partition, isFrozen: Bool) {
+    self.isFrozen = isFrozen
     let before = followers
     followers = (place.holders.dropFirst() + place.moves.map(\.target)).map { id in
       var follower = before.first { $0.id == id } ?? Follower(id: id, isHolder: false)
@@ -223,7 +229,7 @@ struct Owner {
 
   /// Whether every copy has all entries, and also `firstVersion` once that is set.
   var isReadyToServe: Bool {
-    !isServing && comparison == nil
+    !isServing && !isFrozen && comparison == nil
       && followers.allSatisfy { !$0.isHolder || $0.have.map { $0 >= firstVersion ?? 0 } ?? false }
   }
 
@@ -243,142 +249,4 @@ struct Owner {
 
   /// Whether it is certain that no other member has become the owner.
   func holdsLease(at now: Duration) -> Bool { followers.allSatisfy { !$0.isInSync || $0.leaseEnd > now } }
-}
-
-/// A member that gets each change of a partition from its owner.
-struct Follower {
-  let id: NodeID
-  /// Whether the partition map lists the follower's copy as complete. Otherwise the copy is still being made.
-  var isHolder: Bool
-  /// Number of the session that the follower began when it reported which changes it has; nil before that.
-  private(set) var session: UInt64?
-  /// When the follower was last asked to report which changes it has.
-  private(set) var askedAt: Duration?
-  /// Keys of entries that are still to be sent to the follower.
-  private var missing: ArraySlice<EntryKey> = []
-  private var isReset = false
-  /// An entry from the follower's disk. The owner tells the follower how long this entry still lives, and the follower
-  /// corrects the expiry times of all entries by that.
-  private var sample: LifeSample?
-  /// Whether all entries that the follower lacked when its session began were sent to it.
-  private(set) var isWhole = false
-  /// Whether the follower was ever sent all entries. From then on, changes wait for it, since the partition map may
-  /// list its copy as complete at any moment.
-  private var hasJoined = false
-  private var number: UInt64 = 0
-  /// The term of the latest owner, as far as the follower was told of it.
-  private var toldTenure: PlacementMap.Version?
-  /// Patches (messages with changed entries) that the follower has not confirmed.
-  private var sent: [(number: UInt64, version: UInt64?, at: Duration)] = []
-  /// Number of the message with the latest part of the entries that the follower lacked; nil once the follower has
-  /// confirmed it.
-  private var lastPart: UInt64?
-  /// The follower has every change up to this version; nil before it has all entries.
-  private(set) var have: UInt64?
-  /// Until when the follower accepts no other owner of the partition.
-  private(set) var leaseEnd = Duration.zero
-  /// Whether the follower would ask the other copies for changes that it lacks, if it became the owner. Members of
-  /// earlier releases would not.
-  private(set) var isPrepared = false
-
-  /// Time for which a follower accepts no other owner, counted from the moment at which the owner sent a message that
-  /// the follower has confirmed.
-  static let lease = Duration.seconds(1)
-  /// The entries that a follower lacks are sent in parts of about this size, in bytes.
-  private static let partBytes = 64 << 10
-
-  init(id: NodeID, isHolder: Bool) {
-    self.id = id
-    self.isHolder = isHolder
-  }
-
-  /// Whether a change is confirmed to its caller only once this follower has it.
-  var isInSync: Bool { isHolder || hasJoined }
-  /// Whether the follower still has to confirm changes that were sent to it.
-  var isAwaited: Bool { !sent.isEmpty }
-  /// Whether the follower has left a message unconfirmed for longer than a lease: something must have been lost.
-  func isSilent(at now: Duration) -> Bool { session != nil && sent.first.map { $0.at + Self.lease < now } ?? false }
-  /// Whether a message is under way that will renew the follower's lease, during which it accepts no other owner.
-  func isRenewing(at now: Duration) -> Bool { sent.last.map { $0.at + Self.lease > now } ?? false }
-
-  mutating func begin(session: UInt64, missing: [EntryKey], isReset: Bool, sample: LifeSample?) {
-    self.session = session
-    self.sample = sample
-    self.missing = missing[...]
-    self.isReset = isReset
-    isWhole = false
-    number = 0
-    toldTenure = nil
-    sent = []
-    lastPart = nil
-  }
-
-  /// Makes the next patch (changed entries) name the owner's term once more.
-  mutating func tellTenure() { toldTenure = nil }
-
-  /// Notes that the follower is asked to report which changes it has.
-  mutating func ask(at now: Duration) { askedAt = now }
-
-  /// Ends the follower's session, since messages with changed entries may be lost. The follower has to report again
-  /// which changes it has.
-  mutating func interrupt() {
-    session = nil
-    askedAt = nil
-  }
-
-  /// Makes the next message with entries that the follower lacks; nil while the message before is unconfirmed, and when
-  /// all were sent.
-  mutating func nextPart(of partition: Int, _ replica: Replica, at now: Duration) -> Patch? {
-    guard session != nil, !isWhole, lastPart == nil else { return nil }
-    var entries: [(key: EntryKey, entry: Entry?)] = []
-    var size = 0
-    while size < Self.partBytes, let key = missing.popFirst() {
-      let entry = replica.entries[key]
-      entries.append((key, entry?.leaving(at: now)))
-      size += key.count + (entry?.value?.count ?? 0)
-    }
-    isWhole = missing.isEmpty
-    hasJoined = hasJoined || isWhole
-    defer { isReset = false }
-    let notes = isWhole ? replica.results.all : []
-    var patch = patch(of: partition, replica, entries: entries, notes: notes, at: now)
-    if isWhole, let sample, let entry = replica.entries[sample.key], entry.version == sample.version,
-      let end = entry.end, end > now
-    {
-      patch?.sampleRest = end - now
-    }
-    lastPart = patch?.number
-    return patch
-  }
-
-  /// Makes a patch, a message with changed entries, with the next number; nil before the follower has reported its
-  /// changes.
-  mutating func patch(
-    of partition: Int, _ replica: Replica, entries: [(key: EntryKey, entry: Entry?)],
-    notes: [CallNote], at now: Duration
-  ) -> Patch? {
-    guard let session else { return nil }
-    number += 1
-    sent.append((number, isWhole ? replica.last : nil, now))
-    let lineage = isWhole && toldTenure != replica.lineage.tenure ? replica.lineage : nil
-    if let lineage { toldTenure = lineage.tenure }
-    return Patch(
-      partition: partition, session: session, number: number, settled: replica.settled, isReset: isReset,
-      isWhole: isWhole, lineage: lineage, entries: entries, notes: notes,
-      isForgetful: replica.isForgetful(at: now), forgotten: replica.forgotten,
-      last: replica.reach == nil ? nil : replica.end)
-  }
-
-  /// Notes that the follower has all patches (messages with changed entries) of a session up to a number.
-  mutating func confirm(_ number: UInt64, session: UInt64, isPrepared: Bool) {
-    guard session == self.session else { return }
-    self.isPrepared = self.isPrepared || isPrepared
-    let count = sent.firstIndex { $0.number > number } ?? sent.count
-    guard count > 0 else { return }
-    let latest = sent[count - 1]
-    sent.removeFirst(count)
-    if let version = latest.version { have = max(have ?? 0, version) }
-    leaseEnd = max(leaseEnd, latest.at + Self.lease)
-    if let lastPart, lastPart <= number { self.lastPart = nil }
-  }
 }

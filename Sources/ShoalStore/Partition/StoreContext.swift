@@ -19,7 +19,6 @@ struct StoreContext {
   var timers = EntryTimers()
   var evictables = Evictables()
   var hotKeys = HotKeyWatch()
-  var mapQuestions = MapQuestions()
   /// Work that a partition leaves to `Stores`.
   var requests = PartitionRequests()
   private var lastSession: UInt64 = 0
@@ -70,7 +69,7 @@ struct StoreContext {
   /// their owner.
   mutating func send(_ message: StoreMessage, to member: NodeID) {
     switch message {
-    case .answer, .patch, .question: node.sendAhead(message.bytes, to: member)
+    case .answer, .patch: node.sendAhead(message.bytes, to: member)
     default: node.send(message.bytes, to: member)
     }
   }
@@ -85,14 +84,14 @@ struct StoreContext {
     }
   }
 
-  /// Whether most voters have confirmed since an instant that they know no later partition map. If they have not, this
-  /// asks them. Without a quorum it is always true.
-  mutating func isLatestMap(since time: Duration) -> Bool {
-    guard let seats = node.seats, !mapQuestions.haveAnswered(seats, since: time, at: nodeID) else { return true }
-    for voter in mapQuestions.voters(of: seats, at: now, by: nodeID) where voter != nodeID {
-      send(.question(Nanoseconds(now), map.version), to: voter)
+  /// Keeps entries for an operator that are about to be deleted, although no other member may have them.
+  mutating func setAside(_ entries: [(key: EntryKey, value: Entry)], of partition: Int) {
+    guard !entries.isEmpty else { return }
+    for (key, entry) in entries {
+      let kept = SetAsideEntry(key: key, entry)
+      node.keep(kept.value, under: kept.recordKey)
     }
-    return false
+    observer?.fail(.setAside(partition: partition, entries: entries.count))
   }
 
   /// Schedules the next time at which the stores go on with work that waits.
@@ -158,6 +157,8 @@ struct PartitionRequests {
   var divergences: [Divergence] = []
   /// Request for later entries of a partition, to the member `source`.
   var fetch: Fetch?
+  /// Request to the owner of a partition for the proof that other members have this member's entries.
+  var proof: (partition: Int, ticket: EntryKey, history: Lineage)?
 
   struct Fetch {
     let partition: Int
@@ -165,7 +166,7 @@ struct PartitionRequests {
     let source: NodeID
   }
 
-  var isEmpty: Bool { answers.isEmpty && evictions.isEmpty && divergences.isEmpty && fetch == nil }
+  var isEmpty: Bool { answers.isEmpty && evictions.isEmpty && divergences.isEmpty && fetch == nil && proof == nil }
 }
 
 /// A member's permission to answer as an owner. With a quorum, the coordinator has to renew it again and again.

@@ -14,7 +14,7 @@ package struct PlacementComponent: RecordKeeper {
 
   package let configuration: PlacementConfiguration
   private let observer: (any PlacementObserver)?
-  private let plantedBug: PlacementBug?
+  package let plantedBug: PlacementBug?
 
   private var charter: Charter
   /// When this component is woken next; nil for never.
@@ -36,6 +36,8 @@ package struct PlacementComponent: RecordKeeper {
   private var records: [(key: [UInt8], value: [UInt8])] = []
   /// Whether the application was told that the cluster has another number of partitions than configured.
   private var hasToldPartitions = false
+  /// The application was told of all losses of entries that the map of this version shows.
+  private var toldLosses = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
   /// The stores of this member; nil before this node is a member, and in clusters without stores.
   private var stores: Stores?
   /// Tells from the partition maps when partitions move; nil when the observer does not want to hear of it.
@@ -48,7 +50,7 @@ package struct PlacementComponent: RecordKeeper {
     self.configuration = configuration
     self.observer = observer
     plantedBug = planted
-    charter = Charter(partitions: configuration.partitions, asksNobody: planted == .asksNobody)
+    charter = Charter(configuration, asksNobody: planted == .asksNobody)
     rebalancings = observer?.hearsRebalancings == true ? RebalancingWatch(configuration) : nil
   }
 
@@ -112,6 +114,8 @@ package struct PlacementComponent: RecordKeeper {
         receive(try StoreMessage(message.rawSpan), from: sender, in: &context)
       } else if let message = try CharterMessage(message.rawSpan) {
         react(to: charter.receive(message, from: sender, in: &context), in: &context)
+      } else if let message = try ReplicaMessage(message) {
+        take(message, from: sender, in: &context)
       } else {
         moved(try MoveMessage(message.rawSpan), by: sender, in: &context)
       }
@@ -147,6 +151,7 @@ package struct PlacementComponent: RecordKeeper {
     coordinator?.beginPlanning()
     coordinator?.look(at: context.now) { members[$0]?.status.isLiving ?? false }
     react(to: charter.advance(in: &context), in: &context)
+    if charter.awaitsVoters(in: context) { observer?.fail(.awaitsVoters) }
     coordinator?.giveUpLateMoves(at: context.now)
     plan(in: &context)
     charter.catchUp(in: &context)
@@ -219,6 +224,30 @@ package struct PlacementComponent: RecordKeeper {
     if coordinator?.moved(report, by: target, in: charter.latest, at: context.now) == true { replan(in: &context) }
   }
 
+  private mutating func take(_ message: ReplicaMessage, from sender: NodeID, in context: inout ComponentContext) {
+    if case .giveUp = message { charter.giveUpVoters() }
+    if coordinator?.take(message, from: sender) == true { replan(in: &context) }
+  }
+
+  // MARK: Requests of operators
+
+  /// Tells the coordinator that an operator knows of all losses of entries that the map of a version shows.
+  package mutating func acknowledgeLosses(upTo version: PlacementMap.Version, in context: inout ComponentContext) {
+    tell(.acknowledge(version), in: &context)
+  }
+
+  /// Tells the coordinator that partitions are to go on without the members that are absent now.
+  package mutating func giveUpAbsentMembers(in context: inout ComponentContext) { tell(.giveUp, in: &context) }
+
+  private mutating func tell(_ message: ReplicaMessage, in context: inout ComponentContext) {
+    guard let receiver = context.coordinator?.coordinator else { return }
+    if receiver == context.nodeID {
+      take(message, from: receiver, in: &context)
+    } else {
+      context.send(message.bytes, to: receiver)
+    }
+  }
+
   // MARK: Copying partitions to this member
 
   private mutating func use(in context: inout ComponentContext) {
@@ -226,6 +255,7 @@ package struct PlacementComponent: RecordKeeper {
       hasToldPartitions = true
       observer?.fail(.otherPartitions(count: map.partitions.count))
     }
+    tellLosses()
     let own = map.partitions.enumerated().flatMap { number, partition in
       partition.moves.filter { $0.target == context.nodeID }.map { MoveKey(partition: number, move: $0) }
     }
@@ -251,6 +281,15 @@ package struct PlacementComponent: RecordKeeper {
     arm(in: &context)
     if let begun = rebalancings?.follow(map, members, at: context.now) { observer?.note(begun, at: context.nodeID) }
     endRebalancing(in: &context)
+  }
+
+  /// Reports partitions that have restarted without some of their entries, each loss once.
+  private mutating func tellLosses() {
+    let lost = map.unacknowledgedLosses.filter { number in
+      map.partitions[number].lostAt.map { $0 >= toldLosses } ?? false
+    }
+    toldLosses = map.version
+    if !lost.isEmpty { observer?.fail(.lostEntries(partitions: lost)) }
   }
 
   /// Reports the end of a rebalancing when it is due, and otherwise schedules the next call of `wake` for it.
@@ -370,6 +409,7 @@ package struct PlacementComponent: RecordKeeper {
   /// Reports copies whose entries have all arrived, and schedules the next call of `wake` for the stores.
   private mutating func followStores(in context: inout ComponentContext) {
     if !applicationDone.isEmpty { finishMoves(in: &context) }
+    if let report = stores?.takeOwnReport() { take(.report(report), from: context.nodeID, in: &context) }
     if let due = stores?.nextDeadline { wake(at: due, in: &context) }
   }
 }

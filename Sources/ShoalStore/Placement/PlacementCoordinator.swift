@@ -14,12 +14,20 @@ struct PlacementCoordinator {
   private var planAt: Duration?
   /// When the copying of a partition is given up, unless the member that copies it reports progress.
   private var deadlines: [MoveKey: Duration] = [:]
-  /// Copies of partitions that have been completed or given up since the latest partition map.
-  private var ended: [(key: MoveKey, isDone: Bool)] = []
+  /// Copies of partitions that have been completed or given up since the latest partition map. The outcome is
+  /// nil where the member has not reported in time.
+  private var ended: [(key: MoveKey, outcome: MoveReport?)] = []
   /// Until when a member does not get partitions that it could not copy.
   private var refusals: [Refusal: Duration] = [:]
-  /// The time since which each absent member has been away.
-  private var awaySince: [NodeID: Duration] = [:]
+  private var absences: Absences
+  /// The latest report of each living member on its replicas. Members of Shoal 0.3 send none.
+  private var replicaReports: [NodeID: ReplicaReport] = [:]
+  /// For each partition whose holders this coordinator has changed: the version of the last map before that.
+  private var changedAfter: [Int: PlacementMap.Version] = [:]
+  /// Whether this coordinator has made a map. Reports on the maps of other coordinators do not count.
+  private var hasPlanned = false
+  /// Version of the latest map whose losses an operator has acknowledged; nil while none has.
+  private var acknowledged: PlacementMap.Version?
 
   /// Members that have not shown yet whether they can take partitions, and since when each is known.
   private var newcomers: [NodeID: Duration] = [:]
@@ -46,11 +54,24 @@ struct PlacementCoordinator {
 
   init(_ configuration: PlacementConfiguration, observer: (any PlacementObserver)?, planted: PlacementBug?) {
     (self.configuration, self.observer, plantedBug) = (configuration, observer, planted)
+    absences = Absences(configuration)
   }
 
   // MARK: Regular reports of members
 
   mutating func reported(_ member: NodeID, at now: Duration) { reports[member] = now }
+
+  /// Takes what a member says about its replicas, or asks for on behalf of an operator.
+  ///
+  /// - Returns: whether the next map may change because of it.
+  mutating func take(_ message: ReplicaMessage, from member: NodeID) -> Bool {
+    switch message {
+    case .report(let report): return replicaReports.updateValue(report, forKey: member) == nil || !report.items.isEmpty
+    case .acknowledge(let version): acknowledged = max(acknowledged ?? version, version)
+    case .giveUp: absences.abandonAll()
+    }
+    return true
+  }
 
   func hasReported(_ member: NodeID) -> Bool { reports[member] != nil }
 
@@ -63,6 +84,7 @@ struct PlacementCoordinator {
     let hasStalled = lookedAt.map { now > $0 + Self.looking * 2 } ?? false
     lookedAt = now
     reports = reports.filter { isLiving($0.key) }
+    replicaReports = replicaReports.filter { isLiving($0.key) }
     if hasStalled { reports = reports.mapValues { _ in now } }
   }
 
@@ -79,9 +101,7 @@ struct PlacementCoordinator {
     for deadline in deadlines.values { note(deadline) }
     for time in refusals.values where time > now { note(time) }
     for time in newcomers.values where time + Self.decisionTime > now { note(time + Self.decisionTime) }
-    for since in awaySince.values {
-      for time in [returnTime, recoveryTime] where since + time > now { note(since + time) }
-    }
+    if let time = absences.nextDeadline(after: now) { note(time) }
     return due
   }
 
@@ -103,36 +123,35 @@ struct PlacementCoordinator {
   ) -> PlacementMap {
     let now = context.now
     var next = latest
-    for ended in ended where next.partitions.indices.contains(ended.key.partition) {
-      if ended.isDone {
-        if next.partitions[ended.key.partition].holders.isEmpty {
-          // Members may have refused to start this partition because their disks lack its entries. They are asked
-          // again: now they can copy the entries from the new owner.
-          refusals = refusals.filter { $0.key.partition != ended.key.partition }
-        }
-        next.complete(ended.key.partition, target: ended.key.move.target)
-      } else {
-        next.partitions[ended.key.partition].moves.removeAll { $0.target == ended.key.move.target }
-      }
+    let waiting = takeOwnersReports(&next)
+    let tracksEligible = configuration.hasStores && context.seats != nil && plantedBug != .forgetsEligible
+    for number in next.partitions.indices {
+      if tracksEligible { ReplicaRules.begin(&next.partitions[number]) } else { next.partitions[number].eligible = [] }
     }
-    ended = []
+    endMoves(in: &next)
     let living = Set(context.peers.filter { !isSilent($0, at: now) } + [context.nodeID])
-    reclaim(&next.partitions, of: latest, members, among: living)
-    let gone = Set(next.partitions.flatMap { $0.holders + $0.away }).subtracting(living)
-    awaySince = Dictionary(uniqueKeysWithValues: gone.map { ($0, awaySince[$0] ?? now) })
-    refusals = refusals.filter { $0.value > now }
-    let returnTime = plantedBug == .awaitsTheDead ? .seconds(3_600) : returnTime
+    let replaced = reclaim(&next, members, among: living, at: context.nodeID)
     let nodes = nodes(living.sorted(), at: context.nodeID, for: next, members, participants)
+    let staying = Set(nodes.filter { !$0.isLeaving }.map(\.id))
+    let absent = Set(next.partitions.flatMap(\.keepers)).subtracting(staying)
+    absences.follow(absent, leaving: absent.intersection(living), replaced: replaced, members, at: now)
+    let standing = { [absences] id in living.contains(id) ? .living : absences.standing(of: id, at: now) }
+    let rules = ReplicaRules(after: latest.version, standing: standing)
+    for number in next.partitions.indices {
+      rules.prepare(&next.partitions[number], isOwnerWaiting: waiting.contains(number))
+    }
+    refusals = refusals.filter { $0.value > now }
     let silent = nodes.filter { $0.weight == 0 && members[$0.id]?.placementWeight ?? 0 > 0 }.map(\.id)
     let undecided = plantedBug == .countsReportsOnly ? 0 : countUndecided(silent, at: now)
+    // The last member that stays does not acknowledge writes alone before the others are gone: the quorum may go with
+    // them.
+    let isLastPair = latest.copies > 1 && staying.count < nodes.count && nodes.count { $0.weight > 0 } == 1
     var planner = PlacementPlanner(
-      nodes: nodes, undecided: undecided, copies: configuration.copies,
+      nodes: nodes, undecided: max(undecided, isLastPair ? 1 : 0), copies: configuration.copies,
       movesPerTarget: configuration.hasData ? configuration.movesPerMember : .max,
       awaitsData: configuration.hasData, leastHolders: configuration.hasStores ? StoreSettings.leastCopies : 0,
-      isAwaited: { [recoveryTime, awaySince] id, isAlone in
-        // Partitions do not wait for a member that has left for good: it does not bring back the entries on its disk.
-        let isKept = isAlone && members[id]?.status != .left
-        return awaySince[id].map { now < $0 + (isKept ? max(returnTime, recoveryTime) : returnTime) } ?? false
+      isAwaited: { [absences, plantedBug] id, isAlone in
+        plantedBug == .awaitsTheDead || (isAlone ? standing(id) != .lost : absences.keepsClaim(id, at: now))
       },
       mayTake: { [refusals] in
         refusals[.init(partition: $0, target: $1)] == nil && refusals[.init(partition: nil, target: $1)] == nil
@@ -146,7 +165,70 @@ struct PlacementCoordinator {
       }
     }
     next.copies = planner.copies
+    if configuration.hasStores { finish(&next, after: latest, by: rules) }
     return next
+  }
+
+  /// Applies what owners have reported on their partitions' present holders.
+  ///
+  /// - Returns: the partitions whose owners wait for absent replicas.
+  private func takeOwnersReports(_ map: inout PlacementMap) -> Set<Int> {
+    var waiting: Set<Int> = []
+    // Each partition has one owner, so the order of the reports does not matter.
+    for (owner, report) in replicaReports where hasPlanned && report.map.isSameReign(as: map.version) {
+      for item in report.items where map.partitions.indices.contains(item.partition) {
+        guard map.partitions[item.partition].owner == owner,
+          changedAfter[item.partition].map({ report.map > $0 }) ?? true
+        else { continue }
+        if item.state == .waits {
+          waiting.insert(item.partition)
+        } else {
+          ReplicaRules.confirm(
+            &map.partitions[item.partition], copies: map.copies, wantsMajority: item.state == .wantsMajority)
+        }
+      }
+    }
+    return waiting
+  }
+
+  /// Enters the copies that members have completed or given up into a map.
+  private mutating func endMoves(in map: inout PlacementMap) {
+    for (key, outcome) in ended where map.partitions.indices.contains(key.partition) {
+      let (number, target) = (key.partition, key.move.target)
+      let isUnowned = map.partitions[number].holders.isEmpty
+      guard outcome != .done else {
+        // Members may have refused to start this partition because their disks lack its entries. They are asked
+        // again: now they can copy the entries from the new owner.
+        if isUnowned { refusals = refusals.filter { $0.key.partition != number } }
+        map.complete(number, target: target)
+        continue
+      }
+      map.partitions[number].moves.removeAll { $0.target == target }
+      guard outcome == .failed, key.move.source == nil, !isUnowned || !absences.waitsForOperator else { continue }
+      // The member has said that it does not have the partition's entries.
+      map.partitions[number].away.removeAll { $0 == target }
+      map.partitions[number].eligible.removeAll { $0 == target }
+    }
+    ended = []
+  }
+
+  /// Completes what a map says about the replicas of stores, after the planner has run.
+  private mutating func finish(_ next: inout PlacementMap, after latest: PlacementMap, by rules: ReplicaRules) {
+    next.noteDisks { replicaReports[$0]?.disk }
+    // Without a map, members have told what is on their disks. Partitions that none of them has are lost.
+    let isRebuilt = latest.version.epoch == 0 && latest.partitions.contains { !$0.away.isEmpty }
+    for (number, before) in latest.partitions.enumerated() {
+      rules.finish(&next.partitions[number], after: before, copies: next.copies)
+      if isRebuilt, before.away.isEmpty { next.partitions[number].lostAt = latest.version }
+      // An owner of Shoal 0.3 acknowledges writes without regard to these fields.
+      if let owner = next.partitions[number].owner, next.disks[owner] == nil {
+        (next.partitions[number].eligible, next.partitions[number].majority) = ([], nil)
+      }
+      if next.partitions[number].holders != before.holders { changedAfter[number] = latest.version }
+    }
+    next.noteDisks { _ in nil }
+    if let acknowledged, acknowledged <= latest.version { next.acknowledged = max(next.acknowledged, acknowledged) }
+    hasPlanned = true
   }
 
   /// Describes the living members for the planner. Members that have never answered and have no partitions get weight
@@ -164,48 +246,49 @@ struct PlacementCoordinator {
     for partition in map.partitions { participants.formUnion(partition.holders + partition.away) }
     return living.map { id in
       let weight = participants.contains(id) ? members[id]?.placementWeight ?? 0 : 0
-      return .init(id: id, weight: weight, zone: members[id]?.tags["zone"])
+      let isLeaving = configuration.hasData && members[id]?.flags.contains(.leaving) == true
+      return .init(id: id, weight: weight, zone: members[id]?.tags["zone"], isLeaving: isLeaving)
     }
   }
 
   /// Gives the partitions of restarted members to their new processes, which have the old names.
+  ///
+  /// - Returns: the members whose new processes do not have their replicas.
   private func reclaim(
-    _ partitions: inout [PlacementMap.Partition], of latest: PlacementMap, _ members: [NodeID: Member],
-    among living: Set<NodeID>
-  ) {
-    var successors: [String: NodeID] = [:]
-    for id in living { if let name = members[id]?.name { successors[name] = id } }
-    func successor(of id: NodeID) -> NodeID? {
-      living.contains(id) ? nil : (members[id]?.name ?? latest.names[id]).flatMap { successors[$0] }
+    _ map: inout PlacementMap, _ members: [NodeID: Member], among living: Set<NodeID>, at own: NodeID
+  ) -> Set<NodeID> {
+    var byName: [String: NodeID] = [:]
+    // With stores, a new process counts once it has reported which disk it has.
+    for id in living where !configuration.hasStores || (id == own ? replicaReports[id] != nil : hasReported(id)) {
+      if let name = members[id]?.name { byName[name] = id }
     }
-    for number in partitions.indices {
-      let former = partitions[number].holders
+    var successors: [NodeID: NodeID] = [:]
+    for id in Set(map.partitions.flatMap(\.keepers)).subtracting(living) {
+      successors[id] = (members[id]?.name ?? map.names[id]).flatMap { byName[$0] }
+    }
+    let heirs = successors.filter { id, successor in
+      guard configuration.hasStores else { return true }
+      guard let before = map.disks[id], let now = replicaReports[successor]?.disk else { return configuration.isOnDisk }
+      return before == now
+    }
+    func inherited(_ ids: [NodeID], by next: [NodeID: NodeID]) -> [NodeID] {
+      ids.map { next[$0] ?? $0 }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+    }
+    for (number, var partition) in map.partitions.enumerated() {
+      let former = partition.holders
       if configuration.hasData, !former.isEmpty, !former.contains(where: living.contains) {
         // The partition waits for the members that had complete copies, because unfinished copies lack some entries.
-        partitions[number] = PlacementMap.Partition(away: former)
+        (partition.holders, partition.moves, partition.away) = ([], [], former)
       }
-      let holders = partitions[number].holders
-      if partitions[number].holders.isEmpty, configuration.hasStores, !configuration.isOnDisk {
-        // A member that has restarted has lost the entries that it kept in memory, so the partition does not wait for
-        // it.
-        partitions[number].away.removeAll { successor(of: $0) != nil }
-      } else {
-        partitions[number].away =
-          partitions[number].away.map { successor(of: $0) ?? $0 } + holders.compactMap(successor)
-        partitions[number].holders.removeAll { successor(of: $0) != nil }
-      }
+      let restarted = partition.holders.filter { successors[$0] != nil }
+      partition.away = inherited(partition.away + restarted, by: partition.holders.isEmpty ? heirs : successors)
+      partition.holders.removeAll(where: restarted.contains)
+      partition.eligible = inherited(partition.eligible, by: heirs)
+      if let majority = partition.majority { partition.majority?.members = inherited(majority.members, by: heirs) }
+      map.partitions[number] = partition
     }
+    return Set(successors.keys).subtracting(heirs.keys)
   }
-
-  /// Time for which an absent member keeps its partitions. With stores, it is longer than the time for which an absent
-  /// owner may go on answering calls.
-  private var returnTime: Duration {
-    configuration.hasStores
-      ? max(configuration.returnTime, OwnerPermission.span * 6 / 5) : configuration.returnTime
-  }
-
-  /// Time for which a partition without a living copy waits for members that have its entries on disk.
-  private var recoveryTime: Duration { configuration.isOnDisk ? .seconds(3_600) : .zero }
 
   // MARK: Copies of partitions that members are making
 
@@ -227,7 +310,7 @@ struct PlacementCoordinator {
     switch report.outcome {
     case .progress: break
     case .failed: giveUp(key, isSilent: false, at: now)
-    case .done: ended.append((key, isDone: true))
+    case .done: ended.append((key, .done))
     }
     return true
   }
@@ -255,7 +338,7 @@ struct PlacementCoordinator {
     // A silent member gets no partitions at all, but only for a short time: it may have been cut off for a while.
     let refusal = Refusal(partition: isSilent ? nil : key.partition, target: key.move.target)
     refusals[refusal] = now + (isSilent ? configuration.moveTimeout : Self.refusalTime)
-    ended.append((key, isDone: false))
+    ended.append((key, isSilent ? nil : .failed))
     observer?.fail(isSilent ? .silent(key) : .failed(key))
   }
 }

@@ -17,8 +17,12 @@ package struct PlacementPlanner {
     /// weight 0, a member gets none, and gives up those that it has.
     package let weight: Int
     package let zone: String?
+    /// Whether the member is about to stop, perhaps for a restart. Its weight is 0, but its partitions are copied only
+    /// as far as they would have fewer than two copies without it.
+    package let isLeaving: Bool
 
-    package init(id: NodeID, weight: Int = 1, zone: String? = nil) {
+    package init(id: NodeID, weight: Int = 1, zone: String? = nil, isLeaving: Bool = false) {
+      self.isLeaving = isLeaving
       self.id = id
       self.weight = weight
       self.zone = zone
@@ -70,8 +74,8 @@ package struct PlacementPlanner {
     count()
     for partition in partitions.indices { settle(partition) }
     count()
-    for partition in partitions.indices { replaceRetiring(partition) }
-    for partition in partitions.indices { fill(partition) }
+    for partition in partitions.indices where !isBlocked(partition) { replaceRetiring(partition) }
+    for partition in partitions.indices where !isBlocked(partition) { fill(partition) }
     even()
     evenOwners()
     for partition in partitions.indices { renewMoves(partition) }
@@ -90,6 +94,14 @@ package struct PlacementPlanner {
       }
     }
   }
+
+  /// Whether the owner of a partition has to wait for absent replicas. No member can copy the partition meanwhile.
+  private func isBlocked(_ number: Int) -> Bool {
+    !partitions[number].holders.isEmpty && !partitions[number].hasAllWrites { places[$0] != nil }
+  }
+
+  /// Whether a member is living, and has not said that it leaves.
+  private func isStaying(_ id: NodeID) -> Bool { places[id].map { !nodes[$0].isLeaving } ?? false }
 
   /// Members that have a copy once all moves of the partition are complete.
   private func planned(_ partition: PlacementMap.Partition) -> [NodeID] {
@@ -110,20 +122,27 @@ package struct PlacementPlanner {
     if hadOwner != partition.owner, partition.holders.count > 1 {
       putFirst(leastOwning(partition.holders), in: &partition)
     }
-    partition.moves.removeAll { places[$0.target] == nil }
+    // A member that leaves gets no copy. It starts a partition that has no owner, though, to hand it over afterwards.
+    let isOwned = partition.owner != nil
+    func isPresent(_ id: NodeID) -> Bool { isOwned ? isStaying(id) : places[id] != nil }
+    let mayCopy = !isOwned || partition.hasAllWrites { places[$0] != nil }
+    partition.moves.removeAll { !isPresent($0.target) || !mayCopy }
     for place in partition.moves.indices {
       if let replaced = partition.moves[place].replaced, !partition.holders.contains(replaced) {
         partition.moves[place].replaced = nil
       }
     }
-    for returned in partition.away where places[returned] != nil && mayTake(number, returned) {
-      if planned(partition).count < copies, !planned(partition).contains(returned) {
+    let keepsEntries = !isOwned && leastHolders > 0
+    for returned in partition.away where mayCopy && isPresent(returned) && mayTake(number, returned) {
+      if planned(partition).count < max(copies, keepsEntries ? 1 : 0), !planned(partition).contains(returned) {
         partition.moves.append(.init(target: returned, source: partition.owner))
       }
     }
     // A returning member keeps its claim to the partition until its copy is complete: it may fail again before that.
+    // While the partition has no owner, the member may be the only one with its entries.
     partition.away.removeAll { id in
-      places[id] == nil ? !isAwaited(id, partition.holders.isEmpty) : !partition.moves.contains { $0.target == id }
+      guard isPresent(id) else { return !isAwaited(id, !isOwned) }
+      return !keepsEntries && !partition.moves.contains { $0.target == id }
     }
     partitions[number] = partition
     renewMoves(number)
@@ -164,9 +183,12 @@ package struct PlacementPlanner {
       if !others.isEmpty { putFirst(leastOwning(others), in: &partitions[number]) }
     }
     for holder in partitions[number].holders {
-      guard let node = places[holder], nodes[node].weight == 0, copies > 0,
-        !partitions[number].moves.contains(where: { $0.replaced == holder })
-      else { continue }
+      guard let node = places[holder], nodes[node].weight == 0, copies > 0 else { continue }
+      guard !nodes[node].isLeaving else {
+        release(holder, from: number)
+        continue
+      }
+      guard !partitions[number].moves.contains(where: { $0.replaced == holder }) else { continue }
       if planned(partitions[number]).count > copies {
         // The last member with a copy stays until another member has copied its entries.
         if partitions[number].holders.count > 1 { partitions[number].holders.removeAll { $0 == holder } }
@@ -176,10 +198,28 @@ package struct PlacementPlanner {
     }
   }
 
+  /// Takes a member that leaves out of a partition, once two members that stay have a copy. It keeps its claim like a
+  /// member that has crashed, so that a restart moves no data.
+  private mutating func release(_ holder: NodeID, from number: Int) {
+    let (least, moves) = (min(StoreSettings.leastCopies, copies), partitions[number].moves)
+    if partitions[number].holders.count(where: isTaker) >= least {
+      partitions[number].holders.removeAll { $0 == holder }
+      partitions[number].away.append(holder)
+      for place in moves.indices where moves[place].replaced == holder {
+        partitions[number].moves[place].replaced = nil
+      }
+    } else if planned(partitions[number]).count(where: isTaker) < least,
+      !moves.contains(where: { $0.replaced == holder }),
+      let target = emptiest(for: number, besides: holder), hasRoom(target)
+    {
+      move(number, to: target, replacing: holder)
+    }
+  }
+
   /// Finds members for missing copies of a partition, and removes surplus copies.
   private mutating func fill(_ number: Int) {
     while planned(partitions[number]).count > copies, partitions[number].moves.isEmpty,
-      partitions[number].holders.count > 1
+      partitions[number].holders.count > 1, copies > 0, partitions[number].holders.allSatisfy(isStaying)
     {
       let holder = partitions[number].holders.removeLast()
       if let node = places[holder] { loads[node] -= 1 }
@@ -189,7 +229,7 @@ package struct PlacementPlanner {
     // with an empty copy.
     if holders == 0, awaitsData, !partitions[number].away.isEmpty || !partitions[number].moves.isEmpty { return }
     let isUrgent = holders == 0 ? !awaitsData : holders < leastHolders
-    let awaited = isUrgent ? 0 : partitions[number].away.count { places[$0] == nil }
+    let awaited = isUrgent ? 0 : partitions[number].away.count { !isStaying($0) }
     while planned(partitions[number]).count + awaited < copies {
       // A member that was to give up its copy keeps it instead, so that nothing is copied.
       if let place = partitions[number].moves.firstIndex(where: { isTaker($0.replaced) }) {
@@ -262,7 +302,7 @@ package struct PlacementPlanner {
   /// Moves single partitions from the fullest members to the emptiest, until no move makes their loads more equal.
   private mutating func even() {
     var held: [[Int]] = Array(repeating: [], count: nodes.count)
-    for (number, partition) in partitions.enumerated() where partition.moves.isEmpty {
+    for (number, partition) in partitions.enumerated() where partition.moves.isEmpty && !isBlocked(number) {
       for node in partition.holders.compactMap({ places[$0] }) { held[node].append(number) }
     }
     while let (number, from, to) = nextTransfer(held) {

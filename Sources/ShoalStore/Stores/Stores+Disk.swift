@@ -30,7 +30,7 @@ extension Stores {
     for number in partitions.indices { partitions[number].keepEnds(in: &context) }
   }
 
-  /// Restores the records of earlier processes of this member.
+  /// Restores the records of earlier processes of this member. A disk without an identity gets one.
   ///
   /// - Parameter records: empty afterwards. Each record's memory is reused for its entry, so that no value is in memory
   ///   twice.
@@ -48,6 +48,11 @@ extension Stores {
       var valueEnd: Int?
       do throws(WireError) {
         var (name, value) = (ByteReader(key.rawSpan), ByteReader(record.rawSpan))
+        guard SetAsideEntry(recordKey: key, value: record) == nil else { continue }
+        guard key != DiskIdentity.recordKey else {
+          disk = try DiskIdentity.read(&value, in: context.node)
+          continue
+        }
         let number = try readPartition(&name)
         guard partitions.indices.contains(number), let kind = LocalPartition.RecordKind(rawValue: try name.readUInt8())
         else {
@@ -68,6 +73,12 @@ extension Stores {
         }
       } catch { isSound = false }
       if let valueEnd { entries[entries.count - 1].entry.takeOver(&record, upTo: valueEnd) }
+    }
+    if disk == 0 {
+      disk = context.node.next() | 1
+      if context.isOnDisk {
+        context.node.keep(DiskIdentity.record(of: disk, in: context.node), under: DiskIdentity.recordKey)
+      }
     }
     if isRestored {
       for number in partitions.indices {

@@ -15,6 +15,12 @@ package struct Stores {
   private var unreached: Set<NodeID> = []
   /// When this member last reported to the coordinator that it runs.
   private var reportedAt = Duration.zero - OwnerPermission.span
+  /// The latest report on this member's replicas.
+  private var replicaReport: ReplicaReport?
+  /// A report on this member's replicas that `takeOwnReport` has not taken yet, while this member coordinates.
+  private var ownReport: ReplicaReport?
+  /// Identity of this member's disk, or of this process if it keeps entries in memory only.
+  var disk: UInt64 = 0
   /// Whether this member is the coordinator and has the latest partition map, so that it may act as an owner without
   /// asking.
   private var permitsItself = false
@@ -79,6 +85,9 @@ package struct Stores {
     }
     for divergence in requests.divergences { merger.append(divergence) }
     for (number, key) in requests.evictions { at(number) { $0.evict(key, in: &$1) } }
+    if let (number, ticket, history) = requests.proof {
+      begin(.compare(history), on: ticket, partition: number, timeout: Self.mergeTimeout, token: nil)
+    }
     if let fetch = requests.fetch {
       begin(
         .list(after: fetch.position, waits: false), on: "", partition: fetch.partition, at: fetch.source,
@@ -202,12 +211,7 @@ package struct Stores {
     case .permit(let time):
       guard context.node.coordinator?.coordinator == sender else { return }
       extendPermission(since: .nanoseconds(Int64(clamping: time)))
-    case .vote(let time):
-      context.mapQuestions.note(sender, askedAt: .nanoseconds(Int64(clamping: time)))
-      for number in partitions.indices where partitions[number].owner?.majorityAnswers.isEmpty == false {
-        at(number) { $0.answerByMajority(in: &$1) }
-      }
-    case .report, .question, .unread: break
+    case .report, .question, .vote, .unread: break
     }
   }
 
@@ -234,7 +238,9 @@ package struct Stores {
     context.permission.follow(hasQuorum: context.hasQuorum)
     guard let coordinator = context.node.coordinator?.coordinator else { return }
     context.wake(after: .seconds(1))
-    guard context.now >= reportedAt + .seconds(1) else { return }
+    let isDue = context.now >= reportedAt + .seconds(1)
+    reportReplicas(to: coordinator, isDue: isDue)
+    guard isDue else { return }
     reportedAt = context.now
     if permitsItself {
       extendPermission(since: context.now)
@@ -242,6 +248,25 @@ package struct Stores {
       context.send(.report(Nanoseconds(context.now), context.map.version), to: coordinator)
     }
   }
+
+  /// Tells the coordinator about this member's disk and about the partitions that it owns, when the report is due or
+  /// has news.
+  private mutating func reportReplicas(to coordinator: NodeID, isDue: Bool) {
+    let items = partitions.indices.compactMap { number in
+      partitions[number].majorityState(in: context).map { ReplicaReport.Item(partition: number, state: $0) }
+    }
+    let report = ReplicaReport(disk: disk, map: context.map.version, items: items)
+    guard isDue || !items.isEmpty && report != replicaReport else { return }
+    replicaReport = report
+    if coordinator == context.nodeID {
+      ownReport = report
+    } else {
+      context.node.send(ReplicaMessage.report(report).bytes, to: coordinator)
+    }
+  }
+
+  /// Takes the report on this member's replicas that is meant for this member itself, as the coordinator.
+  mutating func takeOwnReport() -> ReplicaReport? { ownReport.take() }
 
   private mutating func extendPermission(since time: Duration) {
     guard context.permission.extend(since: time, at: context.now) else { return }
@@ -267,12 +292,12 @@ package struct Stores {
       at(known: number) { $0.endLife(of: key, in: &$1) }
     }
     keepStates()
-    for number in partitions.indices where partitions[number].surplusUntil != nil {
-      at(number) { $0.dropSurplus(in: &$1) }
+    if context.now >= reportedAt + .seconds(1) {
+      for number in partitions.indices where partitions[number].surplus == .kept { at(number) { $0.retire(in: &$1) } }
     }
-    report()
     askUnreached()
     attendToOwners()
+    report()
     for number in partitions.indices where partitions[number].owner?.lists.isEmpty == false {
       at(number) { $0.answerLateLists(in: &$1) }
     }
@@ -318,7 +343,12 @@ package struct Stores {
       for (call, outcome) in caller.takeEndedMerges() {
         if let source = call.member, let number = call.partition {
           at(known: number) { $0.fetched(outcome, from: source, in: &$1) }
+        } else if case .compare = call.operation, call.key != "", let number = call.partition {
+          at(known: number) { $0.proved(outcome, ticket: call.key, in: &$1) }
         } else {
+          if case .merge(let entry, _) = call.operation, outcome == .notApplied(.full) {
+            context.setAside([(call.key, entry)], of: call.partition ?? 0)
+          }
           merger.ended(call, outcome, at: context.now)
         }
       }

@@ -1,0 +1,46 @@
+package import Shoal
+import ShoalStore
+
+/// `GET /v1/recovery` and the requests under it: what stores have lost, and what they wait for.
+package struct RecoveryReport: Codable, Sendable, Hashable {
+  /// The agent that was asked.
+  package var name: String
+  /// Number of partitions that cannot be used, since they wait for absent members.
+  package var waiting: Int
+  /// Names of the members for which they wait.
+  package var awaited: [String]
+  /// Partitions that have restarted without some of their entries, until an operator acknowledges that.
+  package var restarted: [Int]
+  /// Paths of the files with entries that this agent has set aside.
+  package var setAside: [String]
+
+  package init(_ mesh: Mesh) {
+    let facts = mesh.placement.keyFacts
+    (name, waiting, awaited) = (mesh.myself.name, facts?.lost ?? 0, facts?.formerHolders ?? [])
+    (restarted, setAside) = (mesh.placement.map.unacknowledgedLosses, mesh.placement.setAsideFiles)
+  }
+
+  /// The report in plain sentences, for operators.
+  package var text: String {
+    var lines: [String] = []
+    if waiting > 0 {
+      lines += [
+        "\(waiting) partitions wait for \(awaited.isEmpty ? "a member to start them" : awaited.joined(separator: ", ")).",
+        "  Start these members. If they are gone for good, \"shoal recover --accept-data-loss\" restarts the partitions",
+        "  with what living members have. Writes that only the absent members have are then lost.",
+      ]
+    }
+    if !restarted.isEmpty {
+      lines += [
+        "\(restarted.count) partitions have restarted, and may have lost entries: \(restarted.map { "\($0)" }.joined(separator: " "))",
+        "  \"shoal placement KEY\" tells the partition of a key. \"shoal recover --acknowledge\" clears this finding.",
+      ]
+    }
+    if !setAside.isEmpty {
+      lines += ["\(name) has set aside entries that the cluster does not have:"] + setAside.map { "  \($0)" }
+      lines.append("  Each line is an entry in JSON. Write those again that you need, then remove the files.")
+    }
+    return lines.isEmpty
+      ? "No partition waits or has lost entries, and \(name) has set none aside." : lines.joined(separator: "\n")
+  }
+}

@@ -1,0 +1,36 @@
+import ArgumentParser
+import ShoalAdmin
+
+struct RecoverCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "recover",
+    abstract: "Show which entries of stores are lost or wait for absent members, and go on without them.",
+    discussion: """
+      Without a flag it changes nothing. The flags need an admin token.
+
+        shoal recover
+        shoal recover --accept-data-loss
+      """)
+
+  @OptionGroup var agent: AdminOptions
+
+  @Flag(help: "Restart the partitions that wait for absent members. Writes that only these members have are lost.")
+  var acceptDataLoss = false
+
+  @Flag(help: "Clear the finding about partitions that have restarted and may have lost entries.")
+  var acknowledge = false
+
+  @Flag(help: "Print the agent's answer as JSON.")
+  var json = false
+
+  func run() async throws {
+    if acceptDataLoss {
+      _ = try await agent.ask("to accept a loss", timeout: .seconds(40)) { try await $0.recover("accept-data-loss") }
+    }
+    if acknowledge {
+      _ = try await agent.ask("to acknowledge a loss", timeout: .seconds(15)) { try await $0.recover("acknowledge") }
+    }
+    let report = try await agent.client().recovery()
+    try StandardOutput.say(json ? try jsonText(report) : report.text)
+  }
+}

@@ -1,0 +1,75 @@
+import ShoalCore
+import ShoalStore
+
+/// Records the losses of entries that partition maps report, so that each can be checked against what has happened.
+///
+/// The checkers of stores excuse a missing write only after such a report. A report is right only in the cases of
+/// "What holds" in docs/STORES.md; `World.isExplained` has them.
+struct LossLedger {
+  /// A partition that has restarted without some of its entries.
+  struct Loss {
+    let partition: Int
+    let time: Duration
+    /// The replicas that had every acknowledged write between them. All of them must be gone.
+    let replicas: [(id: NodeID, name: String)]
+    /// How long the partition has waited for them.
+    let waited: Duration
+  }
+
+  private struct Record {
+    /// The holders of the latest map by which writes could be acknowledged.
+    var replicas: [(id: NodeID, name: String)] = []
+    /// When a later map ended that; nil while none has.
+    var stoppedAt: Duration?
+    var latest = PlacementMap.Partition()
+    var owners = 0
+  }
+
+  private var records: [Record] = []
+  private(set) var losses: [Loss] = []
+
+  /// Number of owners after which replicas may have no common history left; see `Lineage`.
+  private static let ownerLimit = 16
+
+  /// Takes the next partition map. Returns the partitions for which it reports a new loss.
+  mutating func follow(_ map: PlacementMap, at now: Duration) -> [Int] {
+    if records.count != map.partitions.count { records = map.partitions.map { _ in Record() } }
+    return map.partitions.indices.filter { number in
+      let (partition, record) = (map.partitions[number], records[number])
+      records[number].latest = partition
+      if partition.owner != nil, partition.owner != record.latest.owner { records[number].owners += 1 }
+      if partition.holders.count >= (map.copies == 1 ? 1 : 2) {
+        records[number].replicas = partition.holders.map { ($0, map.names[$0] ?? "") }
+        records[number].stoppedAt = nil
+      } else if record.stoppedAt == nil {
+        records[number].stoppedAt = now
+      }
+      guard partition.lostAt != nil, partition.lostAt != record.latest.lostAt else { return false }
+      // After writes by majority, the replicas that remain may lack one.
+      let replicas = record.replicas.filter { replica in !partition.holders.contains { map.names[$0] == replica.name } }
+      losses.append(Loss(partition: number, time: now, replicas: replicas, waited: now - (record.stoppedAt ?? now)))
+      return true
+    }
+  }
+
+  /// Whether a member may have to set entries of a partition aside.
+  func explainsSettingAside(in partition: Int) -> Bool {
+    losses.contains { $0.partition == partition } || records[partition].owners > Self.ownerLimit
+  }
+}
+
+extension World {
+  /// Whether faults explain a loss: each replica has lost its disk or its memory, was evicted, or was away for longer
+  /// than partitions wait. Members that have handed everything over before they left explain nothing.
+  func isExplained(_ loss: LossLedger.Loss, _ configuration: PlacementConfiguration) -> Bool {
+    let processes = loss.replicas.compactMap { nodeByID[$0.id].map { nodes[Int($0)] } }
+    guard processes.isEmpty || !processes.allSatisfy(\.hasHandedOver) else { return false }
+    // Clocks run fast by up to a twentieth, and a map takes time to come into force.
+    let wait = configuration.isOnDisk ? configuration.lostPartitionWait : max(configuration.returnTime, .seconds(12))
+    if let wait, loss.waited >= wait * 3 / 4 { return true }
+    return processes.allSatisfy { node in
+      departures.contains { $0.name == node.name && $0.kind == .evict }
+        || (configuration.isOnDisk ? wiped.contains(node.name) : node.state == .crashed || node.state == .stopped)
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package import ShoalCore
+
+/// The replicas among which the owner of a partition may acknowledge a write that some of them lack.
+///
+/// Every acknowledged write is on all of `members` but `lag`, and on every holder that is not one of `members`. The
+/// owner acknowledges by majority only while its holders are exactly these members. When holders change, the set stays
+/// until the owner has confirmed that all its holders have every acknowledged write.
+package struct MajoritySet: Sendable, Hashable {
+  package var members: [NodeID]
+  /// How many of `members` may lack an acknowledged write.
+  package var lag: Int
+
+  package init(members: [NodeID], lag: Int) { (self.members, self.lag) = (members, lag) }
+}
+
+extension PlacementMap.Partition {
+  /// Whether the owner may acknowledge a write that a minority of the holders lacks.
+  package var allowsMajority: Bool {
+    majority.map { $0.members.count == holders.count && $0.members.allSatisfy(holders.contains) } ?? false
+  }
+
+  /// Whether the holders and the other members for which `isHeard` is true have every acknowledged write between them.
+  package func hasAllWrites(amongHoldersAnd isHeard: (NodeID) -> Bool) -> Bool {
+    guard let majority, holders.allSatisfy(majority.members.contains) else { return true }
+    return majority.members.count { holders.contains($0) || isHeard($0) } > majority.lag
+  }
+
+  /// Whether the owner acknowledges no write, since it would be on one replica alone, and not on those in `eligible`.
+  ///
+  /// - Parameter copies: `PlacementMap.copies`.
+  package func isFrozen(copies: Int) -> Bool { holders.count == 1 && (copies > 1 || !eligible.isEmpty) }
+
+  /// The members for which the partition waits before it can be used; nil when it can be used. Empty while a member
+  /// starts it anew.
+  package func awaited(isLiving: (NodeID) -> Bool) -> [NodeID]? {
+    guard holders.contains(where: isLiving) else { return holders + away + eligible }
+    return hasAllWrites(amongHoldersAnd: isLiving) ? nil : majority?.members.filter { !isLiving($0) }
+  }
+}
+
+extension PlacementMap {
+  /// Partitions that have restarted without some of their entries, until an operator acknowledges that.
+  package var unacknowledgedLosses: [Int] {
+    partitions.indices.filter { partitions[$0].lostAt.map { $0 >= acknowledged } ?? false }
+  }
+}

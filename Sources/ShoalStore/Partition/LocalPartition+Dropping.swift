@@ -1,0 +1,81 @@
+import ShoalCore
+
+/// How a member gets rid of entries that the partition's owner may lack.
+///
+/// With a quorum, a replica is deleted or overwritten only after its history was compared with the owner's. Entries
+/// that may have been acknowledged, and that the owner's history does not contain, are set aside first.
+///
+/// ```
+/// the map no longer names this member ─▶ compare (history) ─▶ owner: answers when all its holders have everything
+///                                        set aside what is missing, drop ◀─ last version in common
+/// ```
+extension LocalPartition {
+  /// State of a replica that the partition map no longer needs.
+  enum Surplus: Equatable {
+    /// The owner is asked as soon as the partition has all its copies.
+    case kept
+    /// The owner was asked, in a call that has this ticket as its key.
+    case asked(ticket: EntryKey)
+  }
+
+  /// Keeps a replica that the map no longer needs until the owner has proved that other members have its entries.
+  mutating func retire(in context: inout StoreContext) {
+    // A replica without a history was never complete, so no write was acknowledged on its word.
+    guard context.hasQuorum, replica.lineage != Lineage(), !context.plants(.dropsWithoutProof) else {
+      return drop(in: &context)
+    }
+    surplus = surplus ?? .kept
+    let place = context.map.partitions[number]
+    guard surplus == .kept, place.holders.count >= max(1, context.map.copies), place.eligible.isEmpty,
+      place.majority == nil || place.allowsMajority
+    else { return }
+    let ticket = EntryKey("\(context.drawTicket())")
+    surplus = .asked(ticket: ticket)
+    context.requests.proof = (number, ticket, replica.lineage)
+  }
+
+  /// Takes the owner's answer to `retire`. Without one, the owner is asked again later.
+  mutating func proved(_ outcome: StoreOutcome, ticket: EntryKey, in context: inout StoreContext) {
+    guard surplus == .asked(ticket: ticket) else { return }
+    surplus = .kept
+    guard case .done(let common) = outcome else { return }
+    setAside(after: common, in: &context)
+    drop(in: &context)
+  }
+
+  /// Sets aside the entries that another history lacks, before that history replaces this replica's.
+  mutating func setAside(missingIn history: Lineage, in context: inout StoreContext) {
+    setAside(after: history.lastKnownVersion(sharedWith: replica.lineage), in: &context)
+  }
+
+  /// Sets aside the entries after the last version that the owner shares with this replica, unless it is certain that
+  /// none of them was acknowledged. That is so after an ordinary failover, which undoes writes that were under way.
+  private mutating func setAside(after common: UInt64, in context: inout StoreContext) {
+    guard context.hasQuorum, common < replica.last, replica.lineage != Lineage(), !context.plants(.dropsWithoutProof)
+    else { return }
+    let now = context.now
+    let missing = replica.entries.filter {
+      $1.version > common && $1.lives(at: now) && !$1.traits.contains(.isEvictable)
+    }
+    guard
+      common == 0 || predatesLoss(in: context) || missing.values.contains(where: { $0.version <= replica.settled })
+    else { return }
+    context.setAside(missing.sorted { $0.key < $1.key }, of: number)
+  }
+
+  /// Whether the partition has restarted without some of its entries since this replica last had an owner.
+  func predatesLoss(in context: borrowing StoreContext) -> Bool {
+    context.map.partitions[number].lostAt.map { replica.lineage.tenure <= $0 } ?? false
+  }
+
+  /// Drops this member's copy of a partition that belongs to other members now. Patches that are still on their way are
+  /// ignored: they belong to an old session.
+  private mutating func drop(in context: inout StoreContext) {
+    surplus = nil
+    guard holder.session != 0 || replica.last > 0 || replica.lineage != Lineage() else { return }
+    eraseRecords(in: &context)
+    replica = Replica()
+    holder.drop()
+    records.drop()
+  }
+}

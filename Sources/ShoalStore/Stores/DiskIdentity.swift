@@ -1,0 +1,21 @@
+import ShoalCore
+
+/// The record of the random number by which the coordinator tells a member's disk from a wiped or replaced one.
+///
+/// The record has the form of a removed entry with the empty key in partition 0, followed by the number. Shoal 0.3
+/// reads it as such, and deletes it. The disk then gets a new number after the next upgrade.
+enum DiskIdentity {
+  static let recordKey: [UInt8] = [0, LocalPartition.RecordKind.entry.rawValue]
+
+  static func record(of identity: UInt64, in context: borrowing ComponentContext) -> [UInt8] {
+    var bytes = Entry(value: nil, version: 0, end: context.now).record(in: context)
+    bytes.writeVarint(identity)
+    return bytes
+  }
+
+  static func read(_ record: inout ByteReader, in context: borrowing ComponentContext) throws(WireError) -> UInt64 {
+    _ = try Entry(record: &record, in: context)
+    _ = try readRest(&record)
+    return try record.readVarint()
+  }
+}

@@ -1,0 +1,205 @@
+import ShoalCore
+import ShoalSimulator
+import ShoalStore
+import Synchronization
+import Testing
+
+/// Acknowledged writes through reboots, scale-downs, lost disks and broken links. Where a planted bug is an argument, the
+/// same steps lose writes with it.
+struct DurabilityTests {
+  @Test("three of five machines reboot, and are back after 45 s", arguments: [false, true])
+  func reboot(isGraceful: Bool) {
+    var cluster = DurableCluster(5, quorum: .expectedSize(3))
+    cluster.write()
+    let names = ["node-2", "node-3", "node-4"]
+    for name in names { if isGraceful { cluster.world.leave(name) } else { cluster.world.crash(name, .power) } }
+    cluster.world.run(for: .seconds(45))
+    if isGraceful { #expect(cluster.missing() == 0) }
+    for name in names { cluster.world.restart(name) }
+    cluster.world.run(for: .seconds(20))
+    #expect(cluster.missing() == 0 && cluster.map().unacknowledgedLosses == [])
+  }
+
+  @Test("the nine oldest of twelve members leave at once, with all votes", arguments: [nil, PlacementBug.leavesAtOnce])
+  func scaleDown(bug: PlacementBug?) {
+    var cluster = DurableCluster(12, quorum: .expectedSize(3), isOnDisk: false, planting: bug)
+    cluster.write()
+    for number in 0..<9 { cluster.world.leave("node-\(number)") }
+    cluster.world.run(for: .seconds(5))
+    #expect(cluster.world.admitted.count == 3)
+    #expect((cluster.missing(at: "node-10") == 0) == (bug == nil))
+  }
+
+  @Test("a member with the only copies hands them over before it leaves")
+  func onlyCopies() {
+    var cluster = DurableCluster(4, quorum: .none, isOnDisk: false) { $0.copies = 1 }
+    cluster.write()
+    cluster.world.leave("node-3")
+    cluster.world.run(for: .seconds(3))
+    #expect(cluster.world.admitted.count == 3 && cluster.missing() == 0)
+  }
+
+  @Test(
+    "two members are killed, and then the last replica is wiped or gone",
+    arguments: [nil, PlacementBug.forgetsEligible],
+    [false, true])
+  func lastCopy(bug: PlacementBug?, returns: Bool) {
+    var cluster = DurableCluster(7, quorum: .voters(["node-0"]), planting: bug)
+    cluster.write()
+    let names = cluster.holders { !$0.contains("node-0") }
+    for name in names.prefix(2) { cluster.world.crash(name) }
+    cluster.runUntilMap { $0.partitions.contains { $0.holders.count == 1 } }
+    cluster.world.crash(names[2])
+    cluster.world.wipe(names[2])
+    cluster.world.run(for: .seconds(2))
+    if returns { cluster.world.restart(names[2]) }
+    cluster.world.run(for: .seconds(20))
+    for name in names.prefix(2) { cluster.world.restart(name) }
+    cluster.world.run(for: .seconds(20))
+    #expect((cluster.missing() == 0) == (bug == nil))
+  }
+
+  @Test("the disk of another member is not taken for the disk that a partition waits for")
+  func replacedDisk() {
+    var cluster = DurableCluster(4, quorum: .voters(["node-0"])) { $0.copies = 2 }
+    cluster.write()
+    let stale = cluster.world.entriesOnDisk(of: "node-3")
+    cluster.world.drain("node-3")
+    cluster.world.run(for: .seconds(5))
+    cluster.write()
+    for name in ["node-1", "node-2"] { cluster.world.crash(name, .power) }
+    cluster.world.putBack(stale, of: "node-1")
+    cluster.world.run(for: .seconds(5))
+    cluster.world.restart("node-1")
+    cluster.world.run(for: .seconds(20))
+    cluster.world.restart("node-2")
+    cluster.world.run(for: .seconds(20))
+    #expect(cluster.missing() == 0)
+  }
+
+  @Test(
+    "two links of the coordinator break while it lags behind a majority", arguments: [nil, PlacementBug.hearsTooFew])
+  func brokenLinks(bug: PlacementBug?) {
+    var cluster = DurableCluster(5, quorum: .expectedSize(5), planting: bug)
+    cluster.write(traits: .isAnsweredByMajority)
+    cluster.world.run(for: .seconds(1))
+    cluster.write(traits: .isAnsweredByMajority)
+    let names = cluster.holders { $0.dropFirst().contains("node-0") }
+    let others = names.filter { $0 != "node-0" }
+    let cut = cluster.world.begin(.cut(.between(.named(["node-0"]), and: .named(others))))
+    cluster.write(cluster.keys(at: names), traits: .isAnsweredByMajority, at: others[0])
+    cluster.world.run(for: .seconds(8))
+    cut.map(cluster.world.end)
+    cluster.world.run(for: .seconds(20))
+    #expect((cluster.missing() == 0) == (bug == nil))
+  }
+
+  @Test("a write is not acknowledged when the only other replica dies before it has it")
+  func secondCopy() {
+    var cluster = DurableCluster(4, quorum: .voters(["node-0"])) { $0.copies = 2 }
+    cluster.write()
+    let names = cluster.holders { !$0.contains("node-0") }
+    let keys = cluster.keys(at: names)
+    cluster.world.pause(names[1])
+    let call = cluster.begin(.set([9], life: nil, condition: .always), on: keys[0], at: names[0])
+    let number = cluster.map().partition(of: keys[0])
+    cluster.runUntilMap(at: names[0]) { $0.partitions[number].holders.count == 1 }
+    #expect(cluster.outcomes[call] == nil)
+    cluster.runUntilMap(at: names[0]) { $0.partitions[number].holders.count == 2 }
+    cluster.world.run(for: .milliseconds(100))
+    #expect(cluster.outcomes[call] != nil)
+  }
+
+  @Test("a voter that has lost its disk does not make an old map the latest")
+  func forgetfulVoter() {
+    var cluster = DurableCluster(3, quorum: .expectedSize(3))
+    cluster.write()
+    cluster.world.split(["node-2"])
+    cluster.world.run(for: .seconds(10))
+    cluster.write()
+    for name in ["node-0", "node-1"] { cluster.world.crash(name) }
+    cluster.world.wipe("node-0")
+    cluster.world.heal()
+    cluster.world.restart("node-0", .fresh)
+    cluster.world.run(for: .seconds(60))
+    #expect(cluster.outcomes.failures.withLock { $0.contains(.awaitsVoters) })
+    cluster.world.restart("node-1")
+    cluster.world.run(for: .seconds(30))
+    #expect(cluster.missing() == 0)
+  }
+
+  @Test("disks that are copied one after the other, each during a restart, restore every entry")
+  func rollingBackup() {
+    var cluster = DurableCluster(5, quorum: .expectedSize(5))
+    cluster.write()
+    let names = cluster.world.admitted
+    let copies = names.map { name in
+      cluster.world.leave(name)
+      cluster.world.run(for: .seconds(5))
+      let copy = cluster.world.entriesOnDisk(of: name)
+      cluster.world.restart(name, .fresh)
+      cluster.world.run(for: .seconds(10))
+      return copy
+    }
+    for name in names { cluster.world.crash(name) }
+    for (name, copy) in zip(names, copies) { cluster.world.putBack(copy, of: name) }
+    for name in names { cluster.world.restart(name) }
+    cluster.world.run(for: .seconds(30))
+    #expect(cluster.missing() == 0 && cluster.setAside(at: names) == [])
+  }
+
+  @Test(
+    "after the wait a partition restarts, which is reported until it is acknowledged, and late members set their entries aside",
+    arguments: [nil, PlacementBug.dropsWithoutProof])
+  func waitIsOver(bug: PlacementBug?) {
+    var cluster = DurableCluster(4, quorum: .voters(["node-0"]), planting: bug) {
+      ($0.copies, $0.lostPartitionWait) = (2, .seconds(60))
+    }
+    cluster.write()
+    let names = cluster.holders { !$0.contains("node-0") }
+    let keys = cluster.keys(at: names, inAnyOrder: true)
+    for name in names { cluster.world.crash(name, .power) }
+    cluster.world.run(for: .seconds(55))
+    #expect(cluster.map().unacknowledgedLosses == [])
+    cluster.world.run(for: .seconds(20))
+    #expect(Set(cluster.map().unacknowledgedLosses).isSuperset(of: keys.map(cluster.map().partition(of:))))
+    for name in names { cluster.world.restart(name) }
+    cluster.world.run(for: .seconds(20))
+    #expect(cluster.missing() == keys.count && cluster.setAside(at: names) == (bug == nil ? Set(keys) : []))
+    #expect(cluster.map().unacknowledgedLosses != [])
+    cluster.world.withComponent(PlacementComponent.self, at: names[0]) {
+      $0.acknowledgeLosses(upTo: $0.map.version, in: &$1)
+    }
+    cluster.world.run(for: .seconds(1))
+    #expect(cluster.map().unacknowledgedLosses == [])
+  }
+
+  @Test("with a wait of never, only an operator restarts a partition, even when its disks are replaced")
+  func neverWithoutOperator() {
+    var cluster = DurableCluster(4, quorum: .voters(["node-0"])) { ($0.copies, $0.lostPartitionWait) = (2, nil) }
+    cluster.write()
+    let names = cluster.holders { !$0.contains("node-0") }
+    for name in names { cluster.world.crash(name, .power) }
+    for name in names { cluster.world.wipe(name) }
+    for name in names { cluster.world.restart(name) }
+    cluster.world.run(for: .seconds(4_000))
+    #expect(cluster.map().partitions.contains { $0.holders.isEmpty } && cluster.map().unacknowledgedLosses == [])
+    cluster.world.withComponent(PlacementComponent.self, at: names[0]) { $0.giveUpAbsentMembers(in: &$1) }
+    cluster.world.run(for: .seconds(10))
+    #expect(cluster.map().partitions.allSatisfy { $0.holders.count == 2 } && cluster.map().unacknowledgedLosses != [])
+  }
+
+  @Test("a partition whose complete replicas are lost restarts from an older one")
+  func olderReplica() {
+    var cluster = DurableCluster(5, quorum: .voters(["node-0"])) { $0.lostPartitionWait = .seconds(60) }
+    cluster.write()
+    let names = cluster.holders { !$0.contains("node-0") }
+    cluster.world.crash(names[0])
+    cluster.world.run(for: .seconds(10))
+    for name in names.dropFirst() { cluster.world.crash(name) }
+    cluster.world.run(for: .seconds(10))
+    cluster.world.restart(names[0])
+    cluster.world.run(for: .seconds(70))
+    #expect(cluster.missing() == 0 && cluster.map().unacknowledgedLosses != [])
+  }
+}
