@@ -314,22 +314,23 @@ import Testing
     }
   }
 
-  @Test("with a quorum, the smaller side of a split answers no change, although it has two of three copies")
+  @Test("with a quorum, the larger side of a split waits for a change that two of three copies on the other side made")
   func smallerSide() throws {
     let simulation = StoreSimulationTests()
     let world = simulation.cluster(5, copies: 3, quorum: .expectedSize(5))
     let holders = simulation.holders(of: "key", in: world)
     #expect(simulation.version(simulation.call(1, Self.change(1), on: "key", at: holders[0], in: world)) != nil)
+    world.run(for: .milliseconds(100))
     let split = Fault.split([[holders[0], holders[1]]])
     world.schedule([.from(world.now + .milliseconds(1), for: .seconds(20), split)])
     world.run(for: .milliseconds(10))
-    #expect(simulation.version(simulation.call(2, Self.change(2), on: "key", at: holders[0], in: world)) == nil)
-    #expect(simulation.version(simulation.call(3, Self.change(3), on: "key", at: holders[2], in: world)) != nil)
+    #expect(simulation.version(simulation.call(2, Self.change(2), on: "key", at: holders[0], in: world)) != nil)
+    #expect(simulation.version(simulation.call(3, Self.change(3), on: "key", at: holders[2], in: world)) == nil)
     world.run(for: .seconds(60))
     guard case .found(let entry?) = simulation.call(4, .get, on: "key", at: holders[0], in: world) else {
       Issue.record("there is no entry")
       return
     }
-    #expect(entry.value == [3])
+    #expect(entry.value == [2])
   }
 }

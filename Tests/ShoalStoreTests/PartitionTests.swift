@@ -22,8 +22,25 @@ import Testing
     table.loses = { _, _, _ in false }
     #expect(table.run(for: .seconds(3)) { $0.isDone(call) } != nil)
     table.end(0)
-    table.place([1])
+    table.place([1], copies: 1)
     #expect(table.value(at: 1) == 1)
+  }
+
+  @Test("an owner without a second holder shows only what every complete replica has, and acknowledges nothing")
+  func frozenOwner() {
+    var table = pair()
+    for key in ["box/old", "box/key"] as [EntryKey] {
+      let call = table.set(1, on: key, at: 0)
+      table.run(for: .seconds(1)) { $0.isDone(call) }
+    }
+    table.heldDisks = [0]
+    _ = table.set(2, at: 0)
+    table.run(for: .milliseconds(100))
+    table.end(0)
+    table.place([1], away: [0])
+    let call = table.call(.set([3], life: nil, condition: .always), on: "box/old", at: 1, timeout: .seconds(5))
+    #expect(table.value("box/old", at: 1) == 1 && table.value(at: 1) == nil)
+    #expect(table.outcome(of: call) == .notApplied(.tooFewCopies))
   }
 
   @Test("a change waits for the disks of all holders", arguments: [0, 1])
@@ -77,7 +94,7 @@ import Testing
     table.run(for: .milliseconds(100))
     table.end(0)
     table.loses = { _, _, _ in false }
-    table.place([1], away: [0])
+    table.place([1], away: [0], copies: 1)
     #expect(table.value(at: 1) == 1)
     table.end(1)
     for member in [0, 1] { table.restart(member) }

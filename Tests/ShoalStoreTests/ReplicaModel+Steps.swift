@@ -4,10 +4,10 @@ import ShoalStore
 /// What can happen in `ReplicaModel`.
 extension ReplicaModel {
   enum Step {
-    case crash(Int), wipe(Int), restart(Int), cut(Int), reconnect(Int), leave(Int), sayGoodbye(Int), timeOut
+    case crash(Int), wipe(Int), restart(Int), cut(Int), deafen(Int), reconnect(Int), leave(Int), sayGoodbye(Int),
+      timeOut
     /// The coordinator makes the next map, also with a member's finished copy, or with the owner's report.
     case plan, complete(Int), report
-    case learnMap(Int)
     /// A new owner hears from its holders, and from the other members whose bits are set.
     case compare(witnesses: Int)
     case write(Int), copy(from: Int, to: Int), acknowledge(Int), drop(Int)
@@ -16,7 +16,7 @@ extension ReplicaModel {
       [.timeOut, .plan, .report] + (0..<16).map { .compare(witnesses: $0) }
       + (0..<4).flatMap { member -> [Step] in
         [Step.crash, Step.wipe, Step.restart, Step.cut, Step.reconnect, Step.leave, Step.sayGoodbye, Step.complete]
-          .map { $0(member) } + [.learnMap(member), .write(member), .acknowledge(member), .drop(member)]
+          .map { $0(member) } + [.deafen(member), .write(member), .acknowledge(member), .drop(member)]
           + (0..<4).filter { $0 != member }.map { .copy(from: member, to: $0) }
       }
   }
@@ -24,10 +24,30 @@ extension ReplicaModel {
   /// The state after a step; nil when the step is not possible.
   mutating func take(_ step: Step, in state: State) -> State? {
     switch step {
-    case .crash, .wipe, .restart, .cut, .reconnect, .leave, .sayGoodbye, .timeOut: fail(step, in: state)
-    case .plan, .complete, .report: coordinate(step, in: state)
-    case .learnMap, .compare, .write, .copy, .acknowledge, .drop: replicate(step, in: state)
+    case .crash, .wipe, .restart, .cut, .deafen, .reconnect, .leave, .sayGoodbye, .timeOut:
+      fail(step, in: state).map(withLatestMap)
+    case .plan, .complete, .report: coordinate(step, in: state).map(withLatestMap)
+    case .compare, .write, .copy, .acknowledge, .drop: replicate(step, in: state)
     }
+  }
+
+  /// Lets all members that get maps take their roles in the latest one.
+  private func withLatestMap(_ before: State) -> State {
+    var state = before
+    let partition = maps[Int(state.map)].partition
+    for member in 0..<4 where state.replicas[member].reports && state.replicas[member].status != .deaf {
+      guard partition.owner == Self.ids[member] else {
+        resign(member, in: &state)
+        continue
+      }
+      (state.replicas[member].view, state.replicas[member].follows) = (state.map, nil)
+      state.replicas[member].joined &= partition.moves.reduce(0) { $0 | 1 << Self.member($1.target) }
+      for other in 0..<4
+      where state.replicas[other].follows == Int8(member) && !partition.holders.contains(Self.ids[other]) {
+        if state.replicas[member].joined & 1 << other == 0 { state.replicas[other].follows = nil }
+      }
+    }
+    return state
   }
 
   private static func member(_ id: NodeID) -> Int { Int(id.high) - 1 }
@@ -49,7 +69,13 @@ extension ReplicaModel {
     where limits.isOnDisk && state.failures < limits.failures && state.replicas[member].status == .up:
       state.failures += 1
       state.replicas[member].status = .cutOff
-    case .reconnect(let member) where state.replicas[member].status == .cutOff: state.replicas[member].status = .up
+    case .deafen(let member)
+    where state.failures < limits.failures && state.replicas[member].status == .up
+      && partition.owner == Self.ids[member]:
+      state.failures += 1
+      state.replicas[member].status = .deaf
+    case .reconnect(let member) where [.cutOff, .deaf].contains(state.replicas[member].status):
+      state.replicas[member].status = .up
     case .restart(let member) where isKnownDown(member): state.replicas[member].status = .up
     case .wipe(let member) where isKnownDown(member) && !state.isWiped:
       state.isWiped = true
@@ -117,7 +143,9 @@ extension ReplicaModel {
   /// - Parameter news: 1 when the owner's holders are in sync, 2 when the owner waits, 3 plus a member that has copied.
   private mutating func plan(_ before: State, news: Int32) -> State? {
     // A single member that is left acknowledges writes alone, as documented. The model keeps two.
-    guard before.replicas.count(where: \.reports) > 1, before.replicas.contains(where: { $0.status == .up }) else {
+    guard before.replicas.count(where: \.reports) > 1,
+      before.replicas.contains(where: { $0.reports && $0.status != .leaving })
+    else {
       return nil
     }
     let key = [before.map, news, before.hasTimedOut ? 1 : 0] + before.replicas.map { Int32($0.status.rawValue) }
@@ -165,16 +193,12 @@ extension ReplicaModel {
     let latest = maps[Int(state.map)]
     let owner = latest.partition.owner.map(Self.member)
     switch step {
-    case .learnMap(let member) where state.replicas[member].reports:
-      if member == owner {
-        if state.replicas[member].view == nil { state.replicas[member].follows = nil }
-        state.replicas[member].view = state.map
-      } else {
-        resign(member, in: &state)
-      }
     case .compare(let witnesses):
       guard let owner, state.replicas[owner].view == state.map, !state.replicas[owner].hasCompared else { return nil }
       let heard = (0..<4).filter { witnesses & 1 << $0 != 0 }
+      // After a loss an owner asks all members. Otherwise it takes writes only from those that the map names.
+      let named = latest.partition.holders + latest.partition.eligible + (latest.partition.majority?.members ?? [])
+      guard latest.partition.lostAt != nil || heard.allSatisfy({ named.contains(Self.ids[$0]) }) else { return nil }
       guard latest.partition.holders.allSatisfy({ heard.contains(Self.member($0)) }),
         heard.allSatisfy({ state.replicas[$0].runs }),
         bug == .hearsTooFew || latest.partition.hasAllWrites(amongHoldersAnd: { heard.contains(Self.member($0)) })
@@ -194,11 +218,12 @@ extension ReplicaModel {
       else { return nil }
       resign(target, in: &state)
       state.replicas[target].follows = Int8(source)
+      if !view.holders.contains(Self.ids[target]) { state.replicas[source].joined |= 1 << target }
       overwrite(target, with: state.replicas[source].hasWrite, in: &state)
     case .acknowledge(let member) where state.replicas[member].hasWrite && serves(member, in: state):
       guard let view = state.replicas[member].view.map({ maps[Int($0)].partition }) else { return nil }
       func lacks(_ id: NodeID) -> Bool { !state.replicas[Self.member(id)].hasWrite }
-      let joined = view.moves.map(\.target).filter { state.replicas[Self.member($0)].follows == Int8(member) }
+      let joined = view.moves.map(\.target).filter { state.replicas[member].joined & 1 << Self.member($0) != 0 }
       guard view.holders.count(where: lacks) <= (view.allowsMajority ? view.majority?.lag ?? 0 : 0),
         !joined.contains(where: lacks)
       else { return nil }
@@ -229,6 +254,7 @@ extension ReplicaModel {
   private func resign(_ member: Int, in state: inout State) {
     guard state.replicas[member].view != nil else { return }
     (state.replicas[member].view, state.replicas[member].hasCompared) = (nil, false)
+    state.replicas[member].joined = 0
     for other in 0..<4 where state.replicas[other].follows == Int8(member) { state.replicas[other].follows = nil }
   }
 
@@ -243,5 +269,5 @@ extension ReplicaModel {
 extension ReplicaModel.Replica {
   fileprivate var runs: Bool { reports || status == .cutOff }
   /// Whether the coordinator hears this member.
-  fileprivate var reports: Bool { status == .up || status == .leaving }
+  fileprivate var reports: Bool { status == .up || status == .leaving || status == .deaf }
 }

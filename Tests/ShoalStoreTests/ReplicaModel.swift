@@ -5,21 +5,27 @@ import ShoalStore
 /// leaves and broken links.
 ///
 /// The rules of the partition map are the real ones: `ReplicaRules`, `PlacementPlanner` and `Handover`. Replicas are
-/// reduced to whether they have one write, which may come at any time. Members learn maps at any time, so a former
-/// owner goes on with its old map until other members refuse it. Reads and leases are not part of the model.
+/// reduced to whether they have one write, which may come at any time. An owner with a broken link misses maps, and
+/// goes on with its old one until other members refuse it. Reads and leases are not part of the model.
 struct ReplicaModel {
   /// How many faults of each kind a run may have, and how writes are acknowledged.
   struct Limits {
     var isOnDisk = true
     var isByMajority = false
-    /// Crashes and broken links together. A member's link breaks to the coordinator; other messages may always be late.
+    /// Crashes and broken links together. Links to the coordinator break; other messages may always be late.
     var failures = 0
     var leaves = 0
     /// Whether the time for which partitions wait for absent members can run out.
     var mayTimeOut = false
   }
 
-  enum Status: UInt8 { case up, cutOff, leaving, down, gone }
+  enum Status: UInt8 {
+    case up, leaving, down, gone
+    /// The link to the coordinator is broken in both directions.
+    case cutOff
+    /// The member reports to the coordinator, but gets no maps.
+    case deaf
+  }
 
   struct Replica: Hashable {
     var status = Status.up
@@ -30,6 +36,13 @@ struct ReplicaModel {
     var view: Int32? = nil
     /// Whether this owner has taken over what other replicas have.
     var hasCompared = false
+    /// The members that have got a whole copy from this owner, as bits. The owner waits for them like for holders.
+    var joined: UInt8 = 0
+
+    func hash(into hasher: inout Hasher) {
+      let flags = (hasWrite ? 1 : 0) | (hasCompared ? 2 : 0) | Int(status.rawValue) << 2 | Int(joined) << 5
+      hasher.combine(flags | Int(follows ?? 7) << 9 | Int(view ?? -1) << 12)
+    }
   }
 
   struct State: Hashable {

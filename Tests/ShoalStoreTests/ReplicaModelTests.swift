@@ -3,19 +3,19 @@ import Testing
 
 /// Every state of a small cluster keeps the promises of docs/STORES.md, and none of the rules can be left out.
 struct ReplicaModelTests {
-  private static let all = ReplicaModel.Limits(failures: 3, leaves: 1)
+  private static let all = ReplicaModel.Limits(failures: 3)
+  private static let reboot = ReplicaModel.Limits(isByMajority: true, failures: 1, leaves: 1)
   private static let majority = ReplicaModel.Limits(isByMajority: true, failures: 3)
   private static let memory = ReplicaModel.Limits(isOnDisk: false, isByMajority: true, failures: 1, leaves: 2)
   private static let scaleDown = ReplicaModel.Limits(isOnDisk: false, isByMajority: true, leaves: 3)
-  private static let longAbsence = ReplicaModel.Limits(failures: 2, mayTimeOut: true)
+  private static let longAbsence = ReplicaModel.Limits(failures: 3, mayTimeOut: true)
 
   @Test(
     "no order of crashes, leaves, broken links and one wiped disk loses an acknowledged write",
-    arguments: [all, majority, memory, scaleDown, longAbsence])
+    arguments: [all, majority, reboot, memory, scaleDown, longAbsence])
   func holds(limits: ReplicaModel.Limits) {
     var model = ReplicaModel(limits)
     let (states, fault) = model.search()
-    print("MODEL", limits, states)
     #expect(fault == nil)
     #expect(states > 1_000)
   }
@@ -23,7 +23,7 @@ struct ReplicaModelTests {
   @Test(
     "without any one of the rules, the search finds a loss",
     arguments: [
-      (PlacementBug.dropsWithoutProof, longAbsence, "no member has"), (.leavesAtOnce, scaleDown, "no member has"),
+      (PlacementBug.dropsWithoutProof, longAbsence, "no member has"), (.leavesAtOnce, scaleDown, "restarts without"),
       (.forgetsEligible, all, "restarts without"), (.hearsTooFew, majority, "the owner lacks"),
     ])
   func needed(bug: PlacementBug, limits: ReplicaModel.Limits, promise: String) {

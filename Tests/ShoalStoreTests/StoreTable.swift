@@ -96,14 +96,15 @@ struct StoreTable {
   /// - Parameters:
   ///   - side: the members that get the map, on one side of a split; nil for all.
   ///   - majority: the members of the `MajoritySet`; nil for the holders.
+  ///   - copies: 1 lets a single holder go on alone.
   mutating func place(
     _ holders: [Int], moves: [Int] = [], away: [Int] = [], partitions: Int? = nil, on side: Set<Int>? = nil,
-    majority: [Int]? = nil
+    majority: [Int]? = nil, copies: Int? = nil
   ) {
     let epoch = map.version.epoch + 1
     if let partitions { map = PlacementMap(count: partitions) }
     map.version = PlacementMap.Version(epoch: epoch, coordinator: Self.coordinator)
-    map.copies = max(2, holders.count)
+    map.copies = copies ?? max(2, holders.count)
     map.disks = Dictionary(
       uniqueKeysWithValues: members.indices.filter { !earlierReleases.contains($0) }.map { (id($0), 1) })
     for number in map.partitions.indices {

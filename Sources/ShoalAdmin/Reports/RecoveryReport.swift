@@ -9,6 +9,8 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package var waiting: Int
   /// Names of the members for which they wait.
   package var awaited: [String]
+  /// Absent voters, while the coordinator has made no partition map. It waits for them if others have lost their disks.
+  package var awaitedVoters: [String]
   /// Partitions that have restarted without some of their entries, until an operator acknowledges that.
   package var restarted: [Int]
   /// Paths of the files with entries that this agent has set aside.
@@ -17,12 +19,20 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package init(_ mesh: Mesh) {
     let facts = mesh.placement.keyFacts
     (name, waiting, awaited) = (mesh.myself.name, facts?.lost ?? 0, facts?.formerHolders ?? [])
+    let hasNoMap = mesh.placement.map.version.epoch < mesh.coordinator?.epoch ?? 0
+    awaitedVoters = hasNoMap ? mesh.missingVoters().map(\.description) : []
     (restarted, setAside) = (mesh.placement.map.unacknowledgedLosses, mesh.placement.setAsideFiles)
   }
 
   /// The report in plain sentences, for operators.
   package var text: String {
     var lines: [String] = []
+    if !awaitedVoters.isEmpty {
+      lines += [
+        "The coordinator has made no partition map yet. If that lasts, it waits for \(awaitedVoters.joined(separator: ", ")).",
+        "  Start these voters. If they are gone for good, \"shoal recover --accept-data-loss\" goes on with an older map.",
+      ]
+    }
     if waiting > 0 {
       lines += [
         "\(waiting) partitions wait for \(awaited.isEmpty ? "a member to start them" : awaited.joined(separator: ", ")).",

@@ -117,6 +117,9 @@ extension World {
     guard isAtEnd, self.configuration.coordination.isEnabled, let first = admitted.first,
       !coordinatorsNow.isEmpty, let map = placement(at: first)
     else { return violations }
+    guard
+      !admitted.contains(where: { withComponent(PlacementComponent.self, at: $0) { $0.awaitsVoters(in: $1) } == true })
+    else { return violations }
     for name in admitted where placement(at: name) != map {
       violations.append(violation(name, "it has another map than \(first)"))
     }

@@ -2,8 +2,8 @@ package import ShoalCore
 
 /// The replicas among which the owner of a partition may acknowledge a write that some of them lack.
 ///
-/// Every acknowledged write is on all of `members` but `lag`, and on every holder that is not one of `members`. The
-/// owner acknowledges by majority only while its holders are exactly these members. When holders change, the set stays
+/// Every acknowledged write is on all of `members` but `lag`, and on every holder or eligible replica that is not
+/// one of `members`. The owner acknowledges by majority only while its holders are exactly these members. When holders change, the set stays
 /// until the owner has confirmed that all its holders have every acknowledged write.
 package struct MajoritySet: Sendable, Hashable {
   package var members: [NodeID]
@@ -19,10 +19,14 @@ extension PlacementMap.Partition {
     majority.map { $0.members.count == holders.count && $0.members.allSatisfy(holders.contains) } ?? false
   }
 
+  /// Members that may have an acknowledged write which some holders lack.
+  var witnesses: [NodeID] { majority.map { set in set.members + eligible.filter { !set.members.contains($0) } } ?? [] }
+
   /// Whether the holders and the other members for which `isHeard` is true have every acknowledged write between them.
   package func hasAllWrites(amongHoldersAnd isHeard: (NodeID) -> Bool) -> Bool {
     guard let majority, holders.allSatisfy(majority.members.contains) else { return true }
     return majority.members.count { holders.contains($0) || isHeard($0) } > majority.lag
+      || eligible.contains { isHeard($0) && !majority.members.contains($0) }
   }
 
   /// Whether the owner acknowledges no write, since it would be on one replica alone, and not on those in `eligible`.
@@ -34,7 +38,7 @@ extension PlacementMap.Partition {
   /// starts it anew.
   package func awaited(isLiving: (NodeID) -> Bool) -> [NodeID]? {
     guard holders.contains(where: isLiving) else { return holders + away + eligible }
-    return hasAllWrites(amongHoldersAnd: isLiving) ? nil : majority?.members.filter { !isLiving($0) }
+    return hasAllWrites(amongHoldersAnd: isLiving) ? nil : witnesses.filter { !isLiving($0) }
   }
 }
 

@@ -83,7 +83,7 @@ struct DiskComparison {
   ///
   /// - Parameters:
   ///   - followers: members that have a copy according to the partition map, or are getting one.
-  ///   - former: members of the partition's `MajoritySet`.
+  ///   - former: former holders that may have acknowledged a write by majority.
   func latest(of lineage: Lineage, among followers: [Follower], former: [NodeID]) -> NodeID? {
     let known = states.compactMap { id, state -> (id: NodeID, place: Lineage.Place, isExact: Bool)? in
       let isExact = state.answered?.reach.isExact ?? true

@@ -16,7 +16,7 @@ extension LocalPartition {
     let place = context.map.partitions[number]
     let known = followers.map(\.id)
     // Former holders that may have acknowledged a write which the present holders lack.
-    let former = (place.majority?.members ?? []).filter { context.node.peers.contains($0) }
+    let former = place.witnesses.filter { context.node.peers.contains($0) }
     if let comparison = owner?.comparison, !comparison.isOfDisks, let source = comparison.source,
       !known.contains(source), !former.contains(source)
     {

@@ -236,6 +236,9 @@ package struct PlacementComponent: RecordKeeper {
     tell(.acknowledge(version), in: &context)
   }
 
+  /// Whether this member coordinates, and makes no map because absent voters may have a later one.
+  package func awaitsVoters(in context: borrowing ComponentContext) -> Bool { charter.awaitsVoters(in: context) }
+
   /// Tells the coordinator that partitions are to go on without the members that are absent now.
   package mutating func giveUpAbsentMembers(in context: inout ComponentContext) { tell(.giveUp, in: &context) }
 

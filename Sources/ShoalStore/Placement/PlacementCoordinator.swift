@@ -258,15 +258,16 @@ struct PlacementCoordinator {
     _ map: inout PlacementMap, _ members: [NodeID: Member], among living: Set<NodeID>, at own: NodeID
   ) -> Set<NodeID> {
     var byName: [String: NodeID] = [:]
-    // With stores, a new process counts once it has reported which disk it has.
-    for id in living where !configuration.hasStores || (id == own ? replicaReports[id] != nil : hasReported(id)) {
-      if let name = members[id]?.name { byName[name] = id }
-    }
+    for id in living { if let name = members[id]?.name { byName[name] = id } }
     var successors: [NodeID: NodeID] = [:]
     for id in Set(map.partitions.flatMap(\.keepers)).subtracting(living) {
       successors[id] = (members[id]?.name ?? map.names[id]).flatMap { byName[$0] }
     }
-    let heirs = successors.filter { id, successor in
+    // With stores, a new process can stand for the former one's replicas once it has reported which disk it has.
+    let reported = successors.filter {
+      !configuration.hasStores || ($1 == own ? replicaReports[$1] != nil : hasReported($1))
+    }
+    let heirs = reported.filter { id, successor in
       guard configuration.hasStores else { return true }
       guard let before = map.disks[id], let now = replicaReports[successor]?.disk else { return configuration.isOnDisk }
       return before == now
@@ -287,7 +288,7 @@ struct PlacementCoordinator {
       if let majority = partition.majority { partition.majority?.members = inherited(majority.members, by: heirs) }
       map.partitions[number] = partition
     }
-    return Set(successors.keys).subtracting(heirs.keys)
+    return Set(reported.keys).subtracting(heirs.keys)
   }
 
   // MARK: Copies of partitions that members are making
