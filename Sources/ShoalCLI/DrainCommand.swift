@@ -9,7 +9,8 @@ struct DrainCommand: AsyncParsableCommand {
     discussion: """
       It stops coordinating, gives its partitions and its vote away, and is sent no new work. If it coordinates, its reign goes on \
       until its last fencing token has been returned, or the timeout has passed. The command waits for all that, and ends with \
-      status 1 when nothing has moved for a minute. Without a name it is about the agent that is asked. Needs that agent's token.
+      status 1 when no member can take its partitions, or nothing has moved for a minute. Without a name it is about the agent \
+      that is asked. Needs that agent's token.
 
         shoal drain --timeout 60
         shoal drain db-2
@@ -69,6 +70,10 @@ struct DrainCommand: AsyncParsableCommand {
     guard report.draining else { throw CommandFailure("\(report.name) was undrained meanwhile.") }
     guard report.handover?.pending != true else {
       throw CommandFailure("Nothing has moved for a minute. The drain goes on; \"shoal status\" says what is wrong.")
+    }
+    guard report.handover?.partitions ?? 0 == 0 else {
+      throw CommandFailure(
+        "Keep the data of \(report.name), or start or undrain a member that can take its partitions.")
     }
   }
 }

@@ -24,13 +24,17 @@ struct RecoverCommand: AsyncParsableCommand {
   var json = false
 
   func run() async throws {
-    if acceptDataLoss {
-      _ = try await agent.ask("to accept a loss", timeout: .seconds(40)) { try await $0.recover("accept-data-loss") }
-    }
+    var report =
+      acceptDataLoss
+      ? try await agent.ask("to accept a loss", timeout: .seconds(40)) { try await $0.recover("accept-data-loss") }
+      : try await agent.client().recovery()
     if acknowledge {
-      _ = try await agent.ask("to acknowledge a loss", timeout: .seconds(15)) { try await $0.recover("acknowledge") }
+      let count = report.restarted.count
+      report = try await agent.ask("to acknowledge a loss", timeout: .seconds(15)) {
+        try await $0.recover("acknowledge")
+      }
+      if !json { try StandardOutput.say("The restart of \(count) partitions is acknowledged.") }
     }
-    let report = try await agent.client().recovery()
     try StandardOutput.say(json ? try jsonText(report) : report.text)
   }
 }

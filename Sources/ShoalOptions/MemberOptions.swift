@@ -80,7 +80,7 @@ package struct MemberOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "With --store-file: seconds for which a partition waits when all agents with its entries are away, before it restarts without them. With the value never, only an operator restarts it. Default 3600.",
+      "With --store-file: seconds for which a partition waits when all agents with its entries are away, before it restarts without them. With the value never, only an operator restarts it. Less than 30 counts as 30. Default 3600.",
       valueName: "seconds"))
   package var lostPartitionWait: String?
 

@@ -55,6 +55,8 @@ extension FieldTests {
         network.signal("n2", SIGTERM)
         _ = try await network.ending(of: "n2")
         #expect(try missing(in: network) == [])
+        let last = try network.shoal("n1", "drain")
+        #expect(!last.isSuccess && last.text.contains("8 partitions, which no other member can take"), "\(last.text)")
       }
     }
 
@@ -88,6 +90,7 @@ extension FieldTests {
           let entries = try lines.map { try JSONDecoder().decode([String: String].self, from: Data($0.utf8)) }
           return Set(entries.filter { $0["store"] == "s" && $0["value"] == "Grüße" }.compactMap { $0["key"] }) == lost
         }
+        #expect(try network.shoal("n1", "recover").text.contains("Entries are set aside at n2"))
         #expect(try network.shoal("n2", "status").text.contains("n2 has set aside entries"))
         for file in try files() { try FileManager.default.removeItem(atPath: file) }
         #expect(try network.shoal("n2", "status").isSuccess)

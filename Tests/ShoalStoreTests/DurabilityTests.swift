@@ -189,6 +189,51 @@ struct DurabilityTests {
     #expect(cluster.map().partitions.allSatisfy { $0.holders.count == 2 } && cluster.map().unacknowledgedLosses != [])
   }
 
+  @Test("with a wait of never, an operator can restart a partition whose member has returned with an older disk")
+  func neverWithOlderDisk() {
+    var cluster = DurableCluster(3, quorum: .voters(["node-0"])) { ($0.copies, $0.lostPartitionWait) = (1, nil) }
+    let older = cluster.world.entriesOnDisk(of: "node-1")
+    cluster.world.drain("node-2")
+    cluster.world.run(for: .seconds(5))
+    cluster.write()
+    cluster.world.crash("node-1")
+    cluster.world.putBack(older, of: "node-1")
+    cluster.world.restart("node-1")
+    cluster.world.run(for: .seconds(100))
+    #expect(cluster.map().partitions.contains { $0.holders.isEmpty })
+    cluster.world.withComponent(PlacementComponent.self, at: "node-0") { $0.giveUpAbsentMembers(in: &$1) }
+    cluster.world.run(for: .seconds(70))
+    #expect(cluster.map().partitions.allSatisfy { $0.holders.count == 1 } && cluster.map().unacknowledgedLosses != [])
+  }
+
+  @Test("a member that starts after a restored backup has taken over sets even its last write aside")
+  func lateAfterRestore() {
+    var cluster = DurableCluster(2, quorum: .voters(["node-0"])) { $0.copies = 2 }
+    cluster.write()
+    cluster.world.run(for: .seconds(3))
+    let backup = cluster.world.entriesOnDisk(of: "node-0")
+    let keys = Array(cluster.keys(at: ["node-0", "node-1"]).prefix(1))
+    cluster.write(keys)
+    cluster.world.run(for: .seconds(3))
+    for name in ["node-0", "node-1"] { cluster.world.crash(name) }
+    cluster.world.putBack(backup, of: "node-0")
+    cluster.world.join("node-0", through: ["node-0"])
+    cluster.world.run(for: .seconds(20))
+    cluster.world.restart("node-1")
+    cluster.world.run(for: .seconds(20))
+    #expect(cluster.setAside(at: ["node-1"]) == Set(keys))
+  }
+
+  @Test("two of three members leave at once without waiting, also after writes for a majority")
+  func twoOfThreeLeave() {
+    var cluster = DurableCluster(3, quorum: .voters(["node-0"]), isOnDisk: false)
+    cluster.write(traits: .isAnsweredByMajority)
+    cluster.world.run(for: .seconds(1))
+    for name in ["node-1", "node-2"] { cluster.world.leave(name) }
+    cluster.world.run(for: .seconds(3))
+    #expect(cluster.world.admitted == ["node-0"] && cluster.missing() == 0)
+  }
+
   @Test("a partition whose complete replicas are lost restarts from an older one")
   func olderReplica() {
     var cluster = DurableCluster(5, quorum: .voters(["node-0"])) { $0.lostPartitionWait = .seconds(60) }

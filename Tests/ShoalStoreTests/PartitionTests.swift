@@ -43,6 +43,46 @@ import Testing
     #expect(table.outcome(of: call) == .notApplied(.tooFewCopies))
   }
 
+  @Test("a copy that has missed a patch is not taken for older than it is after a restart")
+  func missedPatch() {
+    var table = StoreTable(members: 3)
+    table.place([0, 1, 2])
+    for value in [1, 2] as [UInt8] {
+      let call = table.set(value, at: 0)
+      #expect(table.run(for: .seconds(3)) { $0.isDone(call) } != nil)
+      table.end(2)
+      table.place([0, 1])
+    }
+    table.loses = { message, _, _ in if case .patch = message { true } else { false } }
+    _ = table.set(3, on: "box/other", at: 0)
+    table.run(for: .milliseconds(3))
+    table.loses = { message, _, _ in
+      switch message {
+      case .open, .state: true
+      default: false
+      }
+    }
+    _ = table.set(4, on: "box/other", at: 0)
+    table.run(for: .milliseconds(10))
+    for member in [0, 1] { table.end(member) }
+    for member in [1, 2] { table.restart(member) }
+    table.loses = { _, _, _ in false }
+    table.place([1, 2])
+    #expect(table.value(at: 1) == 2)
+  }
+
+  @Test("an owner without a second holder does not show a removal that it alone has, however long that lasts")
+  func frozenRemoval() {
+    var table = pair()
+    let first = table.set(1, at: 0)
+    table.run(for: .seconds(1)) { $0.isDone(first) }
+    table.end(1)
+    _ = table.call(.set(nil, life: nil, condition: .always), at: 0)
+    table.place([0], away: [1])
+    table.run(for: .seconds(70))
+    #expect(table.value(at: 0) == nil)
+  }
+
   @Test("a change waits for the disks of all holders", arguments: [0, 1])
   func heldDisk(member: Int) {
     var table = pair()

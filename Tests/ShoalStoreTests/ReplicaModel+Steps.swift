@@ -134,7 +134,7 @@ extension ReplicaModel {
       let isSettled = partition.holders.dropFirst().map(Self.member).allSatisfy {
         state.replicas[$0].follows == Int8(owner) && (state.replicas[$0].hasWrite || !state.isAcknowledged)
       }
-      guard isSettled, !partition.allowsMajority else { return nil }
+      guard isSettled, !partition.allowsMajority(copies: maps[Int(state.map)].copies) else { return nil }
       news = 1
     }
     return plan(state, news: news)
@@ -221,13 +221,15 @@ extension ReplicaModel {
       if !view.holders.contains(Self.ids[target]) { state.replicas[source].joined |= 1 << target }
       overwrite(target, with: state.replicas[source].hasWrite, in: &state)
     case .acknowledge(let member) where state.replicas[member].hasWrite && serves(member, in: state):
-      guard let view = state.replicas[member].view.map({ maps[Int($0)].partition }) else { return nil }
+      guard let map = state.replicas[member].view.map({ maps[Int($0)] }) else { return nil }
+      let view = map.partition
       func lacks(_ id: NodeID) -> Bool { !state.replicas[Self.member(id)].hasWrite }
       let joined = view.moves.map(\.target).filter { state.replicas[member].joined & 1 << Self.member($0) != 0 }
-      guard view.holders.count(where: lacks) <= (view.allowsMajority ? view.majority?.lag ?? 0 : 0),
+      guard view.holders.count(where: lacks) <= (view.allowsMajority(copies: map.copies) ? view.majority?.lag ?? 0 : 0),
         !joined.contains(where: lacks)
       else { return nil }
       state.isAcknowledged = true
+      if state.replicas.count(where: \.hasWrite) < 2 { state.isAcknowledgedAlone = true }
     case .drop(let member) where state.replicas[member].hasWrite && state.replicas[member].status == .up:
       let (partition, id) = (latest.partition, Self.ids[member])
       let named = partition.holders + partition.away + partition.eligible + (partition.majority?.members ?? [])
@@ -248,7 +250,7 @@ extension ReplicaModel {
       !view.partition.isFrozen(copies: view.copies)
     else { return false }
     let missing = view.partition.holders.dropFirst().count { state.replicas[Self.member($0)].follows != Int8(member) }
-    return missing <= (view.partition.allowsMajority ? view.partition.majority?.lag ?? 0 : 0)
+    return missing <= (view.partition.allowsMajority(copies: view.copies) ? view.partition.majority?.lag ?? 0 : 0)
   }
 
   private func resign(_ member: Int, in state: inout State) {

@@ -51,6 +51,7 @@ struct ReplicaModel {
     var replicas: [Replica]
     var isWritten = false
     var isAcknowledged = false
+    var isAcknowledgedAlone = false
     var isSetAside = false
     var isWiped = false
     var hasTimedOut = false
@@ -112,6 +113,7 @@ struct ReplicaModel {
     let partition = maps[Int(state.map)].partition
     if partition.lostAt != nil, !state.hasTimedOut { return "the partition restarts without a complete replica" }
     guard state.isAcknowledged else { return nil }
+    if state.isAcknowledgedAlone { return "one replica alone acknowledges the write" }
     if !state.isSetAside, !state.replicas.contains(where: \.hasWrite) { return "no member has the acknowledged write" }
     guard partition.lostAt == nil, let owner = partition.owner.flatMap(Self.ids.firstIndex), owner < 4 else {
       return nil

@@ -56,7 +56,9 @@ struct HealthTests {
     }
     #expect(health.findings.map(\.level) == [.failing, .failing, .degraded, .degraded])
     let causes = health.findings.map(\.cause)
-    #expect(causes[0] == "16 of 256 partitions have no living copy." && health.findings[0].remedy == "Start eu2-a.")
+    #expect(
+      causes[0] == "16 of 256 partitions have no living copy."
+        && health.findings[0].remedy == "Start eu2-a, or run \"shoal recover\".")
     #expect(causes[1] == "99 % of the memory for stores at db-1 is taken.")
     #expect(causes[2] == "db-1 cannot write to its disk: no space left on device.")
     #expect(causes[3] == "All members of zone eu2 are gone; dead are eu2-a, eu2-b.")

@@ -106,19 +106,24 @@ extension Placement {
     var facts = HealthFacts.Keys(partitions: map.partitions.count, copies: map.copies)
     facts.hasMap = map.version.epoch > 0
     facts.wantedCopies = driver.configuration.placement?.copies ?? 1
-    var formerHolders: Set<String> = []
+    var awaitedIDs: Set<NodeID> = []
     for partition in map.partitions {
       let present = partition.holders.count(where: living.contains)
       if let awaited = partition.awaited(isLiving: living.contains) {
         facts.lost += 1
-        formerHolders.formUnion(awaited.compactMap { map.names[$0] })
+        awaitedIDs.formUnion(awaited)
       } else if present < map.copies || !partition.moves.isEmpty {
         facts.incomplete += 1
       }
     }
+    let formerHolders = Set(awaitedIDs.compactMap { map.names[$0] })
     facts.restarted = map.unacknowledgedLosses.count
     facts.setAsideFiles = setAsideFiles.count
-    facts.formerHolders = formerHolders.sorted()
+    // A member that runs under an awaited name has other entries than the partitions wait for.
+    let running =
+      formerHolders.isEmpty ? [] : driver.members(living: true).filter { !awaitedIDs.contains($0.id) }.map(\.name)
+    facts.formerHolders = formerHolders.subtracting(running).sorted()
+    facts.replacedHolders = formerHolders.intersection(running).sorted()
     (facts.usedBytes, facts.byteLimit) = (board.usage, driver.configuration.placement?.storeMemoryLimit ?? 0)
     return facts
   }

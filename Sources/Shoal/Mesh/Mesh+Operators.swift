@@ -31,6 +31,8 @@ package struct PeerFacts: Codable, Sendable, Hashable {
   /// Memory that the member's entries of stores take up, in bytes; nil without stores.
   package var storeBytes: Int?
   package var storeLimit: Int?
+  /// Number of files with entries that the member has set aside; nil from members of Shoal 0.3.
+  package var setAsideFiles: Int?
   /// The member's actors by type; nil when its process has no actor system.
   package var actors: [ActorFacts]?
 }
@@ -53,6 +55,7 @@ extension Mesh {
     return PeerFacts(
       started: driver.publisher.read { $0.startedAt }, clock: SystemClock.now().wallMilliseconds,
       storeBytes: limit.map { _ in placement.board.usage }, storeLimit: limit,
+      setAsideFiles: placement.setAsideFiles.count,
       actors: driver.publisher.read { $0.actors }?())
   }
 

@@ -37,6 +37,9 @@ extension Placement {
     until isDone: (PlacementMap) -> Bool
   ) async throws(MeshError) {
     guard isEnabled else { throw MeshError(.operationRefused, "\(driver.identity.name) does not place keys") }
+    guard Mesh(driver: driver).coordinator != nil else {
+      throw MeshError(.operationRefused, "nobody coordinates; start most voters first")
+    }
     let end = ContinuousClock.now + limit
     while !isDone(map) {
       driver.eventLoop.execute { [driver] in _ = driver.withComponent(PlacementComponent.self, request) }

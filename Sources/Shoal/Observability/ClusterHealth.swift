@@ -88,6 +88,8 @@ package struct HealthFacts: Sendable {
     package var incomplete = 0
     /// The members that had copies of the partitions without any living copy.
     package var formerHolders: [String] = []
+    /// Those of these members that run again, but without their entries. They are not in `formerHolders`.
+    package var replacedHolders: [String] = []
     /// Partitions that have restarted without some of their entries, until an operator acknowledges that.
     package var restarted = 0
     /// Number of files with entries that this member has set aside.
@@ -215,11 +217,15 @@ package struct HealthFacts: Sendable {
     var findings: [Finding] = []
     if keys.lost > 0 {
       let names = keys.formerHolders.isEmpty ? "the members that had them" : Self.list(keys.formerHolders)
+      let step =
+        keys.replacedHolders.isEmpty
+        ? "Start \(names)"
+        : "The store files of \(Self.list(keys.replacedHolders)) are other ones than before: put them back"
       findings.append(
         Finding(
           level: .failing, cause: "\(keys.lost) of \(keys.partitions) partitions have no living copy.",
           effect: "Their keys can be neither read nor written.",
-          remedy: keys.byteLimit > 0 ? "Start \(names), or run \"shoal recover\"." : "Start \(names)."))
+          remedy: keys.byteLimit > 0 ? "\(step), or run \"shoal recover\"." : "Start \(names)."))
     }
     if keys.restarted > 0 {
       findings.append(

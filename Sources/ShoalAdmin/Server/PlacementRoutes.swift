@@ -45,7 +45,7 @@ struct PlacementRoutes: Sendable {
     try QueryParameters(of: request)
     try calls.requirePlacement()
     do { try await body() } catch { throw AdminFailure(.conflict, "\(error).") }
-    return try AdminRoutes.answer(RecoveryReport(mesh))
+    return try AdminRoutes.answer(await RecoveryReport(mesh))
   }
 
   /// The present placement map. If the client knows it already, waits for the next one.

@@ -1,8 +1,9 @@
 extension Coordination {
-  /// Whether the member with this hash of its name has a vote that a member which stays can take over. O(members).
+  /// Whether the member with this hash of its name has a vote that a member which stays can take over, or that
+  /// is on its way there. O(members).
   func hasVoteToHandOver(_ name: UInt64, in context: borrowing Context) -> Bool {
     guard case .expectedSize = context.settings.quorum, let seats = vote.seats, seats.size > seats.majority,
-      seats.contains(name), hasLivingMajority(in: context)
+      seats.contains(name) || seats.names.count < seats.size, hasLivingMajority(in: context)
     else { return false }
     // Coordinators of earlier releases move a vote only after its member has left.
     if let index = reign.flatMap({ context.members.find($0.coordinator) }),

@@ -15,8 +15,11 @@ package struct MajoritySet: Sendable, Hashable {
 
 extension PlacementMap.Partition {
   /// Whether the owner may acknowledge a write that a minority of the holders lacks.
-  package var allowsMajority: Bool {
-    majority.map { $0.members.count == holders.count && $0.members.allSatisfy(holders.contains) } ?? false
+  ///
+  /// - Parameter copies: `PlacementMap.copies`.
+  package func allowsMajority(copies: Int) -> Bool {
+    guard let majority, 2 * majority.lag < min(copies, holders.count) else { return false }
+    return majority.members.count == holders.count && majority.members.allSatisfy(holders.contains)
   }
 
   /// Members that may have an acknowledged write which some holders lack.

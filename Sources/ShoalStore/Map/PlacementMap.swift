@@ -61,6 +61,12 @@ public struct PlacementMap: Sendable, Hashable {
     /// The member that owns the partition, and decides about its data; nil when no member has a complete copy.
     public var owner: NodeID? { holders.first }
 
+    /// Stops waiting for a member that does not have the partition's entries.
+    mutating func forget(_ id: NodeID) {
+      away.removeAll { $0 == id }
+      eligible.removeAll { $0 == id }
+    }
+
     /// Members that have a replica which the partition may need.
     var keepers: [NodeID] { holders + away + eligible + (majority?.members ?? []) }
   }

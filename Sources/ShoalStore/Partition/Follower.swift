@@ -23,6 +23,8 @@ struct Follower {
   private var number: UInt64 = 0
   /// The term of the latest owner, as far as the follower was told of it.
   private var toldTenure: PlacementMap.Version?
+  /// The version that all copies have, as far as the follower was told.
+  private(set) var toldSettled: UInt64 = 0
   /// Patches (messages with changed entries) that the follower has not confirmed.
   private var sent: [(number: UInt64, version: UInt64?, at: Duration)] = []
   /// Number of the message with the latest part of the entries that the follower lacked; nil once the follower has
@@ -114,6 +116,7 @@ struct Follower {
   ) -> Patch? {
     guard let session else { return nil }
     number += 1
+    toldSettled = replica.settled
     sent.append((number, isWhole ? replica.last : nil, now))
     // The first patch of a session has the history, so that the follower can tell what it is about to lose.
     let lineage = number == 1 || isWhole && toldTenure != replica.lineage.tenure ? replica.lineage : nil

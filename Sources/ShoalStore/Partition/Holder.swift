@@ -126,14 +126,12 @@ extension LocalPartition {
   mutating func apply(_ patch: Patch, from sender: NodeID, in context: inout StoreContext) {
     guard holder.takes(patch, from: sender) else { return }
     guard holder.count(patch) else {
-      noteGaps(in: &context)
+      beginGaps(in: &context)
       return tellState(in: &context)
     }
     if patch.number == 1, let history = patch.lineage { setAside(missingIn: history, in: &context) }
     if !patch.isWhole {
-      // After a loss of power, the copy that goes furthest counts, and this one may be stopped again before it is whole.
-      if records.isUnconfirmed, !records.hasGaps { replica.beginReach(at: replica.end) }
-      noteGaps(in: &context)
+      beginGaps(in: &context)
       // These entries may come without the results of the calls that have changed them.
       replica.refuseRepeatedCalls(until: context.now + Self.memoryOfCalls)
     }
@@ -164,6 +162,14 @@ extension LocalPartition {
     let isPrepared = replica.reach?.isExact == true && (!context.hasQuorum || context.map.disks[sender] != nil)
     context.send(
       .have(partition: number, session: patch.session, number: patch.number, isPrepared: isPrepared), to: sender)
+  }
+
+  /// Notes that this copy lacks entries, and how far it went before. After a loss of power the copy that goes furthest
+  /// counts, and this one may be stopped before it is whole again.
+  private mutating func beginGaps(in context: inout StoreContext) {
+    let wasWhole = records.isUnconfirmed || context.hasQuorum && replica.lineage != Lineage()
+    if wasWhole, !records.hasGaps { replica.beginReach(at: replica.end) }
+    noteGaps(in: &context)
   }
 
   /// Replaces an entry by another member's version of it; nil removes it.

@@ -27,7 +27,7 @@ extension LocalPartition {
     surplus = surplus ?? .kept
     let place = context.map.partitions[number]
     guard surplus == .kept, place.holders.count >= max(1, context.map.copies), place.eligible.isEmpty,
-      place.majority == nil || place.allowsMajority
+      place.majority == nil || place.allowsMajority(copies: context.map.copies)
     else { return }
     let ticket = EntryKey("\(context.drawTicket())")
     surplus = .asked(ticket: ticket)

@@ -22,6 +22,9 @@ extension LocalPartition {
     guard let entry = replica.entries[key], let end = entry.end else { return }
     if end > context.now {
       context.timers.set(key, in: number, at: end)
+    } else if entry.value == nil, entry.version > replica.settled, context.hasQuorum {
+      // A removal that some copies lack could still be undone. Once it is forgotten, reads would not wait for it.
+      context.timers.set(key, in: number, at: Self.endOfRemoved(at: context.now))
     } else if entry.value == nil {
       replica.forget(key)
       keep(key, in: &context)

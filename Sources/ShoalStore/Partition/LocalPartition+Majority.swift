@@ -26,7 +26,7 @@ extension LocalPartition {
   private func allowedLag(in context: borrowing StoreContext) -> Int? {
     let place = context.map.partitions[number]
     guard context.hasQuorum else { return max(0, min(context.map.copies, place.holders.count) - 1) / 2 }
-    return place.allowsMajority ? place.majority?.lag : nil
+    return place.allowsMajority(copies: context.map.copies) ? place.majority?.lag : nil
   }
 
   /// What this owner has to tell the coordinator, so that the partition's `MajoritySet` follows its holders; nil for
@@ -35,12 +35,14 @@ extension LocalPartition {
     guard context.hasQuorum, owner != nil else { return nil }
     let place = context.map.partitions[number]
     guard owner?.comparison == nil else { return hasHeardEnough(in: context) ? nil : .waits }
-    guard !place.allowsMajority else { return nil }
+    guard !place.allowsMajority(copies: context.map.copies) else { return nil }
     if owner?.isFrozen == true {
       return place.majority?.members.contains(context.nodeID) == true && records.isEmpty ? .inSync : nil
     }
     guard owner?.isServing == true, owner?.lastByMajority ?? 0 <= replica.settled else { return nil }
-    if replica.reach != nil, min(context.map.copies, place.holders.count) > 2 { return .wantsMajority }
+    if place.majority != nil || owner?.hasMajorityCalls == true, min(context.map.copies, place.holders.count) > 2 {
+      return .wantsMajority
+    }
     return place.majority == nil ? nil : .inSync
   }
 }

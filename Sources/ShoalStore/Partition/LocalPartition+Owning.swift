@@ -277,6 +277,14 @@ extension LocalPartition {
 
   // MARK: Messages to members with other copies
 
+  /// Tells copies that the latest changes were acknowledged, where no later change has told them. Should they outlive
+  /// this member, they can then show these changes at once, and never take them for writes that were under way.
+  mutating func tellSettled(in context: inout StoreContext) {
+    guard context.hasQuorum else { return }
+    let settled = replica.settled
+    send([], [], to: { $0.isWhole && $0.toldSettled < settled }, in: &context)
+  }
+
   private mutating func renewLease(in context: inout StoreContext) {
     let now = context.now
     send([], [], to: { $0.isInSync && $0.leaseEnd <= now && !$0.isRenewing(at: now) }, in: &context)

@@ -19,6 +19,8 @@ struct Owner {
   private(set) var isServing = false
   /// Whether no change may be acknowledged or shown, since the partition has no second holder.
   private(set) var isFrozen = false
+  /// Whether a caller has asked this owner to acknowledge a change by majority.
+  private(set) var hasMajorityCalls = false
   /// Version of the latest change that was acknowledged although some copies lacked it.
   private(set) var lastByMajority: UInt64 = 0
   /// Answers that wait until all copies in sync have a change, in the order of their calls.
@@ -88,6 +90,7 @@ struct Owner {
   var nextAnswer: WaitingAnswer? { answered < answers.count ? answers[answered] : nil }
 
   mutating func wait(with answer: WaitingAnswer, forMajority isForMajority: Bool) {
+    hasMajorityCalls = hasMajorityCalls || isForMajority
     if isForMajority { majorityAnswers.append(answer) } else { answers.append(answer) }
   }
 

@@ -20,9 +20,13 @@ struct PlacementCoordinator {
   /// Until when a member does not get partitions that it could not copy.
   private var refusals: [Refusal: Duration] = [:]
   private var absences: Absences
+  /// Partitions that wait for an operator, since their last member has returned without their entries.
+  private var lacking: [Int: NodeID] = [:]
+  /// Whether an operator has asked since the latest map to restart the partitions that wait.
+  private var isGivingUp = false
   /// The latest report of each living member on its replicas. Members of Shoal 0.3 send none.
   private var replicaReports: [NodeID: ReplicaReport] = [:]
-  /// For each partition whose holders this coordinator has changed: the version of the last map before that.
+  /// For each partition whose holders or number of copies this coordinator has changed: the version of the last map before that.
   private var changedAfter: [Int: PlacementMap.Version] = [:]
   /// Whether this coordinator has made a map. Reports on the maps of other coordinators do not count.
   private var hasPlanned = false
@@ -68,7 +72,9 @@ struct PlacementCoordinator {
     switch message {
     case .report(let report): return replicaReports.updateValue(report, forKey: member) == nil || !report.items.isEmpty
     case .acknowledge(let version): acknowledged = max(acknowledged ?? version, version)
-    case .giveUp: absences.abandonAll()
+    case .giveUp:
+      absences.abandonAll()
+      isGivingUp = true
     }
     return true
   }
@@ -183,8 +189,10 @@ struct PlacementCoordinator {
         if item.state == .waits {
           waiting.insert(item.partition)
         } else {
+          // A holder of Shoal 0.3, which has no disk in the map, would lead without hearing from enough replicas.
+          let isKnown = map.partitions[item.partition].holders.allSatisfy { map.disks[$0] != nil }
           ReplicaRules.confirm(
-            &map.partitions[item.partition], copies: map.copies, wantsMajority: item.state == .wantsMajority)
+            &map.partitions[item.partition], copies: map.copies, wantsMajority: item.state == .wantsMajority && isKnown)
         }
       }
     }
@@ -204,12 +212,16 @@ struct PlacementCoordinator {
         continue
       }
       map.partitions[number].moves.removeAll { $0.target == target }
-      guard outcome == .failed, key.move.source == nil, !isUnowned || !absences.waitsForOperator else { continue }
+      guard outcome == .failed, key.move.source == nil else { continue }
       // The member has said that it does not have the partition's entries.
-      map.partitions[number].away.removeAll { $0 == target }
-      map.partitions[number].eligible.removeAll { $0 == target }
+      let isLast =
+        isUnowned && (map.partitions[number].away + map.partitions[number].eligible).allSatisfy { $0 == target }
+      if isLast, absences.waitsForOperator { lacking[number] = target } else { map.partitions[number].forget(target) }
     }
     ended = []
+    lacking = lacking.filter { map.partitions.indices.contains($0.key) && map.partitions[$0.key].holders.isEmpty }
+    if isGivingUp { for (number, member) in lacking { map.partitions[number].forget(member) } }
+    isGivingUp = false
   }
 
   /// Completes what a map says about the replicas of stores, after the planner has run.
@@ -224,7 +236,9 @@ struct PlacementCoordinator {
       if let owner = next.partitions[number].owner, next.disks[owner] == nil {
         (next.partitions[number].eligible, next.partitions[number].majority) = ([], nil)
       }
-      if next.partitions[number].holders != before.holders { changedAfter[number] = latest.version }
+      if next.partitions[number].holders != before.holders || next.copies != latest.copies {
+        changedAfter[number] = latest.version
+      }
     }
     next.noteDisks { _ in nil }
     if let acknowledged, acknowledged <= latest.version { next.acknowledged = max(next.acknowledged, acknowledged) }

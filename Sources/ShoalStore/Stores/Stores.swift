@@ -15,6 +15,8 @@ package struct Stores {
   private var unreached: Set<NodeID> = []
   /// When this member last reported to the coordinator that it runs.
   private var reportedAt = Duration.zero - OwnerPermission.span
+  /// When this member last looked for replicas to drop, and for copies that do not know of acknowledged changes.
+  private var tidiedAt = Duration.zero
   /// The latest report on this member's replicas.
   private var replicaReport: ReplicaReport?
   /// A report on this member's replicas that `takeOwnReport` has not taken yet, while this member coordinates.
@@ -292,8 +294,10 @@ package struct Stores {
       at(known: number) { $0.endLife(of: key, in: &$1) }
     }
     keepStates()
-    if context.now >= reportedAt + .seconds(1) {
+    if context.now >= tidiedAt + .seconds(1) {
+      tidiedAt = context.now
       for number in partitions.indices where partitions[number].surplus == .kept { at(number) { $0.retire(in: &$1) } }
+      for number in partitions.indices where partitions[number].owner != nil { at(number) { $0.tellSettled(in: &$1) } }
     }
     askUnreached()
     attendToOwners()
