@@ -43,9 +43,11 @@ struct StoreFaults {
       if random.below(4) == 0 { died.removeLast() }
       for name in died { world.schedule([.at(min(end, last + span(1...20)), .restart(.named([name])))]) }
     case 2:
-      let (others, lasts) = (Nodes.named(Array(names.prefix(2))), span(3...15))
+      let (drawn, lasts) = (Array(names.prefix(2)), span(3...15))
       world.after(time) { world in
         guard let coordinator = world.coordinatorsNow.first?.name else { return }
+        // The coordinator then lags behind two replicas that acknowledge writes, and that it holds for silent.
+        let others = Nodes.named(world.otherHolders(sharingWith: coordinator) ?? drawn)
         world.schedule([.from(time, for: lasts, .cut(.between(.named([coordinator]), and: others)))])
       }
     default:
@@ -59,6 +61,15 @@ struct StoreFaults {
 }
 
 extension World {
+  /// The other holders of a key that is written for a majority, and of which a member has a copy; nil for no such key.
+  fileprivate func otherHolders(sharingWith name: String) -> [String]? {
+    guard let map = withComponent(PlacementComponent.self, at: name, { component, _ in component.map }) else {
+      return nil
+    }
+    let holders = MajorityLedger.keys.map { map.partitions[map.partition(of: $0)].holders.compactMap { map.names[$0] } }
+    return holders.first { $0.dropFirst().contains(name) }?.filter { $0 != name }
+  }
+
   /// Gives a machine a new, empty disk, unless a process runs there.
   ///
   /// - Parameter keepingState: whether only the entries of stores are lost, and not the votes and the partition map.

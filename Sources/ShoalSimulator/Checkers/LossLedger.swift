@@ -14,6 +14,8 @@ struct LossLedger {
     let replicas: [(id: NodeID, name: String)]
     /// How long the partition has waited for them.
     let waited: Duration
+    /// Whether any write had been acknowledged. A replica without any cannot be told from a missing one.
+    let hadWrites: Bool
   }
 
   private struct Record {
@@ -32,7 +34,7 @@ struct LossLedger {
   private static let ownerLimit = 16
 
   /// Takes the next partition map. Returns the partitions for which it reports a new loss.
-  mutating func follow(_ map: PlacementMap, at now: Duration) -> [Int] {
+  mutating func follow(_ map: PlacementMap, at now: Duration, hasWrites: (Int) -> Bool) -> [Int] {
     if records.count != map.partitions.count { records = map.partitions.map { _ in Record() } }
     return map.partitions.indices.filter { number in
       let (partition, record) = (map.partitions[number], records[number])
@@ -46,8 +48,12 @@ struct LossLedger {
       }
       guard partition.lostAt != nil, partition.lostAt != record.latest.lostAt else { return false }
       // After writes by majority, the replicas that remain may lack one.
-      let replicas = record.replicas.filter { replica in !partition.holders.contains { map.names[$0] == replica.name } }
-      losses.append(Loss(partition: number, time: now, replicas: replicas, waited: now - (record.stoppedAt ?? now)))
+      let remaining = (partition.holders + (partition.majority?.members ?? [])).map { map.names[$0] }
+      let replicas = record.replicas.filter { !remaining.contains($0.name) }
+      losses.append(
+        Loss(
+          partition: number, time: now, replicas: replicas, waited: now - (record.stoppedAt ?? now),
+          hadWrites: hasWrites(number)))
       return true
     }
   }
@@ -62,13 +68,14 @@ extension World {
   /// Whether faults explain a loss: each replica has lost its disk or its memory, was evicted, or was away for longer
   /// than partitions wait. Members that have handed everything over before they left explain nothing.
   func isExplained(_ loss: LossLedger.Loss, _ configuration: PlacementConfiguration) -> Bool {
+    guard loss.hadWrites else { return true }
     let processes = loss.replicas.compactMap { nodeByID[$0.id].map { nodes[Int($0)] } }
     guard processes.isEmpty || !processes.allSatisfy(\.hasHandedOver) else { return false }
     // Clocks run fast by up to a twentieth, and a map takes time to come into force.
     let wait = configuration.isOnDisk ? configuration.lostPartitionWait : max(configuration.returnTime, .seconds(12))
     if let wait, loss.waited >= wait * 3 / 4 { return true }
     return processes.allSatisfy { node in
-      departures.contains { $0.name == node.name && $0.kind == .evict }
+      evicted.contains(node.name)
         || (configuration.isOnDisk ? wiped.contains(node.name) : node.state == .crashed || node.state == .stopped)
     }
   }

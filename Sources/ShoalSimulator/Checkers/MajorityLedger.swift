@@ -71,6 +71,13 @@ final class MajorityLedger: Sendable {
     }
   }
 
+  /// Whether any write to a partition was acknowledged.
+  func hasWrites(in partition: Int) -> Bool {
+    state.withLock { state in
+      state.latest.keys.contains { KeyHash.partition(of: $0, count: state.owners.count) == partition }
+    }
+  }
+
   /// Records a call before it is made.
   ///
   /// - Parameter value: the number that the call writes; nil for a read.

@@ -58,7 +58,7 @@ final class PlacementLedger: PlacementObserver {
       }
       state.maps[map.version] = map
       if state.highest.map({ $0.version < map.version }) ?? true {
-        let lost = state.losses.follow(map, at: stores.now)
+        let lost = state.losses.follow(map, at: stores.now) { stores.hasWrites(in: $0) || majority.hasWrites(in: $0) }
         stores.follow(map, lost: lost)
         majority.follow(map, lost: lost, at: stores.now)
       }

@@ -159,6 +159,12 @@ final class StoreLedger: Sendable {
     }
   }
 
+  /// Whether any call has shown a write to a partition.
+  func hasWrites(in partition: Int) -> Bool {
+    state.withLock { state in state.registers.contains { $1.floor.version > 0 && state.partition(of: $0) == partition }
+    }
+  }
+
   /// The time of the latest call of `advance` or `begin`.
   var now: Duration { state.withLock { $0.now } }
 

@@ -39,6 +39,7 @@ extension World {
   public func evict(_ name: String, by observer: String) -> Bool {
     guard let subject = node(named: name), let node = node(named: observer), node.isAdmitted else { return false }
     guard operate(.evict(subject.id), at: node, counting: \.evictions) else { return false }
+    evicted.insert(name)
     if subject.state == .running || subject.state == .paused { beginDeparture(of: subject, kind: .evict) }
     return true
   }

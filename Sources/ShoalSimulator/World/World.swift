@@ -57,6 +57,8 @@ public final class World {
   var disksMove = false
   /// Names of the machines that have lost a disk.
   var wiped: Set<String> = []
+  /// Names of the members that an operator has evicted, also after their processes had ended.
+  var evicted: Set<String> = []
   var nodeByID: [NodeID: Int32] = [:]
 
   var trace = Trace()

@@ -21,8 +21,6 @@ package enum PlacementBug: Sendable, Hashable, CaseIterable {
   case forgetsCalls
   /// Deliberate bug for tests: a member that had lost a partition for a while treats its old copy as complete.
   case trustsOldCopies
-  /// Deliberate bug for tests: a member keeps serving a partition that has no owner in the partition map.
-  case ownsWhatNobodyOwns
   /// Deliberate bug for tests: the coordinator plans fewer copies, since it ignores members that have not reported yet.
   case countsReportsOnly
   /// Deliberate bug for tests: an owner that starts from its disk does not ask whether other members have later

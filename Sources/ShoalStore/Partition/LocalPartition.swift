@@ -74,7 +74,7 @@ struct LocalPartition {
     }
     if let owner = place.owner {
       follow(owner, since: context.map.version, in: &context)
-    } else if !context.plants(.ownsWhatNobodyOwns) {
+    } else {
       resign(in: &context)
     }
     // This member is to copy the partition again. It had lost the partition for a while, perhaps unnoticed, so its copy

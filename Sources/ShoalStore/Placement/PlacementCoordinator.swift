@@ -257,7 +257,7 @@ struct PlacementCoordinator {
     if configuration.hasStores {
       participants = participants.filter { $0 == own || hasReported($0) }
     }
-    for partition in map.partitions { participants.formUnion(partition.holders + partition.away) }
+    for partition in map.partitions { participants.formUnion(partition.keepers + partition.moves.map(\.target)) }
     return living.map { id in
       let weight = participants.contains(id) ? members[id]?.placementWeight ?? 0 : 0
       let isLeaving = configuration.hasData && members[id]?.flags.contains(.leaving) == true

@@ -31,11 +31,11 @@ struct PlacementLedgerTests {
     return scenario
   }
 
-  /// The bugs that these scenarios show often enough. `silentMembers` and `StoreSimulationTests` show the others.
+  /// The bugs that these scenarios show often enough. The tests below and those of ShoalStore show the others.
   private static let bugs = PlacementBug.allCases.filter {
     ![
-      .servesAtOnce, .losesOneSide, .trustsOldCopies, .ownsWhatNobodyOwns, .trustsOldDisks, .countsReportsOnly,
-      .believesEachRefusal,
+      .servesAtOnce, .losesOneSide, .trustsOldCopies, .trustsOldDisks, .countsReportsOnly,
+      .believesEachRefusal, .dropsWithoutProof, .leavesAtOnce, .forgetsEligible, .hearsTooFew,
     ].contains($0)
   }
 
@@ -51,6 +51,20 @@ struct PlacementLedgerTests {
       }
     }
     #expect(isFound == (bug != nil))
+  }
+
+  @Test(
+    "random scenarios find a loss of acknowledged writes when a rule of durability is broken",
+    arguments: [(PlacementBug.leavesAtOnce, 213), (.forgetsEligible, 36), (.hearsTooFew, 603)]
+      as [(PlacementBug, UInt64)])
+  func durability(bug: PlacementBug, first: UInt64) {
+    // `first` is a seed that shows the bug. A leave loses entries only where they are in memory.
+    let scenarios = (first..<first + 1_000).lazy.map { Scenario(seed: $0, storesOnDisk: bug != .leavesAtOnce) }
+    let found = scenarios.first { scenario in
+      scenario.placement?.hasStores == true
+        && scenario.check(breaking: .placement(bug)).violations.contains { $0.invariant == .storesAgree }
+    }
+    #expect(found?.check().violations == [])
   }
 
   /// Several members lose all contact for longer than their places are kept, while the others go on.
@@ -79,10 +93,10 @@ struct PlacementLedgerTests {
 
   @Test(
     "members that were silent for a while go on with what they have only if it is the latest",
-    arguments: [nil, PlacementBug.trustsOldCopies, .ownsWhatNobodyOwns])
+    arguments: [nil, PlacementBug.trustsOldCopies])
   func silentMembers(bug: PlacementBug?) {
     // Near the first seed that shows the bug.
-    let first: UInt64 = bug == .ownsWhatNobodyOwns ? 34 : 14
+    let first: UInt64 = 14
     let isFound = (first..<first + (bug == nil ? LongSearch.seeds(2, long: 5) : 60)).contains { seed in
       Self.silences(seed).check(breaking: bug.map { .placement($0) }).violations.contains {
         $0.invariant == .storesAgree
