@@ -1,3 +1,4 @@
+import ShoalSimulator
 import ShoalStore
 import Testing
 

@@ -218,7 +218,7 @@ package struct HealthFacts: Sendable {
     if keys.lost > 0 {
       let names = keys.formerHolders.isEmpty ? "the members that had them" : Self.list(keys.formerHolders)
       let step =
-        keys.replacedHolders.isEmpty
+        keys.replacedHolders.isEmpty || !keys.formerHolders.isEmpty
         ? "Start \(names)"
         : "The store files of \(Self.list(keys.replacedHolders)) are other ones than before: put them back"
       findings.append(

@@ -46,6 +46,12 @@ struct LossLedger {
       } else if record.stoppedAt == nil {
         records[number].stoppedAt = now
       }
+      // A new coordinator can go on from a map that no member has used, in which a single copy had moved.
+      if map.copies == 1, partition.holders.isEmpty, let away = partition.away.first,
+        !record.replicas.contains(where: { $0.name == map.names[away] })
+      {
+        records[number].replicas = partition.away.map { ($0, map.names[$0] ?? "") }
+      }
       guard partition.lostAt != nil, partition.lostAt != record.latest.lostAt else { return false }
       // After writes by majority, the replicas that remain may lack one.
       let remaining = (partition.holders + (partition.majority?.members ?? [])).map { map.names[$0] }

@@ -96,7 +96,7 @@ struct PlacementLedgerTests {
     arguments: [nil, PlacementBug.trustsOldCopies])
   func silentMembers(bug: PlacementBug?) {
     // Near the first seed that shows the bug.
-    let first: UInt64 = 14
+    let first: UInt64 = 42
     let isFound = (first..<first + (bug == nil ? LongSearch.seeds(2, long: 5) : 60)).contains { seed in
       Self.silences(seed).check(breaking: bug.map { .placement($0) }).violations.contains {
         $0.invariant == .storesAgree

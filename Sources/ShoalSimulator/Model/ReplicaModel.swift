@@ -1,5 +1,5 @@
 import ShoalCore
-import ShoalStore
+package import ShoalStore
 
 /// Searches all states of one partition with three copies on four members, through crashes, a wiped disk, graceful
 /// leaves and broken links.
@@ -7,16 +7,23 @@ import ShoalStore
 /// The rules of the partition map are the real ones: `ReplicaRules`, `PlacementPlanner` and `Handover`. Replicas are
 /// reduced to whether they have one write, which may come at any time. An owner with a broken link misses maps, and
 /// goes on with its old one until other members refuse it. Reads and leases are not part of the model.
-struct ReplicaModel {
+package struct ReplicaModel {
   /// How many faults of each kind a run may have, and how writes are acknowledged.
-  struct Limits {
-    var isOnDisk = true
-    var isByMajority = false
+  package struct Limits: Sendable {
+    let isOnDisk: Bool
+    let isByMajority: Bool
     /// Crashes and broken links together. Links to the coordinator break; other messages may always be late.
-    var failures = 0
-    var leaves = 0
+    let failures: Int
+    let leaves: Int
     /// Whether the time for which partitions wait for absent members can run out.
-    var mayTimeOut = false
+    let mayTimeOut: Bool
+
+    package init(
+      isOnDisk: Bool = true, isByMajority: Bool = false, failures: Int = 0, leaves: Int = 0, mayTimeOut: Bool = false
+    ) {
+      (self.isOnDisk, self.isByMajority, self.mayTimeOut) = (isOnDisk, isByMajority, mayTimeOut)
+      (self.failures, self.leaves) = (failures, leaves)
+    }
   }
 
   enum Status: UInt8 {
@@ -75,7 +82,7 @@ struct ReplicaModel {
   /// Maps that the coordinator has planned, by the map before and what it knew.
   var plans: [[Int32]: Int32] = [:]
 
-  init(_ limits: Limits, planting bug: PlacementBug? = nil) { (self.limits, self.bug) = (limits, bug) }
+  package init(_ limits: Limits, planting bug: PlacementBug? = nil) { (self.limits, self.bug) = (limits, bug) }
 
   mutating func index(of map: Map) -> Int32 {
     if let index = indices[map] { return index }
@@ -87,7 +94,7 @@ struct ReplicaModel {
   /// Visits every state that can be reached, until one breaks a promise.
   ///
   /// - Returns: the number of states, and the broken promise with the steps that lead to it.
-  mutating func search() -> (states: Int, fault: String?) {
+  package mutating func search() -> (states: Int, fault: String?) {
     let map = index(of: Map(partition: PlacementMap.Partition(holders: Array(Self.ids.prefix(3)))))
     let first = State(
       map: map,
