@@ -53,9 +53,10 @@ extension LocalPartition {
   private mutating func setAside(after common: UInt64, in context: inout StoreContext) {
     guard context.hasQuorum, common < replica.last, replica.lineage != Lineage(), !context.plants(.dropsWithoutProof)
     else { return }
-    let now = context.now
-    let missing = replica.entries.filter {
-      $1.version > common && $1.lives(at: now) && !$1.traits.contains(.isEvictable)
+    // Entries beyond the reach of a copy with gaps have come from a later owner.
+    let (now, end) = (context.now, records.hasGaps ? replica.reach?.version ?? replica.last : replica.last)
+    let missing = replica.entries.filter { _, entry in
+      entry.version > common && entry.version <= end && entry.lives(at: now) && !entry.traits.contains(.isEvictable)
     }
     guard
       common == 0 || predatesLoss(in: context) || missing.values.contains(where: { $0.version <= replica.settled })
