@@ -12,6 +12,8 @@ struct LossLedger {
     let time: Duration
     /// The replicas that had every acknowledged write between them. All of them must be gone.
     let replicas: [(id: NodeID, name: String)]
+    /// Whether the partition had one copy, which was at any one of `replicas`.
+    let isSingle: Bool
     /// How long the partition has waited for them.
     let waited: Duration
     /// Whether any write had been acknowledged. A replica without any cannot be told from a missing one.
@@ -25,6 +27,7 @@ struct LossLedger {
     var stoppedAt: Duration?
     var latest = PlacementMap.Partition()
     var owners = 0
+    var isSingle = false
   }
 
   private var records: [Record] = []
@@ -41,16 +44,13 @@ struct LossLedger {
       records[number].latest = partition
       if partition.owner != nil, partition.owner != record.latest.owner { records[number].owners += 1 }
       if partition.holders.count >= (map.copies == 1 ? 1 : 2) {
-        records[number].replicas = partition.holders.map { ($0, map.names[$0] ?? "") }
+        // A single copy may have moved in a map that no member has used, and from which a new coordinator goes on.
+        let targets = map.copies == 1 ? partition.moves.map(\.target) : []
+        records[number].replicas = (partition.holders + targets).map { ($0, map.names[$0] ?? "") }
+        records[number].isSingle = map.copies == 1
         records[number].stoppedAt = nil
       } else if record.stoppedAt == nil {
         records[number].stoppedAt = now
-      }
-      // A new coordinator can go on from a map that no member has used, in which a single copy had moved.
-      if map.copies == 1, partition.holders.isEmpty, let away = partition.away.first,
-        !record.replicas.contains(where: { $0.name == map.names[away] })
-      {
-        records[number].replicas = partition.away.map { ($0, map.names[$0] ?? "") }
       }
       guard partition.lostAt != nil, partition.lostAt != record.latest.lostAt else { return false }
       // After writes by majority, the replicas that remain may lack one.
@@ -58,7 +58,8 @@ struct LossLedger {
       let replicas = record.replicas.filter { !remaining.contains($0.name) }
       losses.append(
         Loss(
-          partition: number, time: now, replicas: replicas, waited: now - (record.stoppedAt ?? now),
+          partition: number, time: now, replicas: replicas, isSingle: record.isSingle,
+          waited: now - (record.stoppedAt ?? now),
           hadWrites: hasWrites(number)))
       return true
     }
@@ -80,9 +81,10 @@ extension World {
     // Clocks run fast by up to a twentieth, and a map takes time to come into force.
     let wait = configuration.isOnDisk ? configuration.lostPartitionWait : max(configuration.returnTime, .seconds(12))
     if let wait, loss.waited >= wait * 3 / 4 { return true }
-    return processes.allSatisfy { node in
+    let lost = processes.count { node in
       evicted.contains(node.name)
         || (configuration.isOnDisk ? wiped.contains(node.name) : node.state == .crashed || node.state == .stopped)
     }
+    return lost == processes.count || loss.isSingle && lost > 0
   }
 }

@@ -57,10 +57,13 @@ package struct Lineage: Sendable, Hashable {
   private var owners: [PlacementMap.Version] { (past.map(\.tenure) + [tenure]).filter { $0.epoch > 0 } }
 
   /// The version of the last change that two histories of a partition have in common, as far as they remember; 0 when
-  /// they remember no common owner.
+  /// they remember no common owner, and 1 when they have an owner but no change in common.
   func lastKnownVersion(sharedWith other: Lineage) -> UInt64 {
     (other.past + [Past(tenure: other.tenure, last: 1 << 62)]).map { part in
-      part.tenure == tenure ? part.last : min(part.last, past.first { $0.tenure == part.tenure }?.last ?? 0)
+      guard let last = part.tenure == tenure ? part.last : past.first(where: { $0.tenure == part.tenure })?.last else {
+        return 0
+      }
+      return max(min(part.last, last), part.tenure.epoch > 0 ? 1 : 0)
     }.max() ?? 0
   }
 

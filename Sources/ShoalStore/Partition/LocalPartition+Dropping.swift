@@ -58,9 +58,9 @@ extension LocalPartition {
     let missing = replica.entries.filter { _, entry in
       entry.version > common && entry.version <= end && entry.lives(at: now) && !entry.traits.contains(.isEvictable)
     }
-    // A disk that shares nothing with the owner may be of another cluster.
+    // A replica that shares no owner with this history may be of another cluster.
     guard
-      common == 0 && records.isUnconfirmed || predatesLoss(in: context)
+      common == 0 || predatesLoss(in: context)
         || missing.values.contains(where: { $0.version <= replica.settled })
     else { return }
     context.setAside(missing.sorted { $0.key < $1.key }, of: number)
