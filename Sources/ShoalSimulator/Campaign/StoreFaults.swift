@@ -17,7 +17,7 @@ struct StoreFaults {
     var time = Duration.seconds(12)
     while time + .seconds(10) < end {
       faults.draw(at: time, until: end - .seconds(1))
-      time += faults.span(10...40)
+      time += faults.seconds(10...40)
     }
   }
 
@@ -27,7 +27,7 @@ struct StoreFaults {
     switch random.below(4) {
     case 0:
       let rebooted = Nodes.named(Array(names.prefix(1 + random.below(nodes - 1))))
-      world.schedule([.at(time, .leave(rebooted)), .at(min(end, time + span(2...50)), .restart(rebooted))])
+      world.schedule([.at(time, .leave(rebooted)), .at(min(end, time + seconds(2...50)), .restart(rebooted))])
     case 1:
       // Members die one after the other, so that the partition map knows of the first before the next is gone.
       var (last, died) = (time, Array(names.prefix(1 + random.below(3))))
@@ -41,9 +41,9 @@ struct StoreFaults {
         mayWipe = false
       }
       if random.below(4) == 0 { died.removeLast() }
-      for name in died { world.schedule([.at(min(end, last + span(1...20)), .restart(.named([name])))]) }
+      for name in died { world.schedule([.at(min(end, last + seconds(1...20)), .restart(.named([name])))]) }
     case 2:
-      let (drawn, lasts) = (Array(names.prefix(2)), span(3...15))
+      let (drawn, lasts) = (Array(names.prefix(2)), seconds(3...15))
       world.after(time) { world in
         guard let coordinator = world.coordinatorsNow.first?.name else { return }
         // The coordinator then lags behind two replicas that acknowledge writes, and that it holds for silent.
@@ -51,12 +51,12 @@ struct StoreFaults {
         world.schedule([.from(time, for: lasts, .cut(.between(.named([coordinator]), and: others)))])
       }
     default:
-      world.schedule([.from(time, for: span(3...15), .cut(.between(.named([names[0]]), and: .named([names[1]]))))])
+      world.schedule([.from(time, for: seconds(3...15), .cut(.between(.named([names[0]]), and: .named([names[1]]))))])
     }
   }
 
-  private mutating func span(_ seconds: ClosedRange<Int>) -> Duration {
-    .milliseconds(seconds.lowerBound * 1_000 + random.below((seconds.count - 1) * 1_000))
+  private mutating func seconds(_ range: ClosedRange<Int>) -> Duration {
+    .milliseconds(range.lowerBound * 1_000 + random.below((range.count - 1) * 1_000))
   }
 }
 
