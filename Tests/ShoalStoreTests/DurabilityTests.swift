@@ -128,6 +128,26 @@ struct DurabilityTests {
     #expect(cluster.missing() == 0)
   }
 
+  @Test("voters without a map wait for the absent one, once they have heard that a map exists")
+  func votersWithoutMap() {
+    var cluster = DurableCluster(3, quorum: .voters(["node-0", "node-1", "node-2"]))
+    cluster.write()
+    for name in ["node-1", "node-2"] {
+      cluster.world.crash(name)
+      cluster.world.wipe(name)
+    }
+    cluster.world.run(for: .seconds(10))
+    cluster.world.restart("node-1", .fresh)
+    cluster.world.run(for: .seconds(20))
+    cluster.world.restart("node-2", .fresh)
+    cluster.world.crash("node-0")
+    cluster.world.run(for: .seconds(60))
+    #expect(cluster.map(at: "node-1").version.epoch == 0)
+    cluster.world.restart("node-0")
+    cluster.world.run(for: .seconds(60))
+    #expect(cluster.missing() == 0)
+  }
+
   @Test("disks that are copied one after the other, each during a restart, restore every entry")
   func rollingBackup() {
     var cluster = DurableCluster(5, quorum: .expectedSize(5))

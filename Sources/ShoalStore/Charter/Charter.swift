@@ -52,6 +52,8 @@ struct Charter {
   /// How long to wait for members that have partitions on their disks, when all members have lost the partition map.
   /// Machines take different times to start.
   private static let claimTime = Duration.seconds(30)
+  /// Version of the empty map of a member that has only heard that a map exists. Real maps have higher versions.
+  private static let missedVersion = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 1)
 
   /// The partition map in force.
   private(set) var map: PlacementMap
@@ -81,6 +83,8 @@ struct Charter {
   /// under way.
   var mayWrite: Bool { reign.map { $0.isReady && !$0.isOffering } ?? false }
   var isCoordinating: Bool { reign != nil }
+  /// Whether the cluster has had a partition map, even if this member lacks it.
+  private var knowsOfMap: Bool { latest.version >= Self.missedVersion }
   /// Whether this coordinator has made the latest partition map.
   var isOfThisReign: Bool { reign.map { latest.version.isSameReign(as: $0.version) } ?? false }
   /// Whether a version of the partition map is certainly the latest: its map is in force, and this coordinator has made
@@ -109,7 +113,7 @@ struct Charter {
   /// tell where entries are, and stand in for the map until there is a new one.
   mutating func claim(_ partitions: [Int], at id: NodeID) {
     guard latest.version.epoch == 0 else { return }
-    latest = PlacementMap(count: map.partitions.count)
+    latest = PlacementMap(count: map.partitions.count).with(version: latest.version)
     for number in partitions { latest.claim(number, at: id) }
   }
 
@@ -123,6 +127,7 @@ struct Charter {
     for (number, claim) in claims.partitions.enumerated() {
       for id in claim.away { latest.claim(number, at: id) }
     }
+    latest = latest.with(version: max(latest.version, claims.version))
   }
 
   /// Whether to delay the first partition map, because more members may report that they still have entries of a
@@ -136,7 +141,7 @@ struct Charter {
   /// Whether to delay the first partition map, because absent voters may have a later one than all living members. A
   /// voter that has lost its disk may have been part of the majority that had it.
   func awaitsVoters(in context: borrowing ComponentContext) -> Bool {
-    guard let reign, !reign.isReady, let seats = context.seats, latest.version.epoch > 0,
+    guard let reign, !reign.isReady, let seats = context.seats, knowsOfMap,
       reign.lossEnd.map({ context.now < $0 }) ?? true
     else { return false }
     let answered = seats.living.filter(reign.answers.contains)
@@ -197,10 +202,11 @@ struct Charter {
 
   mutating func receive(_ message: CharterMessage, from sender: NodeID, in context: inout ComponentContext) -> News? {
     switch message {
-    case .latest(let epoch):
+    case .latest(let epoch, let hasMap):
       guard epoch >= self.epoch, context.accepts(epoch: epoch) else { return nil }
-      if epoch > self.epoch {
+      if epoch > self.epoch || hasMap && !knowsOfMap {
         self.epoch = epoch
+        if hasMap, !knowsOfMap { latest = latest.with(version: Self.missedVersion) }
         keep(in: &context)
       }
       context.send(CharterMessage.known(epoch: epoch, latest).bytes, to: sender)
@@ -274,7 +280,7 @@ struct Charter {
     guard let reign else { return }
     self.reign?.answers.insert(context.nodeID)
     self.reign?.readingUntil = context.now + Self.patience
-    let question = CharterMessage.latest(epoch: reign.version.epoch).bytes
+    let question = CharterMessage.latest(epoch: reign.version.epoch, hasMap: knowsOfMap).bytes
     for peer in context.peers where !reign.answers.contains(peer) { context.send(question, to: peer) }
   }
 
