@@ -121,9 +121,10 @@ campaign: build ## The long searches: new scenarios each time, and all seeds of 
 	$(MAKE) scenarios FIRST=$(FIRST)
 	SHOAL_LONG_SEARCH=1 SHOAL_STORY_SEED=1-60 $(TEST) --filter '^ShoalSimulatorTests\.|StoreStoryTests'
 
-scenarios: shoal-bench ## New scenarios, checked: SEEDS of a minute, and STORIES of 150 s with stores on disk.
+scenarios: shoal-bench ## New scenarios, checked: SEEDS of a minute, and STORIES each with stores on disk and with lasting faults.
 	.build/release/shoal-bench campaign --seeds $(SEEDS) --seed $(FIRST)
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --ticks 1500 --stores
+	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --lasting
 
 baseline: build ## Write down anew what the protocol does, after a change that is meant to change it; tests compare with it.
 	SHOAL_WRITE_BASELINE=1 $(TEST) --filter BaselineTests

@@ -26,6 +26,10 @@ struct CampaignCommand: ParsableCommand {
     help: "Play small clusters that keep entries of stores on disk, each once. Without this a part of them has stores.")
   var stores = false
 
+  @Flag(
+    help: "Play faults that last, such as broken links: there must be a coordinator, and every key must take writes.")
+  var lasting = false
+
   @Flag(help: "Go on after a failure, and list all at the end.")
   var keepGoing = false
 
@@ -33,15 +37,17 @@ struct CampaignCommand: ParsableCommand {
     try check("--seeds", count, in: 1...1_000_000)
     try check("--ticks", ticks, in: 10...100_000)
     try check("--jobs", jobs, in: 1...256)
+    if lasting, stores || ticks != Scenario.defaultTicks {
+      throw ValidationError("--lasting has scenarios of its own; leave out --stores and --ticks.")
+    }
   }
 
   func run() throws {
-    if count == 1 {
-      print("Scenario \(firstSeed): \(Scenario(seed: firstSeed, ticks: ticks, storesOnDisk: stores))\n")
-    }
+    if count == 1 { describe(firstSeed) }
     let started = ContinuousClock().now
     let progress = Mutex(CampaignProgress(total: count))
-    let campaign = Campaign(firstSeed: firstSeed, count: count, ticks: ticks, jobs: jobs, storesOnDisk: stores)
+    var campaign = Campaign(firstSeed: firstSeed, count: count, ticks: ticks, jobs: jobs, storesOnDisk: stores)
+    campaign.areFaultsLasting = lasting
     let report = campaign.run { report in
       progress.withLock { $0.show(report) }
       return keepGoing || report.failures.isEmpty
@@ -53,20 +59,29 @@ struct CampaignCommand: ParsableCommand {
 
   /// Faults that happened too rarely to be tested. Not reported with `--stores`, because small clusters cannot show all
   /// of them.
-  private func missing(in report: CampaignReport) -> [String] { stores ? [] : report.missing }
+  private func missing(in report: CampaignReport) -> [String] { stores || lasting ? [] : report.missing }
+
+  private func describe(_ seed: UInt64) {
+    let text =
+      lasting ? "\(LastingScenario(seed: seed))" : "\(Scenario(seed: seed, ticks: ticks, storesOnDisk: stores))"
+    print("Scenario \(seed): \(text)\n")
+  }
+
+  private func command(seed: UInt64, count: Int = 1) -> String {
+    guard lasting else { return FailureText.command(seed: seed, count: count, ticks: ticks, stores: stores) }
+    return "shoal-bench campaign --seeds \(count) --seed \(seed) --lasting"
+  }
 
   /// Prints a scenario that failed: its options, what broke, the events before, and the command to play it again.
   private func tell(_ failure: ScenarioOutcome) {
-    if count > 1 {
-      print("Scenario \(failure.seed): \(Scenario(seed: failure.seed, ticks: ticks, storesOnDisk: stores))\n")
-    }
+    if count > 1 { describe(failure.seed) }
     print(FailureText.text(failure))
-    print("\nRun it again: \(FailureText.command(seed: failure.seed, ticks: ticks, stores: stores))\n")
+    print("\nRun it again: \(command(seed: failure.seed))\n")
   }
 
   private func summarise(_ report: CampaignReport, took elapsed: Duration) {
     print(
-      "\(report.scenarios) scenarios, each played \(stores ? "once" : "twice"), \(report.eventsHandled) events, "
+      "\(report.scenarios) scenarios, each played \(stores || lasting ? "once" : "twice"), \(report.eventsHandled) events, "
         + "\(report.virtualTime.components.seconds) s of virtual time, in \(Text.time(elapsed))")
     print("What happened in them:")
     print(Text.table(report.faults.all.map { [$0.name, "\($0.count)"] }))
@@ -87,7 +102,7 @@ struct CampaignCommand: ParsableCommand {
       let seeds = report.failures.map { "\($0.seed)" }.joined(separator: " ")
       print("\(report.failures.count) scenarios broke an invariant; seeds: \(seeds)")
     }
-    print("Command: \(FailureText.command(seed: firstSeed, count: count, ticks: ticks, stores: stores))")
+    print("Command: \(command(seed: firstSeed, count: count))")
   }
 }
 

@@ -7,6 +7,8 @@ import Synchronization
 /// One run of an agent: it starts the control API and the mesh, then runs until it leaves or is stopped.
 struct Agent {
   let mesh: MeshConfiguration
+  /// Where the addresses of other members are kept for the next start; nil when they are not.
+  let peers: PeerFile?
   let admin: AdminServer.Configuration
   /// Where gRPC is served; nil when it is not.
   let grpc: AdminAddress?
@@ -65,10 +67,11 @@ struct Agent {
     let manager = ServiceManager()
     manager?.tell("READY=1", "STATUS=Listening on \(mesh.boundEndpoint), control API on \(server.address)")
     signals.onFirst { await mesh.leave() }
-    let companions = Task { [exporter] in
+    let companions = Task { [exporter, peers] in
       async let watching: Void? = manager?.watch(mesh)
       async let exporting: Void? = exporter?.run(for: mesh)
-      _ = await (watching, exporting)
+      async let remembering: Void? = peers?.follow(mesh)
+      _ = await (watching, exporting, remembering)
     }
     let reason = await mesh.waitUntilStopped()
     manager?.tell("STOPPING=1")

@@ -116,8 +116,10 @@ struct AgentCommand: AsyncParsableCommand {
     let exporter = try exporter(logger: logger)
     var mesh = try meshConfiguration(logger: logger)
     mesh.tracer = exporter?.tracer
+    let peers = PeerFile(for: mesh)
+    mesh.formerPeers = peers?.read() ?? []
     let agent = Agent(
-      mesh: mesh,
+      mesh: mesh, peers: peers,
       admin: try await listening(by: settings, logger: logger).adminConfiguration(logger: logger),
       grpc: try grpc.map { try AdminAddress($0) },
       exporter: exporter, log: log, signals: signals, settings: settings,

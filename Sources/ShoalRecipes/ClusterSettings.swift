@@ -19,6 +19,7 @@ public final class ClusterSettings<Settings: Codable & Sendable>: Sendable {
     /// Version of the settings in the store; 0 for the defaults.
     var version: UInt64 = 0
     var isLoaded = false
+    var isStale = false
   }
 
   private let name: String
@@ -45,7 +46,8 @@ public final class ClusterSettings<Settings: Codable & Sendable>: Sendable {
     // The task is detached, so that it goes on while the service that created this object shuts down: other services
     // may still use the object.
     let task = Task.detached { [weak self] in
-      for await change in changes { await self?.follow(change) }
+      let watched = changes.onStale { [weak self] isStale in self?.state.withLock { $0.isStale = isStale } }
+      for await change in watched { await self?.follow(change) }
     }
     follower.withLock { $0 = task }
   }
@@ -57,6 +59,9 @@ public final class ClusterSettings<Settings: Codable & Sendable>: Sendable {
 
   /// Whether `current` is what the cluster has, and not only the defaults of this process.
   public var isLoaded: Bool { state.withLock { $0.isLoaded } }
+
+  /// Whether `current` may be outdated, because the member that owns the settings has not answered for a while.
+  public var isStale: Bool { state.withLock { $0.isStale } }
 
   /// Waits until `current` is what the cluster has. Call it when a process starts, before it acts on the settings.
   ///
@@ -109,7 +114,7 @@ public final class ClusterSettings<Settings: Codable & Sendable>: Sendable {
   private func follow(_ change: StoreChange<Settings>) async {
     switch change {
     case .set(_, let entry): use(entry)
-    case .removed: state.withLock { $0 = State(settings: standard, isLoaded: true) }
+    case .removed: state.withLock { $0 = State(settings: standard, isLoaded: true, isStale: $0.isStale) }
     // All present entries have been reported. If no settings were among them, `load` notes that the defaults apply.
     case .caughtUp: try? await load()
     }

@@ -38,6 +38,14 @@ extension FieldTests {
       }
     }
 
+    /// Whether curl gets an answer with a line that matches a pattern.
+    private func api(at name: String, _ path: String, shows pattern: String, in network: FieldNetwork) -> Bool {
+      let token = "$(cat \(network.folder)/\(name)/.local/state/shoal/admin-7947.token)"
+      return network.succeeds(
+        "curl --silent --fail -H \"Authorization: Bearer \(token)\" http://127.0.0.1:7947/\(path) | grep -q '\(pattern)'",
+        on: name)
+    }
+
     private func missing(in network: FieldNetwork) throws -> Set<String> {
       Set(try Self.keys.filter { try network.shoal("n1", "get", "s", $0).text != "Grüße" })
     }
@@ -70,6 +78,8 @@ extension FieldTests {
         try await network.until("partitions wait") {
           try network.shoal("n1", "recover").text.hasPrefix("4 partitions wait for n2.")
         }
+        #expect(api(at: "n1", "v1/recovery", shows: "n2", in: network))
+        #expect(api(at: "n1", "metrics", shows: "^shoal_partitions_lost 4$", in: network))
         try await network.until("they restart") { try network.shoal("n1", "recover", "--accept-data-loss").isSuccess }
         let lost = try missing(in: network)
         #expect(!lost.isEmpty && lost.count < Self.keys.count)
@@ -78,6 +88,7 @@ extension FieldTests {
         try await network.until("status tells of the loss") {
           try network.shoal("n1", "status").text.contains("4 of 8 partitions have restarted")
         }
+        #expect(api(at: "n1", "metrics", shows: "^shoal_partitions_restarted 4$", in: network))
         #expect(try network.shoal("n1", "recover", "--acknowledge").isSuccess)
         try await network.until("the cluster is healthy") { try network.shoal("n1", "status").isSuccess }
 
@@ -93,6 +104,7 @@ extension FieldTests {
         }
         #expect(try network.shoal("n1", "recover").text.contains("Entries are set aside at n2"))
         #expect(try network.shoal("n2", "status").text.contains("n2 has set aside entries"))
+        #expect(api(at: "n2", "metrics", shows: "^shoal_store_set_aside_files [1-9]", in: network))
         for file in try files() { try FileManager.default.removeItem(atPath: file) }
         #expect(try network.shoal("n2", "status").isSuccess)
       }

@@ -61,6 +61,20 @@ extension FieldTests {
                 #expect(succeeds(program, at: sender, "send \(receiver) hello --acknowledged"))
               }
             }
+            let token = "$(cat \(network.folder)/\(other)/.local/state/shoal/admin-7947.token)"
+            let entries = "http://127.0.0.1:7947/v1/stores/most/entries"
+            // Writes by majority from the round before have survived this restart, whichever releases took them.
+            let curl = "curl --silent --fail -H \"Authorization: Bearer \(token)\""
+            if written > 1 {
+              try await network.until("writes by majority are there") {
+                network.succeeds(
+                  "\(curl) -w '\\n' '\(entries)/[1-16]' | grep -cx \(written - 1) | grep -qx 16", on: other)
+              }
+            }
+            try await network.until("writes by majority are acknowledged") {
+              network.succeeds(
+                "\(curl) --fail-early -X PUT -d \(written) '\(entries)/[1-16]?confirmation=majority'", on: other)
+            }
             for key in 1...written {
               #expect(
                 succeeds(BuiltPrograms.shoal, at: name, "get numbers key-\(key) | grep -qx \(key)"), "key-\(key)")

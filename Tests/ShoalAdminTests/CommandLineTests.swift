@@ -86,6 +86,13 @@ struct CommandLineTests {
     #expect(output.errors.contains("is not UTF-8"))
   }
 
+  @Test("a wait for lost partitions that is no time is refused", arguments: ["-1", "soon", "nan", "1e99", ""])
+  func lostPartitionWait(value: String) async throws {
+    let stores = ["--copies", "3", "--store-limit", "8", "--state", "/nonsense/s", "--store-file", "/nonsense/e"]
+    let output = try await shoal(["agent", "--insecure", "--lost-partition-wait=\(value)"] + stores + Self.freePorts)
+    #expect(output.status == 64 && output.errors.contains("--lost-partition-wait"), "\(output.errors)")
+  }
+
   @Test("a number that is refused is named", arguments: ["--count=-1", "--count -1", "--interval -2"])
   func numbers(options: String) async throws {
     let output = try await shoal(["ping", "b"] + options.split(separator: " ").map(String.init))

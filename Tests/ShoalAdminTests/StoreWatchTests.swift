@@ -30,6 +30,29 @@ import Testing
     } catch is Enough { return nil }
   }
 
+  @Test("a watch says that it is stale while an owner is away, and that it is fresh when its keys answer again")
+  func stale() async throws {
+    var placement = PlacementConfiguration()
+    (placement.storeMemoryLimit, placement.copies, placement.partitions) = (1 << 20, 1, 4)
+    placement.returnTime = .seconds(3_600)
+    try await AgentHarness.run(placement: placement) { [placement] agent in
+      let other = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint], placement: placement)
+      for await map in agent.mesh.placement.maps where map.partitions.count(where: { $0.owner == other.id }) == 2 {
+        break
+      }
+      var kinds: [String] = []
+      try await watch("/v1/stores/sessions/changes", of: agent) { event in
+        kinds.append(event.kind)
+        switch event.kind {
+        case "complete": await other.shutdown()
+        case "stale": try await agent.mesh.placement.giveUpAbsentMembers()
+        default: throw Enough()
+        }
+      }
+      #expect(kinds == ["complete", "stale", "fresh"])
+    }
+  }
+
   @Test("a watch tells of the present entries first, then that they are complete, and then of each change")
   func changes() async throws {
     try await run { agent in

@@ -8,7 +8,7 @@ import Testing
   private static let folders = [
     "ShoalCore": [
       "Primitives", "Wire", "Membership", "Interface", "Context", "FailureDetection", "Dissemination", "Repair",
-      "Metadata", "Coordination", "Joining", "Engine", "Messaging", "Client", "Node",
+      "Metadata", "Coordination", "Joining", "Relaying", "Engine", "Messaging", "Client", "Node",
     ],
     "ShoalStore": ["Map", "Messages", "Charter", "Partition", "Stores", "Placement"],
     "Shoal": [

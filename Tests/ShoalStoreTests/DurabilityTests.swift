@@ -148,6 +148,25 @@ struct DurabilityTests {
     #expect(cluster.missing() == 0)
   }
 
+  @Test("members that are too slow to hand over in time keep their entries on disk, and nothing is lost")
+  func overloadedLeave() {
+    var cluster = DurableCluster(6, quorum: .voters(["node-0"]))
+    cluster.write()
+    let leavers = cluster.holders { !$0.contains("node-0") }
+    for name in leavers {
+      cluster.world.limitBandwidth(of: name, toBytesPerSecond: 50)
+      cluster.world.leave(name)
+    }
+    cluster.world.run(for: .seconds(60))
+    #expect(cluster.world.admittedCount == 3 && cluster.missing() > 0)
+    for name in leavers {
+      cluster.world.limitBandwidth(of: name, toBytesPerSecond: nil)
+      cluster.world.restart(name, .fresh)
+    }
+    cluster.world.run(for: .seconds(30))
+    #expect(cluster.missing() == 0)
+  }
+
   @Test("disks that are copied one after the other, each during a restart, restore every entry")
   func rollingBackup() {
     var cluster = DurableCluster(5, quorum: .expectedSize(5))

@@ -64,6 +64,23 @@ struct HealthTests {
     #expect(causes[3] == "All members of zone eu2 are gone; dead are eu2-a, eu2-b.")
   }
 
+  @Test("health is failing while keys wait for a silent member, or for a coordinator")
+  func unanswered() {
+    let stalled = Self.health {
+      $0.silent = ["db-2"]
+      $0.keys?.stalled = 100
+    }
+    #expect(stalled.level == .failing && stalled.summary.hasPrefix("100 of 256 partitions wait for db-2."))
+    #expect(Self.health { $0.hasCoordinator = false }.level == .degraded)
+    #expect(Self.health { ($0.hasCoordinator, $0.isVacancyLong) = (false, true) }.level == .failing)
+  }
+
+  @Test("a member that runs with another key is not called dead")
+  func otherKey() {
+    let health = Self.health { ($0.dead, $0.mismatches) = (["db-2"], ["db-2": "key"]) }
+    #expect(health.findings.map(\.cause) == ["db-2 runs with another key than db-1."])
+  }
+
   @Test("health names a member that keeps entries alone")
   func alone() {
     let health = Self.health {

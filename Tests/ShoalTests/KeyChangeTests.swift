@@ -121,6 +121,26 @@ struct KeyChangeTests {
     await MeshHarness.shutdown(nodes)
   }
 
+  @Test("after a change of keys during a network partition, both sides name the key as the reason")
+  func partition() async throws {
+    let (old, new, log) = (try MeshHarness.key(), try MeshHarness.key(), LogLines())
+    let nodes = try await MeshHarness.cluster(4, key: old) { $0.logger = log.logger }
+    for node in nodes { #expect(await node.sees(4)) }
+    for (side, others) in [(nodes[..<2], nodes[2...]), (nodes[2...], nodes[..<2])] {
+      for node in side { try await node.cutLinks(LinkFilter(blocking: Set(others.map(\.endpoint)))) }
+    }
+    for node in nodes { #expect(await node.sees(2)) }
+    _ = try await nodes[0].installKey(new)
+    _ = try await nodes[0].useKey(new.id)
+    _ = try await nodes[0].removeKey(old.id)
+    for node in nodes { try await node.cutLinks(nil) }
+    for side in [nodes[..<2], nodes[2...]] {
+      #expect(await nodes[0].waits { _ in side.contains { $0.health.summary.contains("with another key than") } })
+    }
+    #expect(await nodes[0].waits { _ in log.count(with: "warning", "its key, cluster or version differs") >= 2 })
+    await MeshHarness.shutdown(nodes)
+  }
+
   @Test("a key in use is not removed, and an unknown key is not used")
   func refused() async throws {
     let key = try MeshHarness.key()

@@ -113,6 +113,30 @@ import Testing
     for mover in movers { await mover.value }
   }
 
+  @Test(
+    "a member with data of its own leaves once another has copied it, and warns when time runs out before",
+    arguments: [true, false])
+  func leave(isCopied: Bool) async throws {
+    let log = LogLines()
+    let nodes = try await MeshHarness.cluster(2, key: MeshHarness.key()) { configuration in
+      configuration.placement = PlacementConfiguration()
+      configuration.placement?.copies = 1
+      configuration.placement?.keepsData = true
+      configuration.logger = log.logger
+    }
+    let leaver = nodes[1].id
+    let movers = nodes.map { node in
+      Task { for await move in node.placement.moves where isCopied || move.source != leaver { move.complete() } }
+    }
+    #expect(await nodes[0].waits { _ in placed(nodes, copies: 1) })
+    await nodes[1].leave(timeout: isCopied ? .seconds(60) : .seconds(1))
+    if isCopied { #expect(nodes[1].placement.map.partitions.allSatisfy { $0.holders == [nodes[0].id] }) }
+    await LogRelay.shared.flush()
+    #expect(log.count(with: "warning", "leaves before others have taken over") == (isCopied ? 0 : 1))
+    await MeshHarness.shutdown(nodes)
+    for mover in movers { await mover.value }
+  }
+
   @Test("a newcomer that keeps data of its own becomes a holder when it has copied a partition, and not when it fails")
   func moves() async throws {
     let key = try MeshHarness.key()

@@ -102,6 +102,8 @@ public struct MeshConfiguration: Sendable {
   /// The logger. By default its label is `shoal`.
   public var logger = Logger(label: "shoal")
 
+  /// Addresses of members from before a restart. They are asked for admission beside the seeds.
+  package var formerPeers: [Endpoint] = []
   /// Downloads web pages that list seeds, over TLS. With nil, `https://` seeds fail.
   package var secureReader: SeedSource.SecureReader?
   /// Makes calls to the operating system fail, in tests; nil otherwise.

@@ -160,6 +160,9 @@ extension EngineDriver {
       complain(
         "no member has coordinated for a while; \"shoal coordinator\" says why",
         missing.isEmpty ? [:] : ["missing voters": "\(missing.joined(separator: ", "))"])
+    case .steppedAside:
+      complain(
+        "this node lets another member coordinate, since its links to most voters are broken; look at its network")
     case .clustersMet(let ours, let theirs):
       complain(
         "two clusters that did not know each other have become one, since their name and key are the same; if they should be two, give one of them another name (--cluster)",

@@ -111,12 +111,18 @@ extension EngineDriver {
   // MARK: Events of connections
 
   func streamConnected(_ id: StreamID) {
+    // A probe takes an accepted connection for a sign that the other machine runs.
+    if engine.isProbing(on: id), let path = streams[id]?.path,
+      localProxy.hasAccepted(path, at: SystemClock.now().monotonic)
+    {
+      return
+    }
     step { node, now, outbox in node.engine.streamConnected(id, now: now, into: &outbox) }
   }
 
   func streamOpened(_ connection: StreamConnection, peer: NodeID) {
     let id = connection.id
-    let (isInbound, path) = (connection.isInbound, connection.path)
+    let (isInbound, path) = (connection.isInbound, connection.isInbound ? connection.path : nil)
     strangers.remove(id)
     step { node, now, outbox in
       node.engine.streamOpened(id, peer: peer, inbound: isInbound, path: path, now: now, into: &outbox)
@@ -147,7 +153,7 @@ extension EngineDriver {
 
   func streamEnded(_ id: StreamID, failure: StreamFailure) {
     strangers.remove(id)
-    streams[id] = nil
+    if let connection = streams.removeValue(forKey: id) { handshakeFailed(on: connection, failure) }
     step { node, now, outbox in node.streamClosed(id, failure: failure, now: now, into: &outbox) }
   }
 

@@ -86,6 +86,9 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
   private(set) var holder: SocketHolder?
   var addressWatch = AddressWatch()
   var complaints = Complaints()
+  /// Limits how often a rejected datagram or connection is traced to a member.
+  var rejectionChecks = TokenBucket(perSecond: 10, burst: 10)
+  var localProxy = LocalProxy()
   var memberNews = MemberNews()
   /// Whether a log line that sums up events about many members is scheduled.
   var isSummingUp = false
@@ -180,7 +183,8 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
     watch(binding.server, of: .server)
     binding.startReading()
     messages.takeIntake()
-    step { node, now, outbox in node.engine.perform(.join(seeds: seeds), now: now, into: &outbox) }
+    let join = Command.join(seeds: seeds, formerPeers: configuration.formerPeers)
+    step { node, now, outbox in node.engine.perform(join, now: now, into: &outbox) }
     // The search for seeds may wait for a silent name server, but the caller of `Mesh.start` should not.
     eventLoop.assumeIsolated().scheduleTask(in: Self.startPatience) { [outcome] in outcome.roundEnded() }
     return outcome.promise.futureResult
@@ -269,6 +273,9 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
   func read<Value: Sendable>(_ body: (borrowing Engine) -> Value) -> Value {
     nodeLock.withLock { _ in body(node.engine) }
   }
+
+  /// The members that this one has reached only through helpers for several seconds. Call it from any thread.
+  var brokenLinks: [NodeID] { nodeLock.withLock { _ in node.messenger.brokenLinks } }
 
   /// Counts a task that has begun or ended under a fencing token. Call it from any thread.
   func tokensChanged(by change: Int) {
@@ -449,6 +456,7 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
     let now = SystemClock.now()
     renewSaltIfNeeded(now)
     var reply: [UInt8] = []
+    let unknownKeys = sealed.counters.rejectedUnknownKey
     // Decryption works in place, but on a copy. The channel shares the buffer, so writing to it would copy its whole
     // capacity.
     unsafe withUnsafeTemporaryAllocation(byteCount: buffer.readableBytes, alignment: 1) { bytes in
@@ -461,6 +469,7 @@ final class EngineDriver: StreamDriver, SocketOwner, StateOwner, LoopTimerOwner,
       case .proved, .rejected: break
       }
     }
+    if sealed.counters.rejectedUnknownKey != unknownKeys { unknownKeyReceived(from: source, at: now.monotonic) }
     guard !reply.isEmpty, let sender, let endpoint = Endpoint(source), endpoint.canBeMembers else { return }
     unsafe reply.withUnsafeBytes { unsafe send($0, to: endpoint, by: sender) }
   }

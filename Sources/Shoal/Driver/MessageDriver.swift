@@ -144,9 +144,9 @@ final class MessageDriver: @unchecked Sendable {
   func take(_ handovers: [StreamHandover]) {
     for handover in handovers {
       switch handover {
-      case .opened(_, let peer), .gone(let peer): refusals[peer] = nil
+      case .opened(_, let peer, _), .gone(let peer): refusals[peer] = nil
       case .refused(let peer, let refusal): refusals[peer] = refusal
-      case .failed, .accepted: break
+      case .failed, .accepted, .detour: break
       }
     }
   }

@@ -18,6 +18,8 @@ final class Publisher: Sendable {
     var stateFailures: [String: String] = [:]
     /// Why the health check of the application finds this member's service sick; nil while it is well.
     var serviceFailure: String?
+    /// What dead members that still run differ in from this one, such as `key`.
+    var mismatches: [NodeID: String] = [:]
     /// When this process began to look for its cluster, in milliseconds since 1970.
     var startedAt = SystemClock.now().wallMilliseconds
     /// Returns the events that this member has recorded; nil without a control API.

@@ -17,6 +17,9 @@ extension Mesh {
   /// Whether the others hold this member for dead until its connection has been stable for `detection.returnProof`.
   package var isHeldDead: Bool { driver.read { $0.isProvingLinks } }
 
+  /// Time without a coordinator after which the first owners may have lost their permission to answer calls.
+  private static let longVacancyMilliseconds: UInt64 = 7_000
+
   private var healthFacts: HealthFacts {
     let (living, departed) = (members, departed)
     var facts = HealthFacts(name: myself.name)
@@ -30,6 +33,10 @@ extension Mesh {
     let livingNames = Set(living.map(\.name))
     let dead = departed.filter { $0.status == .dead && !livingNames.contains($0.name) }
     facts.dead = Set(dead.map(\.name)).sorted()
+    let mismatches = driver.publisher.read { $0.mismatches }
+    for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
+    facts.brokenLinks = driver.brokenLinks.compactMap { member($0)?.name }.sorted()
+    facts.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name)
     // A zone with a single dead member need not be down, so only zones with two or more count.
     let deaths = Dictionary(grouping: dead.compactMap { $0.tags["zone"] }) { $0 }.filter { $0.value.count > 1 }
     facts.lostZones = Set(deaths.keys).subtracting(living.compactMap { $0.tags["zone"] }).sorted()
@@ -43,7 +50,14 @@ extension Mesh {
     }
     facts.mayAnybodyCoordinate = living.contains { $0.isEligible }
     facts.hasCoordinator = coordinator != nil
+    if let until = driver.read({ $0.reignHistory.last?.until }) {
+      facts.isVacancyLong = SystemClock.now().wallMilliseconds > until + Self.longVacancyMilliseconds
+    }
     facts.keys = placement.keyFacts
+    if !facts.silent.isEmpty {
+      let silent = Set(living.filter(\.isSilent).map(\.id))
+      facts.keys?.stalled = placement.map.partitions.count { $0.holders.contains(where: silent.contains) }
+    }
     return facts
   }
 }

@@ -34,7 +34,7 @@ extension Placement {
         Double(facts.lost + facts.incomplete)),
       MeshMetric(
         "partitions_lost", .gauge,
-        "Partitions of the whole cluster without any copy on a living member: their keys cannot be used.",
+        "Partitions of the whole cluster that wait for absent replicas: their keys cannot be used.",
         Double(facts.lost)),
     ]
   }

@@ -84,6 +84,8 @@ package struct HealthFacts: Sendable {
     package var wantedCopies = 1
     /// Partitions without any living copy, or with too few to know every acknowledged write.
     package var lost = 0
+    /// Partitions whose calls wait for a living member that does not answer.
+    package var stalled = 0
     /// Partitions with a living copy, but without all of their copies.
     package var incomplete = 0
     /// The members that had copies of the partitions without any living copy.
@@ -116,6 +118,12 @@ package struct HealthFacts: Sendable {
   package var silent: [String] = []
   /// Members that died and have not returned.
   package var dead: [String] = []
+  /// The dead members that still run, each with what it differs in from this one, such as `key`.
+  package var mismatches: [String: String] = [:]
+  /// The members that this one reaches only through others.
+  package var brokenLinks: [String] = []
+  /// All members that report a broken link.
+  package var brokenEnds: [String] = []
   /// Zones without a living member, in which at least two members died.
   package var lostZones: [String] = []
   package var quorum: Quorum?
@@ -123,6 +131,8 @@ package struct HealthFacts: Sendable {
   package var awaitedVoters: Int?
   package var mayAnybodyCoordinate = true
   package var hasCoordinator = true
+  /// Whether there has been no coordinator for so long that owners have lost their permission to answer.
+  package var isVacancyLong = false
   package var keys: Keys?
 
   package init(name: String) { self.name = name }
@@ -194,14 +204,18 @@ package struct HealthFacts: Sendable {
 
   fileprivate var coordinatorFinding: ClusterHealth.Finding? {
     guard !hasCoordinator, (seatFinding?.level ?? .well) < .failing else { return nil }
+    let stopsStores = isVacancyLong && quorum != nil && keys?.byteLimit ?? 0 > 0
+    let level: ClusterHealth.Level = stopsStores ? .failing : .degraded
+    let effect = stopsStores ? "Stores do not answer." : "Work for the coordinator waits."
     guard mayAnybodyCoordinate else {
       return Finding(
-        level: .degraded, cause: "No member may coordinate: all are drained, observers or not eligible.",
-        effect: "Work for the coordinator waits.", remedy: "Run \"shoal undrain\" at one of them.")
+        level: level, cause: "No member may coordinate: all are drained, observers or not eligible.",
+        effect: effect, remedy: "Run \"shoal undrain\" at one of them.")
     }
     return Finding(
-      level: .degraded, cause: "Nobody coordinates.", effect: "Work for the coordinator waits.",
-      remedy: "It takes a second or two. If it lasts, run \"shoal coordinator\".")
+      level: level, cause: "Nobody coordinates.", effect: effect,
+      remedy: isVacancyLong
+        ? "Run \"shoal coordinator\"." : "It takes a second or two. If it lasts, run \"shoal coordinator\".")
   }
 
   fileprivate var keyFindings: [ClusterHealth.Finding] {
@@ -226,6 +240,12 @@ package struct HealthFacts: Sendable {
           level: .failing, cause: "\(keys.lost) of \(keys.partitions) partitions have no living copy.",
           effect: "Their keys can be neither read nor written.",
           remedy: keys.byteLimit > 0 ? "\(step), or run \"shoal recover\"." : "Start \(names)."))
+    }
+    if keys.stalled > 0, keys.byteLimit > 0, let first = silent.first {
+      findings.append(
+        Finding(
+          level: .failing, cause: "\(keys.stalled) of \(keys.partitions) partitions wait for \(Self.list(silent)).",
+          effect: "Their keys do not answer.", remedy: "If it lasts, run \"shoal why \(first)\"."))
     }
     if keys.restarted > 0 {
       findings.append(
@@ -275,7 +295,18 @@ package struct HealthFacts: Sendable {
           level: .degraded, cause: "\(Self.list(silent)) \(silent.count == 1 ? "does" : "do") not answer.",
           effect: "Calls to \(silent.count == 1 ? "it" : "them") wait.", remedy: "Run \"shoal why \(silent[0])\"."))
     }
-    if !lostZones.isEmpty {
+    if !brokenLinks.isEmpty || !brokenEnds.isEmpty { findings.append(linkFinding) }
+    for difference in Set(mismatches.values).sorted() {
+      let names = mismatches.filter { $0.value == difference }.keys.sorted()
+      findings.append(
+        Finding(
+          level: .degraded,
+          cause: "\(Self.list(names)) \(names.count == 1 ? "runs" : "run") with another \(difference) than \(name).",
+          effect: "The two sides hold each other dead.",
+          remedy: "Give both sides the same \(difference), and restart the side that you have changed."))
+    }
+    let dead = dead.filter { mismatches[$0] == nil }
+    if !lostZones.isEmpty, !dead.isEmpty {
       findings.append(
         Finding(
           level: .degraded, cause: "All members of zone \(Self.list(lostZones)) are gone; dead are \(Self.list(dead)).",
@@ -291,6 +322,18 @@ package struct HealthFacts: Sendable {
       )
     }
     return findings
+  }
+
+  private var linkFinding: ClusterHealth.Finding {
+    let cause =
+      switch (brokenLinks.count, brokenEnds.count) {
+      case (1..., _): "The link between \(name) and \(Self.list(brokenLinks)) is broken."
+      case (_, 2): "The link between \(brokenEnds[0]) and \(brokenEnds[1]) is broken."
+      default: "Links of \(Self.list(brokenEnds)) are broken; \"shoal status\" there names the other ends."
+      }
+    return Finding(
+      level: .degraded, cause: cause, effect: "Other members relay their messages.",
+      remedy: "Look at the network and the firewalls between them.")
   }
 
   fileprivate var praise: String {

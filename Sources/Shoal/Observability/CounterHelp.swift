@@ -70,6 +70,7 @@ enum CounterHelp {
     "channels_dialled": "Connections for messages that this member tried to make.",
     "channels_opened": "Connections for messages that were made, from either side.",
     "channels_failed": "Attempts to make one that failed.",
+    "channels_relayed": "Connections that were opened through a third member, since the direct link was broken.",
     "channels_idle": "Connections that were closed after a minute without messages.",
     "channels_refused": "Connections from processes that are not living members here.",
     "channel_frames_written": "Sealed frames that were written to such connections.",
@@ -112,6 +113,9 @@ enum CounterHelp {
     "sockets_reopened": "Sockets that were opened again after that.",
     "salts_drawn": "New salts after a stall, a fork or a change of clock, so that no nonce repeats.",
     "dial_requests_sent": "Requests to members to connect themselves, since this one cannot reach them over TCP.",
+    "relays_served": "Connections that this member carried between two others, whose link was broken.",
+    "relays_refused": "Requests to carry a connection that this member refused, as when it carries 128 already.",
+    "datagrams_relayed": "Datagrams about coordination that this member passed on between two others.",
     "dials_reversed": "Connections that were made at such a request.",
     // Counters of encryption and rejected packets
     "challenges_sent": "Challenges to unknown senders, so that recordings are told from processes.",

@@ -1,7 +1,4 @@
-import DequeModule
-import ServiceLifecycle
 import ShoalStore
-import Synchronization
 
 /// A change of an entry in a store.
 #if hasAttribute(nonexhaustive)
@@ -26,7 +23,8 @@ extension Store {
   /// ```
   /// A slow reader misses values that were replaced meanwhile, but never the latest. After a network split, the changes
   /// of the other side arrive once the two sides are connected again. The sequence ends when the node stops, and when
-  /// the service whose task reads it shuts down gracefully.
+  /// the service whose task reads it shuts down gracefully. While owners do not answer, the sequence is silent; `StoreChanges.onStale`
+  /// tells of that.
   ///
   /// A value that cannot be read as `Value` is left out and logged, once for each key. A reader that keeps copies then
   /// has an outdated one; `checkedChanges` reports this case.
@@ -94,8 +92,11 @@ extension ByteStore {
   ///
   /// - Parameter limit: size of unread changes at which no more are loaded until the reader goes on, in bytes. A page
   ///   of each partition may come on top.
-  package func changes(under prefix: String, byteLimit limit: Int) -> AsyncStream<StoreChange<[UInt8]>> {
-    let feed = ChangeFeed(self, prefix, byteLimit: limit)
+  /// - Parameter onStale: see `StoreChanges.onStale`.
+  package func changes(
+    under prefix: String, byteLimit limit: Int, onStale: (@Sendable (Bool) -> Void)? = nil
+  ) -> AsyncStream<StoreChange<[UInt8]>> {
+    let feed = ChangeFeed(self, prefix, byteLimit: limit, onStale: onStale)
     return AsyncStream { await feed.next() }
   }
 
@@ -183,9 +184,22 @@ public struct StoreChanges<Value: Codable & Sendable>: AsyncSequence, Sendable {
   let prefix: String
   /// The only key whose changes are delivered; nil for all keys under the prefix.
   let key: String?
+  var onStale: (@Sendable (Bool) -> Void)?
+
+  /// The same sequence, which also tells when changes may be missing because an owner does not answer.
+  ///
+  /// ```swift
+  /// for await change in settings.changes().onStale({ isStale in … }) { … }
+  /// ```
+  /// - Parameter body: called in the reading task, between two changes. It gets true within 30 s after an owner was
+  ///   lost, and false once all changes of the meantime have been delivered.
+  public func onStale(_ body: @escaping @Sendable (_ isStale: Bool) -> Void) -> StoreChanges {
+    StoreChanges(store: store, prefix: prefix, key: key, onStale: body)
+  }
 
   public func makeAsyncIterator() -> Iterator {
-    Iterator(store: store, key: key.map { Array($0.utf8) }, feed: ChangeFeed(store.bytes, prefix, of: key))
+    let feed = ChangeFeed(store.bytes, prefix, of: key, onStale: onStale)
+    return Iterator(store: store, key: key.map { Array($0.utf8) }, feed: feed)
   }
 
   /// Reads changes until its task is cancelled, its service shuts down gracefully, or the node stops.
@@ -207,173 +221,5 @@ public struct StoreChanges<Value: Codable & Sendable>: AsyncSequence, Sendable {
     }
 
     private func isMeant(_ other: String) -> Bool { key.map { $0.elementsEqual(other.utf8) } ?? true }
-  }
-}
-
-/// Asks the owners of all partitions for changes as long as a reader needs them.
-final class ChangeFeed: Sendable {
-  private let buffer: ChangeBuffer
-  private let task: Task<Void, Never>
-
-  /// - Parameters:
-  ///   - key: the only key to follow, so that only its owner is asked for changes. Default nil: the owners of all
-  ///     partitions are asked.
-  ///   - byteLimit: size of unread changes at which owners are asked no more until the reader goes on. Default: none.
-  ///   - onGap: see `ByteStore.changes(onGap:)`. Default nil: only removals of delivered entries are delivered.
-  init(
-    _ store: ByteStore, _ prefix: String, of key: String? = nil, byteLimit: Int = .max,
-    onGap: (@Sendable (Int) -> Void)? = nil
-  ) {
-    buffer = ChangeBuffer(byteLimit: byteLimit)
-    task = Task { [buffer] in
-      defer { buffer.finish() }
-      guard await Self.learnPartitions(of: store, under: prefix) else { return }
-      // The number of partitions is unknown before the first map. It may change when the cluster merges with another
-      // one.
-      for await map in store.driver.placements.maps() where map.version.epoch > 0 {
-        let count = store.driver.placements.map.partitions.count
-        let partitions = key.map { [store.driver.placements.partition(of: $0)] } ?? Array(0..<count)
-        buffer.begin(partitions)
-        await withTaskGroup { group in
-          for partition in partitions {
-            group.addTask {
-              await Self.follow(partition, of: count, in: store, under: prefix, into: buffer, onGap: onGap)
-            }
-          }
-        }
-      }
-    }
-  }
-
-  deinit { task.cancel() }
-
-  /// The next change. Nil when the reading task is cancelled or its service shuts down, and when the node has stopped.
-  func next() async -> StoreChange<[UInt8]>? {
-    await withGracefulShutdownHandler {
-      await buffer.next()
-    } onGracefulShutdown: { [buffer] in
-      buffer.finish()
-    }
-  }
-
-  /// Waits until this process knows the partitions, which a client has to ask for.
-  ///
-  /// - Returns: false when the cluster has no stores, or this process has stopped.
-  private static func learnPartitions(of store: ByteStore, under prefix: String) async -> Bool {
-    let driver = store.driver
-    while !Task.isCancelled, !driver.placements.isFinished {
-      do throws(StoreError) {
-        try await driver.learnPartitions()
-        return true
-      } catch {
-        guard error.code != .noStores else {
-          store.complain("the changes of a store cannot be followed", key: prefix, reason: error.message)
-          return false
-        }
-        try? await Task.sleep(for: .milliseconds(200))
-      }
-    }
-    return false
-  }
-
-  private static func follow(
-    _ partition: Int, of count: Int, in store: ByteStore, under prefix: String, into buffer: ChangeBuffer,
-    onGap: (@Sendable (Int) -> Void)?
-  ) async {
-    var follower = ChangeFollower(tellsAllRemovals: onGap != nil)
-    // Calls wait for changes only once all entries have arrived. If earlier calls waited, a lost answer would cost 20
-    // seconds.
-    var isCaughtUp = false
-    let placements = store.driver.placements
-    while !Task.isCancelled, !placements.isFinished, placements.map.partitions.count == count {
-      await buffer.waitForRoom()
-      let outcome = try? await store.driver.call(
-        .list(after: follower.position, waits: isCaughtUp), on: prefix, partition: partition, of: store.name,
-        timeout: .seconds(60))
-      guard case .listed(let page)? = outcome else {
-        // The pause limits the retries: some refusals come at once, for instance from a cluster without stores.
-        try? await Task.sleep(for: .milliseconds(200))
-        continue
-      }
-      if page.isReset { onGap?(partition) }
-      buffer.add(follower.take(page), of: partition, isWhole: page.isWhole)
-      isCaughtUp = page.isWhole
-    }
-  }
-}
-
-/// The changes that were not read yet, only the latest one for each entry.
-private final class ChangeBuffer: Sendable {
-  private struct State {
-    var changes: [EntryKey: Entry?] = [:]
-    /// Keys in the order of their first unread change.
-    var keys: Deque<EntryKey> = []
-    /// Partitions that still have to deliver entries from before the sequence began; nil before they are known, and
-    /// after `caughtUp`.
-    var behind: Set<Int>?
-    /// Approximate size of `changes`.
-    var byteCount = 0
-    var isFinished = false
-  }
-
-  private let byteLimit: Int
-  private let state = Mutex(State())
-  private let signals: AsyncStream<Void>
-  private let signal: AsyncStream<Void>.Continuation
-
-  init(byteLimit: Int) {
-    self.byteLimit = byteLimit
-    (signals, signal) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
-  }
-
-  /// Approximate size of a change in bytes, with 200 bytes for its key.
-  private static func size(of entry: Entry?) -> Int { 200 + (entry?.value?.count ?? 0) }
-
-  /// Returns when the unread changes take less than the limit, and when the task is cancelled.
-  func waitForRoom() async {
-    var pause = Duration.milliseconds(5)
-    while state.withLock({ $0.byteCount >= byteLimit }), (try? await Task.sleep(for: pause)) != nil {
-      pause = min(pause * 2, .seconds(1))
-    }
-  }
-
-  func begin(_ partitions: [Int]) { state.withLock { $0.behind = Set(partitions) } }
-
-  func add(_ changes: [(key: EntryKey, entry: Entry?)], of partition: Int, isWhole: Bool) {
-    state.withLock { state in
-      for (key, entry) in changes {
-        let former = state.changes.updateValue(entry, forKey: key)
-        if former == nil { state.keys.append(key) }
-        state.byteCount += Self.size(of: entry) - (former.map(Self.size) ?? 0)
-      }
-      if isWhole { state.behind?.remove(partition) }
-    }
-    signal.yield()
-  }
-
-  func finish() {
-    state.withLock { $0.isFinished = true }
-    signal.finish()
-  }
-
-  func next() async -> StoreChange<[UInt8]>? {
-    while true {
-      if let change = take() { return change }
-      var signals = signals.makeAsyncIterator()
-      guard await signals.next() != nil else { return take() }
-    }
-  }
-
-  private func take() -> StoreChange<[UInt8]>? {
-    state.withLock { state in
-      if let key = state.keys.popFirst(), let entry = state.changes.removeValue(forKey: key) {
-        let name = key.name
-        state.byteCount -= Self.size(of: entry)
-        return entry.flatMap { entry in entry.value.map { _ in .set(name, StoredValue(entry)) } } ?? .removed(name)
-      }
-      guard state.behind?.isEmpty == true, !state.isFinished else { return nil }
-      state.behind = nil
-      return .caughtUp
-    }
   }
 }

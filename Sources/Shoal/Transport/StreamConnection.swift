@@ -11,7 +11,7 @@ final class StreamConnection: ChannelInboundHandler {
   let isInbound: Bool
   /// The endpoint that was dialled; nil for inbound connections.
   let remote: Endpoint?
-  /// The local and the remote address of an inbound connection; nil for a dialled one.
+  /// The local and the remote address of the connection; nil before it is made.
   private(set) var path: StreamPath?
   private(set) var isAuthenticated = false
   private let driver: any StreamOwner
@@ -81,14 +81,11 @@ final class StreamConnection: ChannelInboundHandler {
   }
 
   func channelActive(context: ChannelHandlerContext) {
-    guard !isInbound else {
-      let remote = context.remoteAddress.flatMap { Endpoint($0) }
-      if let remote, let local = context.localAddress.flatMap({ Endpoint($0) }) {
-        path = StreamPath(remote: remote, local: local)
-      }
-      driver.streamArrived(id, from: remote)
-      return
+    let remote = context.remoteAddress.flatMap { Endpoint($0) }
+    if let remote, let local = context.localAddress.flatMap({ Endpoint($0) }) {
+      path = StreamPath(remote: remote, local: local)
     }
+    guard !isInbound else { return driver.streamArrived(id, from: remote) }
     #if Tools
       startsLate = driver.isStandingStill
       guard !startsLate else { return }

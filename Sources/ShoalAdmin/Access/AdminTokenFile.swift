@@ -9,7 +9,12 @@ package enum AdminTokenFile {
   package static func path(
     port: UInt16, environment: [String: String] = ProcessInfo.processInfo.environment
   ) -> String {
-    stateDirectory(environment: environment) + "/shoal/admin-\(port).token"
+    folder(environment: environment) + "/admin-\(port).token"
+  }
+
+  /// The folder of this user's token files.
+  package static func folder(environment: [String: String] = ProcessInfo.processInfo.environment) -> String {
+    stateDirectory(environment: environment) + "/shoal"
   }
 
   private static func stateDirectory(environment: [String: String]) -> String {

@@ -51,10 +51,12 @@ extension MonitorPage {
 
     function drawSeats() {
       const { coordinator, seats } = status;
+      // Without a majority of the voters, an election is refused.
+      const mayElect = !seats?.length || 2 * seats.filter(seat => seat.present).length > seats.length;
       drawFact('seats', coordinator ? `★ ${short(coordinator.name)}` : 'nobody', [seats, !coordinator && role], () => [
         ...(seats?.length ? [make('p', { className: 'seats' }, ...seats.map(makeSeat))] : []),
         ...(seats?.length ? [make('small', {}, spare(seats))] : []),
-        ...(coordinator ? [] : [make('p', { className: 'offer' }, offerFor('elect', ''))]),
+        ...(coordinator || !mayElect ? [] : [make('p', { className: 'offer' }, offerFor('elect', ''))]),
       ]);
     }
 

@@ -2,9 +2,10 @@ package import Shoal
 
 /// One event of `GET /v1/stores/{store}/changes`.
 package struct ChangeReport: Codable, Sendable, Hashable {
-  /// `set`, `removed`, or `complete` when all entries from before the request have been reported.
+  /// `set`, `removed`, or `complete` when all entries from before the request have been reported. `stale` when
+  /// an owner does not answer, and `fresh` once all changes of the meantime have been reported.
   package var kind: String
-  /// The entry's key. Absent when `kind` is `complete`.
+  /// The entry's key. Present when `kind` is `set` or `removed`.
   package var key: String?
   /// The entry's version. Present only when `kind` is `set`, like all fields below.
   package var version: UInt64?
@@ -14,6 +15,8 @@ package struct ChangeReport: Codable, Sendable, Hashable {
   package var text: String?
   /// The value in base64 when it is not UTF-8.
   package var base64: String?
+
+  package init(isStale: Bool) { kind = isStale ? "stale" : "fresh" }
 
   package init(_ change: StoreChange<[UInt8]>) {
     switch change {

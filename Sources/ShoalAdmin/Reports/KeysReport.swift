@@ -27,9 +27,9 @@ package struct KeysReport: Codable, Sendable, Hashable {
         ? "All living members have confirmed these keys."
         : "Not confirmed by \(unconfirmed.joined(separator: ", ")): their logs may say why. Run this again once that is mended."
     )
-    if accepted.count > 1, !dead.isEmpty {
+    if !dead.isEmpty {
       lines.append(
-        "Dead: \(dead.joined(separator: ", ")). Once the key that they have is removed, they need the new one in their key file."
+        "Dead: \(dead.joined(separator: ", ")). They cannot come back with a key that is removed; put the new one in their key files."
       )
     }
     return lines.joined(separator: "\n")

@@ -70,11 +70,13 @@ package final class StoreWatches: Sendable {
   }
 
   private static func text(of item: StoreWatch.Item) throws -> ByteBuffer {
+    let report: ChangeReport
     switch item {
-    case .change(let change):
-      ByteBuffer(string: "data: \(String(decoding: try ReportCoding.encode(ChangeReport(change)), as: UTF8.self))\n\n")
-    case .heartbeat: ByteBuffer(string: ":\n\n")
+    case .change(let change): report = ChangeReport(change)
+    case .stale(let isStale): report = ChangeReport(isStale: isStale)
+    case .heartbeat: return ByteBuffer(string: ":\n\n")
     }
+    return ByteBuffer(string: "data: \(String(decoding: try ReportCoding.encode(report), as: UTF8.self))\n\n")
   }
 }
 
@@ -85,6 +87,8 @@ package final class StoreWatches: Sendable {
 package final class StoreWatch: Sendable {
   package enum Item: Sendable {
     case change(StoreChange<[UInt8]>)
+    /// Whether changes may be missing from now on, because an owner does not answer.
+    case stale(Bool)
     /// A sign of life, by which the client and the agent notice a lost connection.
     case heartbeat
   }
@@ -121,7 +125,8 @@ package final class StoreWatch: Sendable {
     let (requests, request) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     self.request = request
     let reading = Task { [outlet] in
-      var changes = store.changes(under: prefix, byteLimit: Self.byteLimit).makeAsyncIterator()
+      let all = store.changes(under: prefix, byteLimit: Self.byteLimit) { outlet.put(.stale($0)) }
+      var changes = all.makeAsyncIterator()
       for await _ in requests {
         guard let change = await changes.next() else { break }
         outlet.put(.change(change))

@@ -109,6 +109,20 @@ struct Context: ~Copyable {
   var isUsingTrees: Bool { uses(.rangeTree) }
   var isComparing: Bool { uses(.digestRepair) }
 
+  // MARK: Helpers, which relay between two other members
+
+  /// Whether a helper and a target both run a release that relays.
+  func mayRelay(to target: SlotIndex, via helper: SlotIndex) -> Bool {
+    helper != target && members.status(helper).isLiving && members.status(target).isLiving
+      && !members.record(helper).predatesRelays && !members.record(target).predatesRelays
+  }
+
+  /// Draws a member at random, and returns it if it may relay to the target.
+  mutating func drawHelper(for target: SlotIndex) -> NodeID? {
+    guard members.livingCount >= 3, let helper = members.randomLiving(&random) else { return nil }
+    return mayRelay(to: target, via: helper) ? members.id(helper) : nil
+  }
+
   // MARK: Streams (connections over TCP)
 
   /// Connects to a member for the purpose that `role` names.

@@ -45,6 +45,10 @@ package struct Counters: NamedCounters, Sendable, Equatable {
   /// `dialsReversed` counts the connections that were made on request.
   package var dialRequestsSent: UInt64 = 0
   package var dialsReversed: UInt64 = 0
+  /// Connections for messages that this member has carried between two others, and requests for that which it refused.
+  package var relaysServed: UInt64 = 0
+  package var relaysRefused: UInt64 = 0
+  package var datagramsRelayed: UInt64 = 0
   package var detoursTaken: UInt64 = 0
   package var isolations: UInt64 = 0
   /// How often this member has claimed to be the coordinator.

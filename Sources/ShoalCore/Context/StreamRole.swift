@@ -113,7 +113,7 @@ extension StreamRole {
   }
 }
 
-/// Both addresses of an inbound connection, as the kernel of this machine reports them.
+/// Both addresses of a connection, as the kernel of this machine reports them.
 package struct StreamPath: Sendable, BitwiseCopyable {
   package let remote: Endpoint
   package let local: Endpoint

@@ -89,6 +89,16 @@ struct StreamTable {
     entries.contains { if case .asking(_, member) = $0.role { true } else { false } }
   }
 
+  /// The stream that is being dialled for messages to a member; nil when there is none.
+  func channelDial(to peer: NodeID) -> StreamID? {
+    entries.first { if case .dialingChannel(peer) = $0.role { true } else { false } }?.id
+  }
+
+  /// Whether this member is connecting to a seed that is not among the members.
+  var isDiallingSeed: Bool {
+    entries.contains { if case .dialingRepair(.unknown) = $0.role { true } else { false } }
+  }
+
   var isAskingSeed: Bool { asked != nil }
 
   /// Whether this process is connecting or connected to a seed in order to join a cluster.

@@ -269,7 +269,6 @@ extension Coordination {
     _ type: DatagramType, sequence: UInt32, to index: SlotIndex, epoch: UInt64, fingerprint: UInt64? = nil,
     in context: inout Context
   ) {
-    guard let endpoint = context.members.endpoint(index) else { return }
     if type == .coordinationQuery {
       context.counters.coordinationQueriesSent += 1
     } else if type == .coordinationElection {
@@ -283,7 +282,7 @@ extension Coordination {
       epoch: epoch
     )
     .write(to: &context.outbox.bytes)
-    context.endDatagram(from: start, receiver: context.members.id(index), endpoint: endpoint)
+    routes.send(from: start, to: index, isRequest: type != .coordinationAnswer, in: &context)
   }
 
   /// Plans to tell the coordinator that its epoch is outdated, if it is. After a split, the other side may have used

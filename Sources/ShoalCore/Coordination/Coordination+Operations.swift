@@ -40,13 +40,18 @@ extension Coordination {
 
   mutating func abdicate(in context: inout Context) throws(OperationRefusal) {
     guard isCoordinator(at: context.now, in: context) else { throw .notCoordinating(follows: reign?.name) }
-    guard
-      context.members.living.contains(where: {
-        $0 != context.members.myIndex && CoordinatorCandidate.isEligible(context.members.record($0))
-      })
-    else {
-      throw .nobodyElseEligible
+    guard isAnotherEligible(in: context) else { throw .nobodyElseEligible }
+    stepAside(in: &context)
+  }
+
+  func isAnotherEligible(in context: borrowing Context) -> Bool {
+    context.members.living.contains {
+      $0 != context.members.myIndex && CoordinatorCandidate.isEligible(context.members.record($0))
     }
+  }
+
+  /// Lets the next member coordinate, until that one stops.
+  mutating func stepAside(in context: inout Context) {
     operators.abdicatedAfter = highestFollowed
     // After an abdication, this member stops coordinating even if fencing tokens that it has issued are still in use.
     operators.drainDue = nil

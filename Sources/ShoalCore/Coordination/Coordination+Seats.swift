@@ -6,8 +6,7 @@ extension Coordination {
       seats.contains(name) || seats.names.count < seats.size, hasLivingMajority(in: context)
     else { return false }
     // Coordinators of earlier releases move a vote only after its member has left.
-    if let index = reign.flatMap({ context.members.find($0.coordinator) }),
-      context.members.record(index).release?.hasPrefix("0.3.") ?? true
+    if let index = reign.flatMap({ context.members.find($0.coordinator) }), context.members.record(index).predatesRelays
     {
       return false
     }

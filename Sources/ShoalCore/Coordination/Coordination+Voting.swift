@@ -1,13 +1,16 @@
 /// How this member votes for a coordinator: it grants a lease under an epoch, for a limited time.
 extension Coordination {
   /// Handles a datagram about a coordinator's lease: a request, an answer or a release.
+  ///
+  /// - Returns: whether the sender lacks a majority, for which this member has a vote.
   mutating func takeLease(
     _ header: DatagramHeader, _ reader: inout ByteReader, from index: SlotIndex, in context: inout Context
-  ) throws(WireError) {
+  ) throws(WireError) -> Bool {
     switch header.type {
     case .leaseRequest:
       let request = try LeaseRequest(from: &reader, commonLease: context.settings.leaseTime)
       vote(on: request, sequence: header.sequence, of: index, in: &context)
+      return request.seats.names.isEmpty && hasVote(in: context)
     case .leaseAnswer:
       let answer = try LeaseAnswer(from: &reader)
       takeLeaseAnswer(answer, sequence: header.sequence, from: index, in: &context)
@@ -15,6 +18,7 @@ extension Coordination {
       vote.release(try reader.readUInt64(), by: context.members.id(index))
     default: break
     }
+    return false
   }
 
   private mutating func vote(
@@ -92,11 +96,10 @@ extension Coordination {
     _ type: DatagramType, sequence: UInt32, to index: SlotIndex, in context: inout Context,
     _ write: (inout [UInt8]) -> Void
   ) {
-    guard let endpoint = context.members.endpoint(index) else { return }
     let start = context.outbox.bytes.count
     DatagramHeader(bare: type, sequence: sequence).write(to: &context.outbox.bytes)
     write(&context.outbox.bytes)
-    context.endDatagram(from: start, receiver: context.members.id(index), endpoint: endpoint)
+    routes.send(from: start, to: index, isRequest: type == .leaseRequest, in: &context)
   }
 
   // MARK: Saving votes and claims to disk

@@ -28,6 +28,8 @@ struct Coordination {
   /// When this coordinator checks the list of voters again although no member has joined or left; nil while no voter is
   /// missing.
   var seatsDue: Instant?
+  /// Since when this coordinator has known of voters that leave or have left; nil while there are none.
+  var departuresSince: Instant?
   /// The number of the pending request to other members for the list of voters, and when it is repeated; nil when there
   /// is none.
   var seatsQuery: (sequence: UInt32, againAt: Instant)?
@@ -48,6 +50,7 @@ struct Coordination {
   /// The number of fencing tokens that this member has issued as coordinator and not got back.
   private(set) var openTokens = 0
   var operators = OperatorState()
+  var routes = CoordinationRoutes()
 
   /// Whether this member has stopped coordinating although its published record still says that it coordinates. A
   /// member that is cut off or declared dead must not publish a new record yet, because other members would then count
@@ -85,6 +88,9 @@ struct Coordination {
 
   mutating func tokensChanged(to count: Int) { openTokens = count }
 
+  /// Notes by which way a datagram about coordination has come. `helper` is nil for the direct way.
+  mutating func heard(_ sender: NodeID, via helper: NodeID?) { routes.heard(sender, via: helper) }
+
   /// This member's vote for another one, which is sent once it is saved to disk.
   struct PendingGrant {
     let claimant: NodeID
@@ -115,6 +121,9 @@ struct Coordination {
   static let seatsInterval = Nanoseconds.milliseconds(500)
   /// How long a voter may be missing before another member replaces it.
   static let seatPatience = Nanoseconds.seconds(300)
+  /// How long a voter that leaves keeps its vote. When all members are stopped together, the others announce that in
+  /// this time, and the voters stay the same.
+  static let departurePatience = Nanoseconds.seconds(1)
   static let seatsAskedLimit = 3
 
   /// How long members follow a coordinator that has stood down while there is no successor. They therefore see one

@@ -4,6 +4,8 @@ struct SeatZones {
   private let seats: SeatList
   /// The living voters and their zones. The zone is empty for a voter without the tag `zone`.
   private var holders: [(name: UInt64, zone: String, isRetiring: Bool)] = []
+  /// Whether any voter has announced that it leaves.
+  private(set) var isAnyLeaving = false
 
   init(_ seats: SeatList, in context: borrowing Context) {
     self.seats = seats
@@ -12,6 +14,7 @@ struct SeatZones {
         name == context.members.me.nameHash ? context.members.myIndex : context.members.table.livingHolder(ofName: name)
       if let record = index.map({ context.members.record($0) }) {
         holders.append((name, record.zone, record.isRetiring))
+        if record.flags.contains(.leaving) { isAnyLeaving = true }
       }
     }
   }
@@ -26,7 +29,7 @@ struct SeatZones {
 
   /// Returns the member that becomes the next voter: the most senior one in the zone with the fewest voters. Members
   /// that drain or leave come last. O(members).
-  func next(in context: borrowing Context) -> (name: UInt64, zone: String, isRetiring: Bool)? {
+  func next(in context: borrowing Context) -> (name: UInt64, zone: String, isRetiring: Bool, isLeaving: Bool)? {
     let areTold = areTold
     var best: (count: Int, record: Record, zone: String)?
     for index in context.members.living {
@@ -39,7 +42,7 @@ struct SeatZones {
       }
       best = (count, record, zone)
     }
-    return best.map { ($0.record.nameHash, $0.zone, $0.record.isRetiring) }
+    return best.map { ($0.record.nameHash, $0.zone, $0.record.isRetiring, $0.record.flags.contains(.leaving)) }
   }
 
   /// Returns the voter to replace next because some voter drains or leaves; nil when none does. While a majority would

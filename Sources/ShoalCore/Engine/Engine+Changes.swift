@@ -7,6 +7,7 @@ extension Engine {
       dissemination.follow(change, in: &context)
       detector.follow(change, in: &context)
       metadata.follow(change, in: &context)
+      seeds.follow(change, in: &context)
       bury(change)
       followNames(change)
       noteOtherCluster(change)

@@ -6,6 +6,7 @@ extension Engine {
   package mutating func openChannel(to peer: NodeID, now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
+    guard context.streams.channelDial(to: peer) == nil else { return }
     guard isLivingPeer(peer), let endpoint = context.members.find(peer).flatMap({ context.members.endpoint($0) }),
       context.streams.count < context.settings.streamLimit
     else {
@@ -35,7 +36,7 @@ extension Engine {
 
   /// Hands an inbound connection for messages to the messenger. A peer that is not a living member is turned away, and
   /// tries again later.
-  mutating func channelAccepted(_ id: StreamID, peer: NodeID, hello: RawSpan) {
+  mutating func channelAccepted(_ id: StreamID, peer: NodeID, hello: RawSpan, via helper: NodeID? = nil) {
     guard isLivingPeer(peer) else {
       context.counters.channelsRefused += 1
       context.drop(id)
@@ -44,6 +45,48 @@ extension Engine {
     context.streams[id] = nil
     let start = context.outbox.bytes.count
     context.outbox.bytes.write(hello)
-    context.outbox.handovers.append(.accepted(id, peer, hello: start..<context.outbox.bytes.count, isClient: false))
+    context.outbox.handovers.append(
+      .accepted(id, peer, hello: start..<context.outbox.bytes.count, isClient: false, via: helper))
+  }
+
+  /// Reports a failed dial. If the member still answers probes, only TCP may be blocked, so a helper is worth a try.
+  mutating func channelFailed(to peer: NodeID, _ failure: StreamFailure) {
+    context.outbox.handovers.append(.failed(peer))
+    guard failure.mayBeFirewall, !suspects(peer), let index = context.members.find(peer),
+      let helper = context.drawHelper(for: index)
+    else { return }
+    context.outbox.handovers.append(.detour(peer, via: helper))
+  }
+
+  // MARK: Connections through helpers
+
+  package mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox) {
+    begin(at: now, &outbox)
+    defer { end(&outbox) }
+    switch request {
+    case .check(let peer):
+      guard context.phase == .admitted, context.members.livingCount >= 3, context.members.isLiving(peer),
+        let index = context.members.find(peer)
+      else { return }
+      detector.probeNow(index, in: &context)
+    case .dial(let peer, let helper):
+      if let direct = context.streams.channelDial(to: peer) { context.drop(direct) }
+      guard isLivingPeer(peer) else { return context.outbox.handovers.append(.failed(peer)) }
+      channelRelay.dial(peer, via: helper, in: &context)
+    case .report(let hasBrokenLink): channelRelay.note(hasBrokenLink: hasBrokenLink)
+    }
+  }
+
+  package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) { channelRelay.writable(id, isWritable) }
+
+  /// Number of connections that this member relays for others.
+  package var relayCount: Int { channelRelay.spliceCount }
+
+  /// Does the work for relayed connections that is due once a probe period.
+  mutating func watchRelays() {
+    channelRelay.tidy(in: &context)
+    // A new record would also refute this member's death, which must wait until its connection is stable.
+    guard !context.isIsolated, !context.isProvingLinks, !coordination.isSuspended else { return }
+    channelRelay.publishBrokenLink(in: &context)
   }
 }

@@ -76,7 +76,9 @@ extension Engine {
   ) {
     let cause: JoinFailure.Cause =
       if refusal == .unreachable, let endpoint { .notReached(endpoint) } else { .refused(refusal) }
-    context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: cause)))
+    if refusal.isFinal || !seeds.isFormerPeer(seed.endpoint) {
+      context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: cause)))
+    }
     guard !refusal.isFinal else { return stop(.refused(refusal)) }
     seeds.refused(id, seed: seed, peer: peer, refusal: refusal, in: &context)
     askNextSeed()
@@ -84,9 +86,9 @@ extension Engine {
 
   /// Asks the next seed after a connection has failed before admission.
   mutating func seedFailed(_ seed: DialledSeed, failure: StreamFailure) {
-    if context.phase == .joining {
+    if context.phase == .joining, !seeds.isFormerPeer(seed.endpoint) {
       context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: .stream(failure))))
-      seeds.fails(seed.endpoint, failure)
+      seeds.failed(seed, failure, in: &context)
     }
     askNextSeed()
   }

@@ -72,6 +72,7 @@ extension Engine {
     detector.stop()
     dissemination.stop()
     metadata.stop()
+    channelRelay.stop(in: &context)
     context.changes = Fifo()
     context.pings.removeAll()
     context.timers.removeAll()

@@ -36,18 +36,9 @@ extension Engine {
         if let index = context.members.find(sender) { dialRequested(header.sequence, by: index) }
         return
       }
+      if header.type == .relayed { return try takeRelayed(bytes, &reader, from: sender) }
       if header.type.isCoordination || header.type.isLease {
-        guard let index = context.members.find(sender), index != context.members.myIndex else {
-          context.counters.rejectedUnknownSender += 1
-          return
-        }
-        detector.heard(sender, in: &context)
-        if header.type.isLease {
-          try coordination.takeLease(header, &reader, from: index, in: &context)
-        } else {
-          coordination.take(header, from: index, in: &context)
-        }
-        return
+        return try takeCoordination(header, &reader, from: sender)
       }
       if header.type.isShort {
         if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
@@ -107,7 +98,7 @@ extension Engine {
     case .ping, .ack: return desk.heard(header, from: sender, in: &context)
     case .gossip, .nack, .pingRequest, .digest: return false
     case .tree, .treeAck, .entries, .coordinationQuery, .coordinationAnswer, .coordinationElection, .leaseRequest,
-      .leaseAnswer, .leaseRelease, .dialRequest:
+      .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
       context.counters.rejectedUnknownSender += 1
       return true
     }
@@ -147,7 +138,7 @@ extension Engine {
       detector.nacked(header.sequence, by: context.members.id(index), in: &context)
       return
     case .gossip, .tree, .treeAck, .digest, .entries, .coordinationQuery, .coordinationAnswer, .coordinationElection,
-      .leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest:
+      .leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
       return
     case .ack: break
     }

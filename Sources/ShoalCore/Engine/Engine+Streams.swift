@@ -24,6 +24,7 @@ extension Engine {
       if let path { context.streams.note(path, of: id) }
       return
     }
+    if channelRelay.opened(id, in: &context) { return }
     reversals.remove(peer)
     dialled(id, peer: peer)
   }
@@ -63,12 +64,16 @@ extension Engine {
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
-    guard let role = context.streams[id] else { return }
+    guard !channelRelay.received(frame, on: id, in: &context), let role = context.streams[id] else { return }
     do throws(WireError) {
       var reader = ByteReader(frame)
       let header = try FrameHeader(from: &reader)
       if case .channel = header, case .accepted(let peer) = role {
         channelAccepted(id, peer: peer, hello: frame)
+        return
+      }
+      if case .relayed(let origin) = header, case .accepted(let helper) = role, isLivingPeer(helper) {
+        channelAccepted(id, peer: origin, hello: frame.extracting(last: reader.remaining), via: helper)
         return
       }
       if case .channel = header, case .client(let peer) = role {
@@ -105,13 +110,16 @@ extension Engine {
     }
   }
 
+  /// Whether a connection is being made in order to probe a member.
+  package func isProbing(on id: StreamID) -> Bool { if case .probing = context.streams[id] { true } else { false } }
+
   /// Handles the end of a stream, or a failed attempt to connect.
   package mutating func streamClosed(
     _ id: StreamID, failure: StreamFailure, now: Now, into outbox: inout Outbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
-    guard let role = context.streams[id] else { return }
+    guard !channelRelay.closed(id, in: &context), let role = context.streams[id] else { return }
     // This member could not connect to the other one. Ask that one to connect to this member instead.
     if role.isReversible, failure.mayBeFirewall, requestDial(for: id) {
       context.timers.set(.stream, key: id.raw, at: context.now + Self.dialRequestPatience)
@@ -140,6 +148,7 @@ extension Engine {
     case (.check, .asking(_, let peer)): try seeds.checkAnnounced(by: peer, reader: &reader, in: &context)
     case (.reversed(let request), .accepted(let peer)):
       reversed(request, on: id, by: peer)
+    case (.relay(let target), .accepted(let peer)): channelRelay.serve(id, of: peer, to: target, in: &context)
     case (.admitted, .asking(_, let peer)): try seedAdmitted(id, peer: peer, reader: &reader)
     case (.refused(let refusal), .asking(let seed, let peer)):
       let endpoint = try reader.nextEndpoint()
@@ -227,7 +236,7 @@ extension Engine {
     case .probing: detector.probeStreamClosed(id, failure: failure, in: &context)
     case .dialingMetadata(let owner, _), .pullingMetadata(let owner, _):
       metadata.pullFailed(owner, on: id, in: &context)
-    case .dialingChannel(let peer): context.outbox.handovers.append(.failed(peer))
+    case .dialingChannel(let peer): channelFailed(to: peer, failure)
     case .tunnel: context.tunnels.remove(id)
     case .overtaken(let peer):
       if failure.mayBeFirewall, reversals[peer] != nil, let index = context.members.find(peer) {

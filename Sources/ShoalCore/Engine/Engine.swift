@@ -23,6 +23,7 @@ package struct Engine: ~Copyable {
   var seeds: SeedSearch
   /// Admits newcomers, and limits how many join through this member at once.
   var desk = AdmissionDesk()
+  var channelRelay = ChannelRelay()
   /// Clients (processes that are no members) with a session on this member. Never iterated, since the order differs
   /// from run to run.
   var clients: Set<NodeID> = []
@@ -97,10 +98,10 @@ package struct Engine: ~Copyable {
     defer { end(&outbox) }
     let me = context.members.me
     switch command {
-    case .join(let addresses):
+    case .join(let addresses, let formerPeers):
       guard context.phase == .idle else { return }
       context.phase = .joining
-      seeds.begin(through: addresses)
+      seeds.begin(through: addresses, formerPeers: formerPeers)
       if seeds.search(in: &context) { foundCluster() }
     case .announceLeave: coordination.change(flags: me.flags.union(.leaving), in: &context)
     case .leave: leave()
@@ -157,7 +158,9 @@ package struct Engine: ~Copyable {
     detector.watchIsolation(in: &context)
     followChanges()
     watchAddress()
-    coordination.watchVacancy(in: &context)
+    watchVoters()
+    watchRelays()
+    followChanges()
     context.members.expireNewcomers(now: context.now)
     if context.isComparing { antiEntropy.healByTurns(in: &context) }
     if seeds.searchIfDue(in: &context) { foundCluster() }

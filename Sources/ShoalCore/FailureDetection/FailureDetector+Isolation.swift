@@ -17,6 +17,10 @@ extension FailureDetector {
   /// Checks once in each probe period whether this member has heard any other one lately. If not, it considers itself
   /// cut off.
   mutating func watchIsolation(in context: inout Context) {
+    if context.members.livingCount < 3 { answeredAt = context.now }
+    if context.now.since(answeredAt) > 3 * context.settings.probeInterval {
+      damping.gap(at: context.now, isIsolated: false)
+    }
     guard context.uses(.isolation), context.members.livingCount >= 3 else {
       if context.isIsolated, context.members.livingCount < 3 {
         context.isIsolated = false
@@ -51,13 +55,17 @@ extension FailureDetector {
   // MARK: Members with broken links
 
   /// Remembers whether a member answers directly, or only through helpers or over TCP. This shows whether the member or
-  /// the network to it is at fault.
+  /// the network to it is at fault. The messenger is told of a helper that can relay.
   mutating func noteReached(_ id: NodeID, directly: Bool, via helper: NodeID?, in context: inout Context) {
     if directly {
       detours.remove(id)
     } else {
       context.counters.detoursTaken += 1
       detours.note(id, via: helper == id ? nil : helper, wallMilliseconds: context.time.wallMilliseconds)
+      guard let helper, let target = context.members.find(id), let via = context.members.find(helper),
+        context.mayRelay(to: target, via: via)
+      else { return }
+      context.outbox.handovers.append(.detour(id, via: helper))
     }
   }
 }

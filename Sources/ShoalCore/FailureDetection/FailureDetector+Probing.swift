@@ -22,6 +22,14 @@ extension FailureDetector {
     startProbe(target, for: .periodic, in: &context)
   }
 
+  /// Probes a member out of turn, because it does not answer something else. Does nothing while the member is being
+  /// probed or suspected, or when there were many such probes lately.
+  mutating func probeNow(_ target: SlotIndex, in context: inout Context) {
+    let id = context.members.id(target)
+    guard !probes.isProbing(id), suspicions[id] == nil, extraProbes.take(at: context.now) else { return }
+    startProbe(target, for: .secondOpinion, in: &context)
+  }
+
   /// Returns the member that this one must probe in this period. All members compute this from the same ring of
   /// members. Nil while this member is not on the ring.
   private mutating func alignedTarget(myself: SlotIndex, in context: inout Context) -> SlotIndex? {
@@ -139,6 +147,13 @@ extension FailureDetector {
   }
 
   private mutating func askHelpers(_ position: Int, _ target: SlotIndex, in context: inout Context) {
+    // The helper that reached the target last time may be the only member that can.
+    if let id = detours[probes[position].target]?.helper, context.settings.indirectProbeCount > 1,
+      !probes[position].excluded.contains(id), context.members.isLiving(id), let helper = context.members.find(id)
+    {
+      probes[position].addHelper(id)
+      ask(helper, for: position, in: &context)
+    }
     // Draw more random members than helpers are wanted, because a draw may repeat or hit the target.
     for _ in 0..<4 * context.settings.indirectProbeCount
     where probes[position].helpers.count < context.settings.indirectProbeCount {
@@ -168,6 +183,7 @@ extension FailureDetector {
 
   /// Records the nack of a helper: like this member, it got no answer from the probed member.
   mutating func nacked(_ sequence: UInt32, by helper: NodeID, in context: inout Context) {
+    answeredAt = context.now
     guard let position = probes.position(answering: sequence), probes[position].nacked(by: helper) else { return }
     context.counters.nacksReceived += 1
     _ = concludeIfDecided(position, in: &context)
@@ -205,6 +221,7 @@ extension FailureDetector {
   /// Ends the probes of a member that has answered. If this member suspects that member, and has not told the cluster
   /// yet, the suspicion ends as well.
   mutating func answered(_ subject: NodeID, in context: inout Context) {
+    answeredAt = context.now
     endProbes(of: subject, in: &context)
     clearSuspicion(of: subject, in: &context)
   }
@@ -247,7 +264,7 @@ extension FailureDetector {
     case .periodic:
       context.counters.probesFailed += 1
       health.apply(probe.healthPenalty)
-      if probe.nackCount == 0 { damping.gap(at: context.now, isIsolated: context.isIsolated) }
+      if probe.nackCount == 0, context.isProvingLinks { damping.gap(at: context.now, isIsolated: context.isIsolated) }
       // If the helpers have not answered either, this member's own connection is probably broken. Ask other helpers
       // before accusing the target.
       if context.uses(.adaptiveTimeout), probe.nackCount == 0, !probe.helpers.isEmpty, probe.stream.isSilent {

@@ -40,6 +40,13 @@ extension FailureDetector {
     context.publish(me.with(incarnation: max(me.incarnation, incarnation) + raise, reign: reign))
   }
 
+  /// Refutes this member's death without showing a stable connection first, because the quorum needs its vote.
+  mutating func comeBackAtOnce(endsReign: Bool, in context: inout Context) {
+    guard context.isProvingLinks, let incarnation = context.pendingReturn.take() else { return }
+    damping.returned(at: context.now)
+    refute(accused: incarnation, endsReign: endsReign, in: &context)
+  }
+
   /// Tries to refute this member's death, because its connection may have been stable for long enough now.
   mutating func comeBack(endsReign: Bool, in context: inout Context) {
     guard let incarnation = context.pendingReturn else { return }

@@ -19,6 +19,8 @@ package enum Notice: Sendable, Equatable {
   /// The member that should coordinate has not done so for several probe periods, for example because voters are
   /// missing.
   case noCoordinator
+  /// This node lets another member coordinate, since it reaches most voters only through helpers.
+  case steppedAside
   /// Two clusters that did not know each other have become one. `ours` and `theirs` are their coordinators.
   case clustersMet(ours: String, theirs: Member)
   /// Most members were started with other rules of coordination: with another policy, quorum or lease.

@@ -51,6 +51,8 @@ package struct Outbox {
   var hasMessageFrames = false
   /// Members to which the engine must open connections for messages.
   package var dials: [NodeID] = []
+  /// What the messenger asks of the engine about the ways to members.
+  var routeRequests: [RouteRequest] = []
   /// Number of `events`, `handovers` and `messages` that the other parts of the node have handled.
   private var followed = (events: 0, handovers: 0, messages: 0)
 
@@ -77,7 +79,9 @@ package struct Outbox {
   // MARK: Events between the parts of a node
 
   /// Whether one part of the node has put events here that another part has yet to handle.
-  package var hasNews: Bool { hasNewsOfEngine || followed.messages < messages.count || !dials.isEmpty }
+  package var hasNews: Bool {
+    hasNewsOfEngine || followed.messages < messages.count || !dials.isEmpty || !routeRequests.isEmpty
+  }
   var hasNewsOfEngine: Bool { followed.events < events.count || followed.handovers < handovers.count }
 
   mutating func nextEvent() -> Event? {
@@ -183,14 +187,25 @@ package struct ComponentMemory: Sendable {
 ///
 /// The messenger handles this after the events in the same outbox, so that it knows the members first.
 package enum StreamHandover: Sendable, Equatable {
-  /// The connection that `openChannel` has dialled is ready.
-  case opened(StreamID, NodeID)
+  /// The connection that `openChannel` has dialled is ready. `via` is the helper that relays it.
+  case opened(StreamID, NodeID, via: NodeID? = nil)
   /// The connection that `openChannel` has dialled failed.
   case failed(NodeID)
   /// A member, or a client, has connected for messages; its first frame is `bytes[hello]`.
-  case accepted(StreamID, NodeID, hello: Range<Int>, isClient: Bool)
+  case accepted(StreamID, NodeID, hello: Range<Int>, isClient: Bool, via: NodeID? = nil)
+  /// A helper reaches a member that this one does not, or is worth a try.
+  case detour(NodeID, via: NodeID)
   /// For clients: the dialled member refuses this client.
   case refused(NodeID, Refusal)
   /// For clients: a member is gone or out of reach, and is forgotten.
   case gone(NodeID)
+}
+
+/// What the messenger asks of the membership engine, or tells it, about the ways to members.
+package enum RouteRequest: Sendable, Equatable {
+  /// Probe a silent member. `StreamHandover.detour` follows if it answers only through a helper.
+  case check(NodeID)
+  /// Connect to a member through a helper.
+  case dial(NodeID, via: NodeID)
+  case report(hasBrokenLink: Bool)
 }

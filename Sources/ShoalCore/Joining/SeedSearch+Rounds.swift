@@ -18,7 +18,28 @@ extension SeedSearch {
         context.outbox.streamActions.append(.resolve(id, host: host, port: port))
       }
     }
+    for endpoint in formerPeers where context.phase == .joining && endpoint != context.members.me.endpoint {
+      guard isFormerPeer(endpoint) else { continue }
+      dial(DialledSeed(address: endpoint.description, endpoint: endpoint), expected: .unknown, in: &context)
+    }
     return endRound(in: &context)
+  }
+
+  /// Looks for a seed soon after its member has died or left.
+  mutating func follow(_ change: MemberChange, in context: inout Context) {
+    guard change.kind == .died || change.kind == .left, change.wasLiving, context.phase == .admitted,
+      let endpoint = context.members.endpoint(change.index), found.contains(endpoint)
+    else { return }
+    eagerUntil = context.now + Self.eagerTime
+    let wait = eagerWait(in: &context)
+    if nextRound.map({ context.now + wait < $0 }) ?? false { planRound(in: wait, isWoken: true, &context) }
+  }
+
+  /// The wait between two looks for a departed seed: up to a second, and longer in large clusters, so that all members
+  /// together dial it about ten times a second at most.
+  private func eagerWait(in context: inout Context) -> Nanoseconds {
+    let longest = max(Nanoseconds.seconds(1), UInt64(context.members.livingCount) * .milliseconds(125))
+    return longest / 2 + context.random.jitter(longest / 2)
   }
 
   /// Begins the next round of the search if it is due. A member checks this in its probe period, so that no timer needs
@@ -93,7 +114,11 @@ extension SeedSearch {
       guard !addresses.isEmpty else { return false }
       // Wait until the connections of this round have ended.
       let wait = max(nextWait(now: context.now, random: &context.random), context.settings.joinTimeout)
-      planRound(in: wait, isWoken: wait < context.settings.probeInterval, &context)
+      if context.now < eagerUntil, context.streams.isDiallingSeed || found.isEmpty && selves == 0 {
+        planRound(in: min(wait, eagerWait(in: &context)), isWoken: true, &context)
+      } else {
+        planRound(in: wait, isWoken: wait < context.settings.probeInterval, &context)
+      }
     case .idle, .leaving, .stopped: break
     }
     return false
@@ -125,9 +150,9 @@ extension SeedSearch {
   /// Asks a connected seed for admission, or keeps it in reserve while another one is being asked.
   mutating func opened(_ id: StreamID, seed: DialledSeed, peer: NodeID, in context: inout Context) -> Bool {
     guard peer != context.members.me.id else {
-      // The seed's address belongs to this process itself, for example as a loopback address.
-      findsItself(at: seed.endpoint)
+      // The seed's address belongs to this process itself, or to a load balancer with this process behind it.
       context.drop(id)
+      if !isFormerPeer(seed.endpoint) { dialAgain(seed, in: &context) }
       return endRound(in: &context)
     }
     if context.phase != .joining {
@@ -138,6 +163,22 @@ extension SeedSearch {
       ask(id, seed: seed, peer: peer, in: &context)
     }
     return false
+  }
+
+  /// Dials an address again that has led to this process, or takes it for this process's own after enough attempts.
+  private mutating func dialAgain(_ seed: DialledSeed, isSlow: Bool = false, in context: inout Context) {
+    if context.phase == .joining, balancers.wantsAnotherAttempt(at: seed.endpoint, isSlow: isSlow) {
+      dial(seed, expected: .unknown, in: &context)
+    } else {
+      findsItself(at: seed.endpoint)
+    }
+  }
+
+  /// Handles a connection to a seed that has failed before admission.
+  mutating func failed(_ seed: DialledSeed, _ failure: StreamFailure, in context: inout Context) {
+    guard balancers.contains(seed.endpoint), failure.mayBeFirewall || failure == .closedByPeer || failure == .reset
+    else { return fails(seed.endpoint, failure) }
+    dialAgain(seed, isSlow: failure == .timedOut || failure == .unreachable, in: &context)
   }
 
   private mutating func ask(_ id: StreamID, seed: DialledSeed, peer: NodeID, in context: inout Context) {
@@ -158,7 +199,12 @@ extension SeedSearch {
     _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, in context: inout Context
   ) {
     context.drop(id)
-    if refusal == .notAdmitted { isSearching(seed.endpoint, defers: context.members.me.id < peer) }
+    let defers = refusal == .notAdmitted && context.members.me.id < peer
+    if balancers.contains(seed.endpoint) {
+      guard !defers else { return dialAgain(seed, in: &context) }
+      balancers.restart(at: seed.endpoint)
+    }
+    if refusal == .notAdmitted { isSearching(seed.endpoint, defers: defers) }
   }
 
   /// Asks the next seed for admission: a member that a redirect named, or a seed that is connected already.

@@ -1,6 +1,11 @@
 /// The search for a seed that admits this process, and later for seeds that are not among the members.
 struct SeedSearch {
   private(set) var addresses: [SeedAddress] = []
+  /// Addresses of members that this process knew before its restart.
+  private(set) var formerPeers: [Endpoint] = []
+  var balancers = Balancers()
+  /// Until when a seed that has died or left is looked for about once a second.
+  var eagerUntil = Instant.zero
   /// How often this process has asked a seed for admission. The number is also the incarnation in its request, so that
   /// a new admission outranks an earlier one whose answer was lost.
   private(set) var asked: UInt64 = 0
@@ -59,6 +64,8 @@ struct SeedSearch {
   /// How long rounds of the search stay frequent while seeds' names do not resolve. Name servers usually remember for
   /// half a minute that a name does not exist.
   private static let namePatience = Nanoseconds.seconds(60)
+  /// How long a seed that has died or left is looked for about once a second. Its next process may have no seeds itself.
+  static let eagerTime = Nanoseconds.seconds(120)
   /// Limit for the number of redirects that are followed in one round of the search. After that, the newcomer waits for
   /// the next round.
   static let redirectLimit = 16
@@ -76,7 +83,12 @@ struct SeedSearch {
   }
 
   /// Sets the seeds through which this process searches for a cluster.
-  mutating func begin(through addresses: [SeedAddress]) { self.addresses = addresses }
+  mutating func begin(through addresses: [SeedAddress], formerPeers: [Endpoint] = []) {
+    (self.addresses, self.formerPeers) = (addresses, Array(formerPeers.prefix(Self.dialLimit)))
+  }
+
+  /// Whether an address is only that of a former peer, so that its failure says nothing about the seeds.
+  func isFormerPeer(_ endpoint: Endpoint) -> Bool { formerPeers.contains(endpoint) && !found.contains(endpoint) }
 
   // MARK: Rounds of the search for seeds
 

@@ -153,6 +153,17 @@ struct MemberTable: ~Copyable {
     return nil
   }
 
+  /// The dead member with this hash of its name that was admitted last.
+  func deadHolder(ofName hash: UInt64) -> SlotIndex? {
+    var found: SlotIndex?
+    var walk = names.walk(hash)
+    while let index = names.next(&walk) {
+      guard record(index).nameHash == hash, status(index) == .dead else { continue }
+      if found.map({ record($0).seniority < record(index).seniority }) ?? true { found = index }
+    }
+    return found
+  }
+
   /// Whether a living or dead member has this name. Members that have left are not found by their names.
   private func isHeld(name hash: UInt64) -> Bool {
     var walk = names.walk(hash)

@@ -31,7 +31,7 @@ enum NewsSource {
     case .gossip: self = .gossip
     case .entries: self = .repair
     case .ping, .ack, .pingRequest, .nack, .treeAck, .digest, .coordinationQuery, .coordinationAnswer,
-      .coordinationElection, .leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest:
+      .coordinationElection, .leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
       self = .piggyback
     }
   }

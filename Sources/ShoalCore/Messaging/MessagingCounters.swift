@@ -12,6 +12,7 @@ package struct MessagingCounters: Sendable, Equatable {
   package var duplicateChunks: UInt64 = 0
   package var channelsDialled: UInt64 = 0
   package var channelsOpened: UInt64 = 0
+  package var channelsRelayed: UInt64 = 0
   package var channelsFailed: UInt64 = 0
   package var channelsIdle: UInt64 = 0
   package var pingsSent: UInt64 = 0
@@ -34,7 +35,8 @@ package struct MessagingCounters: Sendable, Equatable {
       ("message_bytes_received", payloadBytesReceived), ("channel_frames_written", framesWritten),
       ("channel_acknowledgements_written", acknowledgementsWritten), ("channel_duplicate_chunks", duplicateChunks),
       ("channels_dialled", channelsDialled), ("channels_opened", channelsOpened), ("channels_failed", channelsFailed),
-      ("channels_idle", channelsIdle), ("channel_pings_sent", pingsSent), ("sessions_broken", sessionsBroken),
+      ("channels_relayed", channelsRelayed), ("channels_idle", channelsIdle), ("channel_pings_sent", pingsSent),
+      ("sessions_broken", sessionsBroken),
     ] + ChannelFault.allCases.map { ("channel_fault_\($0.counterName)", self[$0]) }
   }
 }

@@ -7,16 +7,21 @@
 /// ```
 extension Messenger {
   /// Handles a connection that this node has dialled. The peer has been authenticated.
-  package mutating func opened(_ stream: StreamID, peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  ///
+  /// - Parameter helper: the member that relays the connection; nil for a direct one, which replaces a relayed one.
+  package mutating func opened(
+    _ stream: StreamID, peer: NodeID, via helper: NodeID? = nil, now: Instant, into outbox: inout Outbox
+  ) {
     let slot = place(of: peer)
     guard let session = sessions[slot] else { return }
     sessions[slot]?.isDialling = false
+    if helper == nil, session.connection?.helper != nil, !session.isGone { disconnect(slot, fault: nil, into: &outbox) }
     // The stream is not needed any more: the peer is gone, or a connection that the peer has dialled is in use.
     guard !isStopped, !session.isGone, session.connection == nil else {
       outbox.close(stream, fault: session.connection == nil ? nil : .duplicate)
       return
     }
-    sessions[slot]?.connection = Session.Connection(stream: stream, isOurs: true, now: now)
+    sessions[slot]?.connection = Session.Connection(stream: stream, isOurs: true, via: helper, now: now)
     slotByStream[stream] = slot
     sayHello(slot, isAnswer: false, into: &outbox)
     mark(slot)
@@ -34,7 +39,8 @@ extension Messenger {
   ///
   /// - Parameter isClient: whether the peer is a client, which cannot be dialled.
   package mutating func accepted(
-    _ stream: StreamID, peer: NodeID, hello frame: RawSpan, isClient: Bool = false, now: Instant,
+    _ stream: StreamID, peer: NodeID, hello frame: RawSpan, isClient: Bool = false, via helper: NodeID? = nil,
+    now: Instant,
     into outbox: inout Outbox
   ) {
     let hello: ChannelHello
@@ -60,10 +66,10 @@ extension Messenger {
       return
     }
     switch session.verdict(on: hello, from: peer, at: identity) {
-    case .take: take(stream, hello: hello, slot: slot, now: now, into: &outbox)
+    case .take: take(stream, hello: hello, via: helper, slot: slot, now: now, into: &outbox)
     case .park:
       if let older = session.standby { forget(older.stream, fault: .duplicate, into: &outbox) }
-      sessions[slot]?.standby = (stream, hello)
+      sessions[slot]?.standby = (stream, hello, helper)
       slotByStream[stream] = slot
     case .refuse: refuse(stream, .duplicate, into: &outbox)
     }
@@ -96,7 +102,7 @@ extension Messenger {
 
   /// Accepts a connection that the peer has dialled, and answers its hello.
   private mutating func take(
-    _ stream: StreamID, hello: ChannelHello, slot: Int, now: Instant, into outbox: inout Outbox
+    _ stream: StreamID, hello: ChannelHello, via helper: NodeID?, slot: Int, now: Instant, into outbox: inout Outbox
   ) {
     if let standby = sessions[slot]?.standby, standby.stream == stream {
       sessions[slot]?.standby = nil
@@ -110,7 +116,7 @@ extension Messenger {
       end(slot, .endedByPeer, now: now, into: &outbox)
       return
     }
-    sessions[slot]?.connection = Session.Connection(stream: stream, isOurs: false, now: now)
+    sessions[slot]?.connection = Session.Connection(stream: stream, isOurs: false, via: helper, now: now)
     slotByStream[stream] = slot
     let known = sessions[slot]?.connections ?? 0
     sessions[slot]?.connections = max(known, hello.connection) &+ 1
@@ -193,10 +199,19 @@ extension Messenger {
     openConnections += 1
     counters.channelsOpened += 1
     mark(slot)
-    guard settings.offersCompression, let stream = sessions[slot]?.connection?.stream else { return }
+    guard let session = sessions[slot], let connection = session.connection else { return }
+    let flightLimit = connection.helper == nil ? .max : SessionRoute.flightLimit
+    for lane in MessageLane.allCases { session.sending[lane].flightLimit = flightLimit }
+    guard connection.helper == nil else {
+      // Compression is not offered: the helper, which expands each frame, may not be able to.
+      counters.channelsRelayed += 1
+      return session.route.relayed(now: connection.since)
+    }
+    resetRoute(of: session, into: &outbox)
+    guard settings.offersCompression else { return }
     let start = outbox.bytes.count
     outbox.bytes += CompressedFrame.offer
-    outbox.streamActions.append(.write(stream, start..<outbox.bytes.count))
+    outbox.streamActions.append(.write(connection.stream, start..<outbox.bytes.count))
   }
 
   // MARK: Lost connections, and dialling again
@@ -209,7 +224,11 @@ extension Messenger {
     session.isDialling = true
     session.redialAt = nil
     counters.channelsDialled += 1
-    outbox.dials.append(session.peer)
+    if let helper = session.route.takeHelper() {
+      outbox.routeRequests.append(.dial(session.peer, via: helper))
+    } else {
+      outbox.dials.append(session.peer)
+    }
   }
 
   /// Handles a lost connection or a failed dial. Uses the connection that the peer has dialled meanwhile, if there is
@@ -220,7 +239,7 @@ extension Messenger {
     // Only the client can dial. It does so even without messages of its own, because the member may have some for it.
     if isClient, let session = sessions[slot], session.isEstablished { session.owesGreeting = true }
     if let standby = sessions[slot]?.standby {
-      take(standby.stream, hello: standby.hello, slot: slot, now: now, into: &outbox)
+      take(standby.stream, hello: standby.hello, via: standby.helper, slot: slot, now: now, into: &outbox)
     } else if let attempts = sessions[slot]?.attempts {
       let doubled = settings.redialInterval << min(attempts, 20)
       let wait = min(doubled, settings.redialLimit)
@@ -283,11 +302,20 @@ extension Session {
   /// When both sides dial at once, both keep the connection that the lower NodeID has dialled. An old connection number
   /// in the peer's hello reveals this case.
   func verdict(on hello: ChannelHello, from peer: NodeID, at identity: NodeID) -> Verdict {
+    guard !isOutdated(hello) else { return .refuse }
     guard let connection else { return isDialling && identity < peer ? .park : .take }
     // The peer dials one connection at a time, so it has given up its previous connection.
     guard connection.isOurs else { return .take }
     guard connection.isOpen else { return identity < peer ? .park : .take }
     if hello.connection >= connections { return .take }
     return identity < peer ? .refuse : .take
+  }
+
+  /// Whether a hello was delayed, and the peer has acknowledged more on a later connection since.
+  private func isOutdated(_ hello: ChannelHello) -> Bool {
+    guard hello.generation <= generation, hello.connection < connections else { return false }
+    return MessageLane.allCases.contains {
+      sending[$0].isAcknowledged(from: hello.generation == generation ? hello[$0].expected : 0)
+    }
   }
 }

@@ -17,6 +17,7 @@ extension Messenger {
     session.connection?.lastHeard = now
     session.connection?.pingedAt = nil
     session.waitsSince = nil
+    session.route.heard()
     if session.isSilent {
       session.isSilent = false
       outbox.messages.append(.silenceEnded(session.peer))
@@ -281,6 +282,7 @@ extension Messenger {
       session.isSilent = true
       outbox.messages.append(.silent(session.peer))
     }
+    advanceRoute(of: session, now: now, into: &outbox)
     guard let connection = session.connection else {
       if let due = session.absenceDeadline(settings), due <= now { clientGone(session.peer, now: now, into: &outbox) }
       return

@@ -12,6 +12,8 @@
 /// - **Connections** are made when messages wait. While the peer is a member, a lost connection is made again after a
 ///   growing wait. Unacknowledged messages are sent again on it, and the receiver drops duplicates. When both sides
 ///   dial at once, they keep the connection that the lower NodeID dialled.
+/// - **Broken links**: a session whose peer answers only through a third member moves to a connection through that
+///   member, and back when the link works again.
 /// - **Ends**: when the peer dies or leaves, its session ends. Messages that were never written whole end as
 ///   `notDelivered`, the others as `unknown`. The next session has a higher number (generation), which the first frame
 ///   of the next connection tells the peer. The peer then ends the old session too.
@@ -22,7 +24,7 @@
 /// - **Getters** read: `nextDeadline`, `counters`, and what is occupied, to compare with the bounds.
 /// - **Perform**: `send`, `consumed`.
 /// - **Receive**: `opened`, `accepted`, `received`, `closed`, `dialFailed`, `writable`, `peerGone`, `peerLeft`,
-///   `peerReturned`, `peerForgotten`, `peerRefused`, `clientGone`.
+///   `peerReturned`, `peerForgotten`, `peerRefused`, `clientGone`, `detourFound`.
 /// - **Advance**: `advance(to:)` when `nextDeadline` is reached.
 /// - **Flush** after any number of these calls: only then is anything written or dialled, so that many small messages
 ///   share a frame.
@@ -305,6 +307,7 @@ package struct Messenger: ~Copyable {
       outbox.messages.append(.silenceEnded(session.peer))
     }
     sessions[slot]?.neighbour = nil
+    resetRoute(of: session, into: &outbox)
     if wasUsed, plantedBug != .keepsGeneration { sessions[slot]?.generation = session.generation &+ 1 }
     disconnect(slot, fault: nil, into: &outbox)
     mark(slot)

@@ -31,6 +31,8 @@ struct SendLane {
   /// Bytes that the peer accepts beyond the chunks that it has acknowledged. `inFlight` of them were sent already.
   private var window = 0
   private var inFlight = 0
+  /// Most bytes that may be under way on the present connection, whatever the peer accepts.
+  var flightLimit = Int.max
   /// Bytes of all messages in this lane that the peer has not acknowledged, including overhead.
   private(set) var cost = 0
   /// Bytes that this lane may still send before it is another lane's turn.
@@ -40,6 +42,9 @@ struct SendLane {
 
   var isEmpty: Bool { queue.isEmpty }
   var isUnacknowledged: Bool { next > acked }
+
+  /// Whether the peer has acknowledged chunks from this number on.
+  func isAcknowledged(from sequence: UInt64) -> Bool { sequence < acked }
 
   mutating func append(_ message: Message, isPressing: Bool) {
     let entry = Entry(message: message, first: end, isPressing: isPressing)
@@ -55,7 +60,7 @@ struct SendLane {
   var nextCost: Int? {
     guard next < end, let entry = queue[cursor] else { return nil }
     let cost = entry.chunkCost(next)
-    return inFlight + cost <= window ? cost : nil
+    return inFlight + cost <= min(window, flightLimit) ? cost : nil
   }
 
   mutating func writeNext(into bytes: inout [UInt8]) {

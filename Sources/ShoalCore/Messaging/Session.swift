@@ -41,7 +41,8 @@ final class Session {
   /// Whether this node is dialling the peer.
   var isDialling = false
   /// Connection that the peer has made. It is used only if this node's own dial fails.
-  var standby: (stream: StreamID, hello: ChannelHello)?
+  var standby: (stream: StreamID, hello: ChannelHello, helper: NodeID?)?
+  var route = SessionRoute()
   /// Number of the last connection that both sides have agreed on. An older number in the peer's hello reveals that
   /// both sides have dialled at once.
   var connections: UInt64 = 0
@@ -59,6 +60,8 @@ final class Session {
     let stream: StreamID
     /// Whether this node has dialled the connection.
     let isOurs: Bool
+    /// The member that relays the connection; nil for a direct one.
+    let helper: NodeID?
     /// Whether both sides have sent their hello, so that messages may follow.
     var isOpen = false
     var isWritable = true
@@ -74,9 +77,10 @@ final class Session {
     var acknowledgeBy: Instant?
     var acknowledgesNow = false
 
-    init(stream: StreamID, isOurs: Bool, now: Instant) {
+    init(stream: StreamID, isOurs: Bool, via helper: NodeID?, now: Instant) {
       self.stream = stream
       self.isOurs = isOurs
+      self.helper = helper
       since = now
       lastHeard = now
       lastUsed = now
@@ -123,7 +127,9 @@ final class Session {
 
   /// When the session next has to act, such as to ping or to dial; nil for never.
   func deadline(_ settings: MessagingSettings) -> Instant? {
-    .earlier(.earlier(connectionDeadline(settings), silenceDeadline(settings)), farewellEndsAt)
+    .earlier(
+      .earlier(.earlier(connectionDeadline(settings), silenceDeadline(settings)), farewellEndsAt),
+      .earlier(route.checkDeadline(waitsSince: waitsSince), route.trialAt))
   }
 
   /// When a peer that this node waits for counts as silent.

@@ -77,7 +77,10 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   }
 
   /// Notes whether a connection takes more data at the moment. Called after each write of messages.
-  package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) { messenger.writable(id, isWritable) }
+  package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) {
+    messenger.writable(id, isWritable)
+    engine.streamWritable(id, isWritable)
+  }
 
   // MARK: Commands of the application
 
@@ -164,6 +167,9 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
       carryOutBroadcasts(now: now, into: &outbox)
       sendForComponents(now: now, into: &outbox)
       messenger.flush(now: now.monotonic, into: &outbox)
+      while !outbox.routeRequests.isEmpty {
+        engine.perform(outbox.routeRequests.removeFirst(), now: now, into: &outbox)
+      }
       let dials = outbox.dials
       guard !dials.isEmpty else { continue }
       outbox.dials.removeAll(keepingCapacity: true)
@@ -184,12 +190,15 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     }
     while let handover = outbox.nextHandover() {
       switch handover {
-      case .opened(let id, let peer): messenger.opened(id, peer: peer, now: instant, into: &outbox)
+      case .opened(let id, let peer, let helper):
+        messenger.opened(id, peer: peer, via: helper, now: instant, into: &outbox)
       case .failed(let peer): messenger.dialFailed(peer, now: instant, into: &outbox)
-      case .accepted(let id, let peer, let hello, let isClient):
+      case .accepted(let id, let peer, let hello, let isClient, let helper):
         // The peer's hello is copied, because the answer is written to the same buffer.
         let hello = Array(outbox.bytes[hello])
-        messenger.accepted(id, peer: peer, hello: hello.rawSpan, isClient: isClient, now: instant, into: &outbox)
+        messenger.accepted(
+          id, peer: peer, hello: hello.rawSpan, isClient: isClient, via: helper, now: instant, into: &outbox)
+      case .detour(let peer, let helper): messenger.detourFound(to: peer, via: helper, now: instant, into: &outbox)
       case .refused(let peer, _): messenger.peerRefused(peer, now: instant, into: &outbox)
       case .gone(let peer):
         messenger.peerGone(peer, now: instant, into: &outbox)

@@ -22,6 +22,8 @@ package protocol NodeEngine: ~Copyable {
   mutating func streamClosed(_ id: StreamID, failure: StreamFailure, now: Now, into outbox: inout Outbox)
   /// Connects to a member for messages. `Outbox.handovers` gets the result.
   mutating func openChannel(to peer: NodeID, now: Now, into outbox: inout Outbox)
+  mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox)
+  mutating func streamWritable(_ id: StreamID, _ isWritable: Bool)
   /// Handles the end of a client's session.
   mutating func clientGone(_ peer: NodeID)
 }
@@ -50,7 +52,7 @@ extension Engine: NodeEngine {
   }
 }
 
-/// A client takes no part in broadcasts, and has no clients of its own.
+/// A client takes no part in broadcasts, uses no helpers, and has no clients of its own.
 extension ClientEngine: NodeEngine {
   package func knows(_ id: NodeID) -> Bool { false }
   package func takesBroadcasts(from peer: NodeID) -> Bool { false }
@@ -59,6 +61,8 @@ extension ClientEngine: NodeEngine {
   package var seatHolders: SeatHolders? { nil }
   package var seatChanges: UInt32 { 0 }
   package mutating func clientGone(_ peer: NodeID) {}
+  package mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox) {}
+  package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) {}
 
   package mutating func advance(to now: Now, into outbox: inout Outbox) { advance(to: now.monotonic, into: &outbox) }
 

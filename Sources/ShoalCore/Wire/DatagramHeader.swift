@@ -25,6 +25,7 @@
 /// candidate ── leaseRelease ──▶ voter      I need your vote no longer
 ///
 /// one    ── dialRequest ─▶ other                           I cannot connect to you: connect to me
+/// one    ── relayed ─▶ helper ── relayed ─▶ other           a datagram about coordination, around a broken link
 /// ```
 package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
   case ping = 1
@@ -43,9 +44,10 @@ package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
   case leaseRelease = 14
   case coordinationElection = 15
   case dialRequest = 16
+  case relayed = 17
 
   /// Whether the header has only a type and a sequence number.
-  var isBare: Bool { isLease || self == .dialRequest }
+  var isBare: Bool { isLease || self == .dialRequest || self == .relayed }
 
   /// Whether the header leaves out the fingerprints (hashes of the sender's view). These datagrams are sent once for
   /// each member and update, so they must be short.
@@ -53,7 +55,7 @@ package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
     switch self {
     case .tree, .treeAck: true
     case .ping, .ack, .pingRequest, .nack, .gossip, .digest, .entries, .coordinationQuery, .coordinationAnswer,
-      .coordinationElection, .leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest:
+      .coordinationElection, .leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
       false
     }
   }
@@ -63,7 +65,7 @@ package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
     switch self {
     case .coordinationQuery, .coordinationAnswer, .coordinationElection: true
     case .ping, .ack, .pingRequest, .nack, .gossip, .tree, .treeAck, .digest, .entries, .leaseRequest, .leaseAnswer,
-      .leaseRelease, .dialRequest:
+      .leaseRelease, .dialRequest, .relayed:
       false
     }
   }
@@ -73,7 +75,7 @@ package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
     switch self {
     case .leaseRequest, .leaseAnswer, .leaseRelease: true
     case .ping, .ack, .pingRequest, .nack, .gossip, .tree, .treeAck, .digest, .entries, .coordinationQuery,
-      .coordinationAnswer, .coordinationElection, .dialRequest:
+      .coordinationAnswer, .coordinationElection, .dialRequest, .relayed:
       false
     }
   }
@@ -103,7 +105,8 @@ package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
 /// (8), and an epoch (8). So an answer is as long as its question.
 ///
 /// Datagrams about leases have the first 5 bytes, followed by a `LeaseRequest`, a `LeaseAnswer`, or in a `leaseRelease`
-/// the epoch (8). A `dialRequest` has only the first 5 bytes.
+/// the epoch (8). A `dialRequest` has only the first 5 bytes. A `relayed` datagram continues with the NodeIDs of its
+/// origin and its target, and then a whole datagram about coordination or a lease.
 package struct DatagramHeader: Equatable, Sendable, BitwiseCopyable {
   package static let byteCount = 18
 

@@ -25,6 +25,8 @@
 ///
 /// peer   ── datagram ─────▶ peer             no datagram gets through: they travel here, both ways
 /// dialler ── reversed ────▶ peer             you asked me to dial: go on as if you had
+/// dialler ── relay ───────▶ helper           connect me to this member; `channel` follows
+/// helper  ── relayed ─────▶ peer             the frames on this connection are those of another member
 /// ```
 ///
 /// | type | name | body, then fields |
@@ -48,6 +50,8 @@
 /// | 17 | check | field 1: the record of the member that checks |
 /// | 18 | datagram | the rest is one datagram, as it is before sealing |
 /// | 19 | reversed | the number of the `dialRequest` (4) |
+/// | 20 | relay | the member to connect to (16) |
+/// | 21 | relayed | the member that has asked (16), then its `channel` frame |
 package enum FrameType: UInt8, Sendable, CaseIterable {
   case hello = 1
   case admitted = 2
@@ -68,6 +72,8 @@ package enum FrameType: UInt8, Sendable, CaseIterable {
   case check = 17
   case datagram = 18
   case reversed = 19
+  case relay = 20
+  case relayed = 21
 }
 
 /// A frame's fixed part. The updates behind it are read one by one.
@@ -91,6 +97,8 @@ package enum FrameHeader: Equatable, Sendable {
   case check
   case datagram
   case reversed(request: UInt32)
+  case relay(to: NodeID)
+  case relayed(from: NodeID)
 
   package init(from reader: inout ByteReader) throws(WireError) {
     guard let type = FrameType(rawValue: try reader.readUInt8()) else { throw .unknownType }
@@ -116,6 +124,8 @@ package enum FrameHeader: Equatable, Sendable {
     case .check: self = .check
     case .datagram: self = .datagram
     case .reversed: self = .reversed(request: try reader.readUInt32())
+    case .relay: self = .relay(to: try reader.readNodeID())
+    case .relayed: self = .relayed(from: try reader.readNodeID())
     }
   }
 
@@ -170,6 +180,12 @@ package enum FrameHeader: Equatable, Sendable {
     case .reversed(let request):
       bytes.write(FrameType.reversed.rawValue)
       bytes.write(request)
+    case .relay(let target):
+      bytes.write(FrameType.relay.rawValue)
+      bytes.write(target)
+    case .relayed(let origin):
+      bytes.write(FrameType.relayed.rawValue)
+      bytes.write(origin)
     }
   }
 }

@@ -17,6 +17,8 @@ public struct MemberFlags: OptionSet, Sendable, Hashable, BitwiseCopyable {
   /// The member's processor has AES instructions, so connections to it may be sealed by AES-256-GCM. `Member.flags`
   /// leaves this flag out.
   static let takesAES = MemberFlags(rawValue: 1 << 4)
+  /// The member reaches some other member only through a helper. `Member.flags` leaves this flag out.
+  static let hasBrokenLink = MemberFlags(rawValue: 1 << 5)
 
   /// The flags that keep a member from coordinating.
   static let excluding: MemberFlags = [.notEligible, .draining, .abdicated]

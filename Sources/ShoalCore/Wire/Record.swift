@@ -206,6 +206,9 @@ extension Record {
     return found
   }
 
+  /// Whether the member runs a release before 0.4, which neither relays nor hands over its vote.
+  var predatesRelays: Bool { release?.hasPrefix("0.3.") ?? true }
+
   /// The release of Shoal that the member runs, such as `0.3.0`; nil for releases before 0.3.
   package var release: String? {
     var found: String?

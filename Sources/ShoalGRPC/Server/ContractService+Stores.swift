@@ -65,6 +65,12 @@
       return stream { writer in
         defer { watch.finish() }
         while let item = await watch.next() {
+          if case .stale(true) = item {
+            throw RPCError(
+              code: .unavailable,
+              message:
+                "The owners of some entries do not answer, so changes may be missing; call again, or at another agent.")
+          }
           // Heartbeats are not passed on: HTTP/2 has its own.
           if case .change(let change) = item { try await writer.write(Shoal_V1_EntryChange(change)) }
         }

@@ -14,6 +14,8 @@ public struct Campaign: Sendable {
   /// Whether all scenarios keep store entries on disk. Each scenario then runs only once, without the second run that
   /// checks that the same seed gives the same result.
   public let storesOnDisk: Bool
+  /// Whether the scenarios are `LastingScenario`s instead.
+  package var areFaultsLasting = false
 
   /// Plans a campaign of `count` scenarios.
   public init(
@@ -39,8 +41,7 @@ public struct Campaign: Sendable {
     let state = Mutex(Progress())
     DispatchQueue.concurrentPerform(iterations: min(jobs, max(1, count))) { _ in
       while let offset = take(state) {
-        let scenario = Scenario(seed: firstSeed &+ UInt64(offset), ticks: ticks, storesOnDisk: storesOnDisk)
-        let outcome = storesOnDisk ? scenario.check() : scenario.run()
+        let outcome = play(seed: firstSeed &+ UInt64(offset))
         state.withLock { state in
           state.report.add(outcome)
           if !progress(state.report) { state.isOver = true }
@@ -48,6 +49,12 @@ public struct Campaign: Sendable {
       }
     }
     return state.withLock(\.report)
+  }
+
+  private func play(seed: UInt64) -> ScenarioOutcome {
+    guard !areFaultsLasting else { return LastingScenario(seed: seed).check() }
+    let scenario = Scenario(seed: seed, ticks: ticks, storesOnDisk: storesOnDisk)
+    return storesOnDisk ? scenario.check() : scenario.run()
   }
 
   private func take(_ state: borrowing Mutex<Progress>) -> Int? {

@@ -36,6 +36,16 @@ struct LossLedger {
   /// Number of owners after which replicas may have no common history left; see `Lineage`.
   private static let ownerLimit = 16
 
+  /// Takes a map that may never come into force. If it has single copies, the next coordinator must assume that their
+  /// holders have acknowledged writes alone.
+  mutating func offer(_ map: PlacementMap) {
+    guard map.copies == 1, records.count == map.partitions.count else { return }
+    for (number, partition) in map.partitions.enumerated() where !partition.holders.isEmpty && !records[number].isSingle
+    {
+      records[number].replicas = partition.holders.map { ($0, map.names[$0] ?? "") }
+    }
+  }
+
   /// Takes the next partition map. Returns the partitions for which it reports a new loss.
   mutating func follow(_ map: PlacementMap, at now: Duration, hasWrites: (Int) -> Bool) -> [Int] {
     if records.count != map.partitions.count { records = map.partitions.map { _ in Record() } }

@@ -46,6 +46,8 @@ final class PlacementLedger: PlacementObserver {
     }
   }
 
+  func offer(_ map: PlacementMap) { state.withLock { $0.losses.offer(map) } }
+
   func publish(_ map: PlacementMap, moves: [MoveKey], at member: NodeID) -> Bool {
     state.withLock { state in
       if let latest = state.latest[member], map.version < latest {

@@ -56,7 +56,8 @@ extension World {
     faults.reignsByQuorum += 1
   }
 
-  /// Checks, under a quorum, that each coordinator has reached a majority of the voters within about a lease.
+  /// Checks, under a quorum, that each coordinator has reached a majority of the voters within about a lease, directly or
+  /// through one member.
   func checkMinorities() {
     guard configuration.coordination.quorum != .none else { return }
     // Time that a coordinator may go on without a majority: clocks may run slow, and votes that were on their way when
@@ -82,10 +83,12 @@ extension World {
 
   private func reachesMajority(_ node: VirtualNode) -> Bool {
     // A node that hears nothing still has its own vote. If it is the only voter, it may coordinate alone.
-    let reached = nodes.filter { other in
-      other === node
-        || (other.state == .running && hearsLately(other) && areConnectedLately(node.machine, other.machine))
+    let hearing = nodes.filter { $0.state == .running && hearsLately($0) }
+    func reaches(_ sender: VirtualNode, _ receiver: VirtualNode) -> Bool {
+      reachesLately(sender.machine, receiver.machine)
+        || hearing.contains { reachesLately(sender.machine, $0.machine) && reachesLately($0.machine, receiver.machine) }
     }
+    let reached = [node] + hearing.filter { $0 !== node && reaches(node, $0) && reaches($0, node) }
     return holdMajority(reached, of: node.engine.seats)
   }
 
@@ -96,12 +99,12 @@ extension World {
     return clock.since(since) < Nanoseconds(configuration.coordination.leaseTime) / 5
   }
 
-  /// Whether two machines reached each other at any time in the last second. Checkpoints alone would not show this: a
+  /// Whether one machine reached another at any time in the last second. Checkpoints alone would not show this: a
   /// link that goes down and up in time with them would seem to be always down.
-  private func areConnectedLately(_ one: Int32, _ other: Int32) -> Bool {
+  private func reachesLately(_ one: Int32, _ other: Int32) -> Bool {
     stride(from: UInt64(0), through: 1_000, by: 40).contains { ago in
       let moment = Instant(nanoseconds: clock.nanoseconds - min(clock.nanoseconds, .milliseconds(ago)))
-      return !network.isCut(one, other, at: moment) && !network.isCut(other, one, at: moment)
+      return !network.isCut(one, other, at: moment)
     }
   }
 

@@ -24,7 +24,8 @@ extension World {
     guard link[toDialer: toDialer].isOpen else { return }
     let way = link.machines(toDialer: toDialer)
     let earliest = (link[toDialer: toDialer].inbox.last?.arrival ?? .zero) + 1
-    let arrival = max(earliest, clock + network.segmentTrip(from: way.sender, to: way.receiver))
+    let sent = network.transmit(bytes.count, from: way.sender, to: way.receiver, at: clock)
+    let arrival = max(earliest, sent + network.segmentTrip(from: way.sender, to: way.receiver))
     var header = PacketHeader()
     header.kind = kind
     link[toDialer: toDialer].inbox.append(

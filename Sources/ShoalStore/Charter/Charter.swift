@@ -42,6 +42,8 @@ struct Charter {
     var blank: Set<NodeID> = []
     /// Until when the coordinator waits for absent voters that may have a later map than all others; nil for ever.
     var lossEnd: Duration?
+    /// Until when the founder of a cluster waits for members of an earlier one; nil once it does not.
+    var foundingEnd: Duration?
     /// Members that have answered this coordinator. Others may run without placement, and get no partitions.
     var participants: Set<NodeID> = []
   }
@@ -52,6 +54,9 @@ struct Charter {
   /// How long to wait for members that have partitions on their disks, when all members have lost the partition map.
   /// Machines take different times to start.
   private static let claimTime = Duration.seconds(30)
+  /// How long a lone founder waits before its stores answer. It may have restarted, and its former cluster looks for it
+  /// once a second.
+  private static let foundingTime = Duration.seconds(2)
   /// Version of the empty map of a member that has only heard that a map exists. Real maps have higher versions.
   private static let missedVersion = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 1)
 
@@ -69,9 +74,11 @@ struct Charter {
 
   /// Time for which a new coordinator waits for absent voters when others have lost their disks; nil for ever.
   private let lossTime: Duration?
+  private let hasStores: Bool
 
   init(_ configuration: PlacementConfiguration, asksNobody: Bool) {
     lossTime = configuration.isOnDisk && configuration.hasStores ? configuration.lostPartitionWait : .zero
+    hasStores = configuration.hasStores
     map = PlacementMap(count: configuration.partitions)
     latest = map
     self.asksNobody = asksNobody
@@ -171,6 +178,9 @@ struct Charter {
     reign?.participants.insert(context.nodeID)
     reign?.lossEnd = lossTime.map { context.now + $0 }
     if latest.version.epoch == 0 { reign?.blank.insert(context.nodeID) }
+    if hasStores, !knowsOfMap, context.seats == nil, context.peers.isEmpty {
+      reign?.foundingEnd = context.now + Self.foundingTime
+    }
     ask(in: &context)
     return beginIfKnown(in: context)
   }
@@ -255,6 +265,14 @@ struct Charter {
 
   /// Asks members for their partition maps again, or goes on without the missing answers.
   mutating func advance(in context: inout ComponentContext) -> News? {
+    if let end = reign?.foundingEnd {
+      if !context.peers.isEmpty || context.now >= end { reign?.foundingEnd = nil }
+      if context.now < end || !context.peers.isEmpty {
+        ask(in: &context)
+        if context.peers.isEmpty { reign?.readingUntil = end }
+        return nil
+      }
+    }
     guard let reign, !reign.isReady, context.now >= reign.readingUntil else { return nil }
     guard context.seats == nil || hasEnoughAnswers(in: context), !awaitsClaims(at: context.now),
       !awaitsVoters(in: context)
@@ -296,7 +314,8 @@ struct Charter {
   private mutating func beginIfKnown(in context: borrowing ComponentContext) -> News? {
     // Members without a vote are asked as well: most voters may have lost their disks, and the partition map with them.
     let haveAllAnswered = context.peers.allSatisfy { reign?.answers.contains($0) ?? false }
-    guard reign?.isReady == false, haveAllAnswered && hasEnoughAnswers(in: context) || asksNobody,
+    guard reign?.isReady == false, reign?.foundingEnd == nil,
+      haveAllAnswered && hasEnoughAnswers(in: context) || asksNobody,
       !awaitsClaims(at: context.now), !awaitsVoters(in: context)
     else { return nil }
     reign?.isReady = true

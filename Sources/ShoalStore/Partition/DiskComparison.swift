@@ -71,9 +71,11 @@ struct DiskComparison {
 
   /// Selects the members to ask next among those that have no copy according to the partition map, but may have one on
   /// disk.
-  mutating func witnessesToAsk(among witnesses: [NodeID], at now: Duration) -> [NodeID] {
+  mutating func witnessesToAsk(among witnesses: [NodeID], in context: inout StoreContext) -> [NodeID] {
+    let now = context.now
     let next = witnesses.filter { id in
-      states[id] == nil && asked[id].map { now >= $0.last + Owner.openInterval } ?? true
+      guard states[id] == nil else { return false }
+      return asked[id].map { now >= $0.last + Owner.openInterval && context.hasHandled(id, allSentBy: $0.last) } ?? true
     }
     for id in next { asked[id] = (asked[id]?.first ?? now, now) }
     return next

@@ -53,8 +53,14 @@ struct Follower {
   var isInSync: Bool { isHolder || hasJoined }
   /// Whether the follower still has to confirm changes that were sent to it.
   var isAwaited: Bool { !sent.isEmpty }
-  /// Whether the follower has left a message unconfirmed for longer than a lease: something must have been lost.
-  func isSilent(at now: Duration) -> Bool { session != nil && sent.first.map { $0.at + Self.lease < now } ?? false }
+  /// When the oldest message was sent that the follower has left unconfirmed for longer than a lease; nil without one.
+  func silentSince(at now: Duration) -> Duration? {
+    sent.first.flatMap { session != nil && $0.at + Self.lease < now ? $0.at : nil }
+  }
+  /// Whether a message with entries that the follower lacks is unconfirmed.
+  var awaitsPart: Bool { lastPart != nil }
+  /// Whether the next message with entries that the follower lacks may be made, and would have any.
+  var lacksEntries: Bool { session != nil && lastPart == nil && !missing.isEmpty }
   /// Whether a message is under way that will renew the follower's lease, during which it accepts no other owner.
   func isRenewing(at now: Duration) -> Bool { sent.last.map { $0.at + Self.lease > now } ?? false }
 

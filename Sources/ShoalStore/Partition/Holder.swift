@@ -129,6 +129,8 @@ extension LocalPartition {
       beginGaps(in: &context)
       return tellState(in: &context)
     }
+    // An owner may send entries before the map arrives that names this member. A proof for the earlier history is void.
+    if surplus != nil { surplus = .kept }
     if patch.number == 1, let history = patch.lineage { setAside(missingIn: history, in: &context) }
     if !patch.isWhole {
       beginGaps(in: &context)

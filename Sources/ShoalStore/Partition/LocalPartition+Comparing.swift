@@ -26,7 +26,7 @@ extension LocalPartition {
     let strangers = context.node.peers.lazy.filter { !known.contains($0) && !former.contains($0) }
     let witnesses =
       former.filter { !known.contains($0) } + strangers.prefix(comparison.isOfDisks ? Self.witnessLimit : 0)
-    let asked = owner?.updateComparison { $0.witnessesToAsk(among: witnesses, at: context.now) }
+    let asked = owner?.updateComparison { $0.witnessesToAsk(among: witnesses, in: &context) }
     for id in asked ?? [] { context.send(.open(partition: number, tenure: tenure), to: id) }
     let away = place.away.filter { $0 != context.nodeID }
     guard hasHeardEnough(in: context),

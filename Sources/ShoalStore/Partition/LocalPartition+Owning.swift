@@ -301,7 +301,7 @@ extension LocalPartition {
 
   /// Asks the other members that have or get a copy which changes they have.
   mutating func openFollowers(in context: inout StoreContext) {
-    guard let tenure = owner?.tenure, let members = owner?.followersToOpen(at: context.now) else { return }
+    guard let tenure = owner?.tenure, let members = owner?.followersToOpen(in: &context) else { return }
     for id in members { context.send(.open(partition: number, tenure: tenure), to: id) }
   }
 
@@ -331,11 +331,7 @@ extension LocalPartition {
     settle(in: &context)
   }
 
-  private mutating func sendParts(in context: inout StoreContext) {
-    for (id, patch) in owner?.nextParts(of: number, replica, at: context.now) ?? [] {
-      context.send(.patch(patch), to: id)
-    }
-  }
+  mutating func sendParts(in context: inout StoreContext) { owner?.sendParts(of: number, replica, in: &context) }
 
   /// Makes members that may have missed messages report again which changes they have.
   mutating func interrupt(_ members: Set<NodeID>) {

@@ -3,8 +3,8 @@ import ShoalCore
 
 /// An owner's view of the other members that have its partition or are getting it, and the answers that wait for them.
 struct Owner {
-  /// An owner asks the other members with a copy which changes they have. Members that have not answered are asked
-  /// again at this interval.
+  /// An owner asks the other members with a copy which changes they have. Members that have got the question and
+  /// have not answered are asked again at this interval.
   static let openInterval = Duration.milliseconds(200)
 
   /// Version of the map that made this member the owner of the partition.
@@ -186,16 +186,20 @@ struct Owner {
     body(&followers[place])
   }
 
-  /// Selects followers that still have to report which changes they have, and were not asked within `openInterval`.
-  mutating func followersToOpen(at now: Duration) -> [NodeID] {
+  /// Selects followers that still have to report which changes they have, or have ignored a message.
+  mutating func followersToOpen(in context: inout StoreContext) -> [NodeID] {
     var found: [NodeID] = []
+    let now = context.now
     // While the owner waits for other copies in memory, a report stays valid. It may have several megabytes.
     let known = comparison.map { $0.isOfDisks ? [:] : $0.states } ?? [:]
     for place in followers.indices where known[followers[place].id] == nil {
-      if followers[place].isSilent(at: now) { followers[place].interrupt() }
-      guard followers[place].session == nil, followers[place].askedAt.map({ now >= $0 + Self.openInterval }) ?? true
-      else {
-        continue
+      let id = followers[place].id
+      if let since = followers[place].silentSince(at: now), context.hasHandled(id, allSentBy: since) {
+        followers[place].interrupt()
+      }
+      guard followers[place].session == nil else { continue }
+      if let asked = followers[place].askedAt {
+        guard now >= asked + Self.openInterval, context.hasHandled(id, allSentBy: asked) else { continue }
       }
       followers[place].ask(at: now)
       found.append(followers[place].id)
@@ -216,16 +220,22 @@ struct Owner {
     return patches
   }
 
-  /// Makes the next message with missing entries for each follower that has confirmed the message before.
-  mutating func nextParts(
-    of partition: Int, _ replica: Replica, at now: Duration
-  ) -> [(receiver: NodeID, patch: Patch)] {
-    var patches: [(receiver: NodeID, patch: Patch)] = []
-    for place in followers.indices {
-      let patch = followers[place].nextPart(of: partition, replica, at: now)
-      if let patch { patches.append((followers[place].id, patch)) }
+  /// Sends the next message with missing entries to each follower that has confirmed the message before, as far as
+  /// `PartWindow` allows.
+  mutating func sendParts(of partition: Int, _ replica: Replica, in context: inout StoreContext) {
+    for place in followers.indices where !followers[place].awaitsPart {
+      let (id, isHolder) = (followers[place].id, followers[place].isHolder)
+      context.parts.end(partition, at: id)
+      guard !followers[place].lacksEntries || context.hasRoomForPart(to: id, isForHolder: isHolder),
+        let patch = followers[place].nextPart(of: partition, replica, at: context.now)
+      else { continue }
+      let size = patch.entries.reduce(0) { $0 + $1.key.count + ($1.entry?.value?.count ?? 0) }
+      if size > 0 {
+        context.parts.append(
+          .init(partition: partition, receiver: id, isForHolder: isHolder, byteCount: size, sentAt: context.now))
+      }
+      context.send(.patch(patch), to: id)
     }
-    return patches
   }
 
   // MARK: Readiness to answer calls
@@ -247,7 +257,10 @@ struct Owner {
 
   /// Whether the owner waits for a follower, or has not begun to serve.
   var isBusy: Bool {
-    isWaiting || !isServing || followers.indices.contains { followers[$0].session == nil || followers[$0].isAwaited }
+    isWaiting || !isServing
+      || followers.indices.contains {
+        followers[$0].session == nil || !followers[$0].isWhole || followers[$0].isAwaited
+      }
   }
 
   /// Whether it is certain that no other member has become the owner.

@@ -19,6 +19,8 @@ struct StoreContext {
   var timers = EntryTimers()
   var evictables = Evictables()
   var hotKeys = HotKeyWatch()
+  var echoes = Echoes()
+  var parts = PartWindow()
   /// Work that a partition leaves to `Stores`.
   var requests = PartitionRequests()
   private var lastSession: UInt64 = 0
@@ -72,6 +74,25 @@ struct StoreContext {
     case .answer, .patch: node.sendAhead(message.bytes, to: member)
     default: node.send(message.bytes, to: member)
     }
+  }
+
+  /// Whether a member has handled all messages that were sent to it up to a time, so that they may be repeated.
+  mutating func hasHandled(_ member: NodeID, allSentBy time: Duration) -> Bool {
+    echoes.hasHandled(member, allSentBy: time, in: &node)
+  }
+
+  /// Runs `body` with the parts of this context that calls need.
+  mutating func withEchoes<Result>(_ body: (inout Echoes, inout ComponentContext) -> Result) -> Result {
+    body(&echoes, &node)
+  }
+
+  /// Whether another message with missing entries may be sent to a member; see `PartWindow`.
+  mutating func hasRoomForPart(to member: NodeID, isForHolder: Bool) -> Bool {
+    while let part = parts.blockingPart(to: member, isForHolder: isForHolder) {
+      guard now > part.sentAt + Follower.lease, hasHandled(member, allSentBy: part.sentAt) else { return false }
+      parts.end(part.partition, at: member)
+    }
+    return true
   }
 
   /// Answers a call of another member, or of this one.

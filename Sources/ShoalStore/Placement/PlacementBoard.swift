@@ -8,6 +8,8 @@ package protocol PlacementObserver: StoreObserver {
   /// - Parameter moves: copies of partitions that this member is to make.
   /// - Returns: whether the application makes these copies. Otherwise it has nothing to copy.
   func publish(_ map: PlacementMap, moves: [MoveKey], at member: NodeID) -> Bool
+  /// Shows a map that this coordinator offers. The next coordinator may go on from it even if it never comes into force.
+  func offer(_ map: PlacementMap)
   /// Announces that a new partition map with more copies of each partition is expected, since a member has joined.
   func expectMap()
   /// Whether to report rebalancings through `note`. Default false: `PlacementComponent` then needs no timers for them.
@@ -17,6 +19,7 @@ package protocol PlacementObserver: StoreObserver {
 }
 
 extension PlacementObserver {
+  package func offer(_ map: PlacementMap) {}
   package func expectMap() {}
   package var hearsRebalancings: Bool { false }
   package func note(_ rebalancing: PlacementMap.Rebalancing, at member: NodeID) {}

@@ -27,11 +27,7 @@ package struct PlacementComponent: RecordKeeper {
   private var coordinator: PlacementCoordinator?
   /// All present and former members, so that returning members are recognized.
   private var members: [NodeID: Member] = [:]
-  /// Partitions that this member has copied or could not copy, until the partition map shows the result.
-  private var outcomes: [MoveKey: MoveReport] = [:]
-  /// Copies of partitions for which the application has no data left to copy. Their store entries may still be on the
-  /// way.
-  private var applicationDone: Set<MoveKey> = []
+  private var moves = OwnMoves()
   /// Records that an earlier process has left on disk, until the stores have taken them.
   private var records: [(key: [UInt8], value: [UInt8])] = []
   /// Whether the application was told that the cluster has another number of partitions than configured.
@@ -216,6 +212,7 @@ package struct PlacementComponent: RecordKeeper {
     else { return }
     next.rename { members[$0]?.name }
     next.numberMoves { context.next() >> 1 | 1 }
+    observer?.offer(next)
     react(to: charter.write(next, in: &context), in: &context)
   }
 
@@ -262,13 +259,7 @@ package struct PlacementComponent: RecordKeeper {
     let own = map.partitions.enumerated().flatMap { number, partition in
       partition.moves.filter { $0.target == context.nodeID }.map { MoveKey(partition: number, move: $0) }
     }
-    let pending = Set(own)
-    outcomes = outcomes.filter { pending.contains($0.key) }
-    applicationDone.formIntersection(pending)
-    // Where the application keeps no data by partition, it has nothing to copy.
-    if observer?.publish(map, moves: own, at: context.nodeID) != true {
-      applicationDone = pending.subtracting(outcomes.keys)
-    }
+    moves.follow(own, hasApplicationData: observer?.publish(map, moves: own, at: context.nodeID) == true)
     let name = members[context.nodeID]?.name
     let former = Set(map.names.filter { $0.value == name }.keys)
     let isLeaving = members[context.nodeID]?.flags.contains(.leaving) ?? false
@@ -307,29 +298,23 @@ package struct PlacementComponent: RecordKeeper {
       return
     }
     if outcome == .done {
-      applicationDone.insert(key)
+      moves.noteApplicationDone(key)
       finishMoves(in: &context)
     } else {
-      if outcome == .failed { outcomes[key] = outcome }
+      if outcome == .failed { moves.fail(key) }
       tell(outcome, key, in: &context)
     }
   }
 
   /// Reports copies of partitions as complete once they have the application's data as well as all entries.
   private mutating func finishMoves(in context: inout ComponentContext) {
-    let complete = applicationDone.filter { stores?.isComplete($0.partition, from: $0.move.source) ?? true }
-    for key in complete.sorted(by: { $0.partition < $1.partition }) {
-      applicationDone.remove(key)
-      outcomes[key] = .done
-      tell(.done, key, in: &context)
-    }
+    let complete = moves.finish { stores?.isComplete($0.partition, from: $0.move.source) ?? true }
+    for key in complete { tell(.done, key, in: &context) }
   }
 
   /// Reports again which partitions this member has copied or could not copy, since the coordinator may have changed.
   private mutating func tellOutcomes(in context: inout ComponentContext) {
-    for (key, outcome) in outcomes.sorted(by: { $0.key.partition < $1.key.partition }) {
-      tell(outcome, key, in: &context)
-    }
+    for (key, outcome) in moves.ended { tell(outcome, key, in: &context) }
   }
 
   private mutating func tell(_ outcome: MoveReport, _ key: MoveKey, in context: inout ComponentContext) {
@@ -390,6 +375,12 @@ package struct PlacementComponent: RecordKeeper {
       observer?.fail(.unread(by: sender))
     } else {
       stores?.receive(message, from: sender, in: &context)
+      // A large partition on a slow link may take longer than `moveTimeout`.
+      if case .patch(let patch) = message, !patch.isWhole,
+        let key = moves.progress(of: patch.partition, every: configuration.moveTimeout / 4, at: context.now)
+      {
+        tell(.progress, key, in: &context)
+      }
     }
     followStores(in: &context)
   }
@@ -411,22 +402,8 @@ package struct PlacementComponent: RecordKeeper {
 
   /// Reports copies whose entries have all arrived, and schedules the next call of `wake` for the stores.
   private mutating func followStores(in context: inout ComponentContext) {
-    if !applicationDone.isEmpty { finishMoves(in: &context) }
+    finishMoves(in: &context)
     if let report = stores?.takeOwnReport() { take(.report(report), from: context.nodeID, in: &context) }
     if let due = stores?.nextDeadline { wake(at: due, in: &context) }
-  }
-}
-
-extension Member {
-  /// The member's share of the partitions relative to other members: its `weight`. Observers and members that drain or
-  /// leave get nothing.
-  package var placementWeight: Int {
-    role == .member && flags.isDisjoint(with: [.draining, .leaving]) ? weight : 0
-  }
-
-  /// The value of the member's tag `weight`: 0 to 1,000, default 1. A member of weight 2 gets twice as many partitions
-  /// as a member of weight 1.
-  package var weight: Int {
-    tags["weight"].flatMap { Int($0) }.map { min(max($0, 0), 1_000) } ?? 1
   }
 }

@@ -45,6 +45,8 @@ struct OwnCall {
   var sendings: UInt64 = 0
   /// The member that was asked to carry out the call and has not answered yet; nil when there is none.
   var asked: NodeID?
+  /// When the call was last sent; nil when that message may have been lost.
+  var askedAt: Duration?
   /// When the call is sent again if it has not ended by then.
   var againAt = Duration.zero
   /// Whether an owner may have carried out the call although no answer arrived.

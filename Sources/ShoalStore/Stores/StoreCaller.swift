@@ -2,13 +2,15 @@ import ShoalCore
 
 /// The calls that one member makes to stores.
 ///
-/// A call goes to the owner of its key. It is sent again when the owner does not answer or another member owns the key,
+/// A call goes to the owner of its key. It is sent again when the owner has got it and does not answer, or another member owns the key,
 /// until the call has an outcome or times out. Its number stays the same, so that it is carried out once.
 struct StoreCaller {
   /// Time after which the owner of an entry is asked again if it has not answered.
   private static let patience = Duration.seconds(1)
   /// Time after which a call that waits for changes of entries is sent again. Its owner may answer it late.
   private static let longPatience = WaitingList.time + patience
+  /// Interval at which a call that is due again checks whether its last message has arrived.
+  private static let echoPause = Duration.milliseconds(100)
 
   private let nodeID: NodeID
   private let observer: (any StoreObserver)?
@@ -62,14 +64,18 @@ struct StoreCaller {
   /// Makes `pursue` repeat the calls to these members, because messages may not have reached them.
   mutating func askAgain(_ members: Set<NodeID>, at now: Duration) {
     for number in calls.numbers {
-      if let owner = calls[number]?.asked, members.contains(owner) { calls[number]?.againAt = now }
+      guard let owner = calls[number]?.asked, members.contains(owner) else { continue }
+      calls[number]?.againAt = now
+      calls[number]?.askedAt = nil
     }
   }
 
   /// Repeats calls that were not accepted or not answered, and ends calls that have timed out.
   ///
   /// - Returns: calls whose keys this member owns itself.
-  mutating func pursue(with map: PlacementMap, in context: inout ComponentContext) -> [StoreCall] {
+  mutating func pursue(with map: PlacementMap, _ echoes: inout Echoes, in context: inout ComponentContext)
+    -> [StoreCall]
+  {
     // Without a majority of the voters, this side of a split gets no new owners, so its calls end early.
     let isMinority = context.coordinator == nil && context.seats.map { $0.living.count < $0.majority } ?? false
     var own: [StoreCall] = []
@@ -81,7 +87,13 @@ struct StoreCaller {
       {
         end(number, call.lastOutcome)
       } else if context.now >= call.againAt || call.asked != nil && call.asked != Self.owner(of: call, in: map) {
-        if let call = ask(number, with: map, in: &context) { own.append(call) }
+        if let owner = call.asked, let askedAt = call.askedAt, owner != nodeID, owner == Self.owner(of: call, in: map),
+          !echoes.hasHandled(owner, allSentBy: askedAt, in: &context)
+        {
+          note(min(Self.echoPause, call.deadline - context.now), in: context)
+        } else if let call = ask(number, with: map, in: &context) {
+          own.append(call)
+        }
       } else {
         note(min(call.againAt, call.deadline) - context.now, in: context)
         if context.now < call.begun + Self.patience { note(call.begun + Self.patience - context.now, in: context) }
@@ -113,7 +125,7 @@ struct StoreCaller {
     guard var call = calls[number] else { return nil }
     let owner = Self.owner(of: call, in: map)
     if call.asked != nil { call.isDoubtful = true } else if !call.isDoubtful { call.sentAt = context.now }
-    call.asked = owner
+    (call.asked, call.askedAt) = (owner, context.now)
     var patience = owner == nil ? StoreSettings.pause : Self.patience
     if owner != nil, case .list(_, waits: true) = call.operation { patience = Self.longPatience }
     call.againAt = context.now + patience

@@ -195,7 +195,12 @@ package struct Stores {
     exchange(&node)
     defer { exchange(&node) }
     switch message {
+    case .call(let call) where call.number >= Echoes.firstNumber:
+      // Unlike other answers, this one waits for the disk, as the confirmations before it do.
+      context.node.send(StoreMessage.answer(number: call.number, .notApplied(.notReady), .ofAll).bytes, to: sender)
     case .call(let call): serve(call, for: sender)
+    case .answer(let number, _, _) where number >= Echoes.firstNumber:
+      context.echoes.answered(number, by: sender, at: context.now)
     case .answer(let number, let outcome, let verdict):
       caller.answered(number, by: sender, outcome, verdict, at: context.now)
       if caller.hasEndedMerges { merge() }
@@ -231,6 +236,8 @@ package struct Stores {
   /// Drops the results of calls from a member that is gone for good.
   mutating func forget(_ caller: NodeID) {
     for number in partitions.indices { partitions[number].forget(caller) }
+    context.echoes.forget(caller)
+    context.parts.forget(caller)
   }
 
   // MARK: Permission to act as an owner
@@ -305,7 +312,8 @@ package struct Stores {
     for number in partitions.indices where partitions[number].owner?.lists.isEmpty == false {
       at(number) { $0.answerLateLists(in: &$1) }
     }
-    for call in caller.pursue(with: context.map, in: &context.node) { serve(call, for: context.nodeID) }
+    let own = context.withEchoes { [map = context.map] in caller.pursue(with: map, &$0, in: &$1) }
+    for call in own { serve(call, for: context.nodeID) }
     merge()
     noteCalls()
     // Waits at least for `StoreSettings.pause`, so that entries that expire at almost the same time are handled
@@ -335,6 +343,7 @@ package struct Stores {
       at(number) { $0.compareDisks(in: &$1) }
       at(number) {
         $0.openFollowers(in: &$1)
+        $0.sendParts(in: &$1)
         $0.settle(in: &$1)
       }
     }

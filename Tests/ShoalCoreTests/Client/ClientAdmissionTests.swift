@@ -34,7 +34,7 @@ import Testing
     var isClient = node.engine.isClient(visitor)
     #expect(!isClient)
     node.deliver(Self.hello, on: stream)
-    guard case .accepted(stream, visitor, _, isClient: true)? = node.handovers.last else {
+    guard case .accepted(stream, visitor, _, isClient: true, _)? = node.handovers.last else {
       Issue.record("it was not handed over")
       return
     }

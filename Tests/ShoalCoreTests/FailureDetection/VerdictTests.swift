@@ -41,7 +41,7 @@ struct VerdictTests {
   }
 
   @Test(
-    "a first return is immediate; one that was cut off alone, or returns again, proves its links for longer each time")
+    "only a member whose own link has failed proves it before it returns, for longer each time")
   func flapping() {
     let base = Nanoseconds.seconds(25)
     var now = Instant.zero + .seconds(1_000)
@@ -50,11 +50,18 @@ struct VerdictTests {
     damping.gap(at: now, isIsolated: true)
     #expect(damping.mayReturnAt(base: base, now: now) == now + base)
     now = now + base
-    damping.returned(at: now)
+    func returnAndFail() {
+      damping.returned(at: now)
+      // A death on one side of a network partition is neither delayed nor counted.
+      #expect(damping.proof(base: base, now: now) == 0)
+      damping.returned(at: now)
+      damping.gap(at: now, isIsolated: false)
+    }
+    returnAndFail()
     #expect(damping.proof(base: base, now: now) == .seconds(50))
-    damping.returned(at: now)
+    returnAndFail()
     #expect(damping.proof(base: base, now: now) == .seconds(100))
-    for _ in 0..<20 { damping.returned(at: now) }
+    for _ in 0..<20 { returnAndFail() }
     #expect(damping.proof(base: base, now: now) == FlapDamping.longestProof)
     #expect(damping.proof(base: base, now: now + FlapDamping.memory) == 0)
   }

@@ -42,7 +42,7 @@ enum WireSamples {
     .digest(digest.compact(salt: 7)), .buckets(buckets), .redirect,
     .metadataRequest(MetadataRequest(owner: alice, version: 0x0102, offset: 0x8000, mayWait: true)),
     .metadataChunk(MetadataChunk(version: 0x0102, length: 0x1_0000, offset: 0x8000)), .metadataAbsent,
-    .client(.current), .check, .datagram, .reversed(request: 0x0102_0304),
+    .client(.current), .check, .datagram, .reversed(request: 0x0102_0304), .relay(to: alice), .relayed(from: alice),
   ]
 
   /// A view of Alice alone.

@@ -311,7 +311,7 @@ extension Broadcaster {
   }
 
   /// Stops waiting for a publisher's publications up to `number`. Publications that still arrive are dropped as late.
-  private mutating func skip(_ publisher: NodeID, past number: UInt64, into outbox: inout BroadcastOutbox) {
+  mutating func skip(_ publisher: NodeID, past number: UInt64, into outbox: inout BroadcastOutbox) {
     // Starts to track the publisher at publication `number`, which then counts as missed.
     open(publisher, first: number)
     start(publisher, at: number + 1, into: &outbox)

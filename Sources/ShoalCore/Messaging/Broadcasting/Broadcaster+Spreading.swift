@@ -259,7 +259,7 @@ extension Broadcaster {
       case .patience: checkRelays(of: timer.key, now: now, into: &outbox)
       case .report: if spreads[timer.key]?.isReportDue == true { writeReport(timer.key, into: &outbox) }
       case .gaps: askForGaps(now: now, into: &outbox)
-      case .strangers: dropStrangers(now: now, into: &outbox)
+      case .strangers: parkStrangers(now: now, into: &outbox)
       }
     }
     order.advance(to: now)

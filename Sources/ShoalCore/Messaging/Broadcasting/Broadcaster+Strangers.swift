@@ -1,9 +1,10 @@
 /// Publications of processes that this member does not know as members.
 ///
-/// A publication may arrive before the news that its publisher has joined, so it waits a moment for that news. Then it
-/// is dropped, because unknown publishers must not take room that members need.
+/// A publication may arrive before the news that its publisher has joined, so it waits for that news. Its sender counts
+/// it as delivered, and never sends it again. After a moment it gives its room in the sender's window back, because
+/// unknown publishers must not take room that members need.
 extension Broadcaster {
-  /// Keeps a publication of an unknown publisher until the publisher is known or `strangerPatience` is over. Meanwhile,
+  /// Keeps a publication of an unknown publisher until the publisher is known. For `strangerPatience`,
   /// it takes up a part of its sender's flow-control window.
   mutating func hold(_ envelope: PublicationEnvelope, cost: Int, from origin: MessengerEvent.Origin, now: Instant) {
     strangers.append(Stranger(envelope: envelope, cost: cost, origin: origin, heldAt: now))
@@ -12,16 +13,19 @@ extension Broadcaster {
 
   /// Handles the waiting publications of a process that has become a member.
   mutating func takeHeld(of publisher: NodeID, now: Instant, into outbox: inout BroadcastOutbox) {
-    guard !strangers.isEmpty else { return }
-    let held = strangers.filter { $0.envelope.publication.key.publisher == publisher }
-    strangers.removeAll { $0.envelope.publication.key.publisher == publisher }
+    guard !strangers.isEmpty || !parked.isEmpty else { return }
+    let late = parked.take(of: publisher)
+    if let dropped = late.lastDropped { skip(publisher, past: dropped, into: &outbox) }
+    for one in late.kept { take(one.envelope, cost: 0, from: one.origin, now: now, into: &outbox) }
+    let held = strangers.filter { $0.publisher == publisher }
+    strangers.removeAll { $0.publisher == publisher }
     for one in held { take(one.envelope, cost: one.cost, from: one.origin, now: now, into: &outbox) }
   }
 
-  /// Drops publications that have waited for `strangerPatience`.
-  mutating func dropStrangers(now: Instant, into outbox: inout BroadcastOutbox) {
+  /// Frees the senders' windows of publications that have waited for `strangerPatience`.
+  mutating func parkStrangers(now: Instant, into outbox: inout BroadcastOutbox) {
     while let first = strangers.first, now.since(first.heldAt) >= Self.strangerPatience {
-      strangers.removeFirst()
+      parked.append(strangers.removeFirst())
       counters.strangers += 1
       outbox.actions.append(.consumed(cost: first.cost, from: first.origin))
     }
@@ -30,10 +34,49 @@ extension Broadcaster {
   private static let strangerPatience = Nanoseconds.seconds(5)
 }
 
+/// Publications whose publishers have been unknown for more than a moment.
+struct ParkedStrangers {
+  /// Capacity in bytes. Beyond it, the oldest publication is dropped, and later reported as missed.
+  private static let byteLimit = 1 << 20
+  /// Most publishers for which a dropped publication is remembered. Beyond it, the oldest is forgotten.
+  private static let publisherLimit = 1_024
+
+  private var kept: [Stranger] = []
+  private var cost = 0
+  /// The latest dropped publication of each publisher.
+  private var dropped: [Publication.Key] = []
+
+  var isEmpty: Bool { kept.isEmpty && dropped.isEmpty }
+
+  mutating func append(_ stranger: Stranger) {
+    kept.append(stranger)
+    cost += stranger.cost
+    while cost > Self.byteLimit {
+      let oldest = kept.removeFirst()
+      cost -= oldest.cost
+      // Publications in total order have numbers of their own, and their gaps are fetched.
+      guard oldest.envelope.publication.stamp == nil else { continue }
+      dropped.removeAll { $0.publisher == oldest.publisher }
+      if dropped.count == Self.publisherLimit { dropped.removeFirst() }
+      dropped.append(oldest.envelope.publication.key)
+    }
+  }
+
+  mutating func take(of publisher: NodeID) -> (kept: [Stranger], lastDropped: UInt64?) {
+    let taken = (kept.filter { $0.publisher == publisher }, dropped.first { $0.publisher == publisher }?.number)
+    kept.removeAll { $0.publisher == publisher }
+    dropped.removeAll { $0.publisher == publisher }
+    cost -= taken.0.reduce(0) { $0 + $1.cost }
+    return taken
+  }
+}
+
 /// Waiting publication of an unknown publisher.
 struct Stranger {
   let envelope: PublicationEnvelope
   let cost: Int
   let origin: MessengerEvent.Origin
   let heldAt: Instant
+
+  var publisher: NodeID { envelope.publication.key.publisher }
 }

@@ -85,6 +85,7 @@ package struct Broadcaster: ~Copyable {
   var owedLatest: [NodeID: Set<Topic>] = [:]
   /// Publications of unknown publishers, held for a few seconds each.
   var strangers: [Stranger] = []
+  var parked = ParkedStrangers()
 
   var order: TotalOrder
   /// Number of the next publication that this member sends as sequencer. The separate range leaves no gaps in

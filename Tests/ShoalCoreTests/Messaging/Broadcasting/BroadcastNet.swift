@@ -49,6 +49,8 @@ struct BroadcastNet {
   var hasRoomFor = Int.max
   /// Whether applications finish publications at once. If not, they wait for `handleAll()`.
   var handles = true
+  /// Publishers that receivers do not know as members.
+  var unknown: Set<NodeID> = []
   private var unhandled: [(node: Int, cost: Int)] = []
 
   private final class Node {
@@ -300,8 +302,8 @@ struct BroadcastNet {
   private mutating func deliver(_ letter: Letter) {
     guard isAlive[letter.to] else { return }
     let origin = MessengerEvent.Origin(peer: ids[letter.from], generation: 0, lane: .broadcasts)
-    act(letter.to) { broadcaster, now, outbox in
-      broadcaster.received(letter.message, from: origin, isMember: { _ in true }, now: now, into: &outbox)
+    act(letter.to) { [unknown] broadcaster, now, outbox in
+      broadcaster.received(letter.message, from: origin, isMember: { !unknown.contains($0) }, now: now, into: &outbox)
     }
     guard isAlive[letter.from] else { return }
     act(letter.from) { [peer = ids[letter.to]] broadcaster, now, outbox in

@@ -16,6 +16,23 @@ import Testing
     for index in 0...members { #expect(net.spreads(at: index) == 0) }
   }
 
+  @Test(
+    "a publication of a member that becomes known a minute later arrives, or is reported as missed if it is too long",
+    arguments: [(1, [1, 2]), (2 << 20, [2])] as [(Int, [UInt8])])
+  func latePublisher(size: Int, expected: [UInt8]) {
+    var net = BroadcastNet(2)
+    net.unknown = [net.ids[0]]
+    net.publish([UInt8](repeating: 1, count: size), by: 0, to: .everybody)
+    net.run()
+    net.pass(.seconds(60))
+    net.unknown = []
+    net.holdLiving(0, at: [1])
+    net.publish([2], by: 0, to: .everybody)
+    net.run()
+    #expect(net.received[1].map { $0.publication.payload[0] } == expected)
+    #expect(net.received[1].last?.missed == (size == 1 ? 0 : 1))
+  }
+
   @Test("the arc of a relay that dies is served another way, and the publisher is told who is gone")
   func deadRelay() {
     var net = BroadcastNet(31, fanOut: 3)

@@ -1,0 +1,61 @@
+import Logging
+import NIOCore
+import ShoalCore
+
+/// Explains why another process and this one cannot talk: they differ in their key, their cluster or their version.
+///
+/// None of this is authenticated, so it only leads to log lines and to findings about members that are dead anyway.
+extension EngineDriver {
+  /// Most members whose reason is remembered. Beyond it, all are forgotten.
+  private static let rejectionLimit = 64
+
+  /// Handles a datagram under a key that this member does not accept. At most ten a second are looked into.
+  func unknownKeyReceived(from source: SocketAddress, at now: Instant) {
+    guard rejectionChecks.take(at: now), let endpoint = Endpoint(source), let member = deadMember(at: endpoint) else {
+      return
+    }
+    reject(member, at: endpoint, for: .unknownKey)
+  }
+
+  /// Handles a connection whose handshake has failed. A joiner reports its own attempts as `joinFailed`.
+  func handshakeFailed(on connection: StreamConnection, _ failure: StreamFailure) {
+    guard failure.mismatch != nil, engine.phase == .admitted,
+      let endpoint = connection.remote ?? connection.path?.remote,
+      rejectionChecks.take(at: SystemClock.now().monotonic)
+    else { return }
+    reject(deadMember(at: endpoint), at: endpoint, for: failure)
+  }
+
+  private func deadMember(at endpoint: Endpoint) -> Member? {
+    var found: Member?
+    engine.forEachMember { if $0.status == .dead, $0.endpoint == endpoint { found = $0 } }
+    return found
+  }
+
+  private func reject(_ member: Member?, at endpoint: Endpoint, for failure: StreamFailure) {
+    guard let mismatch = failure.mismatch else { return }
+    var metadata: Logger.Metadata = ["differs": "\(mismatch)", "address": "\(endpoint)"]
+    if let member {
+      metadata["name"] = "\(member.name)"
+      publisher.publish([]) { state in
+        if state.mismatches.count >= Self.rejectionLimit { state.mismatches.removeAll() }
+        state.mismatches[member.id] = mismatch
+      }
+    }
+    complain(
+      "another process cannot talk to this node, since its key, cluster or version differs; give both the same",
+      metadata, cause: "mismatch \(mismatch) \(member?.name ?? "")")
+  }
+}
+
+extension StreamFailure {
+  /// What two processes differ in; nil for failures of another kind.
+  fileprivate var mismatch: String? {
+    switch self {
+    case .unknownKey: "key"
+    case .wrongCluster: "cluster id"
+    case .noCommonVersion: "protocol version"
+    case .refused, .timedOut, .unreachable, .wrongPeer, .closedByPeer, .reset, .overloaded: nil
+    }
+  }
+}

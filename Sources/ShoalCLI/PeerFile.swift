@@ -1,0 +1,57 @@
+import Foundation
+import Shoal
+import ShoalAdmin
+import ShoalCore
+
+/// The addresses of some members, kept beside the agent's token. After a restart the agent asks them as well, so that
+/// it finds its cluster even if it has no seeds but itself.
+struct PeerFile {
+  /// Most addresses that are kept.
+  private static let limit = 8
+
+  private let path: String
+
+  /// Each combination of cluster, name, address and seeds has its own file, so an agent with other settings starts
+  /// afresh. Nil for an agent that picks a free port, since others do not know its next one.
+  init?(for configuration: MeshConfiguration) {
+    guard !configuration.bind.hasSuffix(":0") else { return nil }
+    let settings = [configuration.clusterID, configuration.name, configuration.bind] + configuration.seeds
+    path =
+      "\(AdminTokenFile.folder())/peers-\(String(StableHash.hash(of: settings.joined(separator: "\n")), radix: 16))"
+  }
+
+  /// The addresses in the file. A missing or damaged file has none.
+  func read() -> [Endpoint] {
+    ((try? TextFile.read(path, limit: 4_096)) ?? "").split(whereSeparator: \.isNewline).compactMap {
+      Endpoint(String($0))
+    }
+  }
+
+  /// Keeps the file up to date until the member stops.
+  func follow(_ mesh: Mesh) async {
+    var events = mesh.events.makeAsyncIterator()
+    var kept: [Member] = []
+    var written = read()
+    repeat {
+      // Dead members count as well: this agent may be the one that is cut off.
+      let others = {
+        (mesh.members + mesh.departed.filter { $0.status == .dead }).filter { $0.name != mesh.myself.name }
+      }
+      if kept.count < Self.limit || kept.contains(where: { mesh.member($0.id)?.status.isLiving != true }) {
+        kept = Array(others().prefix(Self.limit))
+      }
+      let addresses = kept.map(\.endpoint)
+      // An agent that has met no member yet keeps the addresses from before its start.
+      guard addresses != written, !addresses.isEmpty || !mesh.departed.isEmpty else { continue }
+      written = addresses
+      write(addresses)
+    } while await events.next() != nil
+  }
+
+  /// Failures are ignored, since the seeds still lead to the cluster.
+  private func write(_ addresses: [Endpoint]) {
+    try? FileManager.default.createDirectory(
+      atPath: AdminTokenFile.folder(), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try? PrivateFile.replace(path, by: Data(addresses.map { "\($0)\n" }.joined().utf8))
+  }
+}

@@ -1,0 +1,59 @@
+/// What a member does while too few voters can be reached: it calls the absent ones, or lets a better connected member
+/// coordinate.
+extension Coordination {
+  /// Requests in a row that a voter must have missed before its link is doubted: those of one whole lease.
+  private static let missLimit = 5
+  /// Shortest time between two steps aside of a member that can coordinate through helpers. Where no member reaches a
+  /// majority directly, they would otherwise take turns for ever.
+  private static let stepAsideInterval = Nanoseconds.seconds(600)
+
+  /// Whether this member has a vote, and there has been no coordinator for five probe periods.
+  func isVoteMissed(in context: borrowing Context) -> Bool { vacantPeriods >= 5 && hasVote(in: context) }
+
+  func hasVote(in context: borrowing Context) -> Bool {
+    seats(in: context)?.contains(context.members.me.nameHash) ?? false
+  }
+
+  /// Pings the dead voters while the living ones are no majority, and asks them for the list of voters. The question
+  /// tells a voter that holds itself back after a bad connection that its vote is needed. Called once a probe period.
+  mutating func callAbsentVoters(in context: inout Context) {
+    guard let seats = vote.seats, hasVote(in: context), !hasLivingMajority(in: context) else { return }
+    let question = seatsQuestion(in: context)
+    for name in seats.names where context.members.table.livingHolder(ofName: name) == nil {
+      guard let index = context.members.table.deadHolder(ofName: name) else { continue }
+      context.ping(index, for: .heal, timeout: context.settings.probeTimeout)
+      sendLease(.leaseRequest, sequence: 0, to: index, in: &context) { question.write(to: &$0) }
+    }
+  }
+
+  /// The living voters that do not answer this member directly, if it should coordinate and the others are no majority.
+  func doubtedVoters(in context: borrowing Context) -> [SlotIndex] {
+    guard named?.id == context.members.me.id, let seats = seats(in: context) else { return [] }
+    var doubted: [SlotIndex] = []
+    for name in seats.names where name != context.members.me.nameHash {
+      guard let index = context.members.table.livingHolder(ofName: name) else { continue }
+      if vacantPeriods >= 3 || routes.misses(of: context.members.id(index)) > Self.missLimit { doubted.append(index) }
+    }
+    return lacksMajority(without: doubted.count, in: context) ? doubted : []
+  }
+
+  /// Lets the next member coordinate, if this one reaches a majority of the voters only through helpers.
+  ///
+  /// - Parameter detoured: the number of voters that answer probes through a helper, but not directly.
+  mutating func stepAsideIfCutOff(from detoured: Int, in context: inout Context) {
+    guard lacksMajority(without: detoured, in: context), isAnotherEligible(in: context),
+      !isCoordinator(at: context.now, in: context)
+        || operators.steppedAsideAt.map({ context.now >= $0 + Self.stepAsideInterval }) ?? true
+    else { return }
+    operators.steppedAsideAt = context.now
+    context.outbox.notices.append(.steppedAside)
+    stepAside(in: &context)
+  }
+
+  /// Whether the living voters are a majority, but not without `count` of them.
+  private func lacksMajority(without count: Int, in context: borrowing Context) -> Bool {
+    guard count > 0, let seats = seats(in: context) else { return false }
+    let living = livingCount(of: seats, in: context)
+    return living >= seats.majority && living - count < seats.majority
+  }
+}

@@ -1,0 +1,103 @@
+/// How a coordinator changes the list of voters: one name at a time, each time with the consent of a majority.
+extension Coordination {
+  /// Changes the list of voters by one step towards the configuration, once a majority of voters has the present list.
+  mutating func reseatIfNeeded(in context: inout Context) {
+    guard let lease = self.lease, lease.isSettled,
+      seatsLookedAt != context.members.table.coordination.version || seatsDue.map({ context.now >= $0 }) ?? false
+    else { return }
+    noteMissingHolders(of: lease, in: context)
+    guard let (names, size) = nextSeats(after: lease.seats, in: context) else {
+      seatsLookedAt = context.members.table.coordination.version
+      return
+    }
+    // First store the unchanged list of voters under this coordinator's epoch. Otherwise a change that an earlier
+    // coordinator has begun could still succeed, and there would be two lists of voters.
+    let isOurs = lease.seats.epoch == lease.epoch
+    context.counters.seatsChanged += 1
+    self.lease?.reseat(isOurs ? names : lease.seats.names, size: isOurs ? size : lease.seats.size)
+    self.lease?.nextRound = context.now
+    armCoordination(at: context.now, in: &context)
+  }
+
+  /// Records which voters are not running, and since when this coordinator has seen them missing.
+  private mutating func noteMissingHolders(of lease: Lease, in context: borrowing Context) {
+    var missing: [UInt64: Instant] = [:]
+    for name in lease.seats.names
+    where name != context.members.me.nameHash && context.members.table.livingHolder(ofName: name) == nil {
+      missing[name] = lease.seats.epoch == lease.epoch ? missingHolders[name] ?? context.now : context.now
+    }
+    missingHolders = missing
+    seatsDue = missing.values.min().map { max($0 + Self.seatPatience, context.now + Self.seatsInterval) }
+    let isAnyLeaving =
+      SeatZones(lease.seats, in: context).isAnyLeaving
+      || !missing.isEmpty && context.members.table.departedName(among: lease.seats.names) != nil
+    departuresSince = isAnyLeaving ? departuresSince ?? context.now : nil
+    if let end = departuresSince.map({ $0 + Self.departurePatience }), context.now < end {
+      seatsDue = .earlier(seatsDue, end)
+    }
+  }
+
+  /// Returns a voter that must be replaced, because it has left for good or has been missing for `seatPatience`.
+  private func goneHolder(of seats: SeatList, in context: borrowing Context) -> UInt64? {
+    guard !missingHolders.isEmpty else { return nil }
+    let late = seats.names.first { missingHolders[$0].map { context.now >= $0 + Self.seatPatience } ?? false }
+    return context.members.table.departedName(among: seats.names) ?? late
+  }
+
+  /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
+  /// possible now.
+  private func nextSeats(after seats: SeatList, in context: borrowing Context) -> (names: [UInt64], size: Int)? {
+    switch context.settings.quorum {
+    case .none: return nil
+    case .voters: return nextSeats(after: seats, towards: context.settings.voters ?? [], in: context)
+    case .expectedSize(let size): return nextSeats(after: seats, towards: size, in: context)
+    }
+  }
+
+  /// Moves the list of voters towards the configured voters. Adds a configured voter that is missing, with an
+  /// additional vote. Removes a name that is no longer configured, with its vote.
+  private func nextSeats(after seats: SeatList, towards voters: [UInt64], in context: borrowing Context) -> (
+    names: [UInt64], size: Int
+  )? {
+    func holds(_ name: UInt64) -> Bool {
+      name == context.members.me.nameHash || context.members.table.livingHolder(ofName: name) != nil
+    }
+    let living = seats.names.count(where: holds)
+    if let missing = voters.first(where: { !seats.contains($0) && holds($0) }) {
+      return (seats.names + [missing], seats.size + 1)
+    }
+    // Add a configured voter that is not running, as long as the living voters are a majority without it.
+    if let missing = voters.first(where: { !seats.contains($0) }), living >= (seats.size + 1) / 2 + 1 {
+      return (seats.names + [missing], seats.size + 1)
+    }
+    if seats.size > seats.names.count { return (seats.names, seats.size - 1) }
+    guard let surplus = seats.names.first(where: { !voters.contains($0) }), seats.names.count > 1 else { return nil }
+    let left = seats.names.filter { $0 != surplus }
+    return left.count(where: holds) >= (seats.size - 1) / 2 + 1 ? (left, seats.size - 1) : nil
+  }
+
+  /// Moves the list of voters towards the members that were admitted first. The next member gets a free vote, or
+  /// replaces a voter that drains, leaves, has left, has been missing for `seatPatience`, or is in a crowded zone. Only
+  /// one name changes at a time, and only if a member can take the vote.
+  private func nextSeats(after seats: SeatList, towards size: Int, in context: borrowing Context) -> (
+    names: [UInt64], size: Int
+  )? {
+    if seats.size < size { return (seats.names, seats.size + 1) }
+    if seats.size > size, seats.names.count < seats.size { return (seats.names, seats.size - 1) }
+    if seats.size > size {
+      // There are more voters than configured. Remove a missing voter first, if there is one.
+      let missing = seats.names.first { missingHolders[$0] != nil }
+      guard let given = missing ?? seats.names.first(where: { $0 != context.members.me.nameHash }) else { return nil }
+      return (seats.names.filter { $0 != given }, seats.size)
+    }
+    let (zones, gone) = (SeatZones(seats, in: context), goneHolder(of: seats, in: context))
+    if seats.names.count < size { return zones.next(in: context).map { (seats.names + [$0.name], seats.size) } }
+    let retiring = zones.retiring
+    guard gone != nil || retiring != nil || zones.areShared, seats.names.count > seats.majority,
+      departuresSince.map({ context.now >= $0 + Self.departurePatience }) ?? true,
+      let next = zones.next(in: context), !next.isLeaving,
+      let given = gone ?? (next.isRetiring ? nil : retiring ?? zones.surplus(for: next.zone, in: context))
+    else { return nil }
+    return (seats.names.filter { $0 != given }, seats.size)
+  }
+}

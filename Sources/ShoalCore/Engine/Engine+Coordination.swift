@@ -1,0 +1,53 @@
+/// The steps of coordination that involve other parts of the engine.
+extension Engine {
+  /// Handles a datagram about coordination or a lease.
+  ///
+  /// - Parameter helper: the member that has relayed the datagram; nil when it came directly.
+  mutating func takeCoordination(
+    _ header: DatagramHeader, _ reader: inout ByteReader, from sender: NodeID, via helper: NodeID? = nil
+  ) throws(WireError) {
+    guard let index = context.members.find(sender), index != context.members.myIndex else {
+      context.counters.rejectedUnknownSender += 1
+      return
+    }
+    detector.heard(helper ?? sender, in: &context)
+    coordination.heard(sender, via: helper)
+    guard header.type.isLease else { return coordination.take(header, from: index, in: &context) }
+    let isVoteNeeded = try coordination.takeLease(header, &reader, from: index, in: &context)
+    if isVoteNeeded { detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context) }
+  }
+
+  /// Handles a datagram of type `relayed`: as its target, or as the helper that passes it on.
+  mutating func takeRelayed(_ bytes: RawSpan, _ reader: inout ByteReader, from sender: NodeID) throws(WireError) {
+    let (origin, target) = (try reader.readNodeID(), try reader.readNodeID())
+    let inner = try DatagramHeader(from: &reader)
+    guard inner.type.isCoordination || inner.type.isLease else { throw .malformed }
+    guard target != context.members.me.id else {
+      return try takeCoordination(inner, &reader, from: origin, via: sender)
+    }
+    // Only the origin's own datagram is passed on, so none can travel in a circle.
+    guard origin == sender, context.members.isLiving(sender), context.members.isLiving(target),
+      let endpoint = context.members.find(target).flatMap({ context.members.endpoint($0) })
+    else { return }
+    context.counters.datagramsRelayed += 1
+    let start = context.outbox.bytes.count
+    context.outbox.bytes.write(bytes)
+    context.endDatagram(from: start, receiver: target, endpoint: endpoint)
+  }
+
+  /// Checks once a probe period whether enough voters can be reached.
+  mutating func watchVoters() {
+    coordination.watchVacancy(in: &context)
+    guard context.settings.quorum != .none else { return }
+    if context.isProvingLinks, coordination.isVoteMissed(in: context) {
+      detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context)
+    }
+    coordination.callAbsentVoters(in: &context)
+    var detoured = 0
+    for index in coordination.doubtedVoters(in: context) {
+      if detector.detours[context.members.id(index)]?.helper != nil { detoured += 1 }
+      detector.probeNow(index, in: &context)
+    }
+    coordination.stepAsideIfCutOff(from: detoured, in: &context)
+  }
+}

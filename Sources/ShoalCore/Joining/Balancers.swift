@@ -1,0 +1,28 @@
+/// Seed addresses that have led a joiner to itself. Each is the joiner's own, or that of a load balancer with other
+/// processes behind it as well.
+///
+/// The joiner dials such an address again and again. It takes the address for its own only when no attempt has found a
+/// member, or a joiner with a lower NodeID, which founds the cluster instead.
+struct Balancers {
+  /// Number of attempts. Behind a balancer that draws among ten processes, they miss a certain one in 3 % of cases.
+  private static let attemptLimit = 32
+  /// Number of attempts that a timeout counts for, so that silent machines do not delay the start for long.
+  private static let slowWeight = 8
+
+  /// Attempts at each address. For look-ups only, never iterated. Emptied when it has `SeedSearch.dialLimit` entries.
+  private var attempts: [Endpoint: Int] = [:]
+
+  func contains(_ endpoint: Endpoint) -> Bool { attempts[endpoint] != nil }
+
+  /// Counts an attempt that has found no other founder, and returns whether to make another one.
+  mutating func wantsAnotherAttempt(at endpoint: Endpoint, isSlow: Bool) -> Bool {
+    guard !endpoint.isLoopback else { return false }
+    if !contains(endpoint), attempts.count >= SeedSearch.dialLimit { attempts.removeAll() }
+    let count = min(Self.attemptLimit, attempts[endpoint, default: 0] + (isSlow ? Self.slowWeight : 1))
+    attempts[endpoint] = count
+    return count < Self.attemptLimit
+  }
+
+  /// Notes that a member, or a joiner that founds the cluster before this one, has answered at an address.
+  mutating func restart(at endpoint: Endpoint) { attempts[endpoint] = 0 }
+}
