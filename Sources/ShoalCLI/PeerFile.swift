@@ -33,7 +33,7 @@ struct PeerFile {
     var kept: [Member] = []
     var written = read()
     repeat {
-      // Dead members count as well: this agent may be the one that is cut off.
+      // Dead members count as well: this agent itself may be cut off.
       let others = {
         (mesh.members + mesh.departed.filter { $0.status == .dead }).filter { $0.name != mesh.myself.name }
       }

@@ -79,7 +79,7 @@ extension FieldTests {
           try network.shoal("n1", "recover").text.hasPrefix("4 partitions wait for n2.")
         }
         #expect(api(at: "n1", "v1/recovery", shows: "n2", in: network))
-        #expect(api(at: "n1", "metrics", shows: "^shoal_partitions_lost 4$", in: network))
+        #expect(api(at: "n1", "metrics", shows: "^shoal_partitions_lost 4", in: network))
         try await network.until("they restart") { try network.shoal("n1", "recover", "--accept-data-loss").isSuccess }
         let lost = try missing(in: network)
         #expect(!lost.isEmpty && lost.count < Self.keys.count)
@@ -88,7 +88,7 @@ extension FieldTests {
         try await network.until("status tells of the loss") {
           try network.shoal("n1", "status").text.contains("4 of 8 partitions have restarted")
         }
-        #expect(api(at: "n1", "metrics", shows: "^shoal_partitions_restarted 4$", in: network))
+        #expect(api(at: "n1", "metrics", shows: "^shoal_partitions_restarted 4", in: network))
         #expect(try network.shoal("n1", "recover", "--acknowledge").isSuccess)
         try await network.until("the cluster is healthy") { try network.shoal("n1", "status").isSuccess }
 

@@ -78,15 +78,17 @@ struct DurabilityTests {
   }
 
   @Test(
-    "two links of the coordinator break while it lags behind a majority", arguments: [nil, PlacementBug.hearsTooFew])
-  func brokenLinks(bug: PlacementBug?) {
+    "the coordinator loses two replicas while it lags behind them: by broken links, or in a network partition",
+    arguments: [(false, nil), (true, nil), (true, PlacementBug.hearsTooFew)])
+  func brokenLinks(isPartition: Bool, bug: PlacementBug?) {
     var cluster = DurableCluster(5, quorum: .expectedSize(5), planting: bug)
     cluster.write(traits: .isAnsweredByMajority)
     cluster.world.run(for: .seconds(1))
     cluster.write(traits: .isAnsweredByMajority)
     let names = cluster.holders { $0.dropFirst().contains("node-0") }
     let others = names.filter { $0 != "node-0" }
-    let cut = cluster.world.begin(.cut(.between(.named(["node-0"]), and: .named(others))))
+    let cut = cluster.world.begin(
+      isPartition ? .split([others]) : .cut(.between(.named(["node-0"]), and: .named(others))))
     cluster.write(cluster.keys(at: names), traits: .isAnsweredByMajority, at: others[0])
     cluster.world.run(for: .seconds(8))
     cut.map(cluster.world.end)

@@ -21,14 +21,15 @@ struct StoreSimulationTests {
   let outcomes = Outcomes()
 
   func cluster(
-    _ count: Int, copies: Int = 2, quorum: Quorum = .none, isOnDisk: Bool = false, planted: PlacementBug? = nil
+    _ count: Int, copies: Int = 2, quorum: Quorum = .none, isOnDisk: Bool = false, planted: PlacementBug? = nil,
+    seed: UInt64 = 1
   ) -> World {
     var configuration = PlacementConfiguration()
     configuration.partitions = 16
     configuration.copies = copies
     configuration.storeMemoryLimit = 1 << 20
     configuration.isOnDisk = isOnDisk
-    let world = World(seed: 1)
+    let world = World(seed: seed)
     world.configuration.coordination.quorum = quorum
     world.components = [PlacementComponent(configuration, observer: outcomes, planted: planted)]
     world.start(count)
@@ -123,12 +124,13 @@ struct StoreSimulationTests {
     let others = world.admitted.filter { $0 != owner }
     let version = version(call(1, set("ann"), on: "name", at: owner, in: world))
     #expect(version != nil)
-    // The owner is cut off for longer than callers wait. Then it removes the name between two sendings of the same call.
-    world.schedule([.from(world.now + .milliseconds(1), for: .milliseconds(1_500), .blockIO(.named([owner])))])
+    // The refusal waits for a replica for longer than callers wait. The name is removed between two sendings of the call.
+    world.run(for: .seconds(2))
+    world.schedule([.from(world.now + .milliseconds(1), for: .milliseconds(1_500), .blockIO(.named([others[1]])))])
     world.run(for: .milliseconds(2))
     begin(2, set("bob", condition: .isAbsent), on: "name", at: others[0], in: world)
     world.run(for: .milliseconds(500))
-    begin(3, .set(nil, life: nil, condition: .always), on: "name", at: others[1], in: world)
+    begin(3, .set(nil, life: nil, condition: .always), on: "name", at: owner, in: world)
     _ = world.run(until: { _ in outcomes[2] != nil && outcomes[3] != nil }, limit: .seconds(10))
     let isRefused = outcomes[2] == .notApplied(.conditionFailed)
     world.run(for: .seconds(3))
@@ -330,9 +332,10 @@ struct StoreSimulationTests {
     }
   }
 
-  @Test("of changes on three sides of a split, the latest holds, whichever side is merged first")
-  func threeSides() {
-    let world = cluster(3, copies: 3)
+  @Test(
+    "of changes on three sides of a split, the latest holds, whichever side is merged first", arguments: 1...UInt64(6))
+  func threeSides(seed: UInt64) {
+    let world = cluster(3, copies: 3, seed: seed)
     let names = world.admitted
     world.schedule([.from(world.now + .milliseconds(1), for: .seconds(50), .split(names.map { [$0] }))])
     world.run(for: .seconds(40))

@@ -131,7 +131,7 @@ package struct HealthFacts: Sendable {
   package var awaitedVoters: Int?
   package var mayAnybodyCoordinate = true
   package var hasCoordinator = true
-  /// Whether there has been no coordinator for so long that owners have lost their permission to answer.
+  /// Whether there has been no coordinator for several seconds, so that owners lose their permission to answer.
   package var isVacancyLong = false
   package var keys: Keys?
 

@@ -186,7 +186,7 @@ public struct StoreChanges<Value: Codable & Sendable>: AsyncSequence, Sendable {
   let key: String?
   var onStale: (@Sendable (Bool) -> Void)?
 
-  /// The same sequence, which also tells when changes may be missing because an owner does not answer.
+  /// Returns a sequence of these changes that also tells when changes may be missing because an owner does not answer.
   ///
   /// ```swift
   /// for await change in settings.changes().onStale({ isStale in … }) { … }

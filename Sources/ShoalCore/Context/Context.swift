@@ -117,10 +117,12 @@ struct Context: ~Copyable {
       && !members.record(helper).predatesRelays && !members.record(target).predatesRelays
   }
 
-  /// Draws a member at random, and returns it if it may relay to the target.
+  /// Draws a member that may relay to the target; nil when eight draws find none.
   mutating func drawHelper(for target: SlotIndex) -> NodeID? {
-    guard members.livingCount >= 3, let helper = members.randomLiving(&random) else { return nil }
-    return mayRelay(to: target, via: helper) ? members.id(helper) : nil
+    for _ in 0..<8 where members.livingCount >= 3 {
+      if let helper = members.randomLiving(&random), mayRelay(to: target, via: helper) { return members.id(helper) }
+    }
+    return nil
   }
 
   // MARK: Streams (connections over TCP)

@@ -46,6 +46,7 @@ extension Coordination {
         || operators.steppedAsideAt.map({ context.now >= $0 + Self.stepAsideInterval }) ?? true
     else { return }
     operators.steppedAsideAt = context.now
+    routes = CoordinationRoutes()
     context.outbox.notices.append(.steppedAside)
     stepAside(in: &context)
   }

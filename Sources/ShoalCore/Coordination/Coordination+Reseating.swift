@@ -28,9 +28,8 @@ extension Coordination {
     }
     missingHolders = missing
     seatsDue = missing.values.min().map { max($0 + Self.seatPatience, context.now + Self.seatsInterval) }
-    let isAnyLeaving =
-      SeatZones(lease.seats, in: context).isAnyLeaving
-      || !missing.isEmpty && context.members.table.departedName(among: lease.seats.names) != nil
+    let hasLeft = departuresSince != nil && context.members.table.departedName(among: lease.seats.names) != nil
+    let isAnyLeaving = hasLeft || SeatZones(lease.seats, in: context).isAnyLeaving
     departuresSince = isAnyLeaving ? departuresSince ?? context.now : nil
     if let end = departuresSince.map({ $0 + Self.departurePatience }), context.now < end {
       seatsDue = .earlier(seatsDue, end)

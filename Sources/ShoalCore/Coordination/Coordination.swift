@@ -28,7 +28,7 @@ struct Coordination {
   /// When this coordinator checks the list of voters again although no member has joined or left; nil while no voter is
   /// missing.
   var seatsDue: Instant?
-  /// Since when this coordinator has known of voters that leave or have left; nil while there are none.
+  /// Since when this coordinator has known of voters that have announced their leave; nil while there are none.
   var departuresSince: Instant?
   /// The number of the pending request to other members for the list of voters, and when it is repeated; nil when there
   /// is none.

@@ -51,7 +51,7 @@ struct CoordinationRoutes {
     context.endDatagram(from: relayed, receiver: context.members.id(helper), endpoint: via)
   }
 
-  /// Draws a helper, if possible one that answers directly.
+  /// Draws a helper, and prefers members that answer directly.
   private func drawHelper(for target: SlotIndex, in context: inout Context) -> NodeID? {
     var best: NodeID?
     for _ in 0..<8 {

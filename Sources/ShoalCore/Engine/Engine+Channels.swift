@@ -55,7 +55,7 @@ extension Engine {
     guard failure.mayBeFirewall, !suspects(peer), let index = context.members.find(peer),
       let helper = context.drawHelper(for: index)
     else { return }
-    context.outbox.handovers.append(.detour(peer, via: helper))
+    context.outbox.handovers.append(.detour(peer, via: helper, isGuess: true))
   }
 
   // MARK: Connections through helpers
@@ -85,8 +85,6 @@ extension Engine {
   /// Does the work for relayed connections that is due once a probe period.
   mutating func watchRelays() {
     channelRelay.tidy(in: &context)
-    // A new record would also refute this member's death, which must wait until its connection is stable.
-    guard !context.isIsolated, !context.isProvingLinks, !coordination.isSuspended else { return }
-    channelRelay.publishBrokenLink(in: &context)
+    if mayChangeRecord { channelRelay.publishBrokenLink(in: &context) }
   }
 }

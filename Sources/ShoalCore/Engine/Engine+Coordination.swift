@@ -43,6 +43,7 @@ extension Engine {
       detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context)
     }
     coordination.callAbsentVoters(in: &context)
+    guard mayChangeRecord else { return }
     var detoured = 0
     for index in coordination.doubtedVoters(in: context) {
       if detector.detours[context.members.id(index)]?.helper != nil { detoured += 1 }

@@ -62,6 +62,10 @@ extension Engine {
     if let farewell { leave(for: farewell) }
   }
 
+  /// Whether this member may publish a new record by itself. That would also refute its death, which must wait until
+  /// its connection is stable.
+  var mayChangeRecord: Bool { !context.isIsolated && !context.isProvingLinks && !coordination.isSuspended }
+
   /// Whether the user has asked this process to leave before any member has admitted it.
   var isLeavingEarly: Bool { farewell != nil && context.phase == .joining }
 

@@ -9,8 +9,8 @@ struct Detours {
     let since: UInt64
   }
 
-  /// The most members in the list. When it is full, the oldest entry is dropped. The list only informs people, and no
-  /// decision depends on it.
+  /// The most members in the list. When it is full, the oldest entry is dropped. A missing entry only delays
+  /// the choice of a helper, and a coordinator's step aside.
   static let limit = 32
 
   private(set) var entries: [Entry] = []

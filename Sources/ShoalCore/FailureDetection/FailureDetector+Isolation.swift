@@ -17,10 +17,6 @@ extension FailureDetector {
   /// Checks once in each probe period whether this member has heard any other one lately. If not, it considers itself
   /// cut off.
   mutating func watchIsolation(in context: inout Context) {
-    if context.members.livingCount < 3 { answeredAt = context.now }
-    if context.now.since(answeredAt) > 3 * context.settings.probeInterval {
-      damping.gap(at: context.now, isIsolated: false)
-    }
     guard context.uses(.isolation), context.members.livingCount >= 3 else {
       if context.isIsolated, context.members.livingCount < 3 {
         context.isIsolated = false

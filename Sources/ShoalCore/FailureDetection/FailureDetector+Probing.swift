@@ -183,7 +183,6 @@ extension FailureDetector {
 
   /// Records the nack of a helper: like this member, it got no answer from the probed member.
   mutating func nacked(_ sequence: UInt32, by helper: NodeID, in context: inout Context) {
-    answeredAt = context.now
     guard let position = probes.position(answering: sequence), probes[position].nacked(by: helper) else { return }
     context.counters.nacksReceived += 1
     _ = concludeIfDecided(position, in: &context)
@@ -221,7 +220,6 @@ extension FailureDetector {
   /// Ends the probes of a member that has answered. If this member suspects that member, and has not told the cluster
   /// yet, the suspicion ends as well.
   mutating func answered(_ subject: NodeID, in context: inout Context) {
-    answeredAt = context.now
     endProbes(of: subject, in: &context)
     clearSuspicion(of: subject, in: &context)
   }

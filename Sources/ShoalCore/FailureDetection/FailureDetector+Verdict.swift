@@ -67,6 +67,7 @@ extension FailureDetector {
       return false
     }
     context.counters.deathsDeclared += 1
+    if !suspicion.evidence.witnessList.isEmpty, !context.isProvingLinks { damping.foundCompany() }
     endProbes(of: subject, in: &context)
     suspicions[subject] = nil
     context.die(

@@ -20,8 +20,6 @@ struct FailureDetector {
   var accusationBudget: TokenBucket
   var hearing: Hearing
   var damping: FlapDamping
-  /// When any member last answered a probe of this one, with an ack or a nack.
-  var answeredAt: Instant
   var detours = Detours()
   /// Limits the probes that are made outside of the probe period; see `probeNow`.
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)
@@ -31,14 +29,12 @@ struct FailureDetector {
     accusationBudget = AccusationBudget.bucket(interval: probeInterval, now: now)
     hearing = Hearing(now: now)
     damping = FlapDamping(now: now)
-    answeredAt = now
   }
 
   /// Begins to probe other members, once this process is a member itself.
   mutating func begin(in context: inout Context) {
     hearing = Hearing(now: context.now)
     damping = FlapDamping(now: context.now)
-    answeredAt = context.now
     context.timers.set(.probe, at: context.now + context.random.jitter(context.settings.probeInterval))
   }
 
@@ -84,7 +80,6 @@ struct FailureDetector {
     let interval = context.settings.probeInterval
     probes.postponeVerdicts(by: min(span, interval / 2), limit: interval)
     hearing.excuse(span, now: context.now)
-    answeredAt = min(context.now, answeredAt + span)
     // The timers of the suspicions need no change: when one fires, it is set again if the deadline has moved.
     for subject in suspicions.subjects { suspicions[subject]?.excuse(span, limit: context.settings.toleratedFreeze) }
   }

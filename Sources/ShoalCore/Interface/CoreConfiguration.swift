@@ -80,8 +80,8 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
   /// Default 10 s, not below `toleratedFreeze`, at most 10 min.
   public var toleratedPause: Duration = .seconds(10)
   /// How long a member that was declared dead must hear others without a gap before it counts as alive again. Applies
-  /// if the member was cut off from all others, or was declared dead repeatedly. Doubles with each return, up to 5 min.
-  /// Default 25 s, 0 to 5 min. After a first stall or split, the member returns at once.
+  /// if the member was cut off from all others. Doubles with each return, up to 5 min. Default 25 s, 0 to 5 min. After a
+  /// stall or a network partition, or when the quorum needs its vote, the member returns at once.
   public var returnProof: Duration = .seconds(25)
   /// How long a member that hears no other member waits before it declares all others dead. Until then, it accuses
   /// none. Default 30 s, 1 s to 1 h.

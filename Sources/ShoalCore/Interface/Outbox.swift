@@ -193,8 +193,8 @@ package enum StreamHandover: Sendable, Equatable {
   case failed(NodeID)
   /// A member, or a client, has connected for messages; its first frame is `bytes[hello]`.
   case accepted(StreamID, NodeID, hello: Range<Int>, isClient: Bool, via: NodeID? = nil)
-  /// A helper reaches a member that this one does not, or is worth a try.
-  case detour(NodeID, via: NodeID)
+  /// A helper reaches a member that this one does not, or with `isGuess` is worth a try.
+  case detour(NodeID, via: NodeID, isGuess: Bool = false)
   /// For clients: the dialled member refuses this client.
   case refused(NodeID, Refusal)
   /// For clients: a member is gone or out of reach, and is forgotten.

@@ -24,5 +24,5 @@ struct Balancers {
   }
 
   /// Notes that a member, or a joiner that founds the cluster before this one, has answered at an address.
-  mutating func restart(at endpoint: Endpoint) { attempts[endpoint] = 0 }
+  mutating func restart(at endpoint: Endpoint) { if contains(endpoint) { attempts[endpoint] = 0 } }
 }

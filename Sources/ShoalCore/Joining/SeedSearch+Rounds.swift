@@ -177,7 +177,10 @@ extension SeedSearch {
   /// Handles a connection to a seed that has failed before admission.
   mutating func failed(_ seed: DialledSeed, _ failure: StreamFailure, in context: inout Context) {
     guard balancers.contains(seed.endpoint), failure.mayBeFirewall || failure == .closedByPeer || failure == .reset
-    else { return fails(seed.endpoint, failure) }
+    else {
+      balancers.restart(at: seed.endpoint)
+      return fails(seed.endpoint, failure)
+    }
     dialAgain(seed, isSlow: failure == .timedOut || failure == .unreachable, in: &context)
   }
 
@@ -200,10 +203,8 @@ extension SeedSearch {
   ) {
     context.drop(id)
     let defers = refusal == .notAdmitted && context.members.me.id < peer
-    if balancers.contains(seed.endpoint) {
-      guard !defers else { return dialAgain(seed, in: &context) }
-      balancers.restart(at: seed.endpoint)
-    }
+    if defers, balancers.contains(seed.endpoint) { return dialAgain(seed, in: &context) }
+    balancers.restart(at: seed.endpoint)
     if refusal == .notAdmitted { isSearching(seed.endpoint, defers: defers) }
   }
 
@@ -230,6 +231,7 @@ extension SeedSearch {
     while let target = try reader.nextTarget(), targets.count < AdmissionDesk.redirectTargets {
       if target.id != context.members.me.id, target.endpoint != context.members.me.endpoint { targets.append(target) }
     }
+    if case .asking(let seed, _) = context.streams[id] { balancers.restart(at: seed.endpoint) }
     context.drop(id)
     redirected(to: targets)
   }

@@ -4,12 +4,14 @@ extension Messenger {
   package var brokenLinks: [NodeID] { sessions.compactMap { $0?.route.isBroken == true ? $0?.peer : nil } }
 
   /// Handles the news that a helper may reach a peer which this node does not.
-  package mutating func detourFound(to peer: NodeID, via helper: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func detourFound(
+    to peer: NodeID, via helper: NodeID, isGuess: Bool, now: Instant, into outbox: inout Outbox
+  ) {
     guard let slot = slotByPeer[peer], let session = sessions[slot], !session.isGone, !session.isWithClient else {
       return
     }
     if session.route.isChecking, session.waitsSince != nil {
-      guard session.connection?.helper != helper else { return }
+      guard isGuess ? session.connection == nil : session.connection?.helper != helper else { return }
       session.route.move(to: helper)
       fail(slot, .silent, now: now, into: &outbox)
       (session.isDialling, session.redialAt) = (false, nil)

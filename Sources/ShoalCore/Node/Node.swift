@@ -198,7 +198,8 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
         let hello = Array(outbox.bytes[hello])
         messenger.accepted(
           id, peer: peer, hello: hello.rawSpan, isClient: isClient, via: helper, now: instant, into: &outbox)
-      case .detour(let peer, let helper): messenger.detourFound(to: peer, via: helper, now: instant, into: &outbox)
+      case .detour(let peer, let helper, let isGuess):
+        messenger.detourFound(to: peer, via: helper, isGuess: isGuess, now: instant, into: &outbox)
       case .refused(let peer, _): messenger.peerRefused(peer, now: instant, into: &outbox)
       case .gone(let peer):
         messenger.peerGone(peer, now: instant, into: &outbox)

@@ -19,7 +19,7 @@ package enum LastingFault: String, CaseIterable, Sendable {
   case blockedConnections
   /// The smaller side is cut off for ten seconds, four times.
   case partitionsInARow
-  /// A voter is cut off alone and held back on its return. Then so many others crash that its vote is needed.
+  /// A voter is cut off alone and held back on its return. Then other voters crash, and its vote is needed.
   case neededVoter
   /// A member joins over a link of 1 MB/s, and copies its share of 24 MB.
   case slowLink

@@ -214,12 +214,15 @@ struct Charter {
     switch message {
     case .latest(let epoch, let hasMap):
       guard epoch >= self.epoch, context.accepts(epoch: epoch) else { return nil }
-      if epoch > self.epoch || hasMap && !knowsOfMap {
+      if epoch > self.epoch || hasMap == true && !knowsOfMap {
         self.epoch = epoch
-        if hasMap, !knowsOfMap { latest = latest.with(version: Self.missedVersion) }
+        if hasMap == true, !knowsOfMap { latest = latest.with(version: Self.missedVersion) }
         keep(in: &context)
       }
-      context.send(CharterMessage.known(epoch: epoch, latest).bytes, to: sender)
+      // Shoal 0.3 would prefer a map of `missedVersion` to the claims that it has gathered.
+      let isHidden = hasMap == nil && latest.version == Self.missedVersion
+      let known = isHidden ? latest.with(version: .init(epoch: 0, coordinator: 0, revision: 0)) : latest
+      context.send(CharterMessage.known(epoch: epoch, known).bytes, to: sender)
       return nil
     case .known(let epoch, let map):
       guard epoch == reign?.version.epoch else { return nil }

@@ -44,11 +44,14 @@ package struct Patch {
   /// Version of the owner's latest change, where the owner answers some changes when a majority of the copies has them;
   /// otherwise nil.
   var last: UInt64?
+  /// For entries that were merged after a split: the version of each, and the version that its change had on the other
+  /// side. Members of Shoal 0.3 cannot read them.
+  var origins: [(version: UInt64, origin: UInt64)] = []
 
   func write(to bytes: inout [UInt8]) {
     for value in [UInt64(partition), session, number, settled] { bytes.writeVarint(value) }
     let place: UInt8 = lineage == nil ? 0 : isWhole ? 4 : 16
-    bytes.write((isReset ? 1 : 0) | (isWhole ? 2 : 0) | (isForgetful ? 8 : 0) | place)
+    bytes.write((isReset ? 1 : 0) | (isWhole ? 2 : 0) | (isForgetful ? 8 : 0) | place | (origins.isEmpty ? 0 : 32))
     if isWhole { lineage?.write(to: &bytes) }
     bytes.writeVarint(UInt64(entries.count))
     for (key, entry) in entries {
@@ -58,6 +61,8 @@ package struct Patch {
     }
     bytes.writeVarint(UInt64(notes.count))
     for note in notes { note.write(to: &bytes) }
+    if !origins.isEmpty { bytes.writeVarint(UInt64(origins.count)) }
+    for (version, origin) in origins { for value in [version, origin] { bytes.writeVarint(value) } }
     guard let forgotten else { return }
     bytes.writeVarint(forgotten)
     bytes.writeRest(sampleRest)
@@ -90,6 +95,11 @@ extension Patch {
     var notes: [CallNote] = []
     for _ in 0..<(try reader.readLength()) { notes.append(try CallNote(from: &reader)) }
     self.notes = notes
+    var origins: [(version: UInt64, origin: UInt64)] = []
+    for _ in 0..<(flags & 32 == 0 ? 0 : try reader.readLength()) {
+      origins.append((try readEntryVersion(&reader), try readEntryVersion(&reader)))
+    }
+    self.origins = origins
     forgotten = reader.remaining > 0 ? try readEntryVersion(&reader) : nil
     sampleRest = forgotten == nil ? nil : try readRest(&reader)
     last = reader.remaining > 0 ? try readEntryVersion(&reader) : nil

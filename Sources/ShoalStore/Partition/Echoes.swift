@@ -1,6 +1,6 @@
 import ShoalCore
 
-/// Tells a message that was ignored from one that still waits in a slow channel.
+/// Finds out whether an unanswered message was ignored, or still waits in a slow channel.
 ///
 /// The channel between two members loses nothing and keeps the order. So before a message is repeated, a small marker
 /// follows it, which the receiver answers at once. When that answer is back, so are the answers to all earlier messages.

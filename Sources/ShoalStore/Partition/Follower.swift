@@ -131,7 +131,7 @@ struct Follower {
       partition: partition, session: session, number: number, settled: replica.settled, isReset: isReset,
       isWhole: isWhole, lineage: lineage, entries: entries, notes: notes,
       isForgetful: replica.isForgetful(at: now), forgotten: replica.forgotten,
-      last: replica.reach == nil ? nil : replica.end)
+      last: replica.reach == nil ? nil : replica.end, origins: replica.origins(of: entries))
   }
 
   /// Notes that the follower has all patches (messages with changed entries) of a session up to a number.

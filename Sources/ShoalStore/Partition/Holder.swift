@@ -139,6 +139,9 @@ extension LocalPartition {
     }
     if patch.isReset { replica.beginNaming() }
     for (key, entry) in patch.entries { take(entry?.arriving(at: context.now), for: key, in: &context) }
+    for (version, origin) in patch.origins where patch.entries.contains(where: { $1?.version == version }) {
+      replica.noteOrigin(origin, of: version)
+    }
     // The patch (changed entries) that completes this copy carries the results of all calls that the owner knows. Other
     // results are dropped: their calls were not carried out, and may be repeated.
     if patch.isWhole, !holder.isWhole {

@@ -123,8 +123,8 @@ extension LocalPartition {
     }
     let note = CallNote(
       call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context), reply: isConflict ? [] : nil)
-    change(call.key, to: entry.value, life: entry.end, traits: entry.traits, for: [note], in: &context)
     replica.noteOrigin(entry.version, of: note.version)
+    change(call.key, to: entry.value, life: entry.end, traits: entry.traits, for: [note], in: &context)
     answer(id, note.outcome, .ofAll, after: note.version, isReading: false, in: &context)
   }
 }

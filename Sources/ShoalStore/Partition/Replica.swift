@@ -137,6 +137,12 @@ struct Replica {
   /// Notes that a change from another side of a split got a new version here.
   mutating func noteOrigin(_ origin: UInt64, of version: UInt64) { origins[version] = origin }
 
+  /// The origins of those of these entries that were merged after a split.
+  func origins(of entries: [(key: EntryKey, entry: Entry?)]) -> [(version: UInt64, origin: UInt64)] {
+    guard !origins.isEmpty else { return [] }
+    return entries.compactMap { $1.flatMap { entry in origins[entry.version].map { (entry.version, $0) } } }
+  }
+
   /// Returns each entry with its latest value that was confirmed to a caller, and forgets earlier values.
   ///
   /// - Parameter isConfirmed: whether the change with this version was confirmed.

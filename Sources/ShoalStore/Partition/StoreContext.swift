@@ -71,6 +71,10 @@ struct StoreContext {
   /// their owner.
   mutating func send(_ message: StoreMessage, to member: NodeID) {
     switch message {
+    case .patch(var patch) where !patch.origins.isEmpty && map.disks[member] == nil:
+      // A member without a disk in the map runs Shoal 0.3.
+      patch.origins = []
+      node.sendAhead(StoreMessage.patch(patch).bytes, to: member)
     case .answer, .patch: node.sendAhead(message.bytes, to: member)
     default: node.send(message.bytes, to: member)
     }

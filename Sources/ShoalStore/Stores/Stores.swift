@@ -168,6 +168,8 @@ package struct Stores {
       }
     }
     report()
+    // Only a report on the latest map earns a permission, so a member without one reports again at once.
+    if !context.isPermitted { reportedAt = context.now - .seconds(1) }
     context.wake(after: .zero)
   }
 

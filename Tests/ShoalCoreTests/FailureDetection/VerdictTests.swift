@@ -41,7 +41,7 @@ struct VerdictTests {
   }
 
   @Test(
-    "only a member whose own link has failed proves it before it returns, for longer each time")
+    "only a member that was cut off alone proves its link before it returns, for longer each time")
   func flapping() {
     let base = Nanoseconds.seconds(25)
     var now = Instant.zero + .seconds(1_000)
@@ -55,7 +55,7 @@ struct VerdictTests {
       // A death on one side of a network partition is neither delayed nor counted.
       #expect(damping.proof(base: base, now: now) == 0)
       damping.returned(at: now)
-      damping.gap(at: now, isIsolated: false)
+      damping.gap(at: now, isIsolated: true)
     }
     returnAndFail()
     #expect(damping.proof(base: base, now: now) == .seconds(50))

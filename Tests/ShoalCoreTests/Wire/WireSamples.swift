@@ -74,7 +74,7 @@ enum WireSamples {
       return DatagramHeader(
         coordination: type, sequence: 0x0A0B_0C0D, fingerprint: 0x1122_3344_5566_7788, epoch: 300)
     }
-    if [.leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest].contains(type) {
+    if [.leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest, .relayed].contains(type) {
       return DatagramHeader(bare: type, sequence: 0x0A0B_0C0D)
     }
     return DatagramHeader(

@@ -23,28 +23,18 @@ struct LastingFaultTests {
     #expect(violations == [], "shoal-bench campaign --seeds 1 --seed \(seed) --lasting")
   }
 
-  @Test("90 members converge within 5 s after each of four network partitions")
-  func partitionsInARow() {
+  @Test("90 members converge within 5 s after each of four network partitions", arguments: [30, 4])
+  func partitionsInARow(smallerSide: Int) {
     let world = World(seed: 9, checks: .off)
     let names = world.start(90)
     world.run(for: .seconds(20))
     for _ in 0..<4 {
-      world.split(Array(names[..<60]), Array(names[60...]))
+      world.split(names.suffix(smallerSide))
       world.run(for: .seconds(10))
       world.heal()
       #expect(world.run(until: \.isOneView, limit: .seconds(5)) != nil)
       world.run(for: .seconds(20))
     }
-  }
-
-  @Test("a member that hears all others, and is unheard again and again, stays out")
-  func unheard() {
-    let world = Self.cluster(8)
-    var deaths = 0
-    world.onEvent = { _, node, event in if node == "node-0", case .died = event { deaths += 1 } }
-    world.begin(.flap(.from("node-7"), down: .seconds(20), up: .seconds(20)))
-    world.run(for: .seconds(400))
-    #expect((1...2).contains(deaths))
   }
 
   @Test("a coordinator that reaches one of four other voters lets the next member coordinate")

@@ -126,7 +126,7 @@ extension Broadcaster {
   }
 
   /// Starts to track the publications of a new publisher. Publishers over `publisherLimit` are ignored.
-  private mutating func open(_ publisher: NodeID, first: UInt64) {
+  mutating func open(_ publisher: NodeID, first: UInt64) {
     if series[publisher] == nil, series.count < BroadcastSettings.publisherLimit {
       series[publisher] = Series(first: first)
     }

@@ -15,7 +15,10 @@ extension Broadcaster {
   mutating func takeHeld(of publisher: NodeID, now: Instant, into outbox: inout BroadcastOutbox) {
     guard !strangers.isEmpty || !parked.isEmpty else { return }
     let late = parked.take(of: publisher)
-    if let dropped = late.lastDropped { skip(publisher, past: dropped, into: &outbox) }
+    if let dropped = late.dropped {
+      open(publisher, first: dropped.first)
+      skip(publisher, past: dropped.last, into: &outbox)
+    }
     for one in late.kept { take(one.envelope, cost: 0, from: one.origin, now: now, into: &outbox) }
     let held = strangers.filter { $0.publisher == publisher }
     strangers.removeAll { $0.publisher == publisher }
@@ -36,6 +39,9 @@ extension Broadcaster {
 
 /// Publications whose publishers have been unknown for more than a moment.
 struct ParkedStrangers {
+  /// The first number that was meant for this member, and the latest dropped number of a publisher.
+  typealias Dropped = (publisher: NodeID, first: UInt64, last: UInt64)
+
   /// Capacity in bytes. Beyond it, the oldest publication is dropped, and later reported as missed.
   private static let byteLimit = 1 << 20
   /// Most publishers for which a dropped publication is remembered. Beyond it, the oldest is forgotten.
@@ -43,8 +49,7 @@ struct ParkedStrangers {
 
   private var kept: [Stranger] = []
   private var cost = 0
-  /// The latest dropped publication of each publisher.
-  private var dropped: [Publication.Key] = []
+  private var dropped: [Dropped] = []
 
   var isEmpty: Bool { kept.isEmpty && dropped.isEmpty }
 
@@ -58,12 +63,12 @@ struct ParkedStrangers {
       guard oldest.envelope.publication.stamp == nil else { continue }
       dropped.removeAll { $0.publisher == oldest.publisher }
       if dropped.count == Self.publisherLimit { dropped.removeFirst() }
-      dropped.append(oldest.envelope.publication.key)
+      dropped.append((oldest.publisher, oldest.envelope.first, oldest.envelope.publication.key.number))
     }
   }
 
-  mutating func take(of publisher: NodeID) -> (kept: [Stranger], lastDropped: UInt64?) {
-    let taken = (kept.filter { $0.publisher == publisher }, dropped.first { $0.publisher == publisher }?.number)
+  mutating func take(of publisher: NodeID) -> (kept: [Stranger], dropped: Dropped?) {
+    let taken = (kept.filter { $0.publisher == publisher }, dropped.first { $0.publisher == publisher })
     kept.removeAll { $0.publisher == publisher }
     dropped.removeAll { $0.publisher == publisher }
     cost -= taken.0.reduce(0) { $0 + $1.cost }

@@ -18,11 +18,11 @@ import Testing
 
   @Test(
     "a publication of a member that becomes known a minute later arrives, or is reported as missed if it is too long",
-    arguments: [(1, [1, 2]), (2 << 20, [2])] as [(Int, [UInt8])])
+    arguments: [(1, [1, 1, 2]), (2 << 20, [2])] as [(Int, [UInt8])])
   func latePublisher(size: Int, expected: [UInt8]) {
     var net = BroadcastNet(2)
     net.unknown = [net.ids[0]]
-    net.publish([UInt8](repeating: 1, count: size), by: 0, to: .everybody)
+    for _ in 0..<2 { net.publish([UInt8](repeating: 1, count: size), by: 0, to: .everybody) }
     net.run()
     net.pass(.seconds(60))
     net.unknown = []
@@ -30,7 +30,7 @@ import Testing
     net.publish([2], by: 0, to: .everybody)
     net.run()
     #expect(net.received[1].map { $0.publication.payload[0] } == expected)
-    #expect(net.received[1].last?.missed == (size == 1 ? 0 : 1))
+    #expect(net.received[1].last?.missed == (size == 1 ? 0 : 2))
   }
 
   @Test("the arc of a relay that dies is served another way, and the publisher is told who is gone")
