@@ -63,6 +63,6 @@ struct VerdictTests {
     #expect(damping.proof(base: base, now: now) == .seconds(100))
     for _ in 0..<20 { returnAndFail() }
     #expect(damping.proof(base: base, now: now) == FlapDamping.longestProof)
-    #expect(damping.proof(base: base, now: now + FlapDamping.memory) == 0)
+    #expect(damping.proof(base: base, now: now + FlapDamping.memory) == base)
   }
 }

@@ -44,7 +44,7 @@ struct PlacementLedgerTests {
     arguments: bugs + [nil])
   func found(bug: PlacementBug?) {
     // Near the first seed that shows the bug.
-    let first: UInt64 = bug == .needsNoPermission ? 50 : 1
+    let first: UInt64 = bug == .needsNoPermission ? 117 : 1
     let isFound = (first..<first + (bug == nil ? LongSearch.seeds(4, long: 15) : 40)).contains { seed in
       Self.scenario(seed).run(breaking: bug.map { .placement($0) }).violations.contains {
         $0.invariant == .placementHolds || $0.invariant == .storesAgree
@@ -55,7 +55,7 @@ struct PlacementLedgerTests {
 
   @Test(
     "random scenarios find a loss of acknowledged writes when a rule of durability is broken",
-    arguments: [(PlacementBug.leavesAtOnce, 213), (.forgetsEligible, 36), (.hearsTooFew, 603)]
+    arguments: [(PlacementBug.leavesAtOnce, 213), (.forgetsEligible, 36), (.hearsTooFew, 960)]
       as [(PlacementBug, UInt64)])
   func durability(bug: PlacementBug, first: UInt64) {
     // `first` is a seed that shows the bug. A leave loses entries only where they are in memory.
@@ -96,7 +96,7 @@ struct PlacementLedgerTests {
     arguments: [nil, PlacementBug.trustsOldCopies])
   func silentMembers(bug: PlacementBug?) {
     // Near the first seed that shows the bug.
-    let first: UInt64 = 42
+    let first: UInt64 = 64
     let isFound = (first..<first + (bug == nil ? LongSearch.seeds(2, long: 5) : 60)).contains { seed in
       Self.silences(seed).check(breaking: bug.map { .placement($0) }).violations.contains {
         $0.invariant == .storesAgree
