@@ -33,19 +33,32 @@ struct PeerFile {
     var kept: [Member] = []
     var written = read()
     repeat {
-      // Dead members count as well: this agent itself may be cut off.
-      let others = {
-        (mesh.members + mesh.departed.filter { $0.status == .dead }).filter { $0.name != mesh.myself.name }
-      }
       if kept.count < Self.limit || kept.contains(where: { mesh.member($0.id)?.status.isLiving != true }) {
-        kept = Array(others().prefix(Self.limit))
+        kept = Self.peers(of: mesh)
       }
       let addresses = kept.map(\.endpoint)
       // An agent that has met no member yet keeps the addresses from before its start.
-      guard addresses != written, !addresses.isEmpty || !mesh.departed.isEmpty else { continue }
+      guard addresses != written, !addresses.isEmpty else { continue }
       written = addresses
       write(addresses)
-    } while await events.next() != nil
+    } while await Self.awaitEvent(&events, kept: &kept)
+  }
+
+  /// Waits for the next event, and returns false after the last one. A new coordinator may bring the first voters.
+  private static func awaitEvent(_ events: inout MeshEvents.Iterator, kept: inout [Member]) async -> Bool {
+    guard let event = await events.next() else { return false }
+    if case .coordinatorChanged = event { kept = [] }
+    return true
+  }
+
+  /// Voters come first, then living members. Members that have died or left count as well: this agent itself may be
+  /// cut off, or all agents may be stopping.
+  private static func peers(of mesh: Mesh) -> [Member] {
+    let voters = Set(mesh.seats.compactMap(\.name))
+    let departed = mesh.departed.filter { $0.status == .dead || $0.leaveReason == .left }
+    var names: Set = [mesh.myself.name]
+    let all = (mesh.members + departed.sorted { $0.seniority > $1.seniority }).filter { names.insert($0.name).inserted }
+    return Array((all.filter { voters.contains($0.name) } + all.filter { !voters.contains($0.name) }).prefix(limit))
   }
 
   /// Failures are ignored, since the seeds still lead to the cluster.

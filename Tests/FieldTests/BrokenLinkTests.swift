@@ -22,6 +22,8 @@ extension FieldTests {
             try network.shoal($0, "status").text.contains(/link between n[23] and n[23] is broken/)
           }
         }
+        let safe = try network.shoal("n1", "safe", "n1")
+        #expect(!safe.isSuccess && safe.text.contains("n2, n3"), "\(safe.text)")
         try network.on("n2", "nft flush ruleset")
         try await network.until("all is well again") {
           try Self.names.allSatisfy { try network.shoal($0, "status").isSuccess }
@@ -39,6 +41,32 @@ extension FieldTests {
         try network.startAgent(on: "n1")
         try await network.until("n1 has joined") { network.log(of: "n1").contains("joined the cluster") }
         #expect(network.log(of: "n1").ranges(of: "founded the cluster").count == 1)
+      }
+    }
+
+    @Test("after a stop of all agents, two of three voters are enough, although their only seed is the third")
+    func stopOfAll() async throws {
+      try await FieldNetwork.run { network in
+        func start(_ name: String) throws {
+          let options = [
+            "--expected-size", "3", "--state", "\(network.folder)/\(name).state", "--seed", FieldNetwork.seed,
+          ]
+          try network.startAgent(on: name, options)
+        }
+        for (number, name) in Self.names.enumerated() {
+          try network.addMachine(name, "10.77.0.\(number + 1)")
+          try start(name)
+        }
+        try await network.until("all is well") {
+          try Self.names.allSatisfy { try network.shoal($0, "status").isSuccess }
+        }
+        for name in Self.names { network.signal(name, SIGTERM) }
+        for name in Self.names { _ = try await network.ending(of: name) }
+        for name in ["n2", "n3"] { try start(name) }
+        try await network.until("two voters have a coordinator") {
+          try network.shoal("n2", "status").text.contains("One more, and nobody coordinates.")
+            && network.shoal("n2", "coordinator", "--json").text.contains("\"epoch\"")
+        }
       }
     }
 

@@ -327,7 +327,8 @@ package struct HealthFacts: Sendable {
   private var linkFinding: ClusterHealth.Finding {
     let cause =
       switch (brokenLinks.count, brokenEnds.count) {
-      case (1..., _): "The link between \(name) and \(Self.list(brokenLinks)) is broken."
+      case (1, _): "The link between \(name) and \(brokenLinks[0]) is broken."
+      case (2..., _): "The links between \(name) and \(Self.list(brokenLinks)) are broken."
       case (_, 2): "The link between \(brokenEnds[0]) and \(brokenEnds[1]) is broken."
       default: "Links of \(Self.list(brokenEnds)) are broken; \"shoal status\" there names the other ends."
       }

@@ -3,9 +3,8 @@
 extension Coordination {
   /// Requests in a row that a voter must have missed before its link is doubted: those of one whole lease.
   private static let missLimit = 5
-  /// Shortest time between two steps aside of a member that can coordinate through helpers. Where no member reaches a
-  /// majority directly, they would otherwise take turns for ever.
-  private static let stepAsideInterval = Nanoseconds.seconds(600)
+  /// Probe periods without a coordinator after which a member steps aside although another one has abdicated before.
+  private static let vacancyLimit = 10
 
   /// Whether this member has a vote, and there has been no coordinator for five probe periods.
   func isVoteMissed(in context: borrowing Context) -> Bool { vacantPeriods >= 5 && hasVote(in: context) }
@@ -41,11 +40,10 @@ extension Coordination {
   ///
   /// - Parameter detoured: the number of voters that answer probes through a helper, but not directly.
   mutating func stepAsideIfCutOff(from detoured: Int, in context: inout Context) {
-    guard lacksMajority(without: detoured, in: context), isAnotherEligible(in: context),
-      !isCoordinator(at: context.now, in: context)
-        || operators.steppedAsideAt.map({ context.now >= $0 + Self.stepAsideInterval }) ?? true
-    else { return }
-    operators.steppedAsideAt = context.now
+    guard lacksMajority(without: detoured, in: context), isAnotherEligible(in: context) else { return }
+    // After one abdication, the next member goes on through helpers. There may be no member with a direct majority.
+    let isSecond = context.members.living.contains { context.members.record($0).flags.contains(.abdicated) }
+    guard !isSecond || vacantPeriods >= Self.vacancyLimit else { return }
     routes = CoordinationRoutes()
     context.outbox.notices.append(.steppedAside)
     stepAside(in: &context)

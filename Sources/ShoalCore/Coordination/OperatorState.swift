@@ -5,8 +5,6 @@ struct OperatorState {
   var drainDue: Instant?
   /// The highest epoch that this member had followed when it abdicated.
   var abdicatedAfter: UInt64 = 0
-  /// When this member last abdicated by itself, because it reached too few voters.
-  var steppedAsideAt: Instant?
   /// Until when this member tries to begin a new epoch as coordinator, because an operator has asked for an election;
   /// nil otherwise.
   var forcedUntil: Instant?

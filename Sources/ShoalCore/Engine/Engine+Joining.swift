@@ -86,8 +86,10 @@ extension Engine {
 
   /// Asks the next seed after a connection has failed before admission.
   mutating func seedFailed(_ seed: DialledSeed, failure: StreamFailure) {
-    if context.phase == .joining, !seeds.isFormerPeer(seed.endpoint) {
-      context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: .stream(failure))))
+    if context.phase == .joining {
+      if !seeds.isFormerPeer(seed.endpoint) {
+        context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: .stream(failure))))
+      }
       seeds.failed(seed, failure, in: &context)
     }
     askNextSeed()

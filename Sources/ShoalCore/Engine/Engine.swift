@@ -101,7 +101,7 @@ package struct Engine: ~Copyable {
     case .join(let addresses, let formerPeers):
       guard context.phase == .idle else { return }
       context.phase = .joining
-      seeds.begin(through: addresses, formerPeers: formerPeers)
+      seeds.begin(through: addresses, formerPeers: formerPeers, hasQuorum: context.settings.quorum != .none)
       if seeds.search(in: &context) { foundCluster() }
     case .announceLeave: coordination.change(flags: me.flags.union(.leaving), in: &context)
     case .leave: leave()

@@ -1,7 +1,8 @@
 /// Command of a user to a node.
 package enum Command: Sendable {
   /// Join a cluster through any of `seeds`. Without seeds other than this node itself, found a cluster.
-  /// `formerPeers` are asked as well, but this node does not wait for them beyond one attempt.
+  /// `formerPeers` are asked as well, but this node does not wait for them beyond one attempt. With a quorum,
+  /// they may found the cluster among themselves while the seeds are down.
   case join(seeds: [SeedAddress], formerPeers: [Endpoint] = [])
   /// Leave the cluster: tell all members, and stop. The event `stopped` follows after 0.6 s, once the members were
   /// told. In a newcomer without a member list, it may follow up to 2 s later.

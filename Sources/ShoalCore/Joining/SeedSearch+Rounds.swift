@@ -18,8 +18,7 @@ extension SeedSearch {
         context.outbox.streamActions.append(.resolve(id, host: host, port: port))
       }
     }
-    for endpoint in formerPeers where context.phase == .joining && endpoint != context.members.me.endpoint {
-      guard isFormerPeer(endpoint) else { continue }
+    for endpoint in formerPeers where context.phase == .joining && isFormerPeer(endpoint) {
       dial(DialledSeed(address: endpoint.description, endpoint: endpoint), expected: .unknown, in: &context)
     }
     return endRound(in: &context)
@@ -152,7 +151,7 @@ extension SeedSearch {
     guard peer != context.members.me.id else {
       // The seed's address belongs to this process itself, or to a load balancer with this process behind it.
       context.drop(id)
-      if !isFormerPeer(seed.endpoint) { dialAgain(seed, in: &context) }
+      if isFormerPeer(seed.endpoint) { fails(seed.endpoint, .wrongPeer) } else { dialAgain(seed, in: &context) }
       return endRound(in: &context)
     }
     if context.phase != .joining {

@@ -3,6 +3,8 @@ struct SeedSearch {
   private(set) var addresses: [SeedAddress] = []
   /// Addresses of members that this process knew before its restart.
   private(set) var formerPeers: [Endpoint] = []
+  /// Whether former peers may found the cluster among themselves, as seeds do. A quorum makes that safe.
+  private var doPeersFound = false
   var balancers = Balancers()
   /// Until when a seed that has died or left is looked for about once a second.
   var eagerUntil = Instant.zero
@@ -83,7 +85,8 @@ struct SeedSearch {
   }
 
   /// Sets the seeds through which this process searches for a cluster.
-  mutating func begin(through addresses: [SeedAddress], formerPeers: [Endpoint] = []) {
+  mutating func begin(through addresses: [SeedAddress], formerPeers: [Endpoint] = [], hasQuorum: Bool = false) {
+    doPeersFound = hasQuorum
     (self.addresses, self.formerPeers) = (addresses, Array(formerPeers.prefix(Self.dialLimit)))
   }
 
@@ -152,13 +155,14 @@ struct SeedSearch {
 
   /// Notes that a connection to a seed has failed before admission.
   mutating func fails(_ endpoint: Endpoint, _ failure: StreamFailure) {
+    // A seed that has asked this process for admission in the meantime is reachable.
+    if founders.contains(endpoint), standings[endpoint] == nil { standings[endpoint] = .unreachable }
+    guard !isFormerPeer(endpoint) else { return }
     switch failure {
     case .timedOut: isSilentRound = true
     case .unknownKey, .wrongCluster, .noCommonVersion: isTurnedAway = true
     case .refused, .unreachable, .wrongPeer, .closedByPeer, .reset, .overloaded: break
     }
-    // A seed that has asked this process for admission in the meantime is reachable.
-    if found.contains(endpoint), standings[endpoint] == nil { standings[endpoint] = .unreachable }
   }
 
   // MARK: Founding a cluster
@@ -169,11 +173,14 @@ struct SeedSearch {
 
   /// Whether this process must found the cluster. That is so when every other seed is unreachable or has a higher
   /// NodeID, and one of them has asked this process for admission.
-  var leaveFoundingToUs: Bool { wasAsked && isNobodyAhead }
+  var leaveFoundingToUs: Bool { wasAsked && isNobodyAhead(among: founders) }
+
+  /// The addresses of the other processes that may found the cluster.
+  private var founders: [Endpoint] { doPeersFound ? found + formerPeers : found }
 
   /// Whether each other seed is unreachable, or searches with a higher NodeID than this process.
-  private var isNobodyAhead: Bool {
-    found.allSatisfy {
+  private func isNobodyAhead(among seeds: [Endpoint]) -> Bool {
+    seeds.allSatisfy {
       switch standings[$0] {
       case .unreachable, .searching(defers: true): true
       case .searching(defers: false), nil: false
@@ -183,21 +190,21 @@ struct SeedSearch {
 
   /// Whether this process may found a cluster alone, if it waits long enough. False if another seed should do so. Also
   /// false if a host name did not resolve or a seed turned this process away, because a person must find out why.
-  var isAlone: Bool { unresolved == 0 && !isTurnedAway && isNobodyAhead }
+  var isAlone: Bool { unresolved == 0 && !isTurnedAway && isNobodyAhead(among: found) }
 
   /// How long this process has searched.
   func duration(at now: Instant) -> Nanoseconds { begunAt.map { now.since($0) } ?? 0 }
 
   /// Notes that a seed is in no cluster yet, but is searching for a cluster like this process.
   mutating func isSearching(_ endpoint: Endpoint, defers: Bool) {
-    guard found.contains(endpoint) else { return }
+    guard founders.contains(endpoint) else { return }
     standings[endpoint] = .searching(defers: defers)
     hasMet = true
   }
 
   /// Notes that a process has asked for admission, if it is a seed of the present round of the search.
   mutating func asksUs(_ endpoint: Endpoint, defers: Bool) {
-    guard found.contains(endpoint) else { return }
+    guard founders.contains(endpoint) else { return }
     isSearching(endpoint, defers: defers)
     if defers { wasAsked = true }
   }

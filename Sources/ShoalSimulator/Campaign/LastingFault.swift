@@ -21,7 +21,7 @@ package enum LastingFault: String, CaseIterable, Sendable {
   case partitionsInARow
   /// A voter is cut off alone and held back on its return. Then other voters crash, and its vote is needed.
   case neededVoter
-  /// A member joins over a link of 1 MB/s, and copies its share of 24 MB.
+  /// A member joins over a link of 400 kB/s, and copies its share of 10 MB.
   case slowLink
 
   /// The faults of links that make up this one. `names` are all members, the coordinator first.

@@ -152,12 +152,12 @@ private struct LastingRun {
   }
 
   private mutating func joinOverSlowLink() {
-    let (count, size) = (600, 40_000)
+    let (count, size) = (240, 40_000)
     let value = [UInt8](repeating: 7, count: size)
     for number in 0..<count { write(value, to: "large:\(number)", at: "node-0", within: scenario.limit) }
     world.run(for: .seconds(5))
     world.join("slow", through: ["node-0"])
-    world.limitBandwidth(of: "slow", toBytesPerSecond: 1_000_000)
+    world.limitBandwidth(of: "slow", toBytesPerSecond: 400_000)
     let (end, sentBefore) = (world.now + .seconds(40), world.traffic.streamBytes)
     while world.now < end {
       expectWrites(within: Self.steadyLimit, from: ["node-0"], "while a member copies over a slow link")
