@@ -128,6 +128,7 @@ extension Coordination {
     _ answer: LeaseAnswer, sequence: UInt32, from index: SlotIndex, in context: inout Context
   ) {
     guard context.settings.quorum != .none, context.phase == .admitted else { return }
+    if sequence == pastQuery, let seats = answer.seats { return learnPast(seats, in: &context) }
     guard lease != nil else {
       return learnSeats(answer.seats, sequence: sequence, in: &context)
     }

@@ -25,6 +25,33 @@ extension Coordination {
     }
   }
 
+  /// Asks a few members whether the cluster has had a coordinator, and which voters. Members that join during a vacancy
+  /// could otherwise take themselves for the first ones, and form a second quorum. Called once a probe period.
+  mutating func askForPast(in context: inout Context) {
+    guard case .expectedSize = context.settings.quorum, !knowsReigns, vote.seats == nil, context.members.livingCount > 1
+    else { return }
+    var question = seatsQuestion(in: context)
+    question.isHeld = true
+    let sequence = context.drawSequence()
+    pastQuery = sequence
+    for _ in 0..<Self.seatsAskedLimit {
+      guard let index = context.members.randomLiving(&context.random) else { return }
+      // Most members do not answer, so this question must not count as missed.
+      sendLease(.leaseRequest, sequence: sequence, to: index, expectsAnswer: false, in: &context) {
+        question.write(to: &$0)
+      }
+    }
+  }
+
+  /// Adopts the voters of a cluster that has had a coordinator.
+  mutating func learnPast(_ seats: SeatList, in context: inout Context) {
+    guard vote.seats == nil, !seats.names.isEmpty else { return }
+    knowsReigns = true
+    releaseLease(in: &context)
+    vote.adopt(seats)
+    remember(in: &context)
+  }
+
   /// The living voters that do not answer this member directly, if it should coordinate and the others are no majority.
   func doubtedVoters(in context: borrowing Context) -> [SlotIndex] {
     guard named?.id == context.members.me.id, let seats = seats(in: context) else { return [] }

@@ -10,7 +10,7 @@ extension Coordination {
     case .leaseRequest:
       let request = try LeaseRequest(from: &reader, commonLease: context.settings.leaseTime)
       vote(on: request, sequence: header.sequence, of: index, in: &context)
-      return request.seats.names.isEmpty && hasVote(in: context)
+      return request.seats.names.isEmpty && !request.isHeld && hasVote(in: context)
     case .leaseAnswer:
       let answer = try LeaseAnswer(from: &reader)
       takeLeaseAnswer(answer, sequence: header.sequence, from: index, in: &context)
@@ -38,7 +38,10 @@ extension Coordination {
     context.members.note(epoch: request.epoch)
     guard !request.seats.names.isEmpty else {
       // A request with an empty list is no request for a vote. It only asks which voters there are.
-      if vote.seats != nil { answerLease(.otherSeats, sequence: sequence, to: index, in: &context) }
+      // With `isHeld`, it asks only for a list that a coordinator has had.
+      if vote.seats != nil, knowsReigns || !request.isHeld {
+        answerLease(.otherSeats, sequence: sequence, to: index, in: &context)
+      }
       return
     }
     let claimant = context.members.id(index)
@@ -93,13 +96,13 @@ extension Coordination {
   }
 
   mutating func sendLease(
-    _ type: DatagramType, sequence: UInt32, to index: SlotIndex, in context: inout Context,
+    _ type: DatagramType, sequence: UInt32, to index: SlotIndex, expectsAnswer: Bool = true, in context: inout Context,
     _ write: (inout [UInt8]) -> Void
   ) {
     let start = context.outbox.bytes.count
     DatagramHeader(bare: type, sequence: sequence).write(to: &context.outbox.bytes)
     write(&context.outbox.bytes)
-    routes.send(from: start, to: index, isRequest: type == .leaseRequest, in: &context)
+    routes.send(from: start, to: index, isRequest: type == .leaseRequest && expectsAnswer, in: &context)
   }
 
   // MARK: Saving votes and claims to disk

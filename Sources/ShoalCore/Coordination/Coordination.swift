@@ -33,6 +33,8 @@ struct Coordination {
   /// The number of the pending request to other members for the list of voters, and when it is repeated; nil when there
   /// is none.
   var seatsQuery: (sequence: UInt32, againAt: Instant)?
+  /// The number of the latest question whether the cluster has had a coordinator before; nil when none was asked.
+  var pastQuery: UInt32?
   /// The earliest time for the next attempt to get a lease.
   var nextAttempt = Instant.zero
   /// The version of the members' coordination data for which this coordinator last found that the list of voters needs

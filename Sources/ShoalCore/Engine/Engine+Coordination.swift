@@ -42,6 +42,7 @@ extension Engine {
     if context.isProvingLinks, coordination.isVoteMissed(in: context) {
       detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context)
     }
+    coordination.askForPast(in: &context)
     coordination.callAbsentVoters(in: &context)
     guard mayChangeRecord else { return }
     var detoured = 0

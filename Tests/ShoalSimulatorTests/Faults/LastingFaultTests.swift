@@ -71,6 +71,18 @@ struct LastingFaultTests {
     #expect(world.run(until: { _ in state() == [0, 0] }, limit: .seconds(8)) != nil)
   }
 
+  @Test("members that join while there is no coordinator form no second quorum")
+  func secondQuorum() {
+    let world = Self.cluster(3, quorum: .expectedSize(3))
+    for name in ["node-1", "node-2"] { world.crash(name) }
+    world.run(for: .seconds(20))
+    for number in 0..<3 { world.join("late-\(number)", through: ["node-0"]) }
+    world.run(for: .seconds(5))
+    world.crash("node-0")
+    world.run(for: .seconds(30))
+    #expect(world.admittedCount == 3 && world.coordinators == [])
+  }
+
   @Test("a first member without seeds is found within two seconds of its restart", arguments: [true, false])
   func founderRestarts(isGraceful: Bool) {
     let world = Self.cluster(3)
