@@ -140,6 +140,7 @@ let package = Package(
         "Shoal", "ShoalCompression", .target(name: "ShoalDisk", condition: disk),
         .product(name: "ArgumentParser", package: "swift-argument-parser", condition: configuration),
         .product(name: "Logging", package: "swift-log"),
+        .product(name: "Yams", package: "Yams", condition: tools),
       ],
       swiftSettings: settings),
     .target(
@@ -190,12 +191,15 @@ let package = Package(
       dependencies: ["ShoalCore", "ShoalSecurity", "ShoalStore"],
       swiftSettings: settings
     ),
+    .target(
+      name: "ShoalCharts",
+      resources: [.embedInCode("Page/page.html"), .embedInCode("Page/page.css"), .embedInCode("Page/page.js")],
+      swiftSettings: settings),
     .executableTarget(
       name: "ShoalCLI",
       dependencies: [
-        "Shoal", "ShoalAdmin", "ShoalCore", "ShoalGRPC", "ShoalOptions",
+        "Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions",
         .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
-        .product(name: "Yams", package: "Yams", condition: tools),
         .product(name: "Logging", package: "swift-log"),
       ],
       swiftSettings: settings
@@ -203,8 +207,8 @@ let package = Package(
     .executableTarget(
       name: "ShoalBench",
       dependencies: [
-        "Shoal", "ShoalActors", "ShoalCore", "ShoalSecurity", "ShoalSimulator", "ShoalStore", "AllocationCounter",
-        "EngineWorkload", "Programs",
+        "Shoal", "ShoalActors", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity", "ShoalSimulator",
+        "ShoalStore", "AllocationCounter", "EngineWorkload", "Programs",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),
@@ -298,7 +302,7 @@ let package = Package(
     .testTarget(
       name: "ShoalBenchTests",
       dependencies: [
-        "ShoalBench", "Shoal", "ShoalCore", "ShoalSecurity", "ShoalSimulator", "Programs",
+        "ShoalBench", "Shoal", "ShoalCharts", "ShoalCore", "ShoalSecurity", "ShoalSimulator", "Programs",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),

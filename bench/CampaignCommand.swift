@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import ShoalCharts
 import ShoalSimulator
 import Synchronization
 

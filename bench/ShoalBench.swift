@@ -8,25 +8,24 @@ package struct ShoalBench: ParsableCommand {
     abstract: "Measure Shoal's own engine in clusters of any size.",
     discussion: """
       Time is virtual and everything is drawn from the seed: the same command prints the same figures.
-      Every scenario takes --nodes, --seed, --runs, --loss, --loss-pattern, --latency, --preset, --without, --json and --expect.
+      Every scenario draws its curve, and takes any network (--latency, --jitter, --loss, --bandwidth) and any settings (--preset, --set,
+      --config, --without). A list in an option compares its values. --html, --svg, --csv and --json write files.
       With --transport loopback the nodes are real ones on sockets of 127.0.0.1, and time, CPU and memory are this machine's.
 
         shoal-bench detect --nodes 1000 --runs 30
-        shoal-bench detect --nodes 1000 --runs 30 --preset classic
+        shoal-bench split --nodes 50 --html split.html
+        shoal-bench disseminate --nodes 10,100,1000 --latency 40ms
+        shoal-bench advise --nodes 500 --latency 40ms --loss 0.02
         shoal-bench converge --nodes 500 --transport loopback
         shoal-bench goals --quick
       """,
     groupedSubcommands: [
-      CommandGroup(
-        name: "Scenarios",
-        subcommands: [
-          Converge.self, Disseminate.self, Metadata.self, Detect.self, Leave.self, Coordinator.self, Steady.self,
-          Split.self, Churn.self, Pause.self, Outage.self, Anomaly.self, Rapid.self,
-        ]),
+      CommandGroup(name: "Scenarios", subcommands: scenarios),
       CommandGroup(
         name: "Summaries",
         subcommands: [
-          TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self, ReportCommand.self,
+          AdviseCommand.self, TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self,
+          ReportCommand.self,
           CompareCommand.self,
         ]),
       CommandGroup(
@@ -37,5 +36,18 @@ package struct ShoalBench: ParsableCommand {
       CommandGroup(name: "Checks", subcommands: [SimCommand.self, CampaignCommand.self]),
     ])
 
+  static let scenarios: [any ParsableCommand.Type] = [
+    Converge.self, Disseminate.self, Metadata.self, Detect.self, Leave.self, Coordinator.self, Steady.self, Split.self,
+    Churn.self, Pause.self, Outage.self, Anomaly.self, Rapid.self,
+  ]
+
   package init() {}
+
+  package static func main() {
+    let words = Array(CommandLine.arguments.dropFirst())
+    do {
+      guard let sweep = try Sweep(words) else { return main(words) }
+      try Study(sweep.experiments, words: words).run()
+    } catch { exit(withError: error) }
+  }
 }

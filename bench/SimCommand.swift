@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 /// Plays one random scenario, and tells what happens in it.
@@ -22,24 +23,64 @@ struct SimCommand: ParsableCommand {
   @Option(parsing: .unconditional, help: "How long faults go on, in ticks of 100 ms of virtual time.")
   var ticks: Int = Scenario.defaultTicks
 
+  @OptionGroup var files: PictureFiles
+
   func validate() throws {
+    try files.checkApart(from: [])
+    guard !files.paths.contains("-") else { throw ValidationError("sim prints its story; name a file instead of -") }
     if let nodes { try check("--nodes", nodes, in: 2...500) }
     try check("--ticks", ticks, in: 10...100_000)
   }
 
   func run() throws {
+    try files.begin()
     let scenario = Scenario(seed: seed, ticks: ticks, nodes: nodes)
     print("Seed \(seed):")
     for line in scenario.options { print("  \(line)") }
     print("\nWhat happened:")
-    let (outcome, story) = scenario.tell()
+    var world: World?
+    let (outcome, story) = scenario.tell { prepared in
+      if !files.paths.isEmpty { prepared.beginRecording() }
+      world = prepared
+    }
     for line in story { print(line) }
     print("\n\(outcome.eventsHandled) events in \(outcome.virtualTime.components.seconds) s of virtual time")
-    print("Command: shoal-bench sim --seed \(seed)\(nodes.map { " --nodes \($0)" } ?? "") --ticks \(ticks)")
+    print("Command: \(command)")
+    if let run = world.flatMap({ RecordedRun($0, viewsAwaitedSince: .zero) }) {
+      try write(run, of: scenario, outcome, story: story)
+    }
     guard outcome.violations.isEmpty else {
       print("\n\(FailureText.text(outcome))")
       throw ExitCode(1)
     }
     print("No invariant was broken, and both plays gave the same bytes: \(String(outcome.traceHash, radix: 16))")
+  }
+
+  private var command: String {
+    "shoal-bench sim --seed \(seed)\(nodes.map { " --nodes \($0)" } ?? "") --ticks \(ticks)"
+  }
+
+  private func write(_ run: RecordedRun, of scenario: Scenario, _ outcome: ScenarioOutcome, story: [String]) throws {
+    let pictures = run.pictures
+    let points = pictures.matrix?.frames.map { Line.Point(x: $0.time, percent: $0.correct * 100) } ?? []
+    let chart = Chart(
+      "Members that know exactly who runs", over: "time since the first start", lines: [Line("Shoal", points: points)])
+    let title = "Random faults of seed \(seed)"
+    try files.write(
+      page: {
+        let healed = outcome.healedAfter.map { "have one view \(Text.time($0)) later" } ?? "never have one view again"
+        let findings = [
+          "All faults end after \(Quantity.text(scenario.length)), and the members \(healed).",
+          outcome.violations.isEmpty ? "No invariant was broken." : FailureText.text(outcome),
+        ]
+        var page = Page(
+          title: title, setting: scenario.options.joined(separator: ". ") + ".", findings: findings, chart: chart,
+          command: command)
+        page.pictures = pictures
+        let events = story.compactMap { $0.wholeMatch(of: /\s*(\S+ s) +(.*)/) }.map { [String($0.1), String($0.2)] }
+        page.details = run.slowestLearners + [Page.Table("What happened", rows: [["time", "event"]] + events)]
+        return page
+      }, image: { chart.svg(subtitle: "\(title): \(scenario.options[0])") },
+      samples: { "seconds,percent_correct\n" + points.map { "\($0.x),\($0.percent)\n" }.joined() })
   }
 }

@@ -10,16 +10,9 @@ extension AgentOption {
 
   static func named(_ name: String) -> AgentOption? { all.first { $0.name == name } }
 
-  /// Returns the option that a mistyped name probably means: one name begins with the other, or they differ in few
-  /// letters.
+  /// Returns the option that a mistyped name probably means.
   static func nearest(to name: String) -> AgentOption? {
-    func distance(_ option: AgentOption) -> Int {
-      if min(name.count, option.name.count) >= 3, name.hasPrefix(option.name) || option.name.hasPrefix(name) {
-        return 0
-      }
-      return Array(name).difference(from: Array(option.name)).count
-    }
-    return all.min { distance($0) < distance($1) }.flatMap { distance($0) <= 3 && name.count >= 3 ? $0 : nil }
+    Spelling.nearest(to: name, among: all.map(\.name)).flatMap(named)
   }
 
   /// All options as the table in `docs/CONFIGURATION.md`.

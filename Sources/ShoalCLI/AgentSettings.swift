@@ -27,7 +27,7 @@ struct AgentSettings {
     let given = Set(typed.map(\.name))
     let variables = try Self.settings(in: environment).filter { !given.contains($0.name) }
     file = (typed + variables).last { $0.name == "config" }?.values.last
-    let inFile = try file.map { try SettingsFile.settings(in: $0) } ?? []
+    let inFile = try file.map { try Self.settings(inFile: $0) } ?? []
     let overridden = given.union(variables.map(\.name))
     all = inFile.filter { !overridden.contains($0.name) } + variables + typed
     warnings = Variables(environment).warnings + inFile.compactMap(\.warning)
@@ -39,7 +39,7 @@ struct AgentSettings {
         return
       }
       let faults = inFile.compactMap(\.fault)
-      throw SettingsFile.failure(of: file, faults.isEmpty ? [AgentCommand.message(for: error)] : faults)
+      throw Self.failure(of: file, faults.isEmpty ? [AgentCommand.message(for: error)] : faults)
     }
   }
 
@@ -52,6 +52,21 @@ struct AgentSettings {
     }
     let (new, old) = (words(self), words(other))
     return Set(new.keys).union(old.keys).filter { new[$0] != old[$0] }.sorted()
+  }
+
+  /// - Throws: `CommandFailure` that names the file and all mistakes, each on a line.
+  private static func settings(inFile path: String) throws -> [Setting] {
+    let file: SettingsFile
+    do { file = try SettingsFile(path: path, options: AgentOption.all) } catch let failure as SettingsFile.Failure {
+      throw CommandFailure(failure.description, status: failure.mayPass ? .failure : .wrongUse)
+    }
+    let settings = file.settings.map { Setting(name: $0.name, words: $0.words, source: path) }
+    guard file.faults.isEmpty else { throw failure(of: path, file.faults + settings.compactMap(\.fault)) }
+    return settings
+  }
+
+  private static func failure(of file: String, _ faults: [String]) -> CommandFailure {
+    CommandFailure(faults.map { "\(file): \($0)" }.joined(separator: "\n"), status: .wrongUse)
   }
 
   /// Splits a command line into options with their values. Other words stay as they are, for the parser to judge.

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Shoal
+package import Shoal
 
 /// The value of `--role`.
 package enum RoleOption: String, ExpressibleByArgument, CaseIterable {
@@ -31,7 +31,7 @@ package enum PresetOption: String, ExpressibleByArgument, CaseIterable {
 
 /// The value of `--policy`.
 package struct PolicyOption: ExpressibleByArgument {
-  let policy: CoordinatorPolicy
+  package let policy: CoordinatorPolicy
 
   init(policy: CoordinatorPolicy) { self.policy = policy }
 

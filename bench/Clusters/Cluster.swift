@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalCore
 import ShoalSimulator
 
@@ -9,6 +10,8 @@ struct ClusterPlan: Sendable {
   var conditions = NetworkConditions.lan
   /// A fault of the simulated network that lasts for the whole run.
   var fault: Fault?
+  /// Whether simulated runs record their details for pictures.
+  var isRecorded = false
 }
 
 /// A cluster that a scenario acts on: simulated members in virtual time, or real ones on sockets.
@@ -46,6 +49,9 @@ protocol Cluster: AnyObject {
   /// Waits until all members have the same view, and it does not change for `calm`. Returns the time until that view;
   /// nil when that takes longer than `limit`.
   func timeToOneView(lasting calm: Duration, limit: Duration) throws -> Duration?
+  /// When each member got its present view, counted from the beginning of the last wait for one view. The curve is empty
+  /// while views differ.
+  var viewCurve: Curve { get }
   /// When other members suspected a crashed or paused member, and declared it dead.
   func verdicts(on name: String) -> Verdicts
   /// How the published updates have spread; waits for `limit` at most until all members know all of them.
@@ -64,6 +70,8 @@ struct Verdicts {
   var firstSuspected: Duration?
   var firstDead: Duration?
   var lastDead: Duration?
+  /// The time at which each other member declared it dead, or heard its goodbye.
+  var goneAfter: [Duration] = []
 }
 
 /// How one update has spread.
@@ -71,12 +79,6 @@ struct Spread {
   var copies: Int
   /// Times from the publication until other members learned the update, earliest first.
   var learnedAfter: [Duration]
-
-  /// Time until `percent` of `count` members knew the update; nil if fewer members know it.
-  func known(percent: Int, of count: Int) -> Duration? {
-    let rank = (percent * count + 99) / 100
-    return rank >= 1 && rank <= learnedAfter.count ? learnedAfter[rank - 1] : nil
-  }
 }
 
 /// How a process ends without a goodbye.

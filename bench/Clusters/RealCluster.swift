@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Shoal
+import ShoalCharts
 import ShoalCore
 import ShoalSecurity
 import ShoalSimulator
@@ -26,6 +27,10 @@ final class RealCluster: Cluster {
   private var measuring = Machine()
   private var stallsBefore: UInt64 = 0
   private var started = 0
+  /// When the last wait for one view began.
+  private var viewsAwaitedSince: UInt64 = 0
+  /// Called twice a second while time passes, to show progress.
+  var onWait: (() -> Void)?
   /// Members that were begun, but are not yet in `meshes`.
   private var starting: [(name: String, mesh: EventLoopFuture<Mesh>)] = []
 
@@ -92,7 +97,13 @@ final class RealCluster: Cluster {
     return true
   }
 
-  func run(for duration: Duration) { Thread.sleep(forTimeInterval: duration / .seconds(1)) }
+  func run(for duration: Duration) {
+    let end = ContinuousClock.now + duration
+    while ContinuousClock.now < end {
+      onWait?()
+      Thread.sleep(forTimeInterval: min(0.5, (end - ContinuousClock.now) / .seconds(1)))
+    }
+  }
 
   // MARK: Forming the cluster
 
@@ -135,6 +146,7 @@ final class RealCluster: Cluster {
       last = begin(((1 + others * step / steps)..<(1 + others * (step + 1) / steps)).map { "node-\($0)" })
     }
     try start([])
+    viewsAwaitedSince = last
     return oneView(limit: limit).map { Machine.duration(from: last, to: $0) }
   }
 
@@ -161,11 +173,19 @@ final class RealCluster: Cluster {
 
   func timeToOneView(lasting calm: Duration, limit: Duration) -> Duration? {
     let start = Machine.now
+    viewsAwaitedSince = start
     while Machine.duration(from: start, to: Machine.now) < limit + calm, let since = oneView(limit: limit) {
       run(for: max(.zero, calm - Machine.duration(from: since, to: Machine.now)))
       if recorder?.oneView == since { return Machine.duration(from: start, to: max(start, since)) }
     }
     return nil
+  }
+
+  var viewCurve: Curve {
+    let times = (recorder?.viewChanges ?? []).map {
+      Machine.duration(from: viewsAwaitedSince, to: max(viewsAwaitedSince, $0))
+    }
+    return Curve(times: recorder?.oneView == nil ? [] : times, of: times.count)
   }
 
   // MARK: Faults

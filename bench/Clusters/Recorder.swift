@@ -80,6 +80,9 @@ final class Recorder: Sendable {
     }
   }
 
+  /// When the view of each running member last changed.
+  var viewChanges: [UInt64] { state.withLock { $0.nodes.filter(\.isRunning).map(\.changed) } }
+
   func isGoneEverywhere(_ name: String) -> Bool {
     state.withLock { state in
       state.nodes.indices.allSatisfy { !state.nodes[$0].isRunning || state.watches[name]?.goneAt[$0] != nil }
@@ -102,7 +105,7 @@ final class Recorder: Sendable {
     func after(_ time: UInt64?) -> Duration? { time.map { Machine.duration(from: watch.since, to: $0) } }
     return Verdicts(
       firstSuspected: after(watch.firstSuspected), firstDead: after(watch.deadAt.min()),
-      lastDead: after(watch.deadAt.max()))
+      lastDead: after(watch.deadAt.max()), goneAfter: watch.goneAt.values.compactMap(after))
   }
 
   var spreads: [Spread] {
@@ -187,14 +190,14 @@ final class NodeObserver: DriverObserver {
   func sends(datagram: RawSpan) {
     guard recorder.countsCopies else { return }
     var claims: [Update.Claim] = []
-    CarriedNews.forEachClaim(inDatagram: datagram) { claims.append($0) }
+    CarriedNews.forEachClaim(inDatagram: datagram) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 
   func sends(frame: RawSpan) {
     guard recorder.countsCopies else { return }
     var claims: [Update.Claim] = []
-    CarriedNews.forEachClaim(inFrame: frame) { claims.append($0) }
+    CarriedNews.forEachClaim(inFrame: frame) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 }

@@ -1,3 +1,4 @@
+import ShoalCharts
 import ShoalCore
 import ShoalSimulator
 
@@ -13,6 +14,8 @@ final class SimulatedCluster: Cluster {
   /// Index of each watched member in the measurement of the simulator.
   private var places: [String: Int] = [:]
   private var leavers: [String] = []
+  /// Virtual time at which the last wait for one view began.
+  private(set) var viewsAwaitedSince = Duration.zero
 
   /// Largest cluster that forms by real joins. Members of larger ones know each other from the start.
   private static let joiningNodes = 64
@@ -50,6 +53,8 @@ final class SimulatedCluster: Cluster {
         world.join("node-\(node)", through: ["node-0"])
       }
     }
+    world.followNews(of: "node-\(plan.nodes - 1)", isNewcomer: true)
+    viewsAwaitedSince = world.now
     return world.run(until: \.isOneView, limit: limit)
   }
 
@@ -77,7 +82,10 @@ final class SimulatedCluster: Cluster {
         + "\(world.distinctViews.now) different views.")
   }
 
-  func beginMeasuring() { world.beginMeasuring() }
+  func beginMeasuring() {
+    world.beginMeasuring()
+    if plan.isRecorded { world.beginRecording() }
+  }
 
   func drawDuration(below limit: Duration) -> Duration {
     .nanoseconds(Int64(clamping: random.jitter(Nanoseconds(limit))))
@@ -107,6 +115,7 @@ final class SimulatedCluster: Cluster {
   func standStill(_ name: String, _ kind: PauseName, for duration: Duration) {
     watch(name)
     afflict([name])
+    world.followNews(of: name)
     let nodes = Nodes.named([name])
     world.schedule([.from(world.now, for: duration, kind == .process ? .pause(nodes) : .freeze(nodes))])
     run(for: duration)
@@ -115,17 +124,19 @@ final class SimulatedCluster: Cluster {
   func split(_ names: [String], for duration: Duration) {
     world.split(names)
     run(for: duration)
+    if let name = names.first { world.followNews(of: name) }
     world.heal()
   }
 
   func publish(_ value: Int, by name: String) {
     guard let node = world.node(named: name) else { return }
     world.measurement?.watchUpdate(about: node.id, incarnation: node.engine.myself.incarnation + 1, at: world.now)
+    world.followNews(of: name)
     world.setTags(["bench": "\(value)"], of: name)
   }
 
   /// Records from now on when others suspect a member or declare it dead.
-  private func watch(_ name: String) {
+  func watch(_ name: String) {
     guard let node = world.node(named: name) else { return }
     places[name] = world.measurement?.watchMember(node.id, at: world.now)
   }
@@ -146,6 +157,7 @@ final class SimulatedCluster: Cluster {
 
   func timeToOneView(lasting calm: Duration, limit: Duration) -> Duration? {
     let start = world.now
+    viewsAwaitedSince = start
     while world.run(until: \.isOneView, limit: max(.zero, limit - (world.now - start))) != nil {
       let since = world.now
       if world.run(until: { !$0.isOneView }, limit: calm) == nil { return since - start }
@@ -153,9 +165,16 @@ final class SimulatedCluster: Cluster {
     return nil
   }
 
+  var viewCurve: Curve {
+    let times = world.lastViewChanges.map { max(.zero, $0.time - viewsAwaitedSince) }
+    return Curve(times: world.isOneView ? times : [], of: times.count)
+  }
+
   func verdicts(on name: String) -> Verdicts {
     let watch = watch(of: name)
-    return Verdicts(firstSuspected: watch?.firstSuspected, firstDead: watch?.firstDead, lastDead: watch?.lastDead)
+    return Verdicts(
+      firstSuspected: watch?.firstSuspected, firstDead: watch?.firstDead, lastDead: watch?.lastDead,
+      goneAfter: world.departure(of: name)?.knownAfter ?? [])
   }
 
   func spreads(limit: Duration) -> [Spread] {

@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import NIOCore
 import Shoal
+import ShoalCharts
 import ShoalCore
 import Synchronization
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import Programs
+import ShoalCharts
 
 /// A system that `shoal-bench message` measures in turns with Shoal.
 ///

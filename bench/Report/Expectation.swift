@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 
 /// A bound on one figure, such as `dead_everywhere.p50<=2.7`, in the metric's unit.
 package struct Expectation: Sendable {

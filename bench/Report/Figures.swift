@@ -1,3 +1,5 @@
+import ShoalCharts
+
 /// The figures of a metric over all its samples. An awaited event that did not happen counts as
 /// later than all that did. A figure that would depend on the time of a missing event is nil.
 package struct Figures: Codable, Sendable, Equatable {
@@ -57,6 +59,19 @@ package struct Figures: Codable, Sendable, Equatable {
 package struct Samples: Sendable {
   private var values: [Metric: [Double]] = [:]
   private var missing: [Metric: Int] = [:]
+  /// When each member came to know what the scenario waits for.
+  private(set) var curves: [Curve] = []
+
+  mutating func add(_ curve: Curve) { curves.append(curve) }
+
+  /// Adds how an update has spread among `members` members: its curve, and the times to 50, 99 and 100 %.
+  mutating func add(spread learnedAfter: [Duration], among members: Int) {
+    let curve = Curve(times: learnedAfter, of: members)
+    add(curve)
+    for (metric, percent) in [(Metric.t50, 50), (.t99, 99), (.t100, 100)] {
+      if let time = curve.value(percent: percent) { add(metric, time) } else { add(metric, nil) }
+    }
+  }
 
   mutating func add(_ metric: Metric, _ value: Double) { values[metric, default: []].append(value) }
 
@@ -70,7 +85,10 @@ package struct Samples: Sendable {
   mutating func append(_ other: Samples) {
     for (metric, more) in other.values { values[metric, default: []] += more }
     for (metric, count) in other.missing { missing[metric, default: 0] += count }
+    curves += other.curves
   }
+
+  func has(_ metric: Metric) -> Bool { values[metric] != nil || missing[metric] != nil }
 
   func figures(of metric: Metric) -> Figures {
     Figures(of: values[metric] ?? [], missing: missing[metric] ?? 0, unit: metric.unit)

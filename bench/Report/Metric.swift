@@ -79,6 +79,9 @@ package struct Metric: Sendable, Hashable {
   /// The share of the machine's CPU time that other programs took.
   package static let othersCPUShare = Metric("others_cpu_share", "1")
 
+  /// The metrics for which a higher value is better. For all others, a lower one is.
+  static let betterWhenHigher = [coordinatorShare, removed, survived]
+
   /// The metrics of real members that every scenario measures.
   static let ofRealNodes = [
     cpuSeconds, cpuSecondsPerNodeSecond, rssBytesPerNode, allocationsPerNodeSecond, guardedShare, othersCPUShare,

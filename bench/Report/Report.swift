@@ -1,4 +1,5 @@
 package import Foundation
+import ShoalCharts
 import ShoalCore
 
 /// The report of a command, as it is printed and written to a file. Programs that measure rivals write the same format.
@@ -20,11 +21,15 @@ package struct Report: Codable, Sendable {
   /// The events that were awaited and did not happen, as sentences; nil when all did.
   package private(set) var failed: String?
   package let metrics: [String: Figures]
+  /// For each metric, the median of each run; nil in a run where the awaited event did not happen. Only scenarios have
+  /// these values.
+  package private(set) var byRun: [String: [Double?]]?
   /// The names of the metrics, in the order in which a table lists them.
   private var order: [String] = []
 
   private enum CodingKeys: String, CodingKey {
     case scenario, command, transport, nodes, seed, runs, preset, machine, version, date, valid, failed, metrics
+    case byRun = "by_run"
   }
 
   /// A report of this program on this machine.
@@ -32,7 +37,7 @@ package struct Report: Codable, Sendable {
   /// - Parameter figures: in the order of the table.
   init(
     _ scenario: String, command: String, transport: TransportName, nodes: Int, seed: UInt64 = 0, runs: Int,
-    preset: PresetName = .lan, figures: [(Metric, Figures)], isValid: Bool = true
+    preset: PresetName = .lan, figures: [(Metric, Figures)], isValid: Bool = true, samplesByRun: [Samples]? = nil
   ) {
     self.scenario = scenario
     self.command = "shoal-bench \(command)"
@@ -46,6 +51,12 @@ package struct Report: Codable, Sendable {
     valid = isValid
     metrics = Dictionary(uniqueKeysWithValues: figures.map { ($0.0.name, $0.1) })
     order = figures.map(\.0.name)
+    byRun = samplesByRun.map { runs in
+      Dictionary(
+        uniqueKeysWithValues: figures.map { metric, _ in
+          (metric.name, runs.filter { $0.has(metric) }.map { $0.figures(of: metric).p50 })
+        })
+    }
     guard transport == .loopback else { return }
     date = Date().formatted(.iso8601.year().month().day())
   }
@@ -64,12 +75,12 @@ package struct Report: Codable, Sendable {
     try self.init(data, name: path)
   }
 
-  package var json: Data {
-    get throws {
-      let encoder = JSONEncoder()
-      encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-      return try encoder.encode(self)
-    }
+  package var json: Data { get throws { try Self.json(of: self) } }
+
+  static func json(of reports: some Encodable) throws -> Data {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+    return try encoder.encode(reports)
   }
 
   package func figures(_ metric: Metric) -> Figures { metrics[metric.name] ?? Figures(of: [], unit: metric.unit) }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import ShoalCharts
 import ShoalCore
 
 /// An experiment and its command: what happens to a cluster, and what is measured.
@@ -10,7 +11,8 @@ protocol BenchScenario: ParsableCommand, Sendable {
   static var defaultRuns: Int { get }
   static var minimumNodes: Int { get }
 
-  var options: RunOptions { get }
+  var options: RunOptions { get set }
+  var question: Question { get }
 
   /// Throws a `ValidationError` when the scenario's own options make no sense.
   func checkOptions() throws
@@ -18,6 +20,50 @@ protocol BenchScenario: ParsableCommand, Sendable {
   func configure(_ configuration: inout CoreConfiguration)
   /// Plays one run of the scenario, and returns what it has measured.
   func measure(in cluster: any Cluster) throws -> Samples
+  /// The result in one sentence.
+  func finding(in outcome: Outcome) -> String
+}
+
+/// What a scenario asks, in the words of its heading, its chart and its last sentence.
+struct Question {
+  /// What members are waiting for.
+  enum Goal {
+    /// A piece of news, such as a death.
+    case news
+    /// The member list that all have in the end.
+    case view
+  }
+
+  /// What happens, as in "One member crashes".
+  let event: String
+  /// What the curve counts members for, as in "have the update".
+  let knowledge: String
+  /// The moment from which times count, as in "the crash".
+  let origin: String
+  /// The metric by which variants are ranked.
+  let metric: Metric
+  /// Approximate virtual time of a run, from the event on; nil when a run ends as soon as all members know each other.
+  let length: Double?
+  var goal = Goal.news
+
+  /// The chart without its lines. It shows a distribution if the metric is no time.
+  var chart: Chart {
+    metric.unit == "B/s"
+      ? Chart("Members that \(knowledge)", over: origin, unit: metric.unit)
+      : Chart("Members that \(knowledge)", over: "time since \(origin)")
+  }
+
+  /// The question of a scenario that waits until all members have one view.
+  static func view(_ event: String, since origin: String, length: Double?) -> Question {
+    Question(
+      event: event, knowledge: "have the converged view", origin: origin, metric: .timeToOneView, length: length,
+      goal: .view)
+  }
+
+  /// The question of a scenario that waits until all members know of a crash.
+  static func death(_ event: String, length: Double) -> Question {
+    Question(event: event, knowledge: "know of the death", origin: "the crash", metric: .deadEverywhere, length: length)
+  }
 }
 
 /// A scenario whose faults only the simulator has.
@@ -45,6 +91,8 @@ extension BenchScenario {
   func checkOptions() throws {}
   func configure(_ configuration: inout CoreConfiguration) {}
 
+  func finding(in outcome: Outcome) -> String { outcome.convergenceSentence }
+
   var nodes: Int { options.nodes ?? Self.defaultNodes }
   private var isSimulated: Bool { options.transport == .simulated }
   /// Number of runs. Real runs take real time, so there are at most three unless a number is asked for.
@@ -66,15 +114,13 @@ extension BenchScenario {
           + Text.figure(Double(memory), unit: "B"))
     }
     try checkOptions()
+    let voters = try options.configuration.coordination.quorum.seatCount
+    guard voters <= nodes else { throw ValidationError("the quorum has \(voters) voters, but --nodes is \(nodes)") }
     _ = try options.output.expectations(among: metrics)
   }
 
   func run() throws {
-    try options.output.begin()
-    let words = CommandLine.arguments.dropFirst()
-    // Leaves out `--json` and the path behind it, because they do not belong to what was measured.
-    let places = words.indices.filter { words[$0] != "--json" && ($0 == words.startIndex || words[$0 - 1] != "--json") }
-    let experiment = Experiment(self, command: places.map { words[$0] }.joined(separator: " "))
-    try options.output.finish(try experiment.run(), metrics: metrics)
+    let words = Array(CommandLine.arguments.dropFirst())
+    try Study([Experiment(self, words: words)], words: words).run()
   }
 }

@@ -1,75 +1,121 @@
 import ArgumentParser
 import Dispatch
 import Foundation
+import ShoalCharts
 import ShoalCore
+import ShoalSimulator
 import Synchronization
 
 /// A scenario with its options, ready to run.
 package struct Experiment: Sendable {
   let scenario: any BenchScenario
-  let command: String
+  /// The words behind `shoal-bench` on a command line.
+  let words: [String]
+  /// The name of the experiment's line in a chart.
+  var name: String
 
-  init(_ scenario: any BenchScenario, command: String) {
+  init(_ scenario: any BenchScenario, words: [String]) {
     self.scenario = scenario
-    self.command = command
+    self.words = words
+    name = scenario.options.preset == .classic ? "classic SWIM" : "Shoal"
   }
 
-  /// Reads an experiment from the text of a command.
+  /// Reads an experiment from the words behind `shoal-bench` on a command line.
   ///
-  /// - Parameter line: the words behind `shoal-bench` on a command line.
-  /// - Throws: an error for the user when the line is wrong.
-  package init(_ line: String) throws {
-    let words = line.split(separator: " ").map { $0.filter { $0 != "'" } }
+  /// - Throws: an error for the user when the words are wrong.
+  init(words: [String]) throws {
     guard let scenario = try ShoalBench.parseAsRoot(words) as? any BenchScenario else {
-      throw ValidationError("'\(line)' runs no scenario")
+      throw ValidationError("'\(words.joined(separator: " "))' runs no scenario")
     }
-    self.init(scenario, command: line)
+    self.init(scenario, words: words)
+  }
+
+  /// Reads an experiment from the text behind `shoal-bench` on a command line.
+  package init(_ line: String) throws {
+    try self.init(words: line.split(separator: " ").map { $0.filter { $0 != "'" } })
+  }
+
+  /// The same experiment with classic SWIM.
+  var classic: Experiment {
+    var scenario = scenario
+    scenario.options = scenario.options.classic
+    return Experiment(scenario, words: words)
+  }
+
+  /// What is measured, in words: members, network, settings and runs.
+  var facts: [String] {
+    let options = scenario.options
+    let isSimulated = options.transport == .simulated
+    return [Text.count(scenario.nodes, isSimulated ? "simulated member" : "real member")]
+      + (isSimulated ? options.network.facts : ["on sockets of 127.0.0.1"]) + options.settingFacts
+      + [Text.count(scenario.runs, "run")]
   }
 
   /// Plays all runs. In virtual time, several run at once, which changes no figure.
   ///
   /// - Parameter label: the text before the progress, for callers that run several experiments.
-  package func run(label: String = "") throws -> Report {
+  package func run(label: String = "") throws -> Report { try play(label: label).report }
+
+  /// Plays all runs, and returns their curves with the report.
+  ///
+  /// - Parameter isRecording: whether the details of the slowest simulated run are kept.
+  func play(label: String = "", isRecording: Bool = false) throws -> Outcome {
     let options = scenario.options
-    let samples = try options.transport == .simulated ? simulate(label) : playReal(label)
-    let figures = scenario.metrics.map { ($0, samples.figures(of: $0)) }
+    var configuration = try options.configuration
+    scenario.configure(&configuration)
+    let plan = ClusterPlan(
+      nodes: scenario.nodes, configuration: configuration, conditions: options.network.conditions,
+      fault: options.network.bursts, isRecorded: isRecording)
+    let progress = Progress(label: label, runs: scenario.runs)
+    let (runs, slowest) =
+      try options.transport == .simulated ? simulate(plan, progress) : (playReal(plan, progress), nil)
+    let samples = runs.reduce(into: Samples()) { $0.append($1) }
     // Stalls do not make a run of `converge` invalid: forming a cluster is one burst of work, and a busy machine is
     // part of what is measured.
     let guarded = scenario is Converge ? nil : samples.figures(of: .guardedShare).max
-    return Report(
-      type(of: scenario).name, command: command, transport: options.transport, nodes: scenario.nodes,
-      seed: options.seed,
-      runs: scenario.runs, preset: options.preset, figures: figures, isValid: guarded ?? 0 <= RealCluster.guardedLimit)
+    let report = Report(
+      type(of: scenario).name, command: words.withoutFiles.joined(separator: " "), transport: options.transport,
+      nodes: scenario.nodes, seed: options.seed, runs: scenario.runs, preset: try options.base.preset,
+      figures: scenario.metrics.map { ($0, samples.figures(of: $0)) },
+      isValid: guarded ?? 0 <= RealCluster.guardedLimit,
+      samplesByRun: runs)
+    return Outcome(experiment: self, report: report, curves: runs.map(\.curves), slowest: slowest)
   }
 
-  private var plan: ClusterPlan {
-    let options = scenario.options
-    var configuration = options.configuration
-    scenario.configure(&configuration)
-    return ClusterPlan(
-      nodes: scenario.nodes, configuration: configuration, conditions: options.conditions, fault: options.bursts)
-  }
-
-  private func playReal(_ label: String) throws -> Samples {
-    var samples = Samples()
-    for run in 0..<scenario.runs {
-      Terminal.progress("\(label)run \(run + 1) of \(scenario.runs)")
+  private func playReal(_ plan: ClusterPlan, _ progress: Progress) throws -> [Samples] {
+    try (0..<scenario.runs).map { run in
+      progress.advance(run: run, to: 0)
       let cluster = try RealCluster(plan, seed: scenario.options.seed &+ UInt64(run))
       defer { cluster.end() }
-      samples.append(try scenario.measure(in: cluster))
+      if let length = scenario.question.length {
+        // Forming the cluster takes twenty probe periods.
+        let expected = plan.configuration.detection.probeInterval * 20 + .seconds(length)
+        let began = ContinuousClock.now
+        cluster.onWait = { progress.advance(run: run, to: (ContinuousClock.now - began) / expected) }
+      }
+      var samples = try scenario.measure(in: cluster)
       samples.append(try cluster.usage(isFirstRun: run == 0))
+      progress.finish(run: run)
+      return samples
     }
-    return samples
   }
 
   private struct Board {
     var next = 0
     var finished: [Int: Samples] = [:]
+    var slowest: (time: Double, run: RecordedRun)?
     var failure: (any Error)?
+
+    /// Keeps a run if it is the slowest so far. Of two equal runs it keeps the lower seed, whichever has finished first.
+    mutating func offer(_ run: RecordedRun, curves: [Curve]) {
+      let time = curves.map { $0.value(percent: 100) ?? .infinity }.max() ?? 0
+      if let slowest, (time, slowest.run.seed) < (slowest.time, run.seed) { return }
+      slowest = (time, run)
+    }
   }
 
-  private func simulate(_ label: String) throws -> Samples {
-    let (runs, plan) = (scenario.runs, plan)
+  private func simulate(_ plan: ClusterPlan, _ progress: Progress) throws -> ([Samples], RecordedRun?) {
+    let (runs, length) = (scenario.runs, scenario.question.length)
     let board = Mutex(Board())
     let machine = ProcessInfo.processInfo
     // As many runs at once as fit into three fifths of the memory.
@@ -83,21 +129,31 @@ package struct Experiment: Sendable {
         }
         guard let run else { return }
         let seed = scenario.options.seed &+ UInt64(run)
-        let result = Result { try scenario.measure(in: SimulatedCluster(plan, seed: seed)) }
-        let finished = board.withLock { board in
+        let cluster = SimulatedCluster(plan, seed: seed)
+        cluster.world.onProgress = { progress.advance(run: run, to: Self.share(done: $0, plan, length: length)) }
+        let result = Result { try scenario.measure(in: cluster) }
+        let recorded = RecordedRun(cluster.world, viewsAwaitedSince: cluster.viewsAwaitedSince)
+        board.withLock { board in
           switch result {
-          case .success(let samples): board.finished[run] = samples
+          case .success(let samples):
+            board.finished[run] = samples
+            if let recorded { board.offer(recorded, curves: samples.curves) }
           case .failure(let error): board.failure = StepFailure("Seed \(seed): \(error)")
           }
-          return board.finished.count
         }
-        Terminal.progress("\(label)\(finished) of \(runs) runs")
+        progress.finish(run: run)
       }
     }
     return try board.withLock { board in
       if let failure = board.failure { throw failure }
-      // Add the samples in the order of the seeds, whichever run finished first.
-      return (0..<runs).reduce(into: Samples()) { $0.append(board.finished[$1] ?? Samples()) }
+      // Return the samples in the order of the seeds, whichever run finished first.
+      return ((0..<runs).map { board.finished[$0] ?? Samples() }, board.slowest?.run)
     }
+  }
+
+  /// Estimates the part of a run that is done: by virtual time, or by how much of the cluster the members know.
+  private static func share(done world: World, _ plan: ClusterPlan, length: Double?) -> Double {
+    if let length { return world.now / (.seconds(length) + plan.configuration.detection.probeInterval * 4) }
+    return Double(world.nodes.reduce(0) { $0 + $1.engine.livingCount }) / Double(plan.nodes * plan.nodes)
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 struct Anomaly: SimulatedScenario {
@@ -47,6 +48,11 @@ struct Anomaly: SimulatedScenario {
     try check("--interval", interval, in: 0...600, " seconds")
   }
 
+  var question: Question {
+    .death(
+      "One member crashes while \(blocked) others stand still for \(Text.plain(duration)) s at a time", length: 130)
+  }
+
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
     let world = cluster.world
     try cluster.form()
@@ -78,6 +84,7 @@ struct Anomaly: SimulatedScenario {
     samples.add(.firstSuspect, cluster.verdicts(on: victim).firstSuspected)
     samples.add(.firstDead, verdicts(world).first)
     samples.add(.deadEverywhere, found)
+    samples.add(Curve(times: verdicts(world), of: healthy))
     return samples
   }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 struct Churn: BenchScenario {
@@ -26,6 +27,10 @@ struct Churn: BenchScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 2...86_400, " seconds") }
 
+  var question: Question {
+    .death("One member crashes and one joins every 2 s, for \(duration) s", length: Double(duration + 3))
+  }
+
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
     var reign: FollowedReign?
@@ -50,7 +55,10 @@ struct Churn: BenchScenario {
     var samples = Samples()
     // While views differ, some members may still consider a victim alive, so there is no time at which all had declared
     // it dead.
-    for victim in victims { samples.add(.deadEverywhere, settled == nil ? nil : cluster.verdicts(on: victim).lastDead) }
+    for verdicts in victims.map(cluster.verdicts) {
+      samples.add(.deadEverywhere, settled == nil ? nil : verdicts.lastDead)
+      samples.add(Curve(times: settled == nil ? [] : verdicts.goneAfter, of: verdicts.goneAfter.count))
+    }
     samples.add(.falseDeaths, cluster.falseDeaths())
     samples.add(.timeToOneView, settled)
     if let reign { samples.add(.coordinatorShare, reign.share) }

@@ -18,12 +18,19 @@ struct Converge: BenchScenario {
 
   func checkOptions() throws { try check("--over", over, in: 0...86_400, " seconds") }
 
+  var question: Question {
+    .view(
+      "All members join through one seed node\(over > 0 ? " within \(over) s" : " at once")", since: "the last start",
+      length: nil)
+  }
+
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.beginMeasuring()
     var samples = Samples()
     samples.add(.timeToOneView, try cluster.converge(over: .seconds(over), limit: .seconds(600)))
     samples.add(.seedBytes, Double(try cluster.sentByNode()["node-0"]?.bytes ?? 0))
     samples.add(.totalBytes, Double(try cluster.sent().bytes))
+    samples.add(cluster.viewCurve)
     return samples
   }
 }

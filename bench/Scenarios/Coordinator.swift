@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalCore
 import ShoalSimulator
 
@@ -40,8 +41,14 @@ struct Coordinator: SimulatedScenario {
   }
 
   func configure(_ configuration: inout CoreConfiguration) {
-    if let quorum { configuration.coordination.quorum = .voters(Set((0..<quorum).map { "node-\($0)" })) }
+    if let quorum { configuration.coordination.quorum = .firstNodes(quorum) }
     if let lease { configuration.coordination.leaseTime = .milliseconds(Int((lease * 1_000).rounded())) }
+  }
+
+  var question: Question {
+    Question(
+      event: "The coordinator crashes", knowledge: "follow the next coordinator", origin: "the crash",
+      metric: .timeToOneCoordinator, length: 8)
   }
 
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
@@ -53,11 +60,16 @@ struct Coordinator: SimulatedScenario {
     cluster.beginMeasuring()
     cluster.crash(victim, crash)
     var watch = ReignWatch(since: world.now)
+    var followedAfter: [String: Duration] = [:]
+    world.onEvent = { [since = world.now] world, node, event in
+      if case .coordinatorChanged = event { followedAfter[node] = world.now - since }
+    }
     let known = world.run(
       until: { world in
         watch.look(at: world)
         return world.hasOneCoordinator
       }, limit: SimulatedCluster.limit)
+    world.onEvent = nil
     // If a second coordinator appears by mistake, it does so within this time.
     let end = world.now + .seconds(5)
     _ = world.run(
@@ -73,6 +85,7 @@ struct Coordinator: SimulatedScenario {
     samples.add(.timeToOneCoordinator, known)
     samples.add(.takeover, known.flatMap { known in verdicts.lastDead.map { max(.zero, known - $0) } })
     samples.add(.overlap, watch.overlap)
+    samples.add(Curve(times: known == nil ? [] : Array(followedAfter.values), of: cluster.plan.nodes - 1))
     return samples
   }
 }

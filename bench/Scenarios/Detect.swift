@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 
 struct Detect: BenchScenario {
   static let configuration = CommandConfiguration(
@@ -15,6 +16,10 @@ struct Detect: BenchScenario {
   @Option(help: "mute: the machine falls silent; killed: it refuses connections to the port.")
   var crash = CrashName.mute
 
+  var question: Question {
+    .death(crash == .mute ? "One member's machine falls silent" : "One member's process is killed", length: 8)
+  }
+
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
     let victim = cluster.pick(1)[0]
@@ -29,6 +34,7 @@ struct Detect: BenchScenario {
     samples.add(.firstDead, verdicts.firstDead)
     samples.add(.deadEverywhere, known)
     samples.add(.falseDeaths, cluster.falseDeaths())
+    samples.add(Curve(times: verdicts.goneAfter, of: cluster.plan.nodes - 1))
     return samples
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 struct Disseminate: BenchScenario {
@@ -27,6 +28,12 @@ struct Disseminate: BenchScenario {
     try check("--duration", duration, in: 1...3_600, " seconds")
   }
 
+  var question: Question {
+    Question(
+      event: rate == 0 ? "One update spreads" : "\(Text.count(rate, "update")) a second for \(duration) s",
+      knowledge: "have the update", origin: "its publication", metric: .t100, length: Double(2 * duration))
+  }
+
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
     let beforeRest = try cluster.sent()
@@ -43,9 +50,7 @@ struct Disseminate: BenchScenario {
     let (nodes, others) = (cluster.plan.nodes, cluster.plan.nodes - 1)
     var samples = Samples()
     for spread in try cluster.spreads(limit: .seconds(60)) {
-      samples.add(.t50, spread.known(percent: 50, of: others))
-      samples.add(.t99, spread.known(percent: 99, of: others))
-      samples.add(.t100, spread.known(percent: 100, of: others))
+      samples.add(spread: spread.learnedAfter, among: others)
       samples.add(.transmissionsPerMember, Double(spread.copies) / Double(others))
     }
     samples.add(.bytesPerMember, (Double(sent.bytes) - Double(rest.bytes)) / Double(nodes * count))

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 
 struct Leave: BenchScenario {
   static let configuration = CommandConfiguration(
@@ -8,6 +9,12 @@ struct Leave: BenchScenario {
   static let metrics: [Metric] = [.leftEverywhere, .falseDeaths]
 
   @OptionGroup var options: RunOptions
+
+  var question: Question {
+    Question(
+      event: "One member leaves gracefully", knowledge: "know that it has left", origin: "its goodbye",
+      metric: .leftEverywhere, length: 10)
+  }
 
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
@@ -19,6 +26,7 @@ struct Leave: BenchScenario {
     // Members that have missed a goodbye declare its sender dead within this time.
     try cluster.run(for: .seconds(10))
     samples.add(.falseDeaths, cluster.falseDeaths())
+    samples.add(Curve(times: cluster.verdicts(on: name).goneAfter, of: cluster.plan.nodes - 1))
     return samples
   }
 }

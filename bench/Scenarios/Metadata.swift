@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 struct Metadata: SimulatedScenario {
@@ -18,23 +19,29 @@ struct Metadata: SimulatedScenario {
 
   func checkOptions() throws { try check("--bytes", bytes, in: 1...65_536) }
 
+  var question: Question {
+    Question(
+      event: "One member publishes \(Text.count(bytes, "byte")) of metadata", knowledge: "have the metadata",
+      origin: "its publication", metric: .t100, length: 1)
+  }
+
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
     let world = cluster.world
     try cluster.form()
     let owner = cluster.pick(1)[0]
+    cluster.beginMeasuring()
+    world.followNews(of: owner)
     let (start, before) = (world.now, (owner: world.traffic(of: owner), all: world.traffic))
-    var spread = Spread(copies: 0, learnedAfter: [])
+    var learnedAfter: [Duration] = []
     world.onEvent = { world, node, event in
       guard case .metadataChanged(let member) = event, member.name == owner, node != owner else { return }
-      spread.learnedAfter.append(world.now - start)
+      learnedAfter.append(world.now - start)
     }
     world.setMetadata((0..<bytes).map { UInt8(truncatingIfNeeded: $0 &* 31) }, of: owner)
     let others = cluster.plan.nodes - 1
-    _ = world.run(until: { _ in spread.learnedAfter.count >= others }, limit: .seconds(60))
+    _ = world.run(until: { _ in learnedAfter.count >= others }, limit: .seconds(60))
     var samples = Samples()
-    samples.add(.t50, spread.known(percent: 50, of: others))
-    samples.add(.t99, spread.known(percent: 99, of: others))
-    samples.add(.t100, spread.known(percent: 100, of: others))
+    samples.add(spread: learnedAfter, among: others)
     samples.add(.ownerBytes, Double(world.traffic(of: owner).since(before.owner).bytes))
     samples.add(.totalBytes, Double(world.traffic.since(before.all).bytes))
     return samples

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 struct Outage: SimulatedScenario {
@@ -16,11 +17,16 @@ struct Outage: SimulatedScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 0.001...3_600, " seconds") }
 
+  var question: Question {
+    .view("The whole network fails for \(Text.plain(duration)) s", since: "the outage's end", length: duration + 90)
+  }
+
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
     try cluster.form()
     cluster.beginMeasuring()
     cluster.world.schedule([.from(cluster.world.now, for: .seconds(duration), .cut(.all))])
     cluster.run(for: .seconds(duration))
+    cluster.world.followNews(of: "node-1")
     // If the outage makes members declare others dead, they do so within this time.
     let settled = cluster.timeToOneView(lasting: .seconds(90), limit: SimulatedCluster.limit)
     let dead = Set(cluster.measured.deaths.map(\.process)).count
@@ -28,6 +34,7 @@ struct Outage: SimulatedScenario {
     samples.add(.survived, 1 - Double(dead) / Double(cluster.plan.nodes))
     samples.add(.falseDeaths, cluster.falseDeaths())
     samples.add(.timeToOneView, settled)
+    samples.add(cluster.viewCurve)
     return samples
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 
 struct Pause: BenchScenario {
   static let configuration = CommandConfiguration(
@@ -17,6 +18,12 @@ struct Pause: BenchScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 0.001...3_600, " seconds") }
 
+  var question: Question {
+    .view(
+      "One member\(kind == .process ? "'s process pauses" : "'s machine freezes") for \(Text.plain(duration)) s",
+      since: "the pause's end", length: duration + 90)
+  }
+
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
     let name = cluster.pick(1)[0]
@@ -28,6 +35,7 @@ struct Pause: BenchScenario {
     samples.add(.survived, cluster.verdicts(on: name).firstDead == nil ? 1 : 0)
     samples.add(.falseDeaths, cluster.falseDeaths())
     samples.add(.timeToOneView, settled)
+    samples.add(cluster.viewCurve)
     return samples
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 struct Rapid: SimulatedScenario {
@@ -30,12 +31,25 @@ struct Rapid: SimulatedScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 1...86_400, " seconds") }
 
+  var question: Question {
+    let what =
+      switch trouble {
+      case .crash: "crash at once"
+      case .flap: "hear nothing for 20 s in every 40"
+      case .loss: "lose 80 % of what they send"
+      }
+    return Question(
+      event: "1 % of the members \(what)", knowledge: "have declared all of them dead", origin: "the fault began",
+      metric: .removed, length: Double(duration))
+  }
+
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
     let world = cluster.world
     try cluster.form()
     let names = cluster.pick(max(1, cluster.plan.nodes / 100))
     cluster.beginMeasuring()
     cluster.afflict(names)
+    for name in names { cluster.watch(name) }
     let span = Duration.seconds(duration)
     switch trouble {
     case .crash: for name in names { world.crash(name, .power) }
@@ -55,6 +69,10 @@ struct Rapid: SimulatedScenario {
     for index in healthy.map({ Int($0.index) }) {
       samples.add(.viewChanges, measured.viewChanges.indices.contains(index) ? measured.viewChanges[index] : 0)
     }
+    // A healthy member counts from its verdict on the last of the troubled members.
+    let verdicts = Dictionary(grouping: measured.members.flatMap(\.deadAt), by: \.process)
+    let times = healthy.compactMap { verdicts[$0.index] }.filter { $0.count == names.count }
+    samples.add(Curve(times: times.compactMap { $0.map(\.after).max() }, of: healthy.count))
     return samples
   }
 }

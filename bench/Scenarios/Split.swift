@@ -16,12 +16,19 @@ struct Split: BenchScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 1...86_400, " seconds") }
 
+  var question: Question {
+    .view(
+      "A network partition cuts off 30 % of the members for \(duration) s", since: "the partition's end",
+      length: Double(duration + 15))
+  }
+
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
     try cluster.beginMeasuring()
     try cluster.split(cluster.pick(cluster.plan.nodes * 30 / 100), for: .seconds(duration))
     var samples = Samples()
     samples.add(.timeToOneView, try cluster.timeToOneView(lasting: .seconds(10), limit: .seconds(600)))
+    samples.add(cluster.viewCurve)
     return samples
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 struct Steady: BenchScenario {
@@ -20,15 +21,27 @@ struct Steady: BenchScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 1...86_400, " seconds") }
 
+  var question: Question {
+    Question(
+      event: "An idle cluster for \(duration) s", knowledge: "send at most this much", origin: "traffic of a member",
+      metric: .bytesPerNodeSecond, length: Double(duration))
+  }
+
+  func finding(in outcome: Outcome) -> String {
+    let bytes = outcome.report.figures(.bytesPerNodeSecond)
+    return "A member sends \(Text.figure(bytes.mean, unit: bytes.unit)) on average, "
+      + "and the busiest one \(Text.figure(bytes.max, unit: bytes.unit))."
+  }
+
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
     try cluster.beginMeasuring()
     let before = try cluster.sentByNode()
     try cluster.run(for: .seconds(duration))
     var samples = Samples()
-    for (node, sent) in try cluster.sentByNode().sorted(by: { $0.key < $1.key }) {
-      samples.add(sent.since(before[node] ?? Traffic()), seconds: duration)
-    }
+    let traffic = try cluster.sentByNode().sorted { $0.key < $1.key }.map { $1.since(before[$0] ?? Traffic()) }
+    for sent in traffic { samples.add(sent, seconds: duration) }
+    samples.add(Curve(traffic.map { Double($0.bytes) / Double(duration) }, of: traffic.count))
     return samples
   }
 }

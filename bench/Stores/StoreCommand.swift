@@ -4,6 +4,7 @@ import NIOCore
 import NIOPosix
 import Programs
 import Shoal
+import ShoalCharts
 
 struct StoreCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 import Foundation
 import Programs
+import ShoalCharts
 
 /// Measures one store, such as Shoal or etcd.
 struct StoreMeasurement: Sendable {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 import ShoalCore
 
 struct AblationCommand: ParsableCommand {

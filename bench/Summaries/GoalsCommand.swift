@@ -1,4 +1,5 @@
 import ArgumentParser
+import ShoalCharts
 
 /// A goal for Shoal: one command line of this program, with bounds as its `--expect` takes them.
 package struct Goal: Sendable {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import Programs
+import ShoalCharts
 
 /// One command of a series of measurements, with a title and the name of its report.
 package struct SeriesEntry: Sendable {

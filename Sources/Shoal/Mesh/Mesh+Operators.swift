@@ -12,14 +12,16 @@ import ShoalStore
 /// operator ── GET /v1/details ───────▶ member ── facts ──▶ each other member
 /// operator ── POST …/db-2/drain ─────▶ member ── drain ──▶ db-2
 /// operator ── POST …/db-3/evict ─────▶ member ── evict ──▶ another member, when the first does not know db-3
+/// operator ── POST /v1/trace ────────▶ member ── marker ─▶ each other member
 /// a member that has just started ───────────── history ──▶ another member
 /// ```
-private enum PeerQuestion: Codable {
+enum PeerQuestion: Codable {
   case facts
   case history
   case drain(seconds: Double)
   case undrain
   case evict(name: String)
+  case marker(UInt64, origin: NodeID)
 }
 
 /// Facts about one member that others do not see in its record.
@@ -35,6 +37,8 @@ package struct PeerFacts: Codable, Sendable, Hashable {
   package var setAsideFiles: Int?
   /// The member's actors by type; nil when its process has no actor system.
   package var actors: [ActorFacts]?
+  /// A hash of the living members and their records, as the member knows them; nil from members of Shoal 0.3.
+  package var fingerprint: UInt64?
 }
 
 /// The outcome of an operation that an operator has requested, and that another member was to carry out.
@@ -56,7 +60,7 @@ extension Mesh {
       started: driver.publisher.read { $0.startedAt }, clock: SystemClock.now().wallMilliseconds,
       storeBytes: limit.map { _ in placement.board.usage }, storeLimit: limit,
       setAsideFiles: placement.setAsideFiles.count,
-      actors: driver.publisher.read { $0.actors }?())
+      actors: driver.publisher.read { $0.actors }?(), fingerprint: driver.read { $0.fingerprint })
   }
 
   /// Lets operators see the actors of this process.
@@ -126,7 +130,7 @@ extension Mesh {
     if let refusal = outcome.refusal { throw MeshError(.operationRefused, refusal) }
   }
 
-  private func ask<Answer: Decodable>(_ question: PeerQuestion, of member: Member) async -> Answer? {
+  func ask<Answer: Decodable>(_ question: PeerQuestion, of member: Member) async -> Answer? {
     guard member.release != nil, let question = try? JSONEncoder().encode(question),
       let answer = try? await ask(Array(question), of: member.id)
     else { return nil }
@@ -147,6 +151,7 @@ extension Mesh {
     guard let question = try? JSONDecoder().decode(PeerQuestion.self, from: Data(question)) else { return nil }
     switch question {
     case .facts: return encoded(facts)
+    case .marker(let number, let origin): return encoded(sighting(ofMarker: number, from: origin))
     case .history: return driver.publisher.read { $0.history }?() ?? []
     case .drain(let seconds):
       return await outcome { () throws(MeshError) in

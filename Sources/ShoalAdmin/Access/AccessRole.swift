@@ -33,6 +33,7 @@ package enum AccessRole: String, Sendable, CaseIterable, Comparable {
   /// Routes that change something and need only `operate`. All other changes need `admin`.
   private static let operated: Set = [
     "/v1/drain", "/v1/undrain", "/v1/abdicate", "/v1/elect", "/v1/tags", "/v1/reload", "/v1/broadcast", "/v1/listen",
+    "/v1/trace",
     "/v1/members/{name}/messages", "/v1/members/{name}/ping", "/v1/members/{name}/drain", "/v1/members/{name}/undrain",
   ]
 }

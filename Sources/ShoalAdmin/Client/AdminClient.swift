@@ -131,6 +131,11 @@ package struct AdminClient: Sendable {
     try await ask("POST", "/v1/recovery/\(action)", for: RecoveryReport.self)
   }
 
+  /// - Parameter timeout: in seconds.
+  package func trace(sample: Int, timeout: Int) async throws(AdminError) -> TraceReport {
+    try await ask("POST", "/v1/trace?sample=\(sample)&timeout=\(timeout)", for: TraceReport.self)
+  }
+
   package func drainProgress() async throws(AdminError) -> DrainReport {
     try await ask("GET", "/v1/drain", for: DrainReport.self)
   }

@@ -25,7 +25,8 @@ extension MonitorPage {
     </section>
 
     <section id="facts" aria-label="The cluster in figures">
-      <div id="zones"><h2>Living members</h2><p class="figure"></p><div></div></div>
+      <div id="zones"><h2>Living members</h2><p class="figure"></p><div></div>
+        <small id="agreement" title="Members with the same list of living members"></small></div>
       <div id="seats"><h2>Coordinator</h2><p class="figure"></p><div></div></div>
       <div id="partitions"><h2>Partitions</h2><p class="figure"></p><div></div></div>
       <div id="stores"><h2>Memory of stores</h2><p class="figure"></p><div></div></div>

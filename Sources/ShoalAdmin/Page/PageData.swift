@@ -101,6 +101,7 @@ extension MonitorPage {
     function takeChange(event) {
       if (event.kind === 'forgotten') forget(event.member);
       else if (event.member) put(event.member);
+      if (event.member) checkAgreementSoon();
       events.push(event);
       // Keeps about a day of events; the oldest are dropped first.
       if (events.length > 6000) events.splice(0, 1000);
@@ -145,6 +146,29 @@ extension MonitorPage {
         process.details = Object.fromEntries(details);
         touch(entries.get(process.member.name));
       }
+      takeAgreement(answer.members);
+    }
+
+    // How many members were asked for the hash of their view, how many have the most common one, and how many run a
+    // release that does not tell.
+    let agreement = null;
+
+    function takeAgreement(answers) {
+      const views = [...groupBy(answers.filter(one => one.fingerprint), one => one.fingerprint).values()];
+      const living = livingOf(expected());
+      agreement = views.length ? {
+        asked: Math.max(answers.length, Math.min(living, 100)), isSample: living > 100,
+        agreeing: Math.max(...views.map(view => view.length)), older: answers.filter(one => !one.fingerprint).length,
+      } : null;
+      if (agreement && agreement.agreeing + agreement.older < agreement.asked) checkAgreementSoon();
+    }
+
+    // Asks the members again after a change, or while they disagree, but at most every three seconds.
+    let isCheckPlanned = false;
+    function checkAgreementSoon() {
+      if (isCheckPlanned) return;
+      isCheckPlanned = true;
+      setTimeout(() => { isCheckPlanned = false; loadDetails(); }, 3000);
     }
 
     setInterval(loadDetails, 30_000);

@@ -17,6 +17,7 @@ extension MonitorPage {
 
     function drawFacts() {
       drawZones();
+      drawAgreement();
       drawSeats();
       drawPartitions();
       drawStores();
@@ -36,6 +37,12 @@ extension MonitorPage {
         const more = zones.length > zoneLimit ? [make('small', {}, `and ${zones.length - zoneLimit} more zones`)] : [];
         return [...zones.slice(0, zoneLimit).map(makeZone), ...more];
       });
+    }
+
+    function drawAgreement() {
+      const { asked, agreeing, older, isSample } = agreement ?? {};
+      const text = `${agreeing} of ${asked - older} ${isSample ? 'asked ' : ''}members agree`;
+      setText($('agreement'), !agreement ? '' : older ? `${text}; ${older} of an older release cannot tell` : text);
     }
 
     function makeZone([name, members]) {

@@ -48,7 +48,7 @@ struct DetailRoutes: Sendable {
       clockOffset: isSelf ? 0 : (Double(facts.clock) - clock - roundTrip / 2).rounded(),
       roundTrip: isSelf ? 0 : roundTrip,
       storeBytes: facts.storeBytes, storeLimit: facts.storeLimit, partitions: partitions,
-      actors: facts.actors)
+      actors: facts.actors, fingerprint: facts.fingerprint.map { Hexadecimal.digits($0) })
   }
 }
 
@@ -71,6 +71,8 @@ package struct DetailsReport: Codable, Sendable, Hashable {
     package var partitions: Int?
     /// The member's distributed actors by type; nil when its program runs no actor system.
     package var actors: [ActorFacts]?
+    /// A hash of the member's view: equal for members that agree. Nil for members of Shoal 0.3.
+    package var fingerprint: String?
   }
 
   package var members: [Entry]

@@ -2,7 +2,7 @@ import Foundation
 import Hummingbird
 import Shoal
 
-/// Routes for operators: drain, abdicate, elect, reload, change tags, evict.
+/// Routes for operators: drain, abdicate, elect, trace, reload, change tags, evict.
 struct OperationRoutes: Sendable {
   let mesh: Mesh
   /// Reads the member's settings again; nil when there are none to read.
@@ -55,6 +55,21 @@ struct OperationRoutes: Sendable {
       try QueryParameters(of: request)
       let reign = try await orRefuse { () async throws(MeshError) in try await mesh.elect(timeout: Self.patience) }
       return try AdminRoutes.answer(ElectionReport(reign: ReignReport(reign)))
+    }
+    router.post("v1/trace") { request, _ in
+      let query = try QueryParameters(of: request, texts: ["sample", "timeout"])
+      let timeout = try query.seconds("timeout", in: TraceReport.timeouts) ?? .seconds(TraceReport.standardTimeout)
+      let text = query.text("sample") ?? "\(TraceReport.standardSample)"
+      guard let sample = Int(text), TraceReport.samples.contains(sample) else {
+        throw AdminFailure(
+          .badRequest, "sample is \(text.debugDescription), but must be 1 to \(TraceReport.samples.upperBound).")
+      }
+      let others = mesh.members.count { $0.id != mesh.id }
+      let members = try await orRefuse { () async throws(MeshError) in
+        try await mesh.trace(sample: sample, timeout: timeout)
+      }
+      return try AdminRoutes.answer(
+        TraceReport(origin: mesh.myself.name, others: max(others, members.count), members: members))
     }
     router.post("v1/reload") { request, _ in
       try QueryParameters(of: request)

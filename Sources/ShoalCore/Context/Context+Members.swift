@@ -10,6 +10,7 @@ extension Context {
   /// Stores a newer record of a known process, which is alive from then on.
   mutating func adopt(_ record: Record, at index: SlotIndex, from origin: NewsOrigin) {
     let before = members.status(index)
+    markers.note(record, after: members.record(index), from: origin, at: now)
     members.adopt(record, at: index, now: time)
     enter(MemberChange(kind: before == .alive ? .updated : .recovered, index: index, before: before, origin: origin))
   }
@@ -17,6 +18,7 @@ extension Context {
   /// Stores a newer record of a suspected member. The accusation has named the incarnation of this record already, so
   /// the record does not refute it, and the member stays suspected.
   mutating func complete(_ record: Record, at index: SlotIndex, from origin: NewsOrigin) {
+    markers.note(record, after: members.record(index), from: origin, at: now)
     members.complete(record, at: index, now: time)
     enter(MemberChange(kind: .completed, index: index, before: members.status(index), origin: origin))
   }

@@ -8,12 +8,24 @@ package struct RoundTripEstimate: BitwiseCopyable, Sendable {
   /// The timeout before the first round trip was measured.
   package static let initial = Nanoseconds.milliseconds(100)
 
+  /// From this round trip on, a network counts as slow: the wait for a lost datagram costs more than a second copy.
+  package static let slow = Nanoseconds.milliseconds(20)
+  /// How long a network counts as lossy after a datagram was lost.
+  package static let lossMemory = Nanoseconds.seconds(30)
+
   private var smoothed: Nanoseconds = 0
   private var variation: Nanoseconds = 0
+  private var lossyUntil = Instant.zero
 
   package init() {}
 
   package var isSampled: Bool { smoothed > 0 }
+  package var isSlow: Bool { smoothed >= Self.slow }
+
+  package func isLossy(at now: Instant) -> Bool { now < lossyUntil }
+
+  /// Records that a datagram or its answer was lost: a peer has answered only a later attempt.
+  package mutating func noteLoss(at now: Instant) { lossyUntil = now + Self.lossMemory }
 
   package mutating func sample(_ roundTrip: Nanoseconds) {
     // One minute is longer than any timeout in use, and keeps the sums below from overflowing.

@@ -81,13 +81,15 @@ extension Dissemination {
     _ forward: TreeForward, sequence: UInt32, to head: SlotIndex, in context: inout Context
   ) {
     guard let endpoint = context.members.endpoint(head) else { return }
-    context.counters.treeForwardsSent += 1
-    let start = context.outbox.bytes.count
-    DatagramHeader(
-      tree: .tree, sequence: sequence + forward.attempt, range: forward.range, members: UInt64(forward.members)
-    ).write(to: &context.outbox.bytes)
-    context.outbox.bytes.append(contentsOf: tree.parcels[forward.parcel])
-    context.endDatagram(from: start, receiver: forward.head, endpoint: endpoint)
+    for _ in 0..<copies(of: forward, in: context) {
+      context.counters.treeForwardsSent += 1
+      let start = context.outbox.bytes.count
+      DatagramHeader(
+        tree: .tree, sequence: sequence + forward.attempt, range: forward.range, members: UInt64(forward.members)
+      ).write(to: &context.outbox.bytes)
+      context.outbox.bytes.append(contentsOf: tree.parcels[forward.parcel])
+      context.endDatagram(from: start, receiver: forward.head, endpoint: endpoint)
+    }
     let patience = context.patience
     // If this process is delayed itself, wait long for acknowledgements, since it also reads them late. Otherwise limit
     // the wait, because one receiver that answers late says little about the others.
@@ -96,6 +98,14 @@ extension Dissemination {
     let timeout = max(RangeTree.shortestTimeout, context.roundTripTimeout, usual)
     let wait = RangeTree.wait(afterSends: forward.sends, timeout: timeout)
     context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + wait + patience)
+  }
+
+  /// How many copies of a datagram go to the next member of a broadcast tree. Each loss delays a whole branch by a
+  /// timeout. So a member sends two copies where timeouts are long and datagrams get lost, as QUIC does after a timeout
+  /// (RFC 9002 §6.2.4). A delayed process sends one, since more datagrams would add to the overload.
+  private func copies(of forward: TreeForward, in context: borrowing Context) -> Int {
+    guard context.roundTrip.isSlow, context.patience == 0 else { return 1 }
+    return forward.sends > 1 || context.roundTrip.isLossy(at: context.now) ? 2 : 1
   }
 
   // MARK: Repeating unacknowledged updates
@@ -170,6 +180,7 @@ extension Dissemination {
     let exchange = Exchange.number(of: sequence)
     guard let forward = tree[exchange], forward.sends > 0 else { return }
     repeatBudget.earn()
+    if sequence != exchange { context.roundTrip.noteLoss(at: context.now) }
     if let sentAt = forward.sentAt(attempt: sequence - exchange) {
       let time = context.now.since(sentAt)
       forwardRoundTrip.sample(time)

@@ -201,6 +201,7 @@ extension FailureDetector {
     let attempt = Exchange.attempt(of: sequence)
     if probe.target == sender {
       if way == .datagram { context.closeTunnel(to: sender) }
+      if attempt > 0 { context.roundTrip.noteLoss(at: context.now) }
       if attempt == 0 {
         context.roundTrip.sample(context.now.since(probe.startedAt))
       } else if attempt == probe.lastAttempt {

@@ -1,5 +1,5 @@
 /// The way by which news reached this member. It decides how the news is passed on.
-enum NewsSource {
+package enum NewsSource: Sendable {
   /// The news began at this member: its own record changed, or it accused a member or declared one dead.
   case here
   /// This member has admitted a newcomer.

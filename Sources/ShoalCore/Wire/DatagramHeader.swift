@@ -126,6 +126,9 @@ package struct DatagramHeader: Equatable, Sendable, BitwiseCopyable {
   /// fingerprint.
   package var epoch: UInt64 = 0
 
+  /// Whether the datagram is one of a broadcast tree that is sent again, because no acknowledgement came.
+  package var isRetransmission: Bool { type == .tree && Exchange.attempt(of: sequence) > 0 }
+
   package init(
     type: DatagramType, sequence: UInt32, age: UInt8, fingerprint: UInt64, coordinationFingerprint: UInt32,
     target: NodeID = .unknown

@@ -32,6 +32,8 @@ package enum FieldTag {
   package static let recordRules: UInt8 = 6
   /// Field of a member's record: the release of Shoal that it runs, as text; absent for releases before 0.3.
   package static let recordRelease: UInt8 = 7
+  /// Field of a member's record: the number (varint) of its latest marker for tracing gossip; absent before the first.
+  package static let recordMarker: UInt8 = 8
 }
 
 extension [UInt8] {

@@ -14,8 +14,8 @@
 /// | rest | fields |
 ///
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`ReignClaim`) · 5
-/// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text). A malformed field 1 or 2 makes the record malformed.
-/// Other fields that cannot be read count as absent.
+/// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint). A malformed field 1 or 2 makes the
+/// record malformed. Other fields that cannot be read count as absent.
 ///
 /// A `Record` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
@@ -78,7 +78,7 @@ package struct Record: Equatable, Sendable {
     id: NodeID, incarnation: UInt64, seniority: UInt64, role: MemberRole, versions: WireVersionRange, salt: UInt64,
     endpoint: Endpoint, name: String, tags: [String: String], supersedes: NodeID?, flags: MemberFlags = [],
     metadata: MetadataStamp? = nil, reign: ReignClaim? = nil, rules: UInt64 = 0,
-    release: String? = nil
+    release: String? = nil, marker: UInt64 = 0
   ) {
     var body = Self.begin(id, incarnation: incarnation, capacity: 32 + name.utf8.count)
     body.writeVarint(seniority)
@@ -102,6 +102,7 @@ package struct Record: Equatable, Sendable {
     if !flags.isEmpty { body.writeField(FieldTag.recordFlags) { $0.write(flags.rawValue) } }
     if let metadata { body.writeField(FieldTag.recordMetadata) { metadata.write(to: &$0) } }
     if let reign { body.writeField(FieldTag.recordReign) { reign.write(to: &$0) } }
+    if marker != 0 { body.writeField(FieldTag.recordMarker) { $0.writeVarint(marker) } }
     bytes = body
   }
 
@@ -132,14 +133,15 @@ package struct Record: Equatable, Sendable {
   package func with(
     incarnation: UInt64? = nil, seniority: UInt64? = nil, salt: UInt64? = nil, endpoint: Endpoint? = nil,
     tags: [String: String]? = nil,
-    supersedes: NodeID?? = nil, flags: MemberFlags? = nil, metadata: MetadataStamp? = nil, reign: ReignClaim?? = nil
+    supersedes: NodeID?? = nil, flags: MemberFlags? = nil, metadata: MetadataStamp? = nil, reign: ReignClaim?? = nil,
+    marker: UInt64? = nil
   ) -> Record {
     let known = Record(
       id: id, incarnation: incarnation ?? self.incarnation, seniority: seniority ?? self.seniority, role: role,
       versions: versions, salt: salt ?? self.salt, endpoint: endpoint ?? self.endpoint, name: name,
       tags: tags ?? self.tags,
       supersedes: supersedes ?? self.supersedes, flags: flags ?? self.flags, metadata: metadata ?? self.metadata,
-      reign: reign ?? self.reign, rules: rules, release: release)
+      reign: reign ?? self.reign, rules: rules, release: release, marker: marker ?? self.marker)
     let unknown = unknownFields
     return unknown.isEmpty ? known : Record(bytes: known.bytes + unknown)
   }
@@ -223,6 +225,13 @@ extension Record {
     return found
   }
 
+  /// The number of the latest marker that the member has spread to trace gossip; 0 before its first one.
+  package var marker: UInt64 {
+    var found: UInt64 = 0
+    eachField(FieldTag.recordMarker) { field throws(WireError) in found = try field.readVarint() }
+    return found
+  }
+
   /// The encoded record without its NodeID and incarnation, as on the wire.
   package var body: ArraySlice<UInt8> { bytes[Self.bodyOffset...] }
 
@@ -230,7 +239,7 @@ extension Record {
   private var unknownFields: [UInt8] {
     var fields: [UInt8] = []
     eachField { tag, content throws(WireError) in
-      guard tag > FieldTag.recordRelease else { return }
+      guard tag > FieldTag.recordMarker else { return }
       let bytes = try content.readSpan(content.remaining)
       fields.writeField(tag) { $0.write(bytes) }
     }

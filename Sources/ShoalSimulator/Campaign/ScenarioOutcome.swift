@@ -37,8 +37,12 @@ extension Scenario {
 
   /// Plays and checks the scenario as `run` does, and also returns what happened as readable lines, in the order of
   /// time.
-  public func tell() -> (outcome: ScenarioOutcome, story: [String]) {
+  public func tell() -> (outcome: ScenarioOutcome, story: [String]) { tell { _ in } }
+
+  /// Tells the scenario, and lets `prepare` see its world before the first node starts.
+  package func tell(preparing prepare: (World) -> Void) -> (outcome: ScenarioOutcome, story: [String]) {
     var run = ScenarioRun(self, checks: .all)
+    prepare(run.world)
     let storyteller = Storyteller()
     run.world.onEvent = { world, node, event in storyteller.hear(event, by: node, at: world.now) }
     var outcome = run.play()

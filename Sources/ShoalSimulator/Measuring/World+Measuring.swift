@@ -5,12 +5,36 @@ extension World {
   /// Begins to measure. Earlier measurements are dropped.
   package func beginMeasuring() { measurement = Measurement() }
 
+  /// Begins to record details for pictures. Running members must have one view.
+  package func beginRecording() { recording = Recording(nodes, at: clock) }
+
+  /// Lets the recording follow the next news that a member is alive, unless it follows other news already.
+  ///
+  /// - Parameter isNewcomer: whether the member's present record is the news, rather than its next one.
+  package func followNews(of name: String, isNewcomer: Bool = false) {
+    guard let node = node(named: name) else { return }
+    recording?.follow(node, as: .alive, from: isNewcomer ? 0 : node.engine.myself.incarnation + 1, at: clock)
+  }
+
+  /// The running members, each with the virtual time at which its view last changed.
+  package var lastViewChanges: [(name: String, time: Duration)] {
+    nodes.filter(\.isAdmitted).map { ($0.name, Clock.elapsed(at: $0.standingSince)) }
+  }
+
+  /// Adds packets to the traffic of the node that sends them.
+  func account(_ purpose: PacketPurpose, to node: VirtualNode, _ add: (inout Traffic) -> Void) {
+    let before = node.traffic.bytes
+    add(&node.traffic)
+    recording?.sent(node.traffic.bytes - before, for: purpose, at: clock)
+  }
+
   func measure(_ node: VirtualNode) {
     guard measurement != nil else { return }
     measurement?.observe(node, at: now)
   }
 
   func measure(_ event: Event, by node: VirtualNode, about subject: VirtualNode?) {
+    if let subject { recording?.observe(event, by: node, about: subject, at: clock) }
     guard measurement != nil else { return }
     measurement?.observe(event, by: node, about: subject, at: now)
   }
@@ -18,14 +42,14 @@ extension World {
   func measure(datagram bytes: Range<Int>) {
     guard measurement?.countsCopies == true else { return }
     outbox.withBytes(bytes) { span in
-      CarriedNews.forEachClaim(inDatagram: span) { measurement?.countCopy(of: $0) }
+      CarriedNews.forEachClaim(inDatagram: span) { claim, _ in measurement?.countCopy(of: claim) }
     }
   }
 
   func measure(frame bytes: Range<Int>) {
     guard measurement?.countsCopies == true else { return }
     outbox.withBytes(bytes) { span in
-      CarriedNews.forEachClaim(inFrame: span) { measurement?.countCopy(of: $0) }
+      CarriedNews.forEachClaim(inFrame: span) { claim, _ in measurement?.countCopy(of: claim) }
     }
   }
 }

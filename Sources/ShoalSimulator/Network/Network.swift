@@ -18,8 +18,7 @@ struct Network {
   private(set) var conditions: NetworkConditions
   /// The effects of active faults on links.
   private var rules: [LinkRule] = []
-  /// Machines on slow links, each with the times until which its link is busy in each direction.
-  private var slowLinks: [(machine: Int32, bytesPerSecond: UInt64, inbound: Instant, outbound: Instant)] = []
+  var bandwidth = Bandwidth()
 
   init(_ conditions: NetworkConditions, seed: UInt64) {
     random = PRNG(seed: seed)
@@ -27,6 +26,7 @@ struct Network {
     base = Nanoseconds(conditions.latency)
     jitter = Nanoseconds(conditions.jitter)
     spike = Nanoseconds(conditions.spike)
+    bandwidth.commonLimit = conditions.bytesPerSecond.map { UInt64(max(1, $0)) }
   }
 
   mutating func change(to conditions: NetworkConditions) {
@@ -34,6 +34,7 @@ struct Network {
     base = Nanoseconds(conditions.latency)
     jitter = Nanoseconds(conditions.jitter)
     spike = Nanoseconds(conditions.spike)
+    bandwidth.commonLimit = conditions.bytesPerSecond.map { UInt64(max(1, $0)) }
   }
 
   mutating func add(_ rule: LinkRule) { rules.append(rule) }
@@ -115,27 +116,6 @@ struct Network {
     var total = trip()
     for _ in 0..<Self.segmentRetries where isSegmentLost(from: sender, to: receiver) { total += Self.segmentRetry }
     return total
-  }
-
-  mutating func limitBandwidth(of machine: Int32, to bytesPerSecond: UInt64?) {
-    slowLinks.removeAll { $0.machine == machine }
-    if let bytesPerSecond { slowLinks.append((machine, bytesPerSecond, .zero, .zero)) }
-  }
-
-  /// Returns when a segment has passed the slow links on its way, behind all earlier segments on them.
-  mutating func transmit(_ bytes: Int, from sender: Int32, to receiver: Int32, at now: Instant) -> Instant {
-    var end = now
-    for place in slowLinks.indices {
-      let span = UInt64(bytes) * .seconds(1) / slowLinks[place].bytesPerSecond
-      if slowLinks[place].machine == sender {
-        slowLinks[place].outbound = max(now, slowLinks[place].outbound) + span
-        end = max(end, slowLinks[place].outbound)
-      } else if slowLinks[place].machine == receiver {
-        slowLinks[place].inbound = max(now, slowLinks[place].inbound) + span
-        end = max(end, slowLinks[place].inbound)
-      }
-    }
-    return end
   }
 
   /// Returns a random time for a trip without loss, for look-ups and for answers that are not sent again.

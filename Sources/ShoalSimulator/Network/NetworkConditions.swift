@@ -13,6 +13,9 @@ public struct NetworkConditions: Sendable, Hashable {
   public var spikesPerMillion: Int = 0
   /// How long a held-up datagram is late. Default 100 ms.
   public var spike: Duration = .milliseconds(100)
+  /// How many bytes the link of each machine carries per second, in each direction. Default nil, for no limit.
+  /// Datagrams go ahead of streams, and are lost when they would wait for more than 250 ms.
+  public var bytesPerSecond: Int?
 
   /// One data centre without faults.
   public init() {}

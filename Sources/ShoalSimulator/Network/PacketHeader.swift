@@ -13,6 +13,8 @@ struct PacketHeader: BitwiseCopyable {
   var salt: UInt64 = 0
   /// What has been done to the packet on its way.
   var tampering = Tampering.none
+  /// What a recording needs to know when the packet arrives.
+  var label = Recording.Label()
 }
 
 /// What an adversary or a bad link has done to a datagram.

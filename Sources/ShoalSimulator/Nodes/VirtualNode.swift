@@ -76,6 +76,8 @@ package final class VirtualNode {
 
   /// How this node counts when the world compares the views of all nodes.
   var standing = ViewStanding.absent
+  /// When `standing` last changed. For a running member, this is the last change of its view.
+  var standingSince = Instant.zero
   /// How many events the node has published.
   var eventsPublished: UInt64 = 0
   var packetsReceived: UInt64 = 0

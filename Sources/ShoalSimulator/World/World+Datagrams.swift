@@ -18,12 +18,17 @@ extension World {
   }
 
   private func send(_ plaintext: ArraySlice<UInt8>, to transmit: Outbox.Transmit, from node: VirtualNode) {
-    node.traffic.addDatagram(plaintextBytes: plaintext.count)
+    account(PacketPurpose(datagramType: plaintext.first), to: node) { $0.addDatagram(plaintextBytes: plaintext.count) }
     var header = PacketHeader()
     header.sender = node.index
     header.machine = Machine.index(of: transmit.endpoint, count: machines.count) ?? -1
     header.receiver = transmit.receiver
     header.salt = node.salt
+    if let label = recording?.sent(
+      datagram: plaintext.rawSpan, by: node, to: nodeByID[transmit.receiver] ?? -1, at: clock)
+    {
+      header.label = label
+    }
     guard sealing.isReal else {
       post(header, bytes: plaintext, by: node, overhead: DatagramLimits.sealingOverhead)
       return
@@ -72,19 +77,27 @@ extension World {
       faults.packetsCut += 1
       return
     }
-    let passage = network.passage(from: origin, to: header.machine, bytes: bytes.count + overhead)
+    let size = bytes.count + overhead
+    guard
+      let wait = network.bandwidth.transmit(
+        datagram: size + DatagramLimits.headerBytes, from: origin, to: header.machine, at: clock)
+    else {
+      faults.packetsLost += 1
+      return
+    }
+    let passage = network.passage(from: origin, to: header.machine, bytes: size)
     count(passage)
     if let trip = passage.trip {
       let id = pool.add(header, bytes: bytes)
       if let damage = passage.damage { apply(damage, to: id) }
-      queue.add(.packet(id), at: clock + trip + delay(at: header.machine))
+      queue.add(.packet(id), at: clock + wait + trip + delay(at: header.machine))
     }
-    if let trip = passage.secondTrip { sendCopy(header, bytes, as: .duplicate, after: trip) }
+    if let trip = passage.secondTrip { sendCopy(header, bytes, as: .duplicate, after: wait + trip) }
     if let replay = passage.replay {
       var recording = header
       if replay.elsewhere { recording.machine = network.anyMachine(of: machines.count) }
       // The replayed copy arrives after the datagram that was recorded.
-      let trip = (passage.trip ?? 0) + 1
+      let trip = wait + (passage.trip ?? 0) + 1
       sendCopy(recording, bytes, as: .replay, after: trip + replay.after)
     }
   }
@@ -148,6 +161,7 @@ extension World {
       return
     }
     node.packetsReceived += 1
+    recording?.arrived(header.label, at: node, time: clock)
     let bytes = pool.take(id)
     trace.add(UInt64(node.index))
     trace.add(clock.nanoseconds)

@@ -53,6 +53,7 @@ extension World {
     node.scheduledWake = nil
     if state == .stopped { stopMessages(of: node) }
     node.endedAt = clock
+    recording?.ended(node, at: clock)
     machines[Int(node.machine)].clock = node.clock
     breakLinks(of: node, isSilent: isSilent)
     countView(of: node)
@@ -60,6 +61,7 @@ extension World {
   }
 
   func beginDeparture(of node: VirtualNode, kind: Departure.Kind) {
+    recording?.follow(node, as: kind == .crash ? .dead : .left, from: 0, at: clock)
     departureOf[node.index] = departures.count
     departures.append(Departure(name: node.name, kind: kind, instant: clock))
   }
@@ -172,6 +174,7 @@ extension World {
     guard standing != node.standing else { return }
     tally.change(from: node.standing, to: standing)
     node.standing = standing
+    node.standingSince = clock
     viewVersion += 1
   }
 }

@@ -8,26 +8,30 @@ extension World {
 
   func write(_ frame: ArraySlice<UInt8>, on stream: StreamID, by node: VirtualNode) {
     guard let id = node.links[stream], let link = links[id] else { return }
-    node.traffic.addFrame(plaintextBytes: frame.count)
+    account(.stream, to: node) { $0.addFrame(plaintextBytes: frame.count) }
     let isDialer = link.dialer.process == node.index && link.dialer.stream == stream
+    let label = recording?.sent(frame: frame.rawSpan, by: node, to: link[toDialer: !isDialer].process, at: clock)
     guard let end = link[toDialer: isDialer].secure else {
-      sendSegment(.frame, frame, on: link, toDialer: !isDialer)
+      sendSegment(.frame, frame, on: link, toDialer: !isDialer, label: label)
       return
     }
     var output: [UInt8] = []
     if end.stream.write(frame.rawSpan, into: &output) {
-      sendSegment(.bytes, output[...], on: link, toDialer: !isDialer)
+      sendSegment(.bytes, output[...], on: link, toDialer: !isDialer, label: label)
     }
   }
 
-  func sendSegment(_ kind: PacketKind, _ bytes: ArraySlice<UInt8>, on link: StreamLink, toDialer: Bool) {
+  func sendSegment(
+    _ kind: PacketKind, _ bytes: ArraySlice<UInt8>, on link: StreamLink, toDialer: Bool, label: Recording.Label? = nil
+  ) {
     guard link[toDialer: toDialer].isOpen else { return }
     let way = link.machines(toDialer: toDialer)
     let earliest = (link[toDialer: toDialer].inbox.last?.arrival ?? .zero) + 1
-    let sent = network.transmit(bytes.count, from: way.sender, to: way.receiver, at: clock)
+    let sent = network.bandwidth.transmit(segment: bytes.count, from: way.sender, to: way.receiver, at: clock)
     let arrival = max(earliest, sent + network.segmentTrip(from: way.sender, to: way.receiver))
     var header = PacketHeader()
     header.kind = kind
+    if let label { header.label = label }
     link[toDialer: toDialer].inbox.append(
       LinkSide.Segment(packet: pool.add(header, bytes: bytes), arrival: arrival))
     scheduleNext(link, toDialer: toDialer)
@@ -85,6 +89,7 @@ extension World {
 
   private func deliver(_ packet: PacketID, on link: StreamLink, toDialer: Bool, to node: VirtualNode) {
     let kind = pool.header(packet).kind
+    recording?.arrived(pool.header(packet).label, at: node, time: clock)
     let bytes = pool.take(packet)
     trace.add(UInt64(node.index))
     trace.add(clock.nanoseconds)
@@ -110,7 +115,7 @@ extension World {
   private func opened(_ link: StreamLink, toDialer: Bool, node: VirtualNode) {
     guard link[toDialer: toDialer].isOpen else { return }
     link[toDialer: toDialer].isReady = true
-    if !toDialer { node.traffic.addHandshake() }
+    if !toDialer { account(.stream, to: node) { $0.addHandshake() } }
     let peer = nodes[Int(link[toDialer: !toDialer].process)].id
     let stream = link[toDialer: toDialer].stream
     call(node) { engine, now, outbox in

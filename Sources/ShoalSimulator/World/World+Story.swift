@@ -263,7 +263,7 @@ extension World {
   /// Limits what all connections of a node's machine carry together, in each direction; nil ends the limit. Datagrams are
   /// not limited.
   public func limitBandwidth(of name: String, toBytesPerSecond rate: Int?) {
-    network.limitBandwidth(of: machine(named: name), to: rate.map { UInt64(max(1, $0)) })
+    network.bandwidth.limitStreams(of: machine(named: name), to: rate.map { UInt64(max(1, $0)) })
   }
 
   /// Joins the network again: ends every split, cut and flap.

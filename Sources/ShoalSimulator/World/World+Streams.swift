@@ -48,7 +48,7 @@ extension World {
         machine: machine, expected: expected, at: clock)
     }
     node.links[stream] = link.id
-    node.traffic.addHandshake()
+    account(.stream, to: node) { $0.addHandshake() }
     queue.add(.patienceEnds(link.id, toDialer: true), at: clock + Network.dialDeadline)
     if machine >= 0 { dialAttempt(link.id) }
   }

@@ -77,6 +77,10 @@ public final class World {
   public internal(set) var faults = FaultCounts()
   /// The measurement; nil until `beginMeasuring`.
   package var measurement: Measurement?
+  /// The details for pictures; nil until `beginRecording`.
+  package internal(set) var recording: Recording?
+  /// Called now and then while time passes, to show progress. It must not change the world.
+  package var onProgress: ((World) -> Void)?
 
   /// The index of the first node whose view the next checkpoint compares.
   var nextChecked = 0
@@ -241,6 +245,7 @@ public final class World {
     // Checkpoints do not count, so that runs with and without checkers handle equal numbers of events.
     if case .checkpoint = event {} else { eventsHandled += 1 }
     handle(event)
+    if eventsHandled % 4_096 == 0 { onProgress?(self) }
     if !unobserved.isEmpty || !unhandled.isEmpty { tellObserver() }
     return true
   }
@@ -285,6 +290,7 @@ public final class World {
     brokenRule?.plant(in: node)
     nodes.append(node)
     nodeByID[node.id] = node.index
+    recording?.started(node, at: clock)
     orderCalm.disturb(at: clock)
     node.core.perform(
       .subscribe(MessageTraffic.subscribed, gained: []), now: node.now(at: clock), into: &outbox)

@@ -1,0 +1,143 @@
+import ArgumentParser
+import Foundation
+import Shoal
+import ShoalAdmin
+import ShoalCharts
+
+struct TraceCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "trace",
+    abstract: "Spread a marker by gossip, and show when it reached each member and from which one.",
+    discussion: """
+      The marker is a number in the agent's own record; other members see an update of the agent, and nothing else changes. \
+      The clocks of the machines need not agree. Exits 1 when an asked member lacks the marker or does not answer. Needs the agent's token.
+
+        shoal trace --html trace.html
+      """)
+
+  @OptionGroup var agent: AdminOptions
+
+  @Option(parsing: .unconditional, help: "How many members to ask at most, drawn at random: 1 to 5000.")
+  var sample = TraceReport.standardSample
+
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("How long to wait for members that lack the marker: 1 to 120.", valueName: "seconds"))
+  var timeout = TraceReport.standardTimeout
+
+  @Option(help: ArgumentHelp("Write one page with the curve and the tree of who told whom.", valueName: "path"))
+  var html: String?
+
+  @Flag(help: "Print the agent's answer as JSON; times are seconds.")
+  var json = false
+
+  func validate() throws {
+    for (option, value, range) in [("sample", sample, TraceReport.samples), ("timeout", timeout, TraceReport.timeouts)]
+    where !range.contains(value) {
+      throw ValidationError("--\(option) is \(value); give \(range.lowerBound) to \(range.upperBound).")
+    }
+  }
+
+  func run() async throws {
+    let report = try await agent.ask("to trace gossip", timeout: .seconds(timeout + 10) + Mesh.traceGrace) {
+      try await $0.trace(sample: sample, timeout: timeout)
+    }
+    let picture = TracePicture(report)
+    try StandardOutput.say(json ? try jsonText(report) : picture.text)
+    if let html {
+      do {
+        try picture.page(command: "shoal trace").html().write(toFile: html, atomically: false, encoding: .utf8)
+      } catch {
+        throw CommandFailure("The page \(html) cannot be written: \(FileFailure.reason(for: error)).")
+      }
+    }
+    let missing = report.members.count { $0.gap == .notReached || $0.gap == .noAnswer }
+    guard missing == 0 else {
+      throw CommandFailure(
+        "\(Text.count(missing, "member")) did not confirm the marker within \(timeout) s; see \"shoal status\".")
+    }
+  }
+}
+
+/// Shows a trace to people, as text or as a page.
+private struct TracePicture {
+  /// Number of members in the table of the slowest ones, and of those without a time.
+  private static let slowestShown = 5
+  private static let missingShown = 20
+
+  private let report: TraceReport
+  /// The members with a time, earliest first.
+  private let reached: [TracedMember]
+  /// Number of asked members whose release can tell a time.
+  private let able: Int
+
+  init(_ report: TraceReport) {
+    self.report = report
+    reached = report.members.filter { $0.seconds != nil }
+    able = report.members.count { $0.gap != .olderRelease }
+  }
+
+  private var origin: String { ShownText.line(report.origin) }
+  private var title: String { "A marker spreads from \(origin)" }
+
+  private var setting: String {
+    let asked = report.members.count < report.others ? ", of which \(report.members.count) were asked" : ""
+    let error = reached.compactMap(\.uncertainty).max().map { ", times exact to \(Text.figure($0, unit: "s"))" }
+    return "\(Text.count(report.others, "other member"))\(asked)\(error ?? "")"
+  }
+
+  private var curve: Curve { Curve(reached.compactMap(\.seconds), of: able) }
+
+  private var chart: Chart {
+    Chart("Members that have the marker", over: "time since its publication", lines: [Line("Shoal", curves: [curve])])
+  }
+
+  private var finding: String {
+    let older = report.members.count - able
+    let note = older > 0 ? "; \(older) of a release before 0.4 cannot tell" : ""
+    guard able > 0 else { return "There is no other member that can tell when the marker arrived\(note)." }
+    guard let all = curve.value(percent: 100) else {
+      return "\(reached.count) of \(able) members confirmed the marker\(note)."
+    }
+    return "\(able) of \(able) members had the marker after \(Text.figure(all, unit: "s")), "
+      + "and half of them after \(Text.figure(curve.value(percent: 50), unit: "s"))\(note)."
+  }
+
+  private func way(to member: TracedMember) -> String {
+    switch member.gap {
+    case .notReached: "answers, but lacks the marker"
+    case .noAnswer: "does not answer"
+    case .olderRelease: "runs a release before 0.4"
+    case nil: ShownText.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown way")")
+    }
+  }
+
+  private var slowest: [[String]] {
+    let missing = report.members.filter { $0.gap == .notReached || $0.gap == .noAnswer }.prefix(Self.missingShown)
+    return [["slowest members", "after", "how"]]
+      + (Array(missing) + reached.suffix(Self.slowestShown).reversed()).map { member in
+        [ShownText.line(member.name), member.seconds.map { Text.figure($0, unit: "s") } ?? "-", way(to: member)]
+      }
+  }
+
+  var text: String {
+    let pictures = able > 0 ? [chart.text, Text.table(slowest, leftAligned: [2])] : []
+    return (["\(title): \(setting)"] + pictures + [finding]).joined(separator: "\n\n")
+  }
+
+  func page(command: String) -> Page {
+    var page = Page(title: title, setting: setting, findings: [finding], chart: chart, command: command)
+    let places = Dictionary(([report.origin] + reached.map(\.name)).enumerated().map { ($1, $0) }) { first, _ in first }
+    let members = reached.map { member in
+      Pictures.Tree.Member(
+        name: ShownText.line(member.name), time: member.seconds ?? 0, teller: member.from.flatMap { places[$0] },
+        way: way(to: member))
+    }
+    page.pictures.tree = Pictures.Tree(
+      caption: "The first arrival of the marker at \(Text.count(reached.count, "member")).",
+      members: [Pictures.Tree.Member(name: origin, time: 0, teller: nil, way: "where the marker began")] + members,
+      packets: nil)
+    page.details = [Page.Table("The last members to get the marker", rows: slowest)]
+    return page
+  }
+}

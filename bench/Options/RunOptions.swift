@@ -1,0 +1,131 @@
+import ArgumentParser
+import ShoalCore
+
+/// The options that all scenarios share.
+struct RunOptions: ParsableArguments, Sendable {
+  @Option(
+    parsing: .unconditional,
+    help:
+      "How many nodes. The default differs by scenario. A list, as in 10,100,1000, compares them; so does a list in any other option."
+  )
+  var nodes: Int?
+
+  @Option(help: "Draws everything. Runs use this seed and the ones after it.")
+  var seed: UInt64 = 1
+
+  @Option(parsing: .unconditional, help: "How many runs, spread over the cores. The default differs by scenario.")
+  var runs: Int?
+
+  @OptionGroup var network: NetworkOptions
+
+  @Option(help: "Every node's configuration; classic is memberlist's, without any of the features. Default: lan.")
+  var preset: PresetName?
+
+  @Option(
+    help: ArgumentHelp("Take the protocol's settings from the configuration file of an agent.", valueName: "file"),
+    transform: AgentFile.init)
+  var config: AgentFile?
+
+  @Option(
+    name: .customLong("set"),
+    help: ArgumentHelp(
+      "A setting of MeshConfiguration, as in detection.toleratedFreeze=4s or gossip.fanout=2,3,5. May be repeated.",
+      valueName: "name=value"), transform: ProtocolSetting.init)
+  var settings: [ProtocolSetting] = []
+
+  @Option(help: "Switch one feature off. May be repeated.")
+  var without: [FeatureName] = []
+
+  @Option(help: "simulated: in virtual time; loopback: real nodes on sockets of 127.0.0.1, one run at a time.")
+  var transport = TransportName.simulated
+
+  @OptionGroup var output: Output
+
+  @OptionGroup var files: PictureFiles
+
+  @Flag(help: "With --html or --svg: leave out the curve of classic SWIM, whose runs may take much longer.")
+  var noClassic = false
+
+  func validate() throws {
+    if let runs { try check("--runs", runs, in: 1...100_000) }
+    if transport == .loopback, !network.isDefault {
+      throw ValidationError("--loss, --loss-pattern, --latency, --jitter and --bandwidth are for --transport simulated")
+    }
+    try files.checkApart(from: [output.json, config?.path])
+    let configuration = try configuration
+    do { try configuration.validate() } catch { throw ValidationError(error.description) }
+  }
+
+  /// The settings before `--set` and `--without`, and the preset that they build on.
+  var base: (configuration: CoreConfiguration, preset: PresetName) {
+    get throws { try config?.settings(preset: preset) ?? ((preset ?? .lan).configuration, preset ?? .lan) }
+  }
+
+  var configuration: CoreConfiguration {
+    get throws {
+      var configuration = try base.configuration
+      for setting in settings { setting.apply(&configuration) }
+      for without in without { configuration.features.subtract(without.feature) }
+      return configuration
+    }
+  }
+
+  /// The settings of the members in words.
+  var settingFacts: [String] {
+    let origins = [
+      config.map { "settings of \($0.path)" }, (config == nil ? preset ?? .lan : preset).map { "preset \($0)" },
+    ]
+    return origins.compactMap(\.self) + settings.map(\.text) + without.map { "without \($0.name)" }
+  }
+
+  /// These options with the settings of classic SWIM.
+  var classic: RunOptions {
+    var classic = self
+    (classic.preset, classic.config, classic.settings, classic.without) = (.classic, nil, [], [])
+    return classic
+  }
+}
+
+/// Refuses a value outside of an option's range.
+func check<Value: Comparable>(_ option: String, _ value: Value, in range: ClosedRange<Value>, _ unit: String = "")
+  throws
+{
+  guard !range.contains(value) else { return }
+  throw ValidationError("\(option) must be \(range.lowerBound) to \(range.upperBound)\(unit), but is \(value)")
+}
+
+/// Where the members of a scenario run: in a simulation, or on real sockets.
+package enum TransportName: String, ExpressibleByArgument, CaseIterable, Sendable {
+  /// In virtual time, over a simulated network.
+  case simulated
+  /// In real time: real members on sockets of 127.0.0.1, which encrypt their packets with a key.
+  case loopback
+}
+
+/// The value of `--preset`: the name of a configuration.
+enum PresetName: String, ExpressibleByArgument, CaseIterable, Sendable {
+  case lan, classic, local, wan
+
+  var configuration: CoreConfiguration {
+    switch self {
+    case .lan: .lan
+    case .classic: .classic
+    case .local: .local
+    case .wan: .wan
+    }
+  }
+}
+
+/// One of the protocol's features, by the name in `Features.named`.
+struct FeatureName: ExpressibleByArgument, Sendable {
+  let name: String
+  let feature: Features
+
+  init?(argument: String) {
+    guard let known = Features.named.first(where: { $0.name == argument }) else { return nil }
+    name = known.name
+    feature = known.feature
+  }
+
+  static var allValueStrings: [String] { Features.named.map(\.name) }
+}

@@ -1,0 +1,88 @@
+import ShoalCharts
+import ShoalCore
+import ShoalSimulator
+
+/// The way that the followed news of a recording took: which member told which, and the packets that told nothing.
+struct NewsTree {
+  /// Maximum number of lost and duplicate packets in a picture. Beyond it, the latest ones are left out.
+  private static let packetLimit = 4_000
+
+  private let recording: Recording
+  /// The processes that learned the news, earliest first.
+  private let learners: [(process: Int32, learning: Recording.Learning)]
+  private let since: Double
+  /// The news in words, as in "node-3 is dead".
+  let news: String
+
+  /// - Returns: nil when no member learned of any followed news.
+  init?(_ recording: Recording) {
+    guard let followed = recording.news else { return nil }
+    self.recording = recording
+    since = followed.since
+    learners = recording.learned.enumerated().compactMap { process, learning in learning.map { (Int32(process), $0) } }
+      .sorted { $0.1.time < $1.1.time }
+    let change = followed.incarnation == 0 ? "has joined" : "has a new record"
+    news = "\(recording.names[Int(followed.subject)]) \(followed.status == .alive ? change : followed.status.words)"
+    guard learners.count > 1 else { return nil }
+  }
+
+  /// The packet that told a process; nil if the process found the news out by itself.
+  private func copy(thatTold process: Int32) -> Recording.Copy? {
+    recording.learned[Int(process)]?.packet.flatMap { $0.copy >= 0 ? recording.copies[Int($0.copy)] : nil }
+  }
+
+  private func way(to process: Int32) -> String {
+    copy(thatTold: process) == nil ? "where the news began" : recording.way(of: recording.learned[Int(process)]?.packet)
+  }
+
+  var picture: Pictures.Tree {
+    let places = Dictionary(uniqueKeysWithValues: learners.enumerated().map { ($1.process, $0) })
+    let members = learners.map { process, learning in
+      let copy = copy(thatTold: process)
+      return Pictures.Tree.Member(
+        name: recording.names[Int(process)], time: learning.time - since, teller: copy.flatMap { places[$0.sender] },
+        way: way(to: process), isRetransmission: copy?.isRetransmission ?? false)
+    }
+    let telling = Set(learners.compactMap { $0.learning.packet?.copy })
+    let others = recording.copies.enumerated().filter { !telling.contains(Int32($0.offset)) }.map(\.element)
+    let packets = others.prefix(Self.packetLimit).compactMap { copy -> Pictures.Tree.Packet? in
+      guard let from = places[copy.sender], let to = places[copy.receiver] else { return nil }
+      return Pictures.Tree.Packet(
+        from: from, to: to, sent: copy.sent - since, arrived: copy.arrived.map { $0 - since },
+        isRetransmission: copy.isRetransmission)
+    }
+    let lost = others.count { $0.arrived == nil }
+    let caption =
+      "\(Text.count(learners.count, "member")) learned that \(news), from \(Text.count(recording.copies.count, "packet")): "
+      + "\(Text.count(others.count - lost, "duplicate")), \(lost) lost, "
+      + "\(Text.count(recording.copies.count(where: \.isRetransmission), "retransmission"))."
+      + (others.count > Self.packetLimit ? " Only the first \(Self.packetLimit) that told nothing are drawn." : "")
+    return Pictures.Tree(caption: caption, members: members, packets: packets)
+  }
+
+  /// The members that learned last, as rows of a table: name, time and reason.
+  func slowest(_ count: Int) -> [[String]] {
+    learners.suffix(count).reversed().map { process, learning in
+      [recording.names[Int(process)], Text.figure(learning.time - since, unit: "s"), reason(for: process)]
+    }
+  }
+
+  /// Says how the news came to a process, and what held it up on the way from its origin.
+  private func reason(for process: Int32) -> String {
+    var path = [process]
+    while let sender = copy(thatTold: path[path.count - 1])?.sender, !path.contains(sender) { path.append(sender) }
+    guard path.count > 1 else { return "No packet told it; it found out by itself." }
+    func time(_ process: Int32) -> Double { recording.learned[Int(process)]?.time ?? since }
+    let origin = path[path.count - 1]
+    var reason =
+      "The news came \(way(to: process)), \(Text.count(path.count - 1, "hop")) from \(recording.names[Int(origin)])"
+    reason += time(origin) > since ? ", which knew after \(Text.figure(time(origin) - since, unit: "s"))." : "."
+    let losses = path.dropLast().compactMap { member -> String? in
+      let lost = recording.copies.count { $0.receiver == member && $0.arrived == nil && $0.sent < time(member) }
+      let name = recording.names[Int(member)]
+      if lost > 0 { return "\(Text.count(lost, "packet")) to \(name) got lost" }
+      return copy(thatTold: member)?.isRetransmission == true ? "\(name) stood in for a silent member" : nil
+    }
+    return losses.isEmpty ? reason : "\(reason) On the way, \(losses.joined(separator: ", and "))."
+  }
+}

@@ -1,0 +1,81 @@
+import ArgumentParser
+import ShoalCharts
+
+/// Runs the experiments of one command line, and shows their results: in the terminal, and in the files asked for.
+struct Study {
+  private let experiments: [Experiment]
+  private let words: [String]
+
+  /// - Parameter experiments: one experiment, or the variants of a sweep.
+  init(_ experiments: [Experiment], words: [String]) {
+    self.experiments = experiments
+    self.words = words
+  }
+
+  private var scenario: any BenchScenario { experiments[0].scenario }
+  private var isSweep: Bool { experiments.count > 1 }
+
+  /// What happens in all experiments.
+  private var title: String {
+    experiments.allSatisfy { $0.scenario.question.event == scenario.question.event }
+      ? scenario.question.event : "Variants of the scenario \(type(of: scenario).name)"
+  }
+
+  /// The members, network, settings and runs that all experiments have in common.
+  private var setting: String {
+    let common = experiments[0].facts.filter { fact in experiments.allSatisfy { $0.facts.contains(fact) } }
+    return (common + (isSweep ? ["\(experiments.count) variants"] : [])).joined(separator: ", ")
+  }
+
+  func run() throws {
+    let (output, files) = (scenario.options.output, scenario.options.files)
+    try output.begin()
+    try files.begin()
+    let show = (files.paths + [output.json]).contains("-") ? Terminal.note : Terminal.say
+    show("\(title): \(setting)\n")
+    let outcomes = try experiments.enumerated().map { place, experiment in
+      do {
+        return try experiment.play(
+          label: isSweep ? "variant \(place + 1) of \(experiments.count): " : "",
+          isRecording: !isSweep && files.html != nil)
+      } catch let failure as StepFailure where isSweep { throw StepFailure("\(experiment.name): \(failure)") }
+    }
+    var chart = scenario.question.chart
+    chart.lines = outcomes.map(\.line)
+    let comparison = Comparison(outcomes.map { ($0.experiment.name, $0.report) })
+    let rows = isSweep ? comparison.rows : outcomes[0].report.rows
+    let finding = isSweep ? comparison.finding(about: scenario.question.metric) : scenario.finding(in: outcomes[0])
+    var remarks = outcomes.flatMap(\.report.remarks) + comparison.remarks
+    let table = Text.table(rows, leftAligned: isSweep ? [1, rows[0].count - 1] : [])
+    show(([chart.text, table] + [(remarks + [finding]).joined(separator: "\n")]).joined(separator: "\n\n"))
+
+    if wantsClassic {
+      do {
+        let classic = try experiments[0].classic.play(label: "classic SWIM, for scale: ")
+        chart.lines.append(classic.line)
+        remarks.insert("Classic SWIM, for scale. \(scenario.finding(in: classic))", at: 0)
+      } catch let failure as StepFailure { remarks.append("Classic SWIM has no curve here. \(failure)") }
+    }
+    try files.write(
+      page: {
+        var page = Page(
+          title: title, setting: setting, findings: [finding] + remarks, chart: chart,
+          command: words.withoutFiles.shellCommand)
+        page.figures = Page.Table("Figures", rows: rows)
+        outcomes[0].slowest?.illustrate(&page, scenario.question, runs: scenario.runs)
+        return page
+      }, image: { chart.svg(subtitle: "\(title): \(setting)") },
+      samples: {
+        let head = "variant,seed,sample,known,members,\(chart.unit == "s" ? "seconds" : "bytes_per_second")\n"
+        return head + outcomes.flatMap(\.sampleRows).joined()
+      })
+    try output.conclude(outcomes.map(\.report), metrics: scenario.metrics)
+  }
+
+  /// Whether a picture is asked for that shows classic SWIM beside the only experiment.
+  private var wantsClassic: Bool {
+    let options = scenario.options
+    return !isSweep && (options.files.html ?? options.files.svg) != nil && !options.noClassic
+      && options.preset != .classic && options.transport == .simulated
+  }
+}

@@ -1,0 +1,173 @@
+import ArgumentParser
+import ShoalCharts
+import ShoalCore
+import ShoalSimulator
+
+struct AdviseCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "advise",
+    abstract: "Try a few settings on your network, and recommend one.",
+    discussion: """
+      Under each setting the cluster idles, up to ten machines freeze one after the other, and then one crashes. A setting is safe if it
+      tolerates the freeze and no healthy member is declared dead. Of the safe settings whose detection is within a quarter of the fastest,
+      the one with the least traffic is recommended. Exits 1 when none is safe.
+      Example: shoal-bench advise --nodes 500 --latency 40ms --loss 0.02
+      """)
+
+  @Option(parsing: .unconditional, help: "How many nodes.")
+  var nodes = 100
+
+  @OptionGroup var network: NetworkOptions
+
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp(
+      "The longest time for which a healthy machine or its link stands still, as in a live migration: 100ms to 1min. Default: 2s.",
+      valueName: "time"), transform: Quantity.duration)
+  var freeze: Duration?
+
+  @Option(help: "Draws everything. Runs use this seed and the ones after it.")
+  var seed: UInt64 = 1
+
+  @Option(parsing: .unconditional, help: "How many runs of each setting. Default: 3 to 20, fewer for more nodes.")
+  var runs: Int?
+
+  /// Settings that both an agent's file and a Swift program can give.
+  private struct Candidate: Hashable {
+    let preset: PresetName
+    let toleratedFreeze: Duration
+
+    private var isPreset: Bool { toleratedFreeze == preset.configuration.detection.toleratedFreeze }
+    /// A pause of the process must be tolerated at least as long as a freeze of the machine.
+    private var raisesPause: Bool { toleratedFreeze > preset.configuration.detection.toleratedPause }
+    private var seconds: String { Text.plain(toleratedFreeze / .seconds(1)) }
+    private var names: [String] { isPreset ? [] : ["toleratedFreeze"] + (raisesPause ? ["toleratedPause"] : []) }
+
+    var name: String { "preset \(preset), tolerated freeze \(seconds) s" }
+    var words: [String] { ["--preset", preset.rawValue] + names.flatMap { ["--set", "detection.\($0)=\(seconds)s"] } }
+    var yaml: [String] { ["preset: \(preset)"] + (isPreset ? [] : ["tolerated-freeze: \(seconds)"]) }
+    var swift: [String] {
+      ["var configuration = MeshConfiguration(name: name, key: key, seeds: seeds, preset: .\(preset))"]
+        + names.map { "configuration.detection.\($0) = .seconds(\(seconds))" }
+    }
+  }
+
+  /// What one candidate has achieved.
+  private struct Result {
+    let candidate: Candidate
+    let report: Report
+
+    var detection: Double { report.figures(.deadEverywhere).p50 ?? .infinity }
+    var traffic: Double { report.figures(.bytesPerNodeSecond).mean ?? .infinity }
+    var falseDeaths: Int { Int(((report.figures(.falseDeaths).mean ?? 0) * Double(report.runs)).rounded()) }
+  }
+
+  private var longestFreeze: Duration { freeze ?? CoreConfiguration.lan.detection.toleratedFreeze }
+  private var runCount: Int { runs ?? min(20, max(3, 3_000 / max(1, nodes))) }
+
+  private var candidates: [Candidate] {
+    let presets = [PresetName.lan, .wan].map { ($0, $0.configuration.detection.toleratedFreeze) }
+    let fitted: [(PresetName, Duration)] = [
+      (.local, longestFreeze), (.lan, longestFreeze / 2), (.lan, longestFreeze), (.lan, longestFreeze * 2),
+      (.wan, max(presets[1].1, longestFreeze * 2)),
+    ]
+    let all = (fitted + presets).map {
+      Candidate(preset: $0, toleratedFreeze: min(.seconds(60), max(.milliseconds(100), $1)))
+    }
+    return Set(all).sorted { ($0.toleratedFreeze, $1.preset.rawValue) < ($1.toleratedFreeze, $0.preset.rawValue) }
+  }
+
+  func validate() throws {
+    try check("--freeze", longestFreeze / .seconds(1), in: 0.1...60, " seconds")
+    do { _ = try experiment(candidates[0]) } catch { throw ValidationError(Trial.message(for: error)) }
+  }
+
+  private func experiment(_ candidate: Candidate) throws -> Experiment {
+    let words = ["--nodes", "\(nodes)", "--runs", "\(runCount)", "--seed", "\(seed)"] + candidate.words
+    var trial = try Trial.parse(words + ["--freeze", "\(longestFreeze / .seconds(1))"])
+    trial.options.network = network
+    return Experiment(trial, words: [])
+  }
+
+  func run() throws {
+    let facts = network.facts + ["freezes of \(Quantity.text(longestFreeze))", "\(Text.count(runCount, "run")) each"]
+    Terminal.say("Settings for \(Text.count(nodes, "simulated member")): \(facts.joined(separator: ", "))\n")
+    var rows = [["setting", "detection", "worst", "false deaths", "idle traffic"]]
+    var results: [Result] = []
+    for (place, candidate) in candidates.enumerated() {
+      do {
+        let report = try experiment(candidate).run(label: "setting \(place + 1) of \(candidates.count): ")
+        let (result, detection) = (Result(candidate: candidate, report: report), report.figures(.deadEverywhere))
+        results.append(result)
+        rows.append([
+          candidate.name, Text.figure(detection.p50, unit: "s"), Text.figure(detection.max, unit: "s"),
+          "\(result.falseDeaths)", Text.figure(result.traffic, unit: "B/s"),
+        ])
+      } catch is StepFailure { rows.append([candidate.name, "no stable cluster"]) }
+    }
+    Terminal.say(Text.table(rows))
+    Terminal.say(
+      "\nDetection is the median time from a silent crash until all members know. False deaths are those of all runs.\n"
+    )
+    guard let best = choose(from: results) else {
+      throw StepFailure(
+        "No setting is safe on this network. Try longer times: shoal-bench detect --preset wan --set detection.toleratedFreeze=30s "
+          + "--set detection.toleratedPause=60s, with your options for the network.")
+    }
+    let isDefault = best.candidate.yaml == ["preset: lan"]
+    Terminal.say(
+      "Recommended: \(best.candidate.name)\(isDefault ? ", which is the default" : ""). All members know of a crash after "
+        + "\(Text.figure(best.detection, unit: "s")), and no healthy member was declared dead.")
+    for (title, lines) in [("agent.yaml", best.candidate.yaml), ("Swift", best.candidate.swift)] {
+      Terminal.say("\nIn \(title):\n" + lines.map { "  \($0)" }.joined(separator: "\n"))
+    }
+  }
+
+  private func choose(from results: [Result]) -> Result? {
+    let safe = results.filter { result in
+      result.candidate.toleratedFreeze >= longestFreeze && result.falseDeaths == 0
+        && result.report.figures(.deadEverywhere).max != nil
+    }
+    guard let fastest = safe.map(\.detection).min() else { return nil }
+    let fast = safe.filter { $0.detection <= 1.25 * fastest }
+    // Settings of one preset differ in their traffic only by chance, so the fastest of them is taken.
+    let preset = fast.min { $0.traffic < $1.traffic }?.candidate.preset
+    return fast.filter { $0.candidate.preset == preset }.min { $0.detection < $1.detection }
+  }
+}
+
+/// The scenario by which `advise` judges a setting.
+private struct Trial: SimulatedScenario {
+  static let metrics: [Metric] = [.deadEverywhere, .falseDeaths, .bytesPerNodeSecond]
+  static let minimumNodes = 3
+
+  @OptionGroup var options: RunOptions
+  /// For how many seconds each machine freezes.
+  @Option var freeze: Double
+
+  private static let idleSeconds = 10
+
+  var question: Question { .death("Machines freeze, and one crashes", length: 30 + 3 * freeze) }
+
+  func simulate(in cluster: SimulatedCluster) throws -> Samples {
+    let world = cluster.world
+    try cluster.form()
+    cluster.beginMeasuring()
+    var samples = Samples()
+    let before = cluster.sent()
+    cluster.run(for: .seconds(Self.idleSeconds))
+    samples.add(cluster.sent().since(before), nodes: cluster.plan.nodes, seconds: Self.idleSeconds)
+    for name in cluster.pick(min(10, max(1, cluster.plan.nodes / 5))) {
+      world.schedule([.from(world.now, for: .seconds(freeze), .freeze(.named([name])))])
+      cluster.run(for: cluster.drawDuration(below: .seconds(2)))
+    }
+    cluster.run(for: .seconds(freeze + 5))
+    guard cluster.timeToOneView(lasting: .zero, limit: .seconds(60)) != nil, let victim = cluster.pick(1).first else {
+      throw StepFailure("The members have no common view after the freezes.")
+    }
+    cluster.crash(victim, .mute)
+    samples.add(.deadEverywhere, cluster.waitUntilGone(victim, limit: .seconds(300)))
+    samples.add(.falseDeaths, cluster.falseDeaths())
+    return samples
+  }
+}
