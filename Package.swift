@@ -302,7 +302,7 @@ let package = Package(
     .testTarget(
       name: "ShoalBenchTests",
       dependencies: [
-        "ShoalBench", "Shoal", "ShoalCharts", "ShoalCore", "ShoalSecurity", "ShoalSimulator", "Programs",
+        "ShoalBench", "Shoal", "ShoalCore", "ShoalSecurity", "ShoalSimulator", "Programs",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),

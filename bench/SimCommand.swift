@@ -68,17 +68,26 @@ struct SimCommand: ParsableCommand {
     let title = "Random faults of seed \(seed)"
     try files.write(
       page: {
-        let healed = outcome.healedAfter.map { "have one view \(Text.time($0)) later" } ?? "never have one view again"
+        let healed =
+          outcome.healedAfter.map { $0 == .zero ? "have one view by then" : "have one view \(Text.time($0)) later" }
+          ?? "never have one view again"
         let findings = [
           "All faults end after \(Quantity.text(scenario.length)), and the members \(healed).",
           outcome.violations.isEmpty ? "No invariant was broken." : FailureText.text(outcome),
         ]
         var page = Page(
-          title: title, setting: scenario.options.joined(separator: ". ") + ".", findings: findings, chart: chart,
+          title: title,
+          setting:
+            "\(Text.count(scenario.nodeCount, "member")), simulated, \(Text.count(scenario.faults.count, "fault"))",
+          findings: findings, chart: chart,
           command: command)
         page.pictures = pictures
         let events = story.compactMap { $0.wholeMatch(of: /\s*(\S+ s) +(.*)/) }.map { [String($0.1), String($0.2)] }
-        page.details = run.slowestLearners + [Page.Table("What happened", rows: [["time", "event"]] + events)]
+        page.details =
+          run.slowestLearners + [
+            Page.Table("What happened", rows: [["time", "event"]] + events),
+            Page.Table("What the seed has drawn", rows: [["settings"]] + scenario.options.map { [$0] }),
+          ]
         return page
       }, image: { chart.svg(subtitle: "\(title): \(scenario.options[0])") },
       samples: { "seconds,percent_correct\n" + points.map { "\($0.x),\($0.percent)\n" }.joined() })

@@ -15,11 +15,14 @@ struct Axis {
       .min()
     isLogarithmic = most > (middle ?? most) * Self.widestLinearRatio
     if isLogarithmic {
-      let highest = log10(most).rounded(.up)
-      ticks = stride(from: max(log10(least).rounded(.down), highest - 6), through: highest, by: 1).map { pow(10, $0) }
+      let highest = log10(most).rounded(.down)
+      let powers = stride(from: max(log10(least).rounded(.down), highest - 5), through: highest, by: 1).map {
+        pow(10, $0)
+      }
+      ticks = powers + [(most < 3 * pow(10, highest) ? 3 : 10) * pow(10, highest)]
     } else {
-      let power = pow(10, log10(most / 5).rounded(.down))
-      let step = [1, 2, 5].map { $0 * power }.first { $0 * 5 >= most } ?? 10 * power
+      let power = pow(10, log10(most / 6).rounded(.down))
+      let step = [1, 2, 5].map { $0 * power }.first { $0 * 6 > most } ?? 10 * power
       ticks = (0...Int(most / step) + 1).map { Double($0) * step }
     }
   }

@@ -67,6 +67,13 @@ final class Browser {
     try await until(#"document.querySelector("\#(selector)")?.innerText.includes("\#(text)")"#)
   }
 
+  /// The errors that pages have written to the console since the last call, failed requests included.
+  func consoleErrors() throws -> [String] {
+    struct Entry: Decodable { let level, message: String }
+    let entries = try JSONDecoder().decode(Answer<[Entry]>.self, from: try send("se/log", ["type": "browser"])).value
+    return entries.filter { $0.level == "SEVERE" }.map(\.message)
+  }
+
   // MARK: Mouse and keyboard
 
   /// Clicks on an element as soon as that is possible. The selector is CSS, or XPath if it begins with a slash.

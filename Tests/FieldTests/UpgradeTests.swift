@@ -56,6 +56,13 @@ extension FieldTests {
             try await network.until("all agree after the restart of \(name)") { agree() }
             // Releases are shown while they differ. After the last restart of a round, all agents have the same release.
             #expect(succeeds(BuiltPrograms.shoal, at: name, "members | grep -q RELEASE") == (number < 4))
+            // Members of the last release pass a marker on, and do not fail the trace.
+            if program == BuiltPrograms.shoal, number == 2 {
+              let trace = try network.shoal(name, "trace", "--timeout", "30")
+              #expect(
+                trace.isSuccess && trace.text.contains(/2 of 2 members had .*; 2 of a release before 0.4/),
+                "\(trace.text)")
+            }
             for (sender, receiver) in [(name, other), (third, name)] {
               for program in [former, BuiltPrograms.shoal] {
                 #expect(succeeds(program, at: sender, "send \(receiver) hello --acknowledged"))

@@ -1,3 +1,4 @@
+import Programs
 import Foundation
 import Logging
 import Shoal
@@ -87,12 +88,4 @@ extension AgentHarness {
     }
     return try condition()
   }
-}
-
-/// Runs `body` with a temporary folder, which is removed afterwards.
-func withFolder<Result>(_ body: (String) async throws -> Result) async throws -> Result {
-  let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-\(UUID().uuidString)").path
-  try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-  defer { try? FileManager.default.removeItem(atPath: folder) }
-  return try await body(folder)
 }

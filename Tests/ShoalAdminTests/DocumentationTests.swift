@@ -1,4 +1,5 @@
 import Foundation
+import Programs
 import ShoalCore
 import Testing
 
@@ -73,7 +74,7 @@ struct DocumentationTests {
 
   @Test("README fits on few screens")
   func readme() throws {
-    #expect(try Self.text("README.md").split(separator: "\n", omittingEmptySubsequences: false).count < 150)
+    #expect(try Self.text("README.md").split(separator: "\n", omittingEmptySubsequences: false).count <= 121)
   }
 
   @Test("every link in the documentation leads to a file, and to a heading where it names one")

@@ -1,3 +1,4 @@
+import Programs
 import Configuration
 import Foundation
 import Logging

@@ -1,3 +1,4 @@
+import Programs
 #if os(Linux)
   import Foundation
   import Testing

@@ -23,12 +23,13 @@ struct OperationTests {
       let attempts: [() async throws -> Void] = [
         { _ = try await client.drain(timeout: 1) }, { _ = try await client.undrain() },
         { _ = try await client.abdicate() }, { _ = try await client.elect() }, { _ = try await client.evict("a") },
+        { _ = try await client.trace(sample: 1, timeout: 1) },
       ]
       for attempt in attempts {
         let error = await #expect(throws: AdminError.self) { try await attempt() }
         #expect(error?.code == .noToken)
       }
-      for path in ["/v1/undrain", "/v1/abdicate", "/v1/elect", "/v1/members/a/evict"] {
+      for path in ["/v1/undrain", "/v1/abdicate", "/v1/elect", "/v1/members/a/evict", "/v1/trace"] {
         let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform("GET", path)
         #expect(answer.status == 404)
       }

@@ -21,7 +21,16 @@ import Testing
       "anomaly --transport loopback", "detect --loss 0.1 --transport loopback",
       "converge --nodes 100000 --transport loopback",
       "converge --expect cpu_seconds.max<=1", "message --rounds 0", "micro --operation none",
-      "compare memberlist --nodes 1",
+      "compare memberlist --nodes 1", "detect --latency 40", "detect --latency -1ms", "detect --latency 11s",
+      "detect --latency 0", "detect --jitter 1h", "detect --bandwidth 10", "detect --bandwidth 0Mbit",
+      "detect --latency 40ms --transport loopback", "detect --bandwidth 1Gbit --transport loopback",
+      "detect --set fanout",
+      "detect --set gossip.fanout=17", "detect --set gossip.fanout=x", "detect --set detection.toleratedFreeze=4",
+      "detect --set detection.toleratedFreeze=99999999999999999999h",
+      "detect --set coordination.quorum=voters:5 --nodes 4",
+      "detect --config missing.yaml", "detect --html a --csv ./a", "sim --html -", "advise --nodes 2",
+      "advise --freeze 2min",
+      "advise --runs 0",
     ])
   func refused(line: String) { #expect(throws: (any Error).self) { try parse(line) } }
 

@@ -25,6 +25,8 @@ protocol Cluster: AnyObject {
   /// Starts all members, at once or evenly over `span`. Returns the time from the last start until all have the same
   /// view; nil when that takes longer than `limit`.
   func converge(over span: Duration, limit: Duration) throws -> Duration?
+  /// How the member lists have filled during `converge`.
+  var joins: JoinProgress { get }
   /// Starts all members, and waits until all have the same view and no updates left to spread.
   func form() throws
   /// Starts to record which members are declared dead, how updates spread, and the load of the machine.
@@ -72,6 +74,22 @@ struct Verdicts {
   var lastDead: Duration?
   /// The time at which each other member declared it dead, or heard its goodbye.
   var goneAfter: [Duration] = []
+}
+
+/// How the member lists fill while a cluster forms.
+struct JoinProgress {
+  /// The times at which members knew 1, 2, 3 … members on average.
+  private var times: [Duration] = []
+
+  /// - Parameter knownMembers: the sum of the lengths of all member lists.
+  mutating func note(knownMembers: Int, of nodes: Int, at time: Duration) {
+    while times.count < min(nodes - 1, knownMembers / nodes) { times.append(time) }
+  }
+
+  /// The curve reaches 100 % when all members have one view, since full lists may still differ in their records.
+  func curve(of nodes: Int, oneViewAfter end: Duration?) -> Curve {
+    Curve(times: times + (end.map { Array(repeating: $0, count: nodes - times.count) } ?? []), of: nodes)
+  }
 }
 
 /// How one update has spread.

@@ -29,6 +29,7 @@ final class RealCluster: Cluster {
   private var started = 0
   /// When the last wait for one view began.
   private var viewsAwaitedSince: UInt64 = 0
+  private(set) var joins = JoinProgress()
   /// Called twice a second while time passes, to show progress.
   var onWait: (() -> Void)?
   /// Members that were begun, but are not yet in `meshes`.
@@ -146,8 +147,11 @@ final class RealCluster: Cluster {
       last = begin(((1 + others * step / steps)..<(1 + others * (step + 1) / steps)).map { "node-\($0)" })
     }
     try start([])
-    viewsAwaitedSince = last
-    return oneView(limit: limit).map { Machine.duration(from: last, to: $0) }
+    let end = oneView(limit: limit)
+    for (time, sum) in recorder?.knownMembers ?? [] {
+      joins.note(knownMembers: sum, of: plan.nodes, at: Machine.duration(from: last, to: max(last, time)))
+    }
+    return end.map { Machine.duration(from: last, to: $0) }
   }
 
   func form() throws {

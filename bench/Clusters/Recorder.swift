@@ -34,6 +34,9 @@ final class Recorder: Sendable {
 
   private struct State {
     var nodes: [Node] = []
+    /// The sum of the lengths of all member lists, and the times at which it rose to a multiple of the members so far.
+    var known = 0
+    var knownMembers: [(time: UInt64, sum: Int)] = []
     var watches: [String: Watch] = [:]
     var unsuspected: [String] = []
     var updates: [Update] = []
@@ -83,6 +86,9 @@ final class Recorder: Sendable {
   /// When the view of each running member last changed.
   var viewChanges: [UInt64] { state.withLock { $0.nodes.filter(\.isRunning).map(\.changed) } }
 
+  /// How the sum of the lengths of all member lists has grown.
+  var knownMembers: [(time: UInt64, sum: Int)] { state.withLock { $0.knownMembers } }
+
   func isGoneEverywhere(_ name: String) -> Bool {
     state.withLock { state in
       state.nodes.indices.allSatisfy { !state.nodes[$0].isRunning || state.watches[name]?.goneAt[$0] != nil }
@@ -121,6 +127,11 @@ final class Recorder: Sendable {
     state.withLock { state in
       if state.nodes[number].fingerprint != fingerprint {
         state.nodes[number].fingerprint = fingerprint
+        let before = state.known
+        state.known += engine.livingCount - state.nodes[number].members
+        if state.known / state.nodes.count > before / state.nodes.count {
+          state.knownMembers.append((Machine.now, state.known))
+        }
         state.nodes[number].members = engine.livingCount
         state.nodes[number].changed = Machine.now
       }

@@ -16,6 +16,7 @@ final class SimulatedCluster: Cluster {
   private var leavers: [String] = []
   /// Virtual time at which the last wait for one view began.
   private(set) var viewsAwaitedSince = Duration.zero
+  private(set) var joins = JoinProgress()
 
   /// Largest cluster that forms by real joins. Members of larger ones know each other from the start.
   private static let joiningNodes = 64
@@ -53,9 +54,13 @@ final class SimulatedCluster: Cluster {
         world.join("node-\(node)", through: ["node-0"])
       }
     }
-    world.followNews(of: "node-\(plan.nodes - 1)", isNewcomer: true)
+    world.followNews(that: "node-\(plan.nodes - 1)", .joined)
     viewsAwaitedSince = world.now
-    return world.run(until: \.isOneView, limit: limit)
+    return world.run(
+      until: { world in
+        joins.note(knownMembers: world.knownMembers, of: plan.nodes, at: world.now - viewsAwaitedSince)
+        return world.isOneView
+      }, limit: limit)
   }
 
   func form() throws {
@@ -115,7 +120,7 @@ final class SimulatedCluster: Cluster {
   func standStill(_ name: String, _ kind: PauseName, for duration: Duration) {
     watch(name)
     afflict([name])
-    world.followNews(of: name)
+    world.followNews(that: name, .returned)
     let nodes = Nodes.named([name])
     world.schedule([.from(world.now, for: duration, kind == .process ? .pause(nodes) : .freeze(nodes))])
     run(for: duration)
@@ -124,14 +129,14 @@ final class SimulatedCluster: Cluster {
   func split(_ names: [String], for duration: Duration) {
     world.split(names)
     run(for: duration)
-    if let name = names.first { world.followNews(of: name) }
+    if let name = names.first { world.followNews(that: name, .returned) }
     world.heal()
   }
 
   func publish(_ value: Int, by name: String) {
     guard let node = world.node(named: name) else { return }
     world.measurement?.watchUpdate(about: node.id, incarnation: node.engine.myself.incarnation + 1, at: world.now)
-    world.followNews(of: name)
+    world.followNews(that: name, .updated)
     world.setTags(["bench": "\(value)"], of: name)
   }
 

@@ -21,8 +21,15 @@ struct NewsTree {
     since = followed.since
     learners = recording.learned.enumerated().compactMap { process, learning in learning.map { (Int32(process), $0) } }
       .sorted { $0.1.time < $1.1.time }
-    let change = followed.incarnation == 0 ? "has joined" : "has a new record"
-    news = "\(recording.names[Int(followed.subject)]) \(followed.status == .alive ? change : followed.status.words)"
+    let words =
+      switch followed.topic {
+      case .joined: "has joined"
+      case .updated: "has changed its record"
+      case .returned: "is alive again"
+      case .dead: "is dead"
+      case .left: "has left"
+      }
+    news = "\(recording.names[Int(followed.subject)]) \(words)"
     guard learners.count > 1 else { return nil }
   }
 

@@ -60,7 +60,7 @@ struct RecordedRun: Sendable {
       let news = "\(recording.names[Int(learning.subject)]) \(learning.status.words)"
       return [
         name, Text.figure(learning.time - viewsAwaited, unit: "s"),
-        "Its last missing update was that \(news). That came \(recording.way(of: learning.packet)).",
+        "Last to arrive: \(news), \(recording.way(of: learning.packet)).",
       ]
     }
     return Page.Table("The last members to converge", rows: [["member", "after", "why"]] + rows)
@@ -88,7 +88,7 @@ struct RecordedRun: Sendable {
 extension Recording {
   /// How an update came to a member, as in "from node-3, by gossip".
   func way(of packet: Label?) -> String {
-    guard let packet else { return "from the member's own decision" }
+    guard let packet else { return "by its own decision" }
     let way =
       switch packet.purpose {
       case .probe: "with a probe"
@@ -104,7 +104,7 @@ extension Recording {
 
 extension MemberStatus {
   /// The status as the end of a sentence about a member.
-  var words: String {
+  fileprivate var words: String {
     switch self {
     case .alive: "is alive"
     case .suspect: "is suspected"

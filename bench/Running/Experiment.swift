@@ -46,8 +46,8 @@ package struct Experiment: Sendable {
   var facts: [String] {
     let options = scenario.options
     let isSimulated = options.transport == .simulated
-    return [Text.count(scenario.nodes, isSimulated ? "simulated member" : "real member")]
-      + (isSimulated ? options.network.facts : ["on sockets of 127.0.0.1"]) + options.settingFacts
+    return [Text.count(scenario.nodes, "member")]
+      + (isSimulated ? ["simulated"] + options.network.facts : ["real, on sockets of 127.0.0.1"]) + options.settingFacts
       + [Text.count(scenario.runs, "run")]
   }
 
@@ -154,6 +154,6 @@ package struct Experiment: Sendable {
   /// Estimates the part of a run that is done: by virtual time, or by how much of the cluster the members know.
   private static func share(done world: World, _ plan: ClusterPlan, length: Double?) -> Double {
     if let length { return world.now / (.seconds(length) + plan.configuration.detection.probeInterval * 4) }
-    return Double(world.nodes.reduce(0) { $0 + $1.engine.livingCount }) / Double(plan.nodes * plan.nodes)
+    return Double(world.knownMembers) / Double(plan.nodes * plan.nodes)
   }
 }

@@ -6,7 +6,7 @@ struct Converge: BenchScenario {
     commandName: "converge",
     abstract: "All nodes join through one seed, at once or over a while: time to one view, and bytes.",
     discussion: """
-      The time counts from the start of the last node.
+      The time counts from the start of the last node. The curve shows how much of the cluster a member knows on average.
       Example: shoal-bench converge --nodes 1000 --runs 3 --expect 'time_to_one_view.p50<=5'
       """)
   static let metrics: [Metric] = [.timeToOneView, .seedBytes, .totalBytes]
@@ -19,18 +19,19 @@ struct Converge: BenchScenario {
   func checkOptions() throws { try check("--over", over, in: 0...86_400, " seconds") }
 
   var question: Question {
-    .view(
-      "All members join through one seed node\(over > 0 ? " within \(over) s" : " at once")", since: "the last start",
-      length: nil)
+    Question(
+      event: "All members join through one seed node\(over > 0 ? " within \(over) s" : " at once")",
+      knowledge: "know each other", origin: "the last start", metric: .timeToOneView, length: nil, goal: .view)
   }
 
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.beginMeasuring()
     var samples = Samples()
-    samples.add(.timeToOneView, try cluster.converge(over: .seconds(over), limit: .seconds(600)))
+    let time = try cluster.converge(over: .seconds(over), limit: .seconds(600))
+    samples.add(.timeToOneView, time)
     samples.add(.seedBytes, Double(try cluster.sentByNode()["node-0"]?.bytes ?? 0))
     samples.add(.totalBytes, Double(try cluster.sent().bytes))
-    samples.add(cluster.viewCurve)
+    samples.add(cluster.joins.curve(of: cluster.plan.nodes, oneViewAfter: time))
     return samples
   }
 }

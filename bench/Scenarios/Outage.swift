@@ -26,7 +26,7 @@ struct Outage: SimulatedScenario {
     cluster.beginMeasuring()
     cluster.world.schedule([.from(cluster.world.now, for: .seconds(duration), .cut(.all))])
     cluster.run(for: .seconds(duration))
-    cluster.world.followNews(of: "node-1")
+    cluster.world.followNews(that: "node-1", .returned)
     // If the outage makes members declare others dead, they do so within this time.
     let settled = cluster.timeToOneView(lasting: .seconds(90), limit: SimulatedCluster.limit)
     let dead = Set(cluster.measured.deaths.map(\.process)).count

@@ -46,6 +46,8 @@ package struct Goal: Sendable {
         "one update, N=1000, 10 % loss", "disseminate --nodes 1000 --runs 30 --loss 0.1", "t100.p50<=0.120",
         "transmissions_per_member.mean<=1.5"),
       Goal(
+        "one update, N=100, 20 to 80 ms, 10 % loss", "disseminate --runs 60 --latency wan --loss 0.1", "t100.max<=1"),
+      Goal(
         "20 updates/s, N=1000", "disseminate --nodes 1000 --runs 2 --rate 20 --duration 10",
         "bytes_per_node_second.mean<=1500"),
       Goal(

@@ -80,10 +80,10 @@ function drawTree({ caption, members, packets }) {
     layers[kind] = add(svg, 'g', { class: kind, 'stroke-width': members.length > 300 ? 0.6 : 1.3 });
   }
   for (const { from, to, sent, arrived, isRetransmission } of packets ?? []) {
-    if (sent > end) continue;
+    if (sent > end || sent < first) continue;
     const kind = arrived === undefined ? 'lost' : 'duplicate';
     // A lost packet ends where it was sent. A duplicate that arrives after the axis has ended is cut off.
-    const d = `M${x(Math.max(first, sent))} ${y(from)}L${x(Math.min(arrived ?? sent, end))} ${y(to)}`;
+    const d = `M${x(sent)} ${y(from)}L${x(Math.min(arrived ?? sent, end))} ${y(to)}`;
     const text = `${members[from].name} to ${members[to].name} at ${timeText(sent)}: ${kind}`;
     const layer = layers[isRetransmission && kind !== 'lost' ? 'again' : kind];
     const line = add(layer, 'path', { class: 'edge', d, opacity: layer === layers.again ? 0.35 : 1 });
@@ -163,10 +163,23 @@ function unpack({ labels, frames }) {
   });
 }
 
-function paint(canvas, cells, size) {
-  const side = Math.ceil(560 / size), gap = side >= 8 ? 1 : 0, pen = canvas.getContext('2d');
+// Returns the pixels of a cell's side, and those of the margin for names. Large matrices have no room for names.
+const layoutOf = size => ({ side: Math.ceil(1000 / size), margin: size <= 32 ? 170 : 0 });
+
+function paint(canvas, cells, labels) {
+  const size = labels.length, { side, margin } = layoutOf(size), gap = side >= 16 ? 2 : 0, pen = canvas.getContext('2d');
   const style = getComputedStyle(canvas), colours = states.map(([, name]) => style.getPropertyValue(`--${name}`));
-  canvas.width = canvas.height = side * size;
+  canvas.width = canvas.height = margin + side * size;
+  pen.translate(margin, margin);
+  [pen.font, pen.textBaseline, pen.fillStyle] = ['26px system-ui, sans-serif', 'middle', style.color];
+  for (const [place, name] of margin ? labels.entries() : []) {
+    pen.textAlign = 'right';
+    pen.fillText(name, -10, (place + 0.5) * side, margin - 10);
+    pen.rotate(-Math.PI / 2);
+    pen.textAlign = 'left';
+    pen.fillText(name, 10, (place + 0.5) * side, margin - 10);
+    pen.rotate(Math.PI / 2);
+  }
   cells.forEach((cell, place) => {
     const fill = (state, opacity) => {
       [pen.fillStyle, pen.globalAlpha] = [colours[state], opacity];
@@ -183,7 +196,7 @@ function drawMatrix({ labels, groupSize, frames, first }) {
   let timer = 0;
   function show() {
     const { time, correct } = frames[slider.value];
-    paint(canvas, unpacked[slider.value], labels.length);
+    paint(canvas, unpacked[slider.value], labels);
     slider.setAttribute('aria-valuetext', $('#moment').textContent = timeText(time));
     $('#correct').textContent = `${Math.floor(correct * 100)} % of the running members know exactly who runs.`;
     showMoment(time);
@@ -204,15 +217,17 @@ function drawMatrix({ labels, groupSize, frames, first }) {
   };
   slider.oninput = () => { pause(); show(); };
   canvas.onpointermove = ({ offsetX, offsetY }) => {
-    const index = offset => Math.max(0, Math.min(labels.length - 1, Math.floor(offset / canvas.clientWidth * labels.length)));
+    const { side, margin } = layoutOf(labels.length);
+    const index = offset => Math.floor((offset * canvas.width / canvas.clientWidth - margin) / side);
     const [row, column] = [index(offsetY), index(offsetX)], cell = unpacked[slider.value][row * labels.length + column];
+    if (!(row in labels && column in labels)) return;
     const share = ['a few: ', 'about half: ', 'most: ', ''][cell & 3];
     $('#cell').textContent = `${labels[row]} about ${labels[column]}: ${share}${states[cell >> 2][0]}`;
   };
   const shown = new Set(frames.flatMap(({ changes }) => changes.map(change => change >> 2 & 7)));
   states.forEach(([name, colour], state) => shown.has(state) && addLegend($('#matrix .legend'), name, colour));
   const unit = groupSize > 1 ? `a group of up to ${groupSize} members` : 'a member';
-  $('#matrix .caption').textContent = `Each row is what ${unit} believes, and each column is ${unit}. `
+  $('#matrix .caption').textContent = `Each row is ${unit}, and shows what it believes of the others. `
     + 'The slider moves in smaller steps of time where more happens.';
   [slider.max, slider.value] = [frames.length - 1, first];
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', show);

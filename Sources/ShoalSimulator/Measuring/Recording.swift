@@ -19,17 +19,29 @@ package struct Recording: Sendable {
     case believes(Int32, of: Int32, Belief)
   }
 
+  /// What a piece of news says about its member.
+  package enum Topic: Sendable {
+    case joined
+    /// The member has changed its record.
+    case updated
+    /// The member has refuted its death.
+    case returned
+    case dead
+    case left
+  }
+
   /// A piece of news about one process.
   package struct News: Sendable {
     package let subject: Int32
-    package let status: MemberStatus
-    /// The lowest incarnation that counts as this news.
-    package let incarnation: UInt64
+    package let topic: Topic
     package let since: Double
     fileprivate let id: NodeID
+    /// The lowest incarnation that counts as this news.
+    fileprivate let incarnation: UInt64
 
     fileprivate func matches(_ id: NodeID, _ incarnation: UInt64, _ status: MemberStatus) -> Bool {
-      id == self.id && status == self.status && incarnation >= self.incarnation
+      id == self.id && incarnation >= self.incarnation
+        && status == (topic == .dead ? .dead : topic == .left ? .left : .alive)
     }
   }
 
@@ -93,9 +105,10 @@ package struct Recording: Sendable {
   private func seconds(_ time: Instant) -> Double { Double(time.since(start)) / 1e9 }
 
   /// Follows a piece of news, unless other news is followed already.
-  mutating func follow(_ subject: VirtualNode, as status: MemberStatus, from incarnation: UInt64, at now: Instant) {
+  mutating func follow(_ topic: Topic, about subject: VirtualNode, at now: Instant) {
     guard news == nil else { return }
-    news = News(subject: subject.index, status: status, incarnation: incarnation, since: seconds(now), id: subject.id)
+    let incarnation = topic == .updated || topic == .returned ? subject.engine.myself.incarnation + 1 : 0
+    news = News(subject: subject.index, topic: topic, since: seconds(now), id: subject.id, incarnation: incarnation)
   }
 
   // MARK: Processes
@@ -124,7 +137,7 @@ package struct Recording: Sendable {
     if isNews, learned[Int(node.index)] == nil { learned[Int(node.index)] = learning }
     let belief: Belief =
       switch member.status {
-      case .alive: isNews && news?.incarnation != 0 ? .updated : .alive
+      case .alive: isNews && news?.topic == .updated ? .updated : .alive
       case .suspect: .suspect
       case .dead: .dead
       case .left: .left
@@ -155,7 +168,8 @@ package struct Recording: Sendable {
 
   mutating func sent(frame bytes: RawSpan, by node: VirtualNode, to receiver: Int32, at now: Instant) -> Label {
     var label = Label(sender: node.index)
-    guard let news else { return label }
+    // A joiner's request to be admitted holds its record, but is no news yet.
+    guard let news, node.engine.phase != .joining else { return label }
     CarriedNews.forEachClaim(inFrame: bytes) { claim, status in
       guard news.matches(claim.id, claim.incarnation, status) else { return }
       addCopy(&label, to: receiver, isRetransmission: false, at: now)

@@ -8,13 +8,14 @@ extension World {
   /// Begins to record details for pictures. Running members must have one view.
   package func beginRecording() { recording = Recording(nodes, at: clock) }
 
-  /// Lets the recording follow the next news that a member is alive, unless it follows other news already.
-  ///
-  /// - Parameter isNewcomer: whether the member's present record is the news, rather than its next one.
-  package func followNews(of name: String, isNewcomer: Bool = false) {
-    guard let node = node(named: name) else { return }
-    recording?.follow(node, as: .alive, from: isNewcomer ? 0 : node.engine.myself.incarnation + 1, at: clock)
+  /// Lets the recording follow the next news of this kind, unless it follows other news already. Without this call, it
+  /// follows the first departure.
+  package func followNews(that name: String, _ topic: Recording.Topic) {
+    if let node = node(named: name) { recording?.follow(topic, about: node, at: clock) }
   }
+
+  /// The sum of the living members that each running member knows. O(1).
+  package var knownMembers: Int { tally.knownMembers }
 
   /// The running members, each with the virtual time at which its view last changed.
   package var lastViewChanges: [(name: String, time: Duration)] {

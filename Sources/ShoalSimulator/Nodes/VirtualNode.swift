@@ -163,5 +163,5 @@ enum ViewStanding: Equatable {
   case paused
   /// The process runs, but the cluster has not admitted it yet.
   case joining
-  case admitted(fingerprint: UInt64)
+  case admitted(fingerprint: UInt64, members: Int)
 }

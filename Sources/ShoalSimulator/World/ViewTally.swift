@@ -6,6 +6,8 @@ struct ViewTally {
   private(set) var admitted = 0
   private(set) var joining = 0
   private(set) var paused = 0
+  /// The sum of the living members in the views of all running members.
+  private(set) var knownMembers = 0
   /// The largest number of different views of the members at one time.
   private(set) var mostDistinct = 0
   private var everSeen: Set<UInt64> = []
@@ -20,7 +22,8 @@ struct ViewTally {
     case .absent: break
     case .paused: paused -= 1
     case .joining: joining -= 1
-    case .admitted(let fingerprint):
+    case .admitted(let fingerprint, let members):
+      knownMembers -= members
       admitted -= 1
       let left = nodesByFingerprint[fingerprint, default: 0] - 1
       nodesByFingerprint[fingerprint] = left > 0 ? left : nil
@@ -29,7 +32,8 @@ struct ViewTally {
     case .absent: break
     case .paused: paused += 1
     case .joining: joining += 1
-    case .admitted(let fingerprint):
+    case .admitted(let fingerprint, let members):
+      knownMembers += members
       admitted += 1
       nodesByFingerprint[fingerprint, default: 0] += 1
       everSeen.insert(fingerprint)

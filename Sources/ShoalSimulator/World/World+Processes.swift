@@ -61,7 +61,7 @@ extension World {
   }
 
   func beginDeparture(of node: VirtualNode, kind: Departure.Kind) {
-    recording?.follow(node, as: kind == .crash ? .dead : .left, from: 0, at: clock)
+    recording?.follow(kind == .crash ? .dead : .left, about: node, at: clock)
     departureOf[node.index] = departures.count
     departures.append(Departure(name: node.name, kind: kind, instant: clock))
   }
@@ -165,7 +165,7 @@ extension World {
   func countView(of node: VirtualNode) {
     let standing: ViewStanding =
       switch (node.state, node.engine.phase) {
-      case (.running, .admitted): .admitted(fingerprint: node.engine.fingerprint)
+      case (.running, .admitted): .admitted(fingerprint: node.engine.fingerprint, members: node.engine.livingCount)
       case (.running, .idle), (.running, .joining): .joining
       case (.running, .leaving), (.running, .stopped): .absent
       case (.paused, _): .paused

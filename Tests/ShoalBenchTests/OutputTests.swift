@@ -1,0 +1,165 @@
+import Foundation
+import Programs
+import ShoalBench
+import Testing
+
+/// What the program `shoal-bench` prints and writes, as a user gets it.
+@Suite struct OutputTests {
+  private func bench(_ line: String, statuses: [Int32] = [0]) async throws -> FinishedProgram {
+    let result = try await FinishedProgram.run(
+      [BuiltPrograms.path(of: "shoal-bench")] + line.split(separator: " ").map(String.init))
+    try #require(statuses.contains(result.status), "\(result.text)\(result.errors)")
+    return result
+  }
+
+  private func text(_ path: String) throws -> String { try String(contentsOfFile: path, encoding: .utf8) }
+
+  /// The figures of the times at which the curves in a CSV file reach a share.
+  private func figures(ofCurves path: String, at percent: Int) throws -> Figures {
+    let rows = try text(path).split(separator: "\n").dropFirst().map {
+      $0.split(separator: ",").suffix(3).compactMap { Double($0) }
+    }
+    return Figures(of: rows.filter { $0[0] == (Double(percent) * $0[1] / 100).rounded(.up) }.map { $0[2] }, unit: "s")
+  }
+
+  @Test("the curve's points are the table's t50, t99 and t100, in the samples, the image and the sentence")
+  func points() async throws {
+    try await withFolder { folder in
+      let files = "--csv \(folder)/a.csv --json \(folder)/a.json --svg \(folder)/a.svg"
+      let output = try await bench("disseminate --nodes 150 --runs 4 --latency 40ms --loss 0.1 \(files)").text
+      let report = try Report(path: "\(folder)/a.json")
+      for (metric, percent) in [(Metric.t50, 50), (.t99, 99), (.t100, 100)] {
+        #expect(try figures(ofCurves: "\(folder)/a.csv", at: percent) == report.figures(metric))
+      }
+      let row = try #require(output.firstMatch(of: /t100 +4 +(\S+ m?s) +\S+ m?s +(\S+ m?s)/))
+      #expect(output.hasSuffix("\(row.1) after its publication (median); the worst of 4 runs takes \(row.2).\n"))
+      let image = try text("\(folder)/a.svg")
+      #expect(
+        image.contains("Shoal: 100 % at \(row.1), worst run \(row.2)") && image.contains("classic SWIM: 100 % at"))
+      #expect(
+        output.hasPrefix(
+          "One update spreads: 150 members, simulated, latency 40 ms to 40.3 ms, 10 % loss, preset lan, 4 runs\n"))
+    }
+  }
+
+  @Test(
+    "every scenario draws a curve that ends where its table says, and recording it changes no figure",
+    arguments: [
+      ("converge", Metric.timeToOneView), ("converge --over 3", .timeToOneView), ("disseminate --rate 2", .t100),
+      ("metadata", .t100), ("detect", .deadEverywhere), ("leave", .leftEverywhere),
+      ("coordinator", .timeToOneCoordinator),
+      ("split --duration 10", .timeToOneView), ("churn --duration 6", .deadEverywhere),
+      ("outage --duration 40", .timeToOneView),
+      ("pause --kind freeze --duration 8", .timeToOneView), ("anomaly", .deadEverywhere),
+      ("steady", .bytesPerNodeSecond),
+      ("rapid --duration 10", .removed),
+    ])
+  func scenarios(command: String, metric: Metric) async throws {
+    try await withFolder { folder in
+      let line = "\(command) --nodes 12 --runs 2"
+      let output = try await bench("\(line) --csv \(folder)/a.csv --html \(folder)/a.html --json \(folder)/a.json").text
+      #expect(output.contains(/100 % ┤.*█/) && output.hasSuffix(".\n"))
+      let report = try Report(path: "\(folder)/a.json")
+      #expect(try report.json == Experiment(line).run().json)
+      let end = try #require(try figures(ofCurves: "\(folder)/a.csv", at: 100).max)
+      if metric != .removed { #expect(end == report.figures(metric).max) }
+      let page = try text("\(folder)/a.html")
+      #expect(page.contains(#""matrix":"#) && page.contains(#""tree":"#) == (command != "steady"))
+    }
+  }
+
+  @Test("real members draw the curves too", arguments: ["converge", "disseminate --duration 1"])
+  func real(command: String) async throws {
+    try await withFolder { folder in
+      // On a busy machine the run is not valid, and the status is 1.
+      let files = "--csv \(folder)/a.csv --json \(folder)/a.json"
+      _ = try await bench(
+        "\(command) --nodes 5 --runs 1 --preset local --transport loopback \(files)", statuses: [0, 1])
+      let table = try Report(path: "\(folder)/a.json").figures(command == "converge" ? .timeToOneView : .t100)
+      #expect(try table.n == 1 && figures(ofCurves: "\(folder)/a.csv", at: 100) == table)
+    }
+  }
+
+  @Test("a page for 1,000 members is under 5 MB")
+  func large() async throws {
+    try await withFolder { folder in
+      _ = try await bench("converge --nodes 1000 --runs 1 --no-classic --html \(folder)/a.html")
+      let page = try text("\(folder)/a.html")
+      #expect(page.utf8.count < 5_000_000 && page.contains(#""groupSize":10"#))
+    }
+  }
+
+  @Test("a sweep gives one table with the worst runs, a report for each variant, and applies bounds to all")
+  func sweep() async throws {
+    let result = try await bench(
+      "detect --nodes 10 --runs 5 --set detection.toleratedFreeze=1s,4s --json - --expect dead_everywhere.p50<=3",
+      statuses: [1])
+    let reports = try JSONDecoder().decode([Report].self, from: Data(result.text.utf8))
+    #expect(reports.map { $0.command?.contains("toleratedFreeze=1s --") } == [true, false])
+    #expect(result.errors.contains(/B: detection.toleratedFreeze=4s +4\.\d+ s +[45]\.\d+ s +[\d.]+ +real/))
+    #expect(result.errors.matches(of: /Unmet: .*=(\d)s/).map(\.1) == ["4"])
+    let seeds = try await bench("detect --nodes 10 --runs 5 --seed 1,101").text
+    #expect(seeds.hasSuffix("which is within the noise.\n"))
+  }
+
+  @Test("report warns when the better median has the worse worst run, also for reports of earlier releases")
+  func report() async throws {
+    try await withFolder { folder in
+      for (name, median, worst) in [("a", 0.6, 1.7), ("b", 0.8, 1.0)] {
+        let json = """
+          {"scenario": "disseminate", "transport": "simulated", "nodes": 100, "seed": 1, "runs": 60, "preset": "lan",
+           "machine": "", "version": "0.3.0", "metrics": {"t100": {"unit": "s", "n": 60, "p50": \(median), "max": \(worst)}}}
+          """
+        try json.write(toFile: "\(folder)/\(name)", atomically: true, encoding: .utf8)
+      }
+      let output = try await bench("report \(folder)/a \(folder)/b").text
+      #expect(output.contains(/t100 +600.0 ms +800.0 ms +1.33 +1.700 s +1.000 s +unknown/))
+      #expect(output.contains("A has the best median, but its worst run has 1.700 s, against 1.000 s with B."))
+    }
+  }
+
+  @Test("the lines that advise prints are a file for an agent, under which a member survives the freeze")
+  func advice() async throws {
+    try await withFolder { folder in
+      let output = try await bench("advise --nodes 12 --runs 3 --latency 40ms --loss 0.02 --freeze 5s").text
+      #expect(output.contains(/tolerated freeze 2 s .* s +[1-9]\d* +\d+ B\/s/))
+      #expect(output.contains("configuration.detection.toleratedFreeze = .seconds(5)"))
+      let lines = try #require(output.firstMatch(of: /In agent.yaml:\n((?:  .*\n)+)/)).1.replacing("  ", with: "")
+      let file = "\(folder)/agent.yaml"
+      try String(lines + "insecure: true\n").write(toFile: file, atomically: true, encoding: .utf8)
+      let check = try await FinishedProgram.run([BuiltPrograms.shoal, "config", "check", file])
+      #expect(check.status == 0, "\(check.errors)")
+      let pause = "pause --nodes 12 --runs 3 --kind freeze --duration 5 --expect survived.mean==1"
+      _ = try await bench("\(pause) --config \(file)")
+      _ = try await bench(pause, statuses: [1])
+    }
+  }
+
+  @Test("--config takes every option of an agent in a file of another editor, and names a mistyped one")
+  func agentFile() async throws {
+    try await withFolder { folder in
+      let page = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../docs/CONFIGURATION.md").standardized
+        .path
+      let used = ["preset": "wan", "tolerated-freeze": "3", "voter": "[a, b, c]", "lease": "1"]
+      let unset = ["config", "expected-size", "tolerated-pause", "policy"]
+      let names = try text(page).matches(of: /\n\| `--([a-z-]+)/).map { String($0.1) }.filter { !unset.contains($0) }
+      try #require(names.count > 25)
+      let file = "\(folder)/<b>&.yaml"
+      let lines = names.map { "\($0): \(used[$0] ?? "1")\r\n" }
+      try ("\u{FEFF}" + lines.joined()).write(toFile: file, atomically: true, encoding: .utf8)
+      _ = try await bench(
+        "coordinator --nodes 5 --runs 1 --config \(file) --json \(folder)/a.json --html \(folder)/a.html")
+      let report = try Report(path: "\(folder)/a.json")
+      let twin =
+        "--preset wan --set detection.toleratedFreeze=3s --quorum 3 --lease 1 --set membership.foundsAloneAfter=1s"
+      #expect(
+        try report.preset == "wan"
+          && report.metrics == Experiment("coordinator --nodes 5 --runs 1 \(twin)").run().metrics)
+      #expect(try !text("\(folder)/a.html").contains("<b>&.yaml"))
+
+      try "tolerated-freze: 3".write(toFile: file, atomically: true, encoding: .utf8)
+      #expect(
+        try await bench("detect --config \(file)", statuses: [64]).errors.contains("did you mean tolerated-freeze?"))
+    }
+  }
+}
