@@ -32,6 +32,7 @@ struct TraceCommand: AsyncParsableCommand {
   var json = false
 
   func validate() throws {
+    guard html != "-" else { throw ValidationError("--html is -; name a file.") }
     for (option, value, range) in [("sample", sample, TraceReport.samples), ("timeout", timeout, TraceReport.timeouts)]
     where !range.contains(value) {
       throw ValidationError("--\(option) is \(value); give \(range.lowerBound) to \(range.upperBound).")
@@ -46,7 +47,8 @@ struct TraceCommand: AsyncParsableCommand {
     try StandardOutput.say(json ? try jsonText(report) : picture.text)
     if let html {
       do {
-        try picture.page(command: "shoal trace").html().write(toFile: html, atomically: false, encoding: .utf8)
+        try picture.page(command: "shoal trace --sample \(sample) --timeout \(timeout)").html().write(
+          toFile: html, atomically: false, encoding: .utf8)
       } catch {
         throw CommandFailure("The page \(html) cannot be written: \(FileFailure.reason(for: error)).")
       }
@@ -68,13 +70,13 @@ private struct TracePicture {
   private let report: TraceReport
   /// The members with a time, earliest first.
   private let reached: [TracedMember]
-  /// Number of asked members whose release can tell a time.
+  /// Number of asked members that can tell a time: they have not left, and their release records markers.
   private let able: Int
 
   init(_ report: TraceReport) {
     self.report = report
     reached = report.members.filter { $0.seconds != nil }
-    able = report.members.count { $0.gap != .olderRelease }
+    able = report.members.count { $0.gap != .olderRelease && $0.gap != .left }
   }
 
   private var origin: String { ShownText.line(report.origin) }
@@ -93,13 +95,15 @@ private struct TracePicture {
   }
 
   private var finding: String {
-    let older = report.members.count - able
-    let note = older > 0 ? "; \(older) of a release before 0.4 cannot tell" : ""
+    let (older, left) = (report.members.count { $0.gap == .olderRelease }, report.members.count { $0.gap == .left })
+    let note =
+      (older > 0 ? "; \(older) of a release before 0.4 cannot tell" : "") + (left > 0 ? "; \(left) left meanwhile" : "")
+    let members = report.members.count < report.others ? "asked members" : "members"
     guard able > 0 else { return "There is no other member that can tell when the marker arrived\(note)." }
     guard let all = curve.value(percent: 100) else {
-      return "\(reached.count) of \(able) members confirmed the marker\(note)."
+      return "\(reached.count) of \(able) \(members) confirmed the marker\(note)."
     }
-    return "\(able) of \(able) members had the marker after \(Text.figure(all, unit: "s")), "
+    return "\(able) of \(able) \(members) had the marker after \(Text.figure(all, unit: "s")), "
       + "and half of them after \(Text.figure(curve.value(percent: 50), unit: "s"))\(note)."
   }
 
@@ -107,6 +111,7 @@ private struct TracePicture {
     switch member.gap {
     case .notReached: "answers, but lacks the marker"
     case .noAnswer: "does not answer"
+    case .left: "has left"
     case .olderRelease: "runs a release before 0.4"
     case nil: ShownText.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown way")")
     }
@@ -134,8 +139,11 @@ private struct TracePicture {
         way: way(to: member))
     }
     page.pictures.tree = Pictures.Tree(
-      caption: "The first arrival of the marker at \(Text.count(reached.count, "member")).",
-      members: [Pictures.Tree.Member(name: origin, time: 0, teller: nil, way: "where the marker began")] + members,
+      caption: "The first arrival of the marker at \(Text.count(reached.count, "member"))."
+        + (report.members.count < report.others
+          ? " A dot without a line was told by a member that was not asked." : ""),
+      members: [Pictures.Tree.Member(name: origin, time: 0, teller: nil, way: "where the marker began", isOrigin: true)]
+        + members,
       packets: nil)
     page.details = [Page.Table("The last members to get the marker", rows: slowest)]
     return page

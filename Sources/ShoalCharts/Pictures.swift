@@ -20,14 +20,19 @@ package struct Pictures: Encodable, Sendable {
       let teller: Int?
       /// How the news came, as in "from node-3, by gossip".
       let way: String
+      /// Whether the news began at this member.
+      let isOrigin: Bool
       /// Whether the news came in a retransmission.
       let isRetransmission: Bool
 
-      package init(name: String, time: Double, teller: Int?, way: String, isRetransmission: Bool = false) {
+      package init(
+        name: String, time: Double, teller: Int?, way: String, isOrigin: Bool = false, isRetransmission: Bool = false
+      ) {
         self.name = name
         self.time = time.inTenthsOfMicroseconds
         self.teller = teller
         self.way = way
+        self.isOrigin = isOrigin
         self.isRetransmission = isRetransmission
       }
     }

@@ -57,11 +57,12 @@ extension FieldTests {
         let answer = try network.shoal("n1", "trace", "--timeout", "1")
         #expect(!answer.isSuccess && answer.text.contains(/n3 +- +does not answer/))
         #expect(answer.text.contains("1 of 2 members confirmed the marker"))
-        try await browser.until("#agreement", says: "2 of 3 members agree")
+        try await browser.until("#agreement", says: "2 of 3 members agree; 1 did not answer")
         network.signal("n3", SIGCONT)
         try await browser.until("#agreement", says: "3 of 3 members agree")
 
         network.signal("n2", SIGTERM)
+        #expect([nil, .left].contains(try trace(network)["n2"]?.gap))
         try await browser.until("#agreement", says: "2 of 2 members agree")
         #expect(try Array(trace(network).keys) == ["n3"])
       }

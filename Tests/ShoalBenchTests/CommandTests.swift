@@ -23,6 +23,7 @@ import Testing
       "converge --expect cpu_seconds.max<=1", "message --rounds 0", "micro --operation none",
       "compare memberlist --nodes 1", "detect --latency 40", "detect --latency -1ms", "detect --latency 11s",
       "detect --latency 0", "detect --jitter 1h", "detect --bandwidth 10", "detect --bandwidth 0Mbit",
+      "detect --bandwidth 10MBps",
       "detect --latency 40ms --transport loopback", "detect --bandwidth 1Gbit --transport loopback",
       "detect --set fanout",
       "detect --set gossip.fanout=17", "detect --set gossip.fanout=x", "detect --set detection.toleratedFreeze=4",

@@ -102,6 +102,19 @@ import Testing
     #expect(seeds.hasSuffix("which is within the noise.\n"))
   }
 
+  @Test("a variant whose cluster does not form leaves the results of the others, and a failed command no empty file")
+  func failedVariant() async throws {
+    try await withFolder { folder in
+      let output = try await bench("detect --nodes 4 --runs 1 --latency 1ms,2s", statuses: [1]).text
+      #expect(output.contains("latency 2s has no result. Seed 1: After 600 s, only 1 of 4 members had joined."))
+      #expect(output.hasSuffix(" s (latency 1ms).\n"))
+      _ = try await bench("detect --nodes 4 --runs 1 --latency 2s --html \(folder)/a.html", statuses: [1])
+      #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == [])
+      let slow = try await bench("metadata --nodes 4 --runs 1 --bandwidth 8kbit,9kbit").text
+      #expect(slow.hasSuffix("No variant has a median of t100 within the scenario's time limit.\n"))
+    }
+  }
+
   @Test("report warns when the better median has the worse worst run, also for reports of earlier releases")
   func report() async throws {
     try await withFolder { folder in
@@ -114,7 +127,7 @@ import Testing
       }
       let output = try await bench("report \(folder)/a \(folder)/b").text
       #expect(output.contains(/t100 +600.0 ms +800.0 ms +1.33 +1.700 s +1.000 s +unknown/))
-      #expect(output.contains("A has the best median, but its worst run has 1.700 s, against 1.000 s with B."))
+      #expect(output.contains("A has the best median, but its worst run has 1.700 s, against 1.000 s (B)."))
     }
   }
 

@@ -23,6 +23,7 @@ import Testing
     "a wrong list is refused before anything runs",
     arguments: [
       "detect --nodes 10,", "detect --nodes 2,000", "detect --nodes 10,1", "detect --loss 0,05",
+      "detect --nodes 10,20 --nodes 30",
       "detect --set gossip.fanout=2,gossip.interval=1s", "detect --nodes 2,3,4 --seed 1,2,3 --runs 1,2,3",
     ])
   func refused(line: String) { #expect(throws: (any Error).self) { try sweep(line) } }

@@ -82,9 +82,12 @@ final class SimulatedCluster: Cluster {
   }
 
   private var noView: StepFailure {
-    StepFailure(
-      "After \(Text.time(Self.limit)) there was not yet one view: \(world.admittedCount) members hold "
-        + "\(world.distinctViews.now) different views.")
+    let joined = world.admittedCount
+    let fault =
+      joined < plan.nodes
+      ? "only \(joined) of \(plan.nodes) members had joined. A join needs a connection within 3 s, and must end within membership.joinTimeout"
+      : "the \(joined) members did not have one complete view. Try longer times, as with --preset wan"
+    return StepFailure("After \(Quantity.text(Self.limit)), \(fault).")
   }
 
   func beginMeasuring() {

@@ -34,7 +34,7 @@ struct AgentFile: Sendable {
   /// - Parameter preset: replaces the preset of the file, as the command line of an agent does.
   func settings(preset: PresetName?) throws -> (configuration: ShoalCore.CoreConfiguration, preset: PresetName) {
     let member: MemberOptions
-    let replacement = preset.flatMap { $0 == .classic ? nil : ["--preset", $0.rawValue] } ?? []
+    let replacement = preset.map { ["--preset", $0.rawValue] } ?? []
     do { member = try MemberOptions.parse(words + replacement) } catch {
       throw ValidationError("\(path): \(MemberOptions.message(for: error))")
     }
@@ -42,7 +42,6 @@ struct AgentFile: Sendable {
     if case .voters(let names) = configuration.coordination.quorum {
       configuration.coordination.quorum = .firstNodes(names.count)
     }
-    if preset == .classic { (configuration.features, configuration.coordination.isEnabled) = ([], false) }
     return (configuration, preset ?? PresetName(rawValue: member.preset.rawValue) ?? .lan)
   }
 }

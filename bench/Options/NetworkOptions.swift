@@ -5,7 +5,8 @@ import ShoalSimulator
 /// The options that describe the simulated network.
 struct NetworkOptions: ParsableArguments, Sendable {
   @Option(
-    parsing: .unconditional, help: "The share of datagrams that vanish, 0 to 0.9; segments of streams are sent again.")
+    parsing: .unconditional,
+    help: "The share of datagrams that vanish, 0 to 0.9, as in 0.02 for 2 %; segments of streams are sent again.")
   var loss = 0.0
 
   @Option(help: "even: each datagram by itself; bursts: ten in a row on average between two nodes.")
@@ -58,7 +59,7 @@ struct NetworkOptions: ParsableArguments, Sendable {
     let (shortest, longest) = (conditions.latency, conditions.latency + conditions.jitter)
     let lost = "\(Text.number(loss * 100)) % loss\(lossPattern == .bursts ? " in bursts" : "")"
     return [
-      "latency \(Quantity.text(shortest))\(longest > shortest ? " to \(Quantity.text(longest))" : "")",
+      "latency \(Quantity.text(shortest))\(Quantity.text(longest) != Quantity.text(shortest) ? " to \(Quantity.text(longest))" : "")",
       loss > 0 ? lost : "no loss",
     ] + (bandwidth.map { ["links of \(Quantity.text(bytesPerSecond: $0))"] } ?? [])
   }

@@ -131,7 +131,7 @@ extension CoordinatorPolicy: SettingValue {
 extension Quorum: SettingValue {
   fileprivate static func read(_ text: String) throws -> Self {
     if text == "none" { return .none }
-    guard let match = text.wholeMatch(of: /(voters|expectedSize):([0-9]{1,2})/), let count = Int(match.2) else {
+    guard let match = text.wholeMatch(of: /(voters|expectedSize):([0-9]{1,5})/), let count = Int(match.2) else {
       throw ValidationError("write none, voters:N for the first N nodes, or expectedSize:N")
     }
     return match.1 == "voters" ? .firstNodes(count) : .expectedSize(count)

@@ -15,7 +15,9 @@ enum Quantity {
   /// Reads a bandwidth, as in `10Mbit`, and returns bytes per second.
   static func bandwidth(_ text: String) throws -> Int {
     let units = ["kbit": 1e3, "mbit": 1e6, "gbit": 1e9, "kbps": 1e3, "mbps": 1e6, "gbps": 1e9]
-    guard let bits = value(of: text.lowercased().replacing("/s", with: ""), units: units), (8e3...1e12).contains(bits)
+    // In "MBps", the capital letter means bytes.
+    guard !text.hasSuffix("Bps"), let bits = value(of: text.lowercased().replacing("/s", with: ""), units: units),
+      (8e3...1e12).contains(bits)
     else { throw ValidationError("write 8kbit to 1000Gbit with its unit, as in 500kbit, 10Mbit or 1Gbit") }
     return Int(bits / 8)
   }

@@ -56,9 +56,12 @@ struct RunOptions: ParsableArguments, Sendable {
     do { try configuration.validate() } catch { throw ValidationError(error.description) }
   }
 
+  /// The agent's file, unless the members run classic SWIM, which has timings of its own.
+  private var usedFile: AgentFile? { preset == .classic ? nil : config }
+
   /// The settings before `--set` and `--without`, and the preset that they build on.
   var base: (configuration: CoreConfiguration, preset: PresetName) {
-    get throws { try config?.settings(preset: preset) ?? ((preset ?? .lan).configuration, preset ?? .lan) }
+    get throws { try usedFile?.settings(preset: preset) ?? ((preset ?? .lan).configuration, preset ?? .lan) }
   }
 
   var configuration: CoreConfiguration {
@@ -73,7 +76,7 @@ struct RunOptions: ParsableArguments, Sendable {
   /// The settings of the members in words.
   var settingFacts: [String] {
     let origins = [
-      config.map { "settings of \($0.path)" }, (config == nil ? preset ?? .lan : preset).map { "preset \($0)" },
+      usedFile.map { "settings of \($0.path)" }, (config == nil ? preset ?? .lan : preset).map { "preset \($0)" },
     ]
     return origins.compactMap(\.self) + settings.map(\.text) + without.map { "without \($0.name)" }
   }

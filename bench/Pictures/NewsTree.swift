@@ -48,7 +48,7 @@ struct NewsTree {
       let copy = copy(thatTold: process)
       return Pictures.Tree.Member(
         name: recording.names[Int(process)], time: learning.time - since, teller: copy.flatMap { places[$0.sender] },
-        way: way(to: process), isRetransmission: copy?.isRetransmission ?? false)
+        way: way(to: process), isOrigin: copy == nil, isRetransmission: copy?.isRetransmission ?? false)
     }
     let telling = Set(learners.compactMap { $0.learning.packet?.copy })
     let others = recording.copies.enumerated().filter { !telling.contains(Int32($0.offset)) }.map(\.element)
@@ -58,12 +58,19 @@ struct NewsTree {
         from: from, to: to, sent: copy.sent - since, arrived: copy.arrived.map { $0 - since },
         isRetransmission: copy.isRetransmission)
     }
-    let lost = others.count { $0.arrived == nil }
-    let caption =
-      "\(Text.count(learners.count, "member")) learned that \(news), from \(Text.count(recording.copies.count, "packet")): "
-      + "\(Text.count(others.count - lost, "duplicate")), \(lost) lost, "
-      + "\(Text.count(recording.copies.count(where: \.isRetransmission), "retransmission"))."
-      + (others.count > Self.packetLimit ? " Only the first \(Self.packetLimit) that told nothing are drawn." : "")
+    // Packets to a member that never learned the news went to a crashed one, as a rule.
+    let delivered = others.filter { places[$0.receiver] != nil }
+    let (lost, astray) = (delivered.count { $0.arrived == nil }, others.count - delivered.count)
+    let again = recording.copies.count { $0.isRetransmission && places[$0.receiver] != nil }
+    var caption = "\(Text.count(learners.count, "member")) learned that \(news). "
+    caption +=
+      "That took \(Text.count(recording.copies.count - astray, "packet")), with \(Text.count(delivered.count - lost, "duplicate")), "
+    caption += "\(Text.count(again, "retransmission")) and \(lost) lost."
+    if astray > 0 { caption += " \(astray) more went to members that are down or never learned it." }
+    if others.count > Self.packetLimit { caption += " Only the first \(Self.packetLimit) that told nothing are drawn." }
+    if since > 0 {
+      caption += " Times here and in the table below count from \(Text.short(since, unit: "s")) of the matrix."
+    }
     return Pictures.Tree(caption: caption, members: members, packets: packets)
   }
 

@@ -79,7 +79,7 @@ struct Comparison {
         best.worst ?? .infinity > 1.1 * (steadiest.worst ?? .infinity)
       else { return nil }
       return "\(metric): \(best.name) has the best median, but its worst run has \(best.worstText), "
-        + "against \(steadiest.worstText) with \(steadiest.name)."
+        + "against \(steadiest.worstText) (\(steadiest.name))."
     }
   }
 
@@ -87,9 +87,13 @@ struct Comparison {
   func finding(about metric: Metric) -> String {
     let entries = entries(metric.name).sorted { $0.median ?? .infinity < $1.median ?? .infinity }
     let (lowest, highest) = (entries[0], entries[entries.count - 1])
-    let range = "\(lowest.medianText) with \(lowest.name) to \(highest.medianText) with \(highest.name)"
+    let range = "\(lowest.medianText) (\(lowest.name)) to \(highest.medianText) (\(highest.name))"
+    guard lowest.median != nil else {
+      return "No variant has a median of \(metric.name) within the scenario's time limit."
+    }
+    guard entries.count > 1 else { return "The median of \(metric.name) is \(lowest.medianText) (\(lowest.name))." }
     if entries.allSatisfy({ $0.byRun == lowest.byRun }) {
-      return "The variants make no difference: the median of \(metric.name) is \(lowest.medianText) in each."
+      return "The variants make no difference to \(metric.name): its median is \(lowest.medianText) in each."
     }
     let verdict =
       switch highest.difference(from: lowest) {

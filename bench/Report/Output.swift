@@ -22,16 +22,16 @@ struct Output: ParsableArguments, Sendable {
   func finish(_ report: Report, metrics: [Metric]) throws {
     let text = ([Text.table(report.rows)] + report.remarks).joined(separator: "\n")
     if json == "-" { Terminal.note(text) } else { Terminal.say(text) }
-    try conclude([report], metrics: metrics)
+    try conclude([report], asList: false, metrics: metrics)
   }
 
   /// Writes a report to its file, or several as a list. Ends with status 1 when one is not valid, or not what was
   /// expected.
-  func conclude(_ reports: [Report], metrics: [Metric]) throws {
-    if let json { try Terminal.write(reports.count == 1 ? reports[0].json : Report.json(of: reports), to: json) }
+  func conclude(_ reports: [Report], asList: Bool, metrics: [Metric]) throws {
+    if let json { try Terminal.write(asList ? Report.json(of: reports) : reports[0].json, to: json) }
     let expectations = try expectations(among: metrics)
     let unmet = reports.flatMap { report in
-      report.unmet(expectations).map { reports.count == 1 ? $0 : "\($0), in \(report.command ?? report.scenario)" }
+      report.unmet(expectations).map { !asList ? $0 : "\($0), in \(report.command ?? report.scenario)" }
     }
     for sentence in unmet { Terminal.note("Unmet: \(sentence)") }
     if !unmet.isEmpty || reports.contains(where: { $0.valid == false }) { throw ExitCode(1) }

@@ -66,6 +66,9 @@ package struct Report: Codable, Sendable {
   /// - Parameter name: what the data is called in errors.
   package init(_ data: Data, name: String) throws {
     do { self = try JSONDecoder().decode(Self.self, from: data) } catch {
+      if (try? JSONDecoder().decode([Self].self, from: data)) != nil {
+        throw StepFailure("'\(name)' holds the reports of several variants; take one out, as with: jq '.[0]'")
+      }
       throw StepFailure("'\(name)' is no report of shoal-bench, as --json writes them: \(error)")
     }
   }

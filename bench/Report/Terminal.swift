@@ -37,10 +37,12 @@ enum Terminal {
 
   static func checkWritable(_ path: String) throws {
     guard path != "-" else { return }
+    let isNew = (try? FileManager.default.attributesOfItem(atPath: path)) == nil
     guard let file = unsafe fopen(path, "a") else {
       throw StepFailure("'\(path)' cannot be written: \(unsafe String(cString: strerror(errno))).")
     }
     unsafe fclose(file)
+    if isNew { unsafe unlink(path) }
   }
 
   static func write(_ data: Data, to path: String) throws {

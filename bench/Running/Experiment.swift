@@ -35,7 +35,7 @@ package struct Experiment: Sendable {
     try self.init(words: line.split(separator: " ").map { $0.filter { $0 != "'" } })
   }
 
-  /// The same experiment with classic SWIM.
+  /// This experiment with the settings of classic SWIM.
   var classic: Experiment {
     var scenario = scenario
     scenario.options = scenario.options.classic
@@ -104,7 +104,8 @@ package struct Experiment: Sendable {
     var next = 0
     var finished: [Int: Samples] = [:]
     var slowest: (time: Double, run: RecordedRun)?
-    var failure: (any Error)?
+    /// The failure of the run with the lowest seed.
+    var failure: (run: Int, error: StepFailure)?
 
     /// Keeps a run if it is the slowest so far. Of two equal runs it keeps the lower seed, whichever has finished first.
     mutating func offer(_ run: RecordedRun, curves: [Curve]) {
@@ -138,14 +139,15 @@ package struct Experiment: Sendable {
           case .success(let samples):
             board.finished[run] = samples
             if let recorded { board.offer(recorded, curves: samples.curves) }
-          case .failure(let error): board.failure = StepFailure("Seed \(seed): \(error)")
+          case .failure(let error):
+            if run < board.failure?.run ?? .max { board.failure = (run, StepFailure("Seed \(seed): \(error)")) }
           }
         }
         progress.finish(run: run)
       }
     }
     return try board.withLock { board in
-      if let failure = board.failure { throw failure }
+      if let failure = board.failure { throw failure.error }
       // Return the samples in the order of the seeds, whichever run finished first.
       return ((0..<runs).map { board.finished[$0] ?? Samples() }, board.slowest?.run)
     }

@@ -33,19 +33,22 @@ struct Study {
     try files.begin()
     let show = (files.paths + [output.json]).contains("-") ? Terminal.note : Terminal.say
     show("\(title): \(setting)\n")
-    let outcomes = try experiments.enumerated().map { place, experiment in
+    var (outcomes, failures) = ([Outcome](), [String]())
+    for (place, experiment) in experiments.enumerated() {
+      let label = isSweep ? "variant \(place + 1) of \(experiments.count): " : ""
       do {
-        return try experiment.play(
-          label: isSweep ? "variant \(place + 1) of \(experiments.count): " : "",
-          isRecording: !isSweep && files.html != nil)
-      } catch let failure as StepFailure where isSweep { throw StepFailure("\(experiment.name): \(failure)") }
+        outcomes.append(try experiment.play(label: label, isRecording: !isSweep && files.html != nil))
+      } catch let failure as StepFailure where isSweep {
+        failures.append("\(experiment.name) has no result. \(failure)")
+      }
     }
+    guard !outcomes.isEmpty else { throw StepFailure(failures.joined(separator: "\n")) }
     var chart = scenario.question.chart
     chart.lines = outcomes.map(\.line)
     let comparison = Comparison(outcomes.map { ($0.experiment.name, $0.report) })
     let rows = isSweep ? comparison.rows : outcomes[0].report.rows
     let finding = isSweep ? comparison.finding(about: scenario.question.metric) : scenario.finding(in: outcomes[0])
-    var remarks = outcomes.flatMap(\.report.remarks) + comparison.remarks
+    var remarks = failures + outcomes.flatMap(\.report.remarks) + comparison.remarks
     let table = Text.table(rows, leftAligned: isSweep ? [1, rows[0].count - 1] : [])
     show(([chart.text, table] + [(remarks + [finding]).joined(separator: "\n")]).joined(separator: "\n\n"))
 
@@ -63,13 +66,17 @@ struct Study {
           command: words.withoutFiles.shellCommand)
         page.figures = Page.Table("Figures", rows: rows)
         outcomes[0].slowest?.illustrate(&page, scenario.question, runs: scenario.runs)
+        if outcomes[0].curves[0].count > 1 {
+          page.runNote += " The tree follows the first of several events in the run."
+        }
         return page
       }, image: { chart.svg(subtitle: "\(title): \(setting)") },
       samples: {
         let head = "variant,seed,sample,known,members,\(chart.unit == "s" ? "seconds" : "bytes_per_second")\n"
         return head + outcomes.flatMap(\.sampleRows).joined()
       })
-    try output.conclude(outcomes.map(\.report), metrics: scenario.metrics)
+    try output.conclude(outcomes.map(\.report), asList: isSweep, metrics: scenario.metrics)
+    if !failures.isEmpty { throw ExitCode(1) }
   }
 
   /// Whether a picture is asked for that shows classic SWIM beside the only experiment.

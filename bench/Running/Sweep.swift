@@ -70,6 +70,13 @@ package struct Sweep {
         "\(option) \(word.dropFirst(joined?.0.count ?? 0)): a comma separates values to compare, as in 10,100,1000. "
           + "Write numbers as 1000 or 0.05, and repeat --set for each setting")
     }
+    let same =
+      option == "--set"
+      ? words.count { $0.contains(title) } : words.count { $0 == option || $0.hasPrefix("\(option)=") }
+    guard same == 1 || option == "--without" else {
+      throw ValidationError(
+        "\(option == "--set" ? String(title.dropLast()) : option) is given twice; put all values into one list")
+    }
     return List(place: place, prefix: word[..<start], title: title, values: values)
   }
 }

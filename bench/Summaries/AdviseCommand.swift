@@ -14,7 +14,7 @@ struct AdviseCommand: ParsableCommand {
       Example: shoal-bench advise --nodes 500 --latency 40ms --loss 0.02
       """)
 
-  @Option(parsing: .unconditional, help: "How many nodes.")
+  @Option(parsing: .unconditional, help: "How many nodes: one number, since advise compares settings only.")
   var nodes = 100
 
   @OptionGroup var network: NetworkOptions
@@ -71,7 +71,10 @@ struct AdviseCommand: ParsableCommand {
       (.local, longestFreeze), (.lan, longestFreeze / 2), (.lan, longestFreeze), (.lan, longestFreeze * 2),
       (.wan, max(presets[1].1, longestFreeze * 2)),
     ]
-    let all = (fitted + presets).map {
+    // The preset for one machine would take most answers of a slow network for lost.
+    let isNear =
+      (network.conditions.latency + network.conditions.jitter) * 4 < CoreConfiguration.local.detection.probeTimeout
+    let all = (fitted + presets).filter { $0.0 != .local || isNear }.map {
       Candidate(preset: $0, toleratedFreeze: min(.seconds(60), max(.milliseconds(100), $1)))
     }
     return Set(all).sorted { ($0.toleratedFreeze, $1.preset.rawValue) < ($1.toleratedFreeze, $0.preset.rawValue) }
@@ -93,7 +96,7 @@ struct AdviseCommand: ParsableCommand {
     let facts = network.facts + ["freezes of \(Quantity.text(longestFreeze))", "\(Text.count(runCount, "run")) each"]
     Terminal.say("Settings for \(Text.count(nodes, "simulated member")): \(facts.joined(separator: ", "))\n")
     var rows = [["setting", "detection", "worst", "false deaths", "idle traffic"]]
-    var results: [Result] = []
+    var (results, failures) = ([Result](), [StepFailure]())
     for (place, candidate) in candidates.enumerated() {
       do {
         let report = try experiment(candidate).run(label: "setting \(place + 1) of \(candidates.count): ")
@@ -103,9 +106,15 @@ struct AdviseCommand: ParsableCommand {
           candidate.name, Text.figure(detection.p50, unit: "s"), Text.figure(detection.max, unit: "s"),
           "\(result.falseDeaths)", Text.figure(result.traffic, unit: "B/s"),
         ])
-      } catch is StepFailure { rows.append([candidate.name, "no stable cluster"]) }
+      } catch let failure as StepFailure {
+        failures.append(failure)
+        rows.append([candidate.name, "no stable cluster"])
+      }
     }
     Terminal.say(Text.table(rows))
+    if results.isEmpty, let failure = failures.last {
+      throw StepFailure("No setting gives a stable cluster. \(failure)")
+    }
     Terminal.say(
       "\nDetection is the median time from a silent crash until all members know. False deaths are those of all runs.\n"
     )

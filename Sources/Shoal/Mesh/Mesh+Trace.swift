@@ -8,6 +8,8 @@ package struct TracedMember: Codable, Sendable, Hashable {
     /// The member answers, but the marker has not reached it.
     case notReached
     case noAnswer
+    /// The member has left gracefully before it answered.
+    case left
     /// The member runs a release before 0.4, which passes markers on but does not record them.
     case olderRelease
   }
@@ -67,6 +69,9 @@ extension Mesh {
         for await case (let done, let answer?) in group { traced[done] = answer }
       }
       open.removeAll { traced[$0].gap == nil }
+      let gone = Set(departed.filter { $0.status == .left }.map(\.id))
+      for place in open where gone.contains(traced[place].id) { traced[place].gap = .left }
+      open.removeAll { traced[$0].gap == .left }
     } while !open.isEmpty && ContinuousClock.now < end
     return Self.inCausalOrder(traced)
   }

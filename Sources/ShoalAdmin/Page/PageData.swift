@@ -149,15 +149,15 @@ extension MonitorPage {
       takeAgreement(answer.members);
     }
 
-    // How many members were asked for the hash of their view, how many have the most common one, and how many run a
-    // release that does not tell.
+    // How many members were living and asked for the hash of their view, how many have the most common one, how many
+    // gave no answer, and how many run a release that does not tell.
     let agreement = null;
 
     function takeAgreement(answers) {
       const views = [...groupBy(answers.filter(one => one.fingerprint), one => one.fingerprint).values()];
-      const living = livingOf(expected());
+      const living = livingOf(expected()), asked = Math.max(answers.length, Math.min(living, 100));
       agreement = views.length ? {
-        asked: Math.max(answers.length, Math.min(living, 100)), isSample: living > 100,
+        living, asked, silent: asked - answers.length,
         agreeing: Math.max(...views.map(view => view.length)), older: answers.filter(one => !one.fingerprint).length,
       } : null;
       if (agreement && agreement.agreeing + agreement.older < agreement.asked) checkAgreementSoon();

@@ -40,9 +40,11 @@ extension MonitorPage {
     }
 
     function drawAgreement() {
-      const { asked, agreeing, older, isSample } = agreement ?? {};
-      const text = `${agreeing} of ${asked - older} ${isSample ? 'asked ' : ''}members agree`;
-      setText($('agreement'), !agreement ? '' : older ? `${text}; ${older} of an older release cannot tell` : text);
+      const { living, asked, agreeing, silent, older } = agreement ?? {};
+      const parts = [`${agreeing} of ${asked - older} ${asked < living ? 'asked ' : ''}members agree`,
+        silent && `${silent} did not answer`, older && `${older} of an older release cannot tell`];
+      // The answers are outdated once a member has come or gone.
+      setText($('agreement'), living === livingOf(expected()) ? parts.filter(Boolean).join('; ') : '');
     }
 
     function makeZone([name, members]) {

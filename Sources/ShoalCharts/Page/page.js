@@ -21,13 +21,13 @@ function addLegend(parent, name, colour) {
   item.append(name);
 }
 
-// Writes a value in the largest unit that fits, with four digits at most.
-function scaled(value, units) {
+// Writes a value in the largest unit that fits, with `digits` digits at most.
+function scaled(value, units, digits = 4) {
   const [size, name] = units.find(([size]) => value >= size) ?? units[value ? units.length - 1 : 0];
-  return `${Number((value / size).toPrecision(4))} ${name}`;
+  return `${Number((value / size).toPrecision(digits))} ${name}`;
 }
 
-const timeText = seconds => scaled(seconds, [[1, 's'], [1e-3, 'ms'], [1e-6, 'µs']]);
+const timeText = (seconds, digits) => scaled(seconds, [[1, 's'], [1e-3, 'ms'], [1e-6, 'µs']], digits);
 const rateText = bytes => bytes ? scaled(bytes, [[1e6, 'MB/s'], [1e3, 'kB/s'], [1, 'B/s']]) : '0';
 const greatest = values => values.reduce((most, value) => Math.max(most, value), 0);
 
@@ -45,7 +45,7 @@ function drawTimeAxis(svg, from, to, bottom) {
   const axis = add(svg, 'g', { class: 'axis' });
   for (const tick of ticks(from, to)) {
     add(axis, 'path', { d: `M${x(tick)} 0V${bottom + 5}` });
-    add(axis, 'text', { x: x(tick), y: bottom + 20, 'text-anchor': 'middle' }, timeText(tick));
+    add(axis, 'text', { x: x(tick), y: bottom + 20, 'text-anchor': 'middle' }, timeText(tick, 9));
   }
   svg.setAttribute('viewBox', `0 0 ${width} ${bottom + 28}`);
   return x;
@@ -90,9 +90,9 @@ function drawTree({ caption, members, packets }) {
     add(line, 'title', {}, text + (isRetransmission ? ' retransmission' : ''));
   }
   const dots = add(svg, 'g');
-  members.forEach(({ name, time, teller, way, isRetransmission }, index) => {
-    const kind = isRetransmission ? 'again' : 'told', isOrigin = teller === undefined;
-    if (!isOrigin) {
+  members.forEach(({ name, time, teller, way, isOrigin, isRetransmission }, index) => {
+    const kind = isRetransmission ? 'again' : 'told';
+    if (teller !== undefined) {
       const start = x(members[teller].time), middle = (start + x(time)) / 2;
       const d = `M${start} ${y(teller)}C${middle} ${y(teller)} ${middle} ${y(index)} ${x(time)} ${y(index)}`;
       add(layers[kind], 'path', { class: 'edge', d });

@@ -12,6 +12,9 @@ struct LossLedger {
     let time: Duration
     /// The replicas that had every acknowledged write between them. All of them must be gone.
     let replicas: [(id: NodeID, name: String)]
+    /// The holders of later maps that were offered, but that no member has used. A new coordinator must assume that
+    /// such a map was in force, so its holders count as the replicas in sync as well.
+    let offered: [[NodeID]]
     /// Whether the partition had one copy, which was at any one of `replicas`.
     let isSingle: Bool
     /// How long the partition has waited for them.
@@ -25,6 +28,8 @@ struct LossLedger {
     var replicas: [(id: NodeID, name: String)] = []
     /// When a later map ended that; nil while none has.
     var stoppedAt: Duration?
+    /// Other sets of two or more holders in maps that were offered since.
+    var offered: [[NodeID]] = []
     var latest = PlacementMap.Partition()
     var owners = 0
     var isSingle = false
@@ -36,10 +41,14 @@ struct LossLedger {
   /// Number of owners after which replicas may have no common history left; see `Lineage`.
   private static let ownerLimit = 16
 
-  /// Takes a map that may never come into force. If it has single copies, the next coordinator must assume that their
-  /// holders have acknowledged writes alone.
+  /// Takes a map that may never come into force. The next coordinator must assume that its holders have acknowledged
+  /// writes without other members.
   mutating func offer(_ map: PlacementMap) {
-    guard map.copies == 1, records.count == map.partitions.count else { return }
+    guard records.count == map.partitions.count else { return }
+    for (number, partition) in map.partitions.enumerated() where partition.holders.count > 1 {
+      records[number].offered.append(partition.holders)
+    }
+    guard map.copies == 1 else { return }
     for (number, partition) in map.partitions.enumerated() where !partition.holders.isEmpty && !records[number].isSingle
     {
       records[number].replicas = partition.holders.map { ($0, map.names[$0] ?? "") }
@@ -59,6 +68,8 @@ struct LossLedger {
         records[number].replicas = (partition.holders + targets).map { ($0, map.names[$0] ?? "") }
         records[number].isSingle = map.copies == 1
         records[number].stoppedAt = nil
+        // Maps that were offered after this one may still count.
+        records[number].offered = record.offered.reversed().prefix { $0 != partition.holders }.reversed()
       } else if record.stoppedAt == nil {
         records[number].stoppedAt = now
       }
@@ -68,7 +79,7 @@ struct LossLedger {
       let replicas = record.replicas.filter { !remaining.contains($0.name) }
       losses.append(
         Loss(
-          partition: number, time: now, replicas: replicas, isSingle: record.isSingle,
+          partition: number, time: now, replicas: replicas, offered: record.offered, isSingle: record.isSingle,
           waited: now - (record.stoppedAt ?? now),
           hadWrites: hasWrites(number)))
       return true
@@ -91,10 +102,12 @@ extension World {
     // Clocks run fast by up to a twentieth, and a map takes time to come into force.
     let wait = configuration.isOnDisk ? configuration.lostPartitionWait : max(configuration.returnTime, .seconds(12))
     if let wait, loss.waited >= wait * 3 / 4 { return true }
-    let lost = processes.count { node in
+    func isLost(_ node: VirtualNode) -> Bool {
       evicted.contains(node.name)
         || (configuration.isOnDisk ? wiped.contains(node.name) : node.state == .crashed || node.state == .stopped)
     }
+    let lost = processes.count(where: isLost)
     return lost == processes.count || loss.isSingle && lost > 0
+      || loss.offered.contains { $0.allSatisfy { nodeByID[$0].map { isLost(nodes[Int($0)]) } ?? false } }
   }
 }

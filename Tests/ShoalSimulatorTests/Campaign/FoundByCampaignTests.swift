@@ -94,11 +94,12 @@ import Testing
   /// - 840440 and 841219: an owner took over an empty list.
   /// - 5600407: a copy that was only half renewed set the owner's own entries aside.
   /// - 5600698: a partition's first owner set a write aside that was only under way.
+  /// - 6100173: the checker overlooked that a proposed map had taken a replica out of sync.
   @Test(
     "long stories with stores on disk",
     arguments: [
       800_533, 800_625, 801_092, 801_840, 802_259, 810_679, 811_006, 820_817, 830_043, 840_440, 841_219, 851_042,
-      5_600_407, 5_600_698,
+      5_600_407, 5_600_698, 6_100_173,
     ])
   func longStories(seed: UInt64) {
     let outcome = Scenario(seed: seed, ticks: 1_500, storesOnDisk: true).run()
