@@ -19,7 +19,7 @@ package struct CoordinationOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Number of votes, given to the first members that join. A coordinator needs a majority of them. Until there is one, start no more agents than this.",
+      "Number of votes, given to the first members that join. A coordinator needs a majority of them. Until all of them know of one, start no more agents than this.",
       valueName: "1...\(Quorum.seatLimit)"))
   package var expectedSize: Int?
 

@@ -14,7 +14,7 @@ public enum Quorum: Sendable, Hashable {
   /// other.
   case voters(Set<String>)
   /// Number of voters, 1 to 31. The first members to join become the voters, once there are enough. Start no more
-  /// members than that before the cluster has its first coordinator.
+  /// members than that until all of them know of the first coordinator.
   case expectedSize(Int)
 
   /// The most votes that a quorum may have: 31.

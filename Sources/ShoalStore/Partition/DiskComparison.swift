@@ -10,6 +10,9 @@ import ShoalCore
 struct DiskComparison {
   /// Longest wait for reports of members whose copies the owner can do without. They may still be starting.
   private static let patience = Duration.seconds(5)
+  /// Longest wait for the report of a former replica whose member is living. Its connection may be slow, but it may
+  /// also have restarted without stores.
+  private static let patienceWithReplicas = Duration.seconds(30)
   /// Timeout of a request for another member's entries.
   static let fetchTime = Duration.seconds(5)
 
@@ -56,12 +59,17 @@ struct DiskComparison {
   ///
   /// - Parameters:
   ///   - holders: members that must have reported in any case, since the owner cannot serve without them.
+  ///   - returned: living members that had a replica before the owner started. They are the likeliest to have later entries.
   ///   - others: members that may come back, or get the partition.
   ///   - witnesses: members that have no copy according to the partition map, but may have one on disk.
   ///   - isFull: whether all members that vote for coordinators are living.
-  func isComplete(holders: [NodeID], others: [NodeID], witnesses: [NodeID], isFull: Bool, at now: Duration) -> Bool {
+  func isComplete(
+    holders: [NodeID], returned: [NodeID], others: [NodeID], witnesses: [NodeID], isFull: Bool, at now: Duration
+  ) -> Bool {
     func haveTold(_ members: [NodeID]) -> Bool { members.allSatisfy { states[$0] != nil } }
-    guard haveTold(holders) else { return false }
+    guard haveTold(holders), !isOfDisks || haveTold(returned) || now >= begun + Self.patienceWithReplicas else {
+      return false
+    }
     return !isOfDisks || now >= begun + Self.patience
       || isFull && haveTold(others)
         && witnesses.allSatisfy { id in

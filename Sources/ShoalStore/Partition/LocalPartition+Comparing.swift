@@ -31,7 +31,7 @@ extension LocalPartition {
     let away = place.away.filter { $0 != context.nodeID }
     guard hasHeardEnough(in: context),
       comparison.isComplete(
-        holders: followers.filter(\.isHolder).map(\.id),
+        holders: followers.filter(\.isHolder).map(\.id), returned: away.filter { context.node.peers.contains($0) },
         others: followers.filter { !$0.isHolder }.map(\.id) + away, witnesses: witnesses,
         isFull: context.node.seats.map { $0.living.count >= $0.holderCount } ?? true, at: context.now)
     else { return }

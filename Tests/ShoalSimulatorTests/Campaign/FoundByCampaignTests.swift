@@ -95,11 +95,13 @@ import Testing
   /// - 5600407: a copy that was only half renewed set the owner's own entries aside.
   /// - 5600698: a partition's first owner set a write aside that was only under way.
   /// - 6100173: the checker overlooked that a proposed map had taken a replica out of sync.
+  /// - 6101517: the scenario started joiners before all first members knew the voters, which `expectedSize` forbids.
+  /// - 6102649: an owner with an older disk did not wait for a running replica on a slow connection.
   @Test(
     "long stories with stores on disk",
     arguments: [
       800_533, 800_625, 801_092, 801_840, 802_259, 810_679, 811_006, 820_817, 830_043, 840_440, 841_219, 851_042,
-      5_600_407, 5_600_698, 6_100_173,
+      5_600_407, 5_600_698, 6_100_173, 6_101_517, 6_102_649,
     ])
   func longStories(seed: UInt64) {
     let outcome = Scenario(seed: seed, ticks: 1_500, storesOnDisk: true).run()
