@@ -137,6 +137,8 @@ import Testing
       let output = try await bench("advise --nodes 12 --runs 3 --latency 40ms --loss 0.02 --freeze 5s").text
       #expect(output.contains(/tolerated freeze 2 s .* s +[1-9]\d* +\d+ B\/s/))
       #expect(output.contains("configuration.detection.toleratedFreeze = .seconds(5)"))
+      let thrifty = try await bench("advise --nodes 12 --runs 3 --traffic 100").text
+      #expect(thrifty.contains("Recommended: preset wan"))
       let lines = try #require(output.firstMatch(of: /In agent.yaml:\n((?:  .*\n)+)/)).1.replacing("  ", with: "")
       let file = "\(folder)/agent.yaml"
       try String(lines + "insecure: true\n").write(toFile: file, atomically: true, encoding: .utf8)

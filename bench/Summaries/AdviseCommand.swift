@@ -9,8 +9,8 @@ struct AdviseCommand: ParsableCommand {
     abstract: "Try a few settings on your network, and recommend one.",
     discussion: """
       Under each setting the cluster idles, up to ten machines freeze one after the other, and then one crashes. A setting is safe if it
-      tolerates the freeze and no healthy member is declared dead. Of the safe settings whose detection is within a quarter of the fastest,
-      the one with the least traffic is recommended. Exits 1 when none is safe.
+      tolerates the freeze and no healthy member is declared dead. The fastest safe setting within --traffic is recommended, or else the safe
+      one with the least traffic. Exits 1 when none is safe.
       Example: shoal-bench advise --nodes 500 --latency 40ms --loss 0.02
       """)
 
@@ -25,6 +25,9 @@ struct AdviseCommand: ParsableCommand {
       "The longest time for which a healthy machine or its link stands still, as in a live migration: 100ms to 1min. Default: 2s.",
       valueName: "time"), transform: Quantity.duration)
   var freeze: Duration?
+
+  @Option(parsing: .unconditional, help: "How many bytes a second an idle member may send.")
+  var traffic = 500
 
   @Option(help: "Draws everything. Runs use this seed and the ones after it.")
   var seed: UInt64 = 1
@@ -82,6 +85,7 @@ struct AdviseCommand: ParsableCommand {
 
   func validate() throws {
     try check("--freeze", longestFreeze / .seconds(1), in: 0.1...60, " seconds")
+    try check("--traffic", traffic, in: 1...1_000_000)
     do { _ = try experiment(candidates[0]) } catch { throw ValidationError(Trial.message(for: error)) }
   }
 
@@ -137,11 +141,8 @@ struct AdviseCommand: ParsableCommand {
       result.candidate.toleratedFreeze >= longestFreeze && result.falseDeaths == 0
         && result.report.figures(.deadEverywhere).max != nil
     }
-    guard let fastest = safe.map(\.detection).min() else { return nil }
-    let fast = safe.filter { $0.detection <= 1.25 * fastest }
-    // Settings of one preset differ in their traffic only by chance, so the fastest of them is taken.
-    let preset = fast.min { $0.traffic < $1.traffic }?.candidate.preset
-    return fast.filter { $0.candidate.preset == preset }.min { $0.detection < $1.detection }
+    return safe.filter { $0.traffic <= Double(traffic) }.min { $0.detection < $1.detection }
+      ?? safe.min { $0.traffic < $1.traffic }
   }
 }
 
