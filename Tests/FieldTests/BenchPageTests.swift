@@ -17,6 +17,18 @@ extension FieldTests {
       """
     }
 
+    @Test("on a terminal, a long run shows its progress and the time left")
+    func progress() async throws {
+      try await FieldNetwork.run { network in
+        try network.addMachine("n1")
+        let bench = "\(BuiltPrograms.path(of: "shoal-bench")) steady --nodes 1000 --runs 1 --duration 2000"
+        try network.start(["script", "--quiet", "--flush", "--command", bench, "/dev/null"], on: "n1", as: "bench")
+        try await network.until("the time left is shown") {
+          network.log(of: "bench").contains(/0 of 1 run done, \d+ %, about \d+ (s|min) left/)
+        }
+      }
+    }
+
     @Test("the pages open without an error, and the slider shows members join, an update spread, and a partition heal")
     func pages() async throws {
       try await FieldNetwork.run { network in

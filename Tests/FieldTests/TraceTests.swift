@@ -30,6 +30,12 @@ extension FieldTests {
           #expect(try (0..<30).contains(#require(member.seconds)) && member.from != nil && member.gap == nil)
         }
 
+        let token = "$(cat \(network.folder)/n1/.local/state/shoal/admin-7947.token)"
+        let curl = "curl --silent -X POST -H \"Authorization: Bearer \(token)\" http://127.0.0.1:7947/v1/trace"
+        let shape = #".origin == "n1" and .others == 3 and (.members | length) == 2 and .members[0].uncertainty > 0"#
+        #expect(network.succeeds("\(curl)'?sample=2&timeout=30' | jq -e '\(shape)'", on: "n1"))
+        #expect(network.succeeds("\(curl)'?sample=0' | grep -q 'must be 1 to 5000'", on: "n1"))
+
         let page = "\(network.folder)/trace.html"
         let answer = try network.shoal("n1", "trace", "--html", page)
         #expect(answer.text.contains(/100 % ┤.*█/) && answer.text.contains("3 of 3 members had the marker after"))

@@ -40,7 +40,8 @@ struct MarkerSighting: Codable {
 extension Mesh {
   /// Number of members that are asked at once. More questions would delay each other, and widen the uncertainty.
   private static let traceWidth = 16
-  /// Wait before each round of questions, so that the questions do not slow the marker down.
+  /// Wait before each round of questions, so that the questions do not slow the marker down. No result depends on
+  /// it: members that lack the marker are asked again.
   private static let tracePause = Duration.milliseconds(250)
   /// How long a round of questions may go on after the timeout. Members that it has not asked by then have no answer.
   package static let traceGrace = Duration.seconds(10)

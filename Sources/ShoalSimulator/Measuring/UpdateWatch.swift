@@ -19,12 +19,6 @@ package struct UpdateWatch {
     self.since = since
   }
 
-  /// Time until `percent` of `count` processes knew the update; nil while fewer do.
-  package func known(percent: Int, of count: Int) -> Duration? {
-    let rank = (percent * count + 99) / 100
-    return rank >= 1 && rank <= learnedAfter.count ? learnedAfter[rank - 1] : nil
-  }
-
   mutating func learned(by process: Int32, at now: Duration) {
     if observers.insert(process).inserted { learnedAfter.append(now - since) }
   }
