@@ -228,6 +228,7 @@ function drawMatrix({ labels, groupSize, frames, first }) {
   states.forEach(([name, colour], state) => shown.has(state) && addLegend($('#matrix .legend'), name, colour));
   const unit = groupSize > 1 ? `a group of up to ${groupSize} members` : 'a member';
   $('#matrix .caption').textContent = `Each row is ${unit}, and shows what it believes of the others. `
+    + (groupSize > 1 ? 'A cell takes a colour as soon as one belief in it has that state, and deepens with more. ' : '')
     + 'The slider moves in smaller steps of time where more happens.';
   [slider.max, slider.value] = [frames.length - 1, first];
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', show);
