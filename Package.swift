@@ -30,6 +30,12 @@ let disk = TargetDependencyCondition.when(traits: ["Disk"])
 let configuration = TargetDependencyCondition.when(traits: ["Configuration"])
 let protobuf = TargetDependencyCondition.when(traits: ["GRPC"])
 
+/// The files of the agent's live page.
+let pageFiles = [
+  "page.html", "page.css", "tools.js", "words.js", "data.js", "stories.js", "verdict.js", "attention.js", "facts.js",
+  "members.js", "table.js", "keys.js", "details.js", "actions.js", "day.js", "link.js",
+]
+
 let package = Package(
   name: "shoal",
   platforms: [.macOS(.v15)],
@@ -37,6 +43,7 @@ let package = Package(
     .library(name: "Shoal", targets: ["Shoal"]),
     .library(name: "ShoalRecipes", targets: ["ShoalRecipes"]),
     .library(name: "ShoalActors", targets: ["ShoalActors"]),
+    .library(name: "ShoalTesting", targets: ["ShoalTesting"]),
     .library(name: "ShoalCompression", targets: ["ShoalCompression"]),
     .library(name: "ShoalDisk", targets: ["ShoalDisk"]),
     .library(name: "ShoalConfiguration", targets: ["ShoalConfiguration"]),
@@ -126,9 +133,20 @@ let package = Package(
       name: "ShoalActors",
       dependencies: [
         "Shoal",
-        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
         .product(name: "Tracing", package: "swift-distributed-tracing"),
         .product(name: "CoreMetrics", package: "swift-metrics"),
+      ],
+      swiftSettings: settings
+    ),
+    .target(
+      name: "ShoalTesting",
+      dependencies: [
+        "Shoal", "ShoalCore", "ShoalSecurity", "ShoalStore",
+        .product(name: "DequeModule", package: "swift-collections"),
+        .product(name: "HeapModule", package: "swift-collections"),
+        .product(name: "NIOCore", package: "swift-nio"),
+        .product(name: "NIOPosix", package: "swift-nio"),
+        .product(name: "Logging", package: "swift-log"),
       ],
       swiftSettings: settings
     ),
@@ -167,6 +185,7 @@ let package = Package(
         .product(name: "Logging", package: "swift-log"),
         .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
       ],
+      resources: pageFiles.map { .embedInCode("Page/\($0)") },
       swiftSettings: settings
     ),
     .target(
@@ -208,7 +227,7 @@ let package = Package(
       name: "ShoalBench",
       dependencies: [
         "Shoal", "ShoalActors", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity", "ShoalSimulator",
-        "ShoalStore", "AllocationCounter", "EngineWorkload", "Programs",
+        "ShoalStore", "AllocationCounter", "EngineWorkload", "PlayedFaults", "Programs",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),
@@ -270,6 +289,10 @@ let package = Package(
       path: "Examples/Mail", swiftSettings: exampleSettings
     ),
     .target(name: "AllocationCounter", path: "Tests/AllocationCounter"),
+    .target(
+      name: "PlayedFaults",
+      dependencies: ["Shoal", "ShoalCore", .product(name: "NIOCore", package: "swift-nio")],
+      path: "Tests/PlayedFaults", swiftSettings: settings),
     .target(name: "Programs", path: "Tests/Programs", swiftSettings: settings),
     .target(
       name: "EngineWorkload", dependencies: ["ShoalCore"], path: "Tests/EngineWorkload", swiftSettings: settings
@@ -302,7 +325,7 @@ let package = Package(
     .testTarget(
       name: "ShoalBenchTests",
       dependencies: [
-        "ShoalBench", "Shoal", "ShoalCore", "ShoalSecurity", "ShoalSimulator", "Programs",
+        "ShoalBench", "Shoal", "ShoalCore", "ShoalSecurity", "ShoalSimulator", "PlayedFaults", "Programs",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),
@@ -313,7 +336,7 @@ let package = Package(
     .testTarget(
       name: "ShoalTests",
       dependencies: [
-        "Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity",
+        "Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting", "PlayedFaults",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOEmbedded", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
@@ -325,9 +348,18 @@ let package = Package(
       swiftSettings: testSettings
     ),
     .testTarget(
+      name: "ShoalTestingTests",
+      dependencies: [
+        "ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes",
+        .product(name: "Logging", package: "swift-log"),
+        .product(name: "NIOCore", package: "swift-nio"),
+      ],
+      swiftSettings: testSettings
+    ),
+    .testTarget(
       name: "ShoalActorsTests",
       dependencies: [
-        "ShoalActors", "Shoal",
+        "ShoalActors", "Shoal", "ShoalTesting",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),
@@ -351,7 +383,8 @@ let package = Package(
     .testTarget(
       name: "ShoalAdminTests",
       dependencies: [
-        "ShoalActors", "ShoalAdmin", "Shoal", "ShoalConfiguration", "ShoalCore", "ShoalDisk", "Programs",
+        "ShoalActors", "ShoalAdmin", "Shoal", "ShoalConfiguration", "ShoalCore", "ShoalDisk", "PlayedFaults",
+        "Programs",
         .product(name: "Configuration", package: "swift-configuration", condition: configuration),
         .product(name: "Logging", package: "swift-log"),
         .product(name: "CoreMetrics", package: "swift-metrics"),

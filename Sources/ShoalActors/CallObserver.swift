@@ -1,5 +1,6 @@
 import CoreMetrics
 import Distributed
+import Shoal
 import Synchronization
 import Tracing
 
@@ -17,6 +18,7 @@ final class CallObserver: Sendable {
 
   private let tracer: (any Tracer)?
   private let metrics: (any MetricsFactory)?
+  private let runtime: any Runtime
   private let timers = Mutex<[Kind: Timer]>([:])
   /// Names of methods by their identifiers. A cache, because deriving a name is slow.
   private let names = Mutex<[String: String]>([:])
@@ -25,7 +27,8 @@ final class CallObserver: Sendable {
   ///   - tracer: gets a span for each call; nil for the tracer of the process.
   ///   - metrics: gets the duration of each call; nil for the metrics backend of the process.
   /// - Returns: nil when there is neither a tracer nor a metrics backend, so that no call need be observed.
-  init?(_ tracer: (any Tracer)?, _ metrics: (any MetricsFactory)?) {
+  init?(_ tracer: (any Tracer)?, _ metrics: (any MetricsFactory)?, runtime: any Runtime) {
+    self.runtime = runtime
     let isTraced = tracer != nil || !(InstrumentationSystem.instrument is NoOpInstrument)
     let factory = metrics ?? MetricsSystem.factory
     self.tracer = isTraced ? tracer ?? InstrumentationSystem.tracer : nil
@@ -38,7 +41,7 @@ final class CallObserver: Sendable {
 
   /// Makes a call, and reports how it went.
   func observe(_ type: String, _ identifier: String, _ call: () async -> CallOutcome) async -> CallOutcome {
-    let begin = CallClock.exactTime
+    let begin = runtime.stopwatch(isExact: true)
     let outcome: CallOutcome
     if let tracer {
       let span = tracer.startAnySpan("\(type).\(name(of: identifier))", ofKind: .client)
@@ -57,11 +60,11 @@ final class CallObserver: Sendable {
 
   /// Reports the duration of a call that has ended.
   ///
-  /// - Parameter begin: when the call began, by `CallClock.exactTime`.
+  /// - Parameter begin: when the call began, by the runtime's exact stopwatch.
   func note(_ outcome: CallOutcome, of type: String, _ identifier: String, since begin: Duration) {
     guard let metrics else { return }
     let kind = Kind(type: type, method: name(of: identifier), outcome: outcome.name)
-    timer(kind, metrics).recordNanoseconds(Int64((CallClock.exactTime - begin) / .nanoseconds(1)))
+    timer(kind, metrics).recordNanoseconds(Int64((runtime.stopwatch(isExact: true) - begin) / .nanoseconds(1)))
   }
 
   private func timer(_ kind: Kind, _ metrics: any MetricsFactory) -> Timer {

@@ -6,18 +6,18 @@ final class MemoryStore: Sendable {
   private struct State {
     var entries: [String: StoredValue<[UInt8]>] = [:]
     var lastVersion: UInt64 = 0
-    var reminders: [ActorIdentity: Task<Void, any Error>] = [:]
+    var reminders: [ActorIdentity: Task<Void, Never>] = [:]
   }
 
+  let clock = SystemRuntime().clock
   private let state = Mutex(State())
 
   /// Calls `body` after `span`, in place of an earlier reminder of the actor. If `span` is nil, this only removes the
   /// earlier reminder.
   func remind(_ identity: ActorIdentity, after span: Duration?, _ body: @escaping @Sendable () async -> Void) {
     let reminder = span.map { span in
-      Task.detached {
-        try await Task.sleep(for: span)
-        await body()
+      clock.runtime.detachedTask { [clock] in
+        if (try? await clock.sleep(for: span)) != nil { await body() }
       }
     }
     state.withLock { state in

@@ -29,7 +29,7 @@ extension MeshActorSystem {
     _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation
   ) async -> CallOutcome {
     let limits = CallLimits.current
-    var attempts = Attempts(timeout: limits?.timeout ?? Self.defaultTimeout)
+    var attempts = Attempts(timeout: limits?.timeout ?? Self.defaultTimeout, clock: clock)
     var mayHaveRun = false
     while true {
       let outcome = await attempt(identity, method, invocation, until: attempts.end)
@@ -48,7 +48,7 @@ extension MeshActorSystem {
   }
 
   private func attempt(
-    _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation, until end: ContinuousClock.Instant
+    _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation, until end: MeshClock.Instant
   ) async -> CallOutcome {
     let process: NodeID
     if let node = identity.node {
@@ -70,13 +70,13 @@ extension MeshActorSystem {
 
   /// Runs a call to an actor of this process in a task of its own, so that the caller can stop waiting at the timeout.
   private func waiting(
-    until end: ContinuousClock.Instant, for identity: ActorIdentity,
+    until end: MeshClock.Instant, for identity: ActorIdentity,
     _ body: @escaping @Sendable () async -> CallOutcome
   ) async -> CallOutcome {
     let (outcomes, source) = AsyncStream.makeStream(of: CallOutcome.self)
-    let work = Task { source.yield(await body()) }
-    let timer = Task {
-      try await Task.sleep(until: end, clock: .continuous)
+    let work = clock.runtime.task { _ = source.yield(await body()) }
+    let timer = clock.runtime.task { [clock] in
+      guard (try? await clock.sleep(until: end)) != nil else { return }
       source.yield(.failed(ActorCallError(.timedOut, "\(identity) has not answered in time", mayHaveRun: true)))
     }
     defer {
@@ -94,7 +94,7 @@ extension MeshActorSystem {
 
   private func send(
     _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation, to process: NodeID,
-    until end: ContinuousClock.Instant
+    until end: MeshClock.Instant
   ) async -> CallOutcome {
     let call: [UInt8]
     do { call = try WireCall.bytes(invocation, of: method, on: identity, by: coder) } catch {
@@ -106,7 +106,7 @@ extension MeshActorSystem {
       return .failed(ActorCallError(.ended, "\(identity) is in another process, but this system has no network"))
     }
     do throws(MessageError) {
-      let answer = try await node.request(call, to: process, timeout: end - .now, options: options)
+      let answer = try await node.request(call, to: process, timeout: end - clock.now, options: options)
       return CallOutcome(answer, by: coder)
     } catch { return .failed(ActorCallError(error, of: identity)) }
   }

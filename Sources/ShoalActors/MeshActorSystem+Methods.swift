@@ -1,4 +1,5 @@
 import Distributed
+import Shoal
 import Synchronization
 
 /// Runs distributed methods on actors of this process.
@@ -49,7 +50,7 @@ extension MeshActorSystem {
     guard owns(identity.key), !Task.isCancelled, let known = KnownMethod.find(method, of: Swift.type(of: actor)),
       known.returns(type)
     else { return false }
-    let begin = observer == nil ? CallClock.roughTime : CallClock.exactTime
+    let begin = clock.runtime.stopwatch(isExact: observer != nil)
     let context = instance.newContext
     let outcome: CallOutcome
     do {

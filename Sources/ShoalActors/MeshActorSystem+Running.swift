@@ -17,7 +17,7 @@ extension MeshActorSystem {
   /// Runs a method of an actor of this process, and starts the actor if necessary.
   func run(_ method: String, _ arguments: ActorArguments, on identity: ActorIdentity) async -> CallOutcome {
     await visit(identity) { actor in
-      let begin = CallClock.roughTime
+      let begin = clock.runtime.stopwatch(isExact: false)
       defer { slowCalls.note(identity.type, method, since: begin) }
       return await execute(method, arguments, on: actor)
     }
@@ -53,7 +53,7 @@ extension MeshActorSystem {
     case .starting(let start):
       do { actor = try await start.value } catch {
         guard let error = error as? StoreError, error.mayPass else {
-          running.note(.failed(error, .now), of: instance)
+          running.note(.failed(error, clock.now), of: instance)
           return .failed(.cannotStart(identity, error))
         }
         running.stop(instance)

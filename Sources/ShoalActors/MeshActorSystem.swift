@@ -50,8 +50,9 @@ public final class MeshActorSystem: DistributedActorSystem {
   let reach: Reach
   /// The owners of keys, as this member knows them; nil in a client or a unit test.
   let placement: Placement?
+  let clock: MeshClock
   let running = RunningActors()
-  let slowCalls = SlowCalls()
+  let slowCalls: SlowCalls
   let anchored = AnchoredActors()
   let receptionist: Receptionist
   /// Why keyed actors cannot be called from this process at present, for instance because too few voters of the quorum
@@ -60,7 +61,7 @@ public final class MeshActorSystem: DistributedActorSystem {
   let observer: CallObserver?
   private let makers = Mutex<[String: Maker]>([:])
   /// For each partition of keys that this member owns, the time at which it became the owner.
-  private let arrivals = Mutex<[Int: ContinuousClock.Instant]>([:])
+  private let arrivals = Mutex<[Int: MeshClock.Instant]>([:])
 
   typealias Maker = @Sendable (String, MeshActorSystem) throws -> any DistributedActor
 
@@ -76,7 +77,14 @@ public final class MeshActorSystem: DistributedActorSystem {
     self.id = id
     self.reach = reach
     placement = if case .member(let mesh) = reach { mesh.placement } else { nil }
-    observer = CallObserver(tracer, metrics)
+    clock =
+      switch reach {
+      case .member(let mesh): mesh.clock
+      case .client(let client): client.clock
+      case .nothing(let memory): memory.clock
+      }
+    slowCalls = SlowCalls(clock.runtime)
+    observer = CallObserver(tracer, metrics, runtime: clock.runtime)
     receptionist = Receptionist(of: id)
   }
 
@@ -101,8 +109,8 @@ public final class MeshActorSystem: DistributedActorSystem {
     mesh.shareActors { [weak self] in self?.facts ?? [] }
     // Detached tasks go on when the service that creates this actor system shuts down gracefully. They end with the
     // member.
-    Task.detached { [self] in await followMembers(of: mesh) }
-    Task.detached { [self] in await stopActors(of: mesh, after: idleTime) }
+    clock.runtime.detachedTask { [self] in await followMembers(of: mesh) }
+    clock.runtime.detachedTask { [self] in await stopActors(of: mesh, after: idleTime) }
   }
 
   /// Creates an actor system that calls the actors of a cluster without being a member.
@@ -118,15 +126,16 @@ public final class MeshActorSystem: DistributedActorSystem {
   /// #expect(try await actors.actor(Cart.self, "user:7").add(item) == 1)
   /// ```
   public static func local() -> MeshActorSystem {
-    MeshActorSystem(id: NodeID(high: 1, low: .random(in: 0...UInt64.max)), reach: .nothing(MemoryStore()))
+    let memory = MemoryStore()
+    return MeshActorSystem(id: NodeID(high: 1, low: memory.clock.runtime.randomNumber()), reach: .nothing(memory))
   }
 
   /// Interval at which this member checks whether others have declared it dead, since no event reports that.
   private static let outageInterval = Duration.milliseconds(500)
 
   private func followMembers(of mesh: Mesh) async {
-    let watch = Task {
-      while (try? await Task.sleep(for: Self.outageInterval)) != nil { noteOutage(mesh.outage) }
+    let watch = clock.runtime.task { [self] in
+      while (try? await clock.sleep(for: Self.outageInterval)) != nil { noteOutage(mesh.outage) }
     }
     for await _ in mesh.events {
       receptionist.note(living: Set(mesh.members.map(\.id)), departed: Set(mesh.departed.map(\.id)))
@@ -150,13 +159,13 @@ public final class MeshActorSystem: DistributedActorSystem {
 
   /// Stops keyed actors that are idle or whose keys other members own.
   private func stopActors(of mesh: Mesh, after idleTime: Duration) async {
-    let search = Task {
-      while (try? await Task.sleep(for: idleTime)) != nil { running.stopIdle() }
+    let search = clock.runtime.task { [self] in
+      while (try? await clock.sleep(for: idleTime)) != nil { running.stopIdle() }
     }
     for await map in mesh.placement.maps {
       arrivals.withLock { arrivals in
         for (number, partition) in map.partitions.enumerated() {
-          arrivals[number] = partition.owner == id ? arrivals[number] ?? .now : nil
+          arrivals[number] = partition.owner == id ? arrivals[number] ?? clock.now : nil
         }
       }
       running.stopAll { map.partitions[map.partition(of: $0.key)].owner != id }
@@ -172,8 +181,8 @@ public final class MeshActorSystem: DistributedActorSystem {
   func waitForHandOver(of key: String) async {
     guard case .member(let mesh) = reach else { return }
     let arrival = arrivals.withLock { $0[mesh.placement.partition(of: key)] }
-    let rest = Self.handOverTime - (arrival.map { .now - $0 } ?? .zero)
-    if rest > .zero { try? await Task.sleep(for: rest) }
+    let rest = Self.handOverTime - (arrival.map { clock.now - $0 } ?? .zero)
+    if rest > .zero { try? await clock.sleep(for: rest) }
   }
 
   /// Throws an error when another member owns an actor's key. Call this method after the actor has loaded its state: a

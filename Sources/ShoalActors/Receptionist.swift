@@ -1,5 +1,4 @@
 public import Distributed
-import ServiceLifecycle
 import Shoal
 import Synchronization
 
@@ -30,7 +29,7 @@ extension MeshActorSystem {
   where Act.ActorSystem == MeshActorSystem {
     let lists = receptionist.lists(named: name)
     return AsyncStream { [self] in
-      await cancelWhenGracefulShutdown {
+      await untilGracefulShutdown {
         await lists.first { _ in true }.map { $0.compactMap { try? self.reference(to: $0) } }
       }
     }
@@ -70,7 +69,7 @@ final class Receptionist: Sendable {
 
     /// Sends each reader the list of actors that are checked in under its name, if this list has changed.
     mutating func tell() {
-      for (number, reader) in readers {
+      for (number, reader) in readers.sorted(by: { $0.key < $1.key }) {
         let list = desks.filter { living.contains($0.key) }.flatMap { $0.value.actors[reader.name] ?? [] }
           .sorted { $0.description < $1.description }
         guard list != reader.last else { continue }
@@ -121,7 +120,7 @@ final class Receptionist: Sendable {
       defer { state.isPublishing = state.mesh != nil }
       return state.isPublishing ? nil : state.mesh
     }
-    if let mesh { Task.detached { [self] in await publish(through: mesh) } }
+    if let mesh { mesh.clock.runtime.detachedTask { [self] in await publish(through: mesh) } }
   }
 
   /// Sends the list of this member's checked-in actors to all members, and repeats this if the list has changed
@@ -133,7 +132,7 @@ final class Receptionist: Sendable {
         published = desk.revision
       } else {
         // The queue for publications is full, or the cluster has not admitted this member yet, so publish again later.
-        try? await Task.sleep(for: .seconds(1))
+        try? await mesh.clock.sleep(for: .seconds(1))
       }
     }
   }
@@ -194,7 +193,7 @@ final class Receptionist: Sendable {
         state.isFinished = true
         state.kept = [:]
       }
-      return (Array(state.readers.values), state.kept)
+      return (state.readers.valuesInOrder, state.kept)
     }
     for reader in readers { reader.lists.finish() }
     _ = kept

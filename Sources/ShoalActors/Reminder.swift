@@ -52,7 +52,7 @@ extension MeshActorSystem {
 
   /// Wakes the actors of a type whose reminders are due, while this member owns their keys.
   func takeReminders(of type: String, in mesh: Mesh) {
-    Task.detached {
+    clock.runtime.detachedTask {
       await Self.reminders(of: type, in: mesh).handleDue { reminder in
         switch await self.wake(ActorIdentity(type: type, key: reminder.key)) {
         case .threw(let error): throw error

@@ -1,4 +1,5 @@
 import Distributed
+import Shoal
 import Synchronization
 
 /// The keyed actors that run in this process.
@@ -16,10 +17,10 @@ final class RunningActors: Sendable {
     case starting(Task<any DistributedActor, any Error>)
     case running(any DistributedActor)
     /// The actor has failed to start, with this error and at this time.
-    indirect case failed(any Error, ContinuousClock.Instant)
+    indirect case failed(any Error, MeshClock.Instant)
 
-    fileprivate var isOver: Bool {
-      if case .failed(_, let time) = self { .now - time >= RunningActors.startPause } else { false }
+    fileprivate func isOver(by clock: MeshClock) -> Bool {
+      if case .failed(_, let time) = self { clock.now - time >= RunningActors.startPause } else { false }
     }
   }
 
@@ -36,13 +37,14 @@ final class RunningActors: Sendable {
   /// - Returns: nil when this process does not host the actor's type.
   func begin(_ identity: ActorIdentity, in system: MeshActorSystem) -> (ActorInstance, Stage)? {
     entries.withLock { entries in
-      if let entry = entries[identity], !entry.stage.isOver {
+      if let entry = entries[identity], !entry.stage.isOver(by: system.clock) {
         entry.instance.beginCall()
         return (entry.instance, entry.stage)
       }
       guard let make = system.maker(of: identity.type) else { return nil }
       let instance = ActorInstance(identity, in: system)
-      let stage = Stage.starting(Task.detached { try await instance.start(make) })
+      let stage = Stage.starting(
+        Task.detached(executorPreference: system.clock.runtime.executor) { try await instance.start(make) })
       instance.beginCall()
       entries[identity] = Entry(instance: instance, stage: stage)
       return (instance, stage)

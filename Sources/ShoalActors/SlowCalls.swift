@@ -19,12 +19,15 @@ final class SlowCalls: Sendable {
   }
 
   private let records = Mutex<[Kind: Record]>([:])
+  private let runtime: any Runtime
+
+  init(_ runtime: any Runtime) { self.runtime = runtime }
 
   /// Records a call that has ended, if it took long.
   ///
-  /// - Parameter begin: when the call began, by `CallClock.roughTime`.
+  /// - Parameter begin: when the call began, by the runtime's stopwatch.
   func note(_ type: String, _ identifier: String, since begin: Duration) {
-    let now = CallClock.roughTime
+    let now = runtime.stopwatch(isExact: false)
     guard now - begin >= Self.threshold else { return }
     records.withLock { records in
       let kind = Kind(type: type, identifier: identifier)
@@ -42,7 +45,7 @@ final class SlowCalls: Sendable {
       records.map { kind, record in
         ActorFacts.Method(
           name: ActorName.method(kind.identifier), count: record.count, longest: record.longest / .seconds(1),
-          age: (CallClock.roughTime - record.latest) / .seconds(1))
+          age: (runtime.stopwatch(isExact: false) - record.latest) / .seconds(1))
       }.sorted { $0.longest > $1.longest }
     }
   }

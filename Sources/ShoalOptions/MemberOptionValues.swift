@@ -29,6 +29,19 @@ package enum PresetOption: String, ExpressibleByArgument, CaseIterable {
   }
 }
 
+/// The value of `--transport`.
+package enum TransportOption: String, ExpressibleByArgument, CaseIterable {
+  case sockets
+  case tcp
+
+  var transport: any Transport {
+    switch self {
+    case .sockets: .sockets
+    case .tcp: .tcp
+    }
+  }
+}
+
 /// The value of `--policy`.
 package struct PolicyOption: ExpressibleByArgument {
   package let policy: CoordinatorPolicy

@@ -30,6 +30,7 @@ extension MemberOptions {
     configuration.acceptedKeys = Array(keys.dropFirst())
     if let source { configuration.persistKeys = { try source.store($0, logger: logger) } }
     configuration.advertise = advertise
+    configuration.transport = transport.transport
     configuration.role = role.role
     configuration.tags = tagValues
     if let metadataFile { configuration.metadata = try MetadataFile.read(metadataFile) }

@@ -17,6 +17,9 @@ package struct MemberOptions: ParsableArguments {
       valueName: "host:port"))
   package var advertise: String?
 
+  @Option(help: "sockets: UDP and TCP. tcp: TCP alone, for networks without UDP. Give all members the same.")
+  package var transport = TransportOption.sockets
+
   @Option(
     name: .customLong("seed"), parsing: .singleValue,
     help: ArgumentHelp(

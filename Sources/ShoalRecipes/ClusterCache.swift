@@ -30,7 +30,7 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
     /// The reader with this number is reading the entry from the store. If a change of the entry arrives meanwhile, the
     /// reader keeps no copy, since either of the two may be newer.
     case awaited(UInt64)
-    case present(StoredValue<Value>, until: ContinuousClock.Instant)
+    case present(StoredValue<Value>, until: MeshClock.Instant)
   }
 
   /// What the store has for a key.
@@ -58,7 +58,7 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
     /// Readers that wait for values that other readers make.
     var making: [Attempt: [AsyncStream<Value>.Continuation]] = [:]
     /// Members that have not answered calls about the entries that they own, and until when they are not asked again.
-    var silent: [NodeID?: ContinuousClock.Instant] = [:]
+    var silent: [NodeID?: MeshClock.Instant] = [:]
   }
 
   private let mesh: Mesh
@@ -95,7 +95,7 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
     let changes = entries.bytes.changes { [weak self] partition in self?.dropCopies(of: partition) }
     // The task is detached, so that it goes on while the service that created this object shuts down: other services
     // may still use the object.
-    let task = Task.detached { [weak self] in
+    let task = mesh.clock.runtime.detachedTask { [weak self] in
       for await change in changes { self?.follow(change) }
     }
     follower.withLock { $0 = task }
@@ -111,7 +111,7 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
   public func value(for key: String, _ make: () async throws -> Value) async throws -> Value {
     let place = CacheKey(key)
     while true {
-      if case .present(let entry, let end) = state.withLock({ $0.copies[place.bytes] }), .now < end {
+      if case .present(let entry, let end) = state.withLock({ $0.copies[place.bytes] }), mesh.clock.now < end {
         return entry.value
       }
       let reader = begin(place)
@@ -202,14 +202,14 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
     for place: CacheKey, _ body: (ByteStore) async throws(StoreError) -> Answer
   ) async -> Answer? {
     let owner = mesh.placement.owner(of: place.name)
-    guard state.withLock({ $0.silent[owner].map { $0 <= .now } ?? true }) else { return nil }
+    guard state.withLock({ $0.silent[owner].map { $0 <= mesh.clock.now } ?? true }) else { return nil }
     var store = entries.bytes
     store.timeout = timeout
     do throws(StoreError) { return try await body(store) } catch {
       guard error.code != .conditionFailed else { return nil }
       state.withLock { state in
-        state.silent = state.silent.filter { $1 > .now }
-        state.silent[owner] = .now + Self.rest
+        state.silent = state.silent.filter { $1 > mesh.clock.now }
+        state.silent[owner] = mesh.clock.now + Self.rest
       }
       return nil
     }
@@ -258,7 +258,9 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
   }
 
   /// Makes a local copy, which expires with its entry at the latest.
-  private func copy(of entry: StoredValue<Value>) -> Copy { .present(entry, until: .now + (entry.timeLeft ?? life)) }
+  private func copy(of entry: StoredValue<Value>) -> Copy {
+    .present(entry, until: mesh.clock.now + (entry.timeLeft ?? life))
+  }
 
   /// Drops the local copies of a partition's entries, since some of them may have been removed without notice.
   private func dropCopies(of partition: Int) {

@@ -32,6 +32,7 @@ public struct ClusterLock: Sendable {
   private let lease: Duration
   private let entry: LockEntry
   private let queue: LockQueue
+  private var clock: MeshClock { entry.clock }
 
   /// Describes a lock, without taking it.
   ///
@@ -43,7 +44,7 @@ public struct ClusterLock: Sendable {
     self.name = name
     self.lease = max(.seconds(1), lease)
     entry = LockEntry(name, on: mesh)
-    queue = LockQueue(member: mesh.id, name: Array(name.utf8))
+    queue = LockQueue(member: ObjectIdentifier(mesh), name: Array(name.utf8))
   }
 
   /// Waits for the lock, runs `body`, and releases the lock.
@@ -59,19 +60,19 @@ public struct ClusterLock: Sendable {
     _ body: @Sendable @escaping (_ token: UInt64) async throws -> Result
   ) async throws -> Result {
     let turn = try await queue.waitForTurn()
-    let holder = LockHolder.task()
+    let holder = LockHolder.task(on: clock)
     let claim: Claim
     do {
-      claim = Claim(try await entry.take(for: holder, lease: lease))
+      claim = Claim(try await entry.take(for: holder, lease: lease), clock: clock)
       try Task.checkCancellation()
     } catch {
       // The lock may have been taken although the answer was lost, so it is released.
-      Task { await giveBack(from: holder, turn) }
+      clock.runtime.task { await giveBack(from: holder, turn) }
       try Task.checkCancellation()
       throw error
     }
-    let work = Task { try await body(claim.token) }
-    let keeper = Task {
+    let work = clock.runtime.throwingTask { try await body(claim.token) }
+    let keeper = clock.runtime.task {
       await keep(claim, for: holder)
       work.cancel()
     }
@@ -92,9 +93,9 @@ public struct ClusterLock: Sendable {
   /// Prolongs the lock again and again. Returns when the lock is lost, because the store was out of reach for too long.
   private func keep(_ claim: Claim, for holder: LockHolder) async {
     while claim.rest > .zero {
-      guard (try? await Task.sleep(for: min(lease / 4, claim.rest))) != nil else { return }
+      guard (try? await clock.sleep(for: min(lease / 4, claim.rest))) != nil else { return }
       // Does not wait for the answer of the store, since the lock may be lost before the answer comes.
-      Task { await prolong(claim, for: holder) }
+      clock.runtime.task { await prolong(claim, for: holder) }
     }
   }
 
@@ -107,13 +108,13 @@ public struct ClusterLock: Sendable {
 
   /// Releases the lock. If the store cannot be reached, this returns soon and goes on in the background.
   private func giveBack(from holder: LockHolder, _ turn: LockQueue.Turn) async {
-    let begun = ContinuousClock.now
+    let begun = clock.now
     let isDone = (try? await entry.remove(for: holder, within: .milliseconds(500))) != nil
     // Other members need time to hear that the lock is free, and to ask for it: about twice as long as it took to
     // release the lock.
-    let pause = max(.milliseconds(5), (ContinuousClock.now - begun) * 2)
-    Task {
-      try? await Task.sleep(for: pause)
+    let pause = max(.milliseconds(5), (clock.now - begun) * 2)
+    clock.runtime.task {
+      try? await clock.sleep(for: pause)
       turn.end()
       if !isDone { _ = try? await entry.remove(for: holder, within: lease) }
     }
@@ -123,28 +124,31 @@ public struct ClusterLock: Sendable {
 /// The token of a lock that a task holds, and the time until which the task certainly holds the lock.
 private final class Claim: Sendable {
   let token: UInt64
-  private let limit: Mutex<ContinuousClock.Instant>
+  private let clock: MeshClock
+  private let limit: Mutex<MeshClock.Instant>
 
-  init(_ hold: LockEntry.Hold) {
+  init(_ hold: LockEntry.Hold, clock: MeshClock) {
+    self.clock = clock
     token = hold.token
     limit = Mutex(hold.end)
   }
 
   /// Time left for which the lock certainly belongs to this holder.
-  var rest: Duration { limit.withLock { $0 } - .now }
+  var rest: Duration { limit.withLock { $0 } - clock.now }
 
   /// Extends the time for which the task holds the lock. An older answer of the store that arrives late does not
   /// shorten it. An answer that arrives when the time is over changes nothing, because the task was cancelled then.
-  func prolong(until limit: ContinuousClock.Instant) {
-    self.limit.withLock { if $0 > .now { $0 = max($0, limit) } }
+  func prolong(until limit: MeshClock.Instant) {
+    self.limit.withLock { if $0 > clock.now { $0 = max($0, limit) } }
   }
 
-  func end() { limit.withLock { $0 = .now } }
+  func end() { limit.withLock { $0 = clock.now } }
 }
 
 /// The tasks of one member that want one lock. Only the first of them asks the cluster.
 private struct LockQueue: Hashable, Sendable {
-  let member: NodeID
+  /// Not the NodeID, which is equal in tests that run side by side with the same seed.
+  let member: ObjectIdentifier
   let name: [UInt8]
 
   /// The place of a task in the queue for a lock.

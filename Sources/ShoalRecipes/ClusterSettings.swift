@@ -45,7 +45,7 @@ public final class ClusterSettings<Settings: Codable & Sendable>: Sendable {
     let changes = entries.changes(of: name)
     // The task is detached, so that it goes on while the service that created this object shuts down: other services
     // may still use the object.
-    let task = Task.detached { [weak self] in
+    let task = mesh.clock.runtime.detachedTask { [weak self] in
       let watched = changes.onStale { [weak self] isStale in self?.state.withLock { $0.isStale = isStale } }
       for await change in watched { await self?.follow(change) }
     }
@@ -74,7 +74,7 @@ public final class ClusterSettings<Settings: Codable & Sendable>: Sendable {
     while !isLoaded {
       do throws(StoreError) { use(try await entries.get(name)) } catch {
         guard error.code == .noOwner else { throw error }
-        try await Task.sleep(for: .milliseconds(100))
+        try await entries.bytes.clock.sleep(for: .milliseconds(100))
       }
     }
   }

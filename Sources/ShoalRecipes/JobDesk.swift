@@ -1,4 +1,3 @@
-import Foundation
 package import Shoal
 import Synchronization
 
@@ -21,12 +20,14 @@ package final class JobDesk<Job: Codable & Sendable>: Sendable {
   private static var patience: Duration { .seconds(10) }
 
   private let scheduler: JobScheduler<Job>
-  private let times = DueTimes()
+  private let times: DueTimes
+  private var clock: MeshClock { scheduler.clock }
   private let following: Task<Void, Never>
 
   package init(_ scheduler: JobScheduler<Job>) {
     self.scheduler = scheduler
-    following = Task { [times, entries = scheduler.plans.bytes] in
+    times = DueTimes(clock: scheduler.clock)
+    following = scheduler.clock.runtime.task { [times, entries = scheduler.plans.bytes] in
       for await change in entries.changes(under: "", byteLimit: 4 << 20) {
         switch change {
         case .set(let name, let entry): times.set(name, dueAfter: entry.timeLeft ?? .zero)
@@ -44,7 +45,7 @@ package final class JobDesk<Job: Codable & Sendable>: Sendable {
   /// - Returns: nil when no job was due in time.
   /// - Throws: `StoreError` when a job's owner cannot be reached; `CancellationError`. A cancelled call takes no job.
   package func take(for lease: Duration, waiting wait: Duration) async throws -> TakenJob<Job>? {
-    let begun = ContinuousClock.now
+    let begun = clock.now
     while true {
       if let name = times.takeDue() {
         guard let taken = try await take(name, for: lease) else { continue }
@@ -52,8 +53,8 @@ package final class JobDesk<Job: Codable & Sendable>: Sendable {
         // The worker has gone, so the job is due again at once.
         _ = try await scheduler.finish(name, taken.token, dueAgainAfter: .zero)
       }
-      guard ContinuousClock.now - begun < (times.isComplete ? wait : max(wait, Self.patience)) else { return nil }
-      try await Task.sleep(for: .milliseconds(50))
+      guard clock.now - begun < (times.isComplete ? wait : max(wait, Self.patience)) else { return nil }
+      try await clock.sleep(for: .milliseconds(50))
     }
   }
 
@@ -67,9 +68,9 @@ package final class JobDesk<Job: Codable & Sendable>: Sendable {
       var token = entry.version
       // After a late answer the lease is nearly over, so it begins anew, at most twice.
       for _ in 0..<3 {
-        let asked = ContinuousClock.now
+        let asked = clock.now
         token = try await plans.set(name, entry.value, dueAfter: lease, if: .hasVersion(token))
-        guard ContinuousClock.now - asked > lease / 2, !Task.isCancelled else { break }
+        guard clock.now - asked > lease / 2, !Task.isCancelled else { break }
       }
       return TakenJob(name: name, job: entry.value.job, token: token)
     } catch {
@@ -96,9 +97,10 @@ extension JobScheduler {
     guard let entry = try await plans.get(name), entry.version == token else { return false }
     // The token is the version of the change by which the worker took the job. Its upper bits are the time of that
     // change, in milliseconds since 1970.
-    let start = Date(timeIntervalSince1970: Double(token >> 10) / 1_000)
+    let start = Duration.milliseconds(token >> 10)
     do throws(StoreError) {
-      let next: Duration? = if let span { span } else { try entry.value.interval?.timeLeft(afterRunAt: start) }
+      let next: Duration? =
+        if let span { span } else { try entry.value.interval?.timeLeft(afterRunAt: start, by: clock) }
       if let next {
         try await plans.set(name, entry.value, dueAfter: next, if: .hasVersion(token))
       } else {
@@ -115,23 +117,29 @@ extension JobScheduler {
 /// When the jobs of a list are due.
 private final class DueTimes: Sendable {
   private struct State {
-    var times: [String: ContinuousClock.Instant] = [:]
+    var times: [String: MeshClock.Instant] = [:]
     /// No job is due before this time.
-    var next = ContinuousClock.now
+    var next: MeshClock.Instant
     var isComplete = false
   }
 
   /// Time after which a job is offered to another worker, unless the store has reported a change of the job by then.
   private static let pause = Duration.seconds(1)
 
-  private let state = Mutex(State())
+  private let clock: MeshClock
+  private let state: Mutex<State>
+
+  init(clock: MeshClock) {
+    self.clock = clock
+    state = Mutex(State(next: clock.now))
+  }
 
   /// Whether the desk knows all jobs that existed when it was created.
   var isComplete: Bool { state.withLock { $0.isComplete } }
   func noteComplete() { state.withLock { $0.isComplete = true } }
 
   func set(_ name: String, dueAfter span: Duration) {
-    let due = ContinuousClock.now + span
+    let due = clock.now + span
     state.withLock { state in
       state.times[name] = due
       state.next = min(state.next, due)
@@ -142,7 +150,7 @@ private final class DueTimes: Sendable {
 
   /// Returns any job that is due. Other callers do not get this job for a second.
   func takeDue() -> String? {
-    let now = ContinuousClock.now
+    let now = clock.now
     return state.withLock { state in
       guard now >= state.next else { return nil }
       guard let name = state.times.first(where: { $1 <= now })?.key else {

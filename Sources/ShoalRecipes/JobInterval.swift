@@ -1,4 +1,3 @@
-import Foundation
 import Shoal
 
 /// When a repeated job runs again. A stored plan has a number here, or a timetable, which releases before 0.3 cannot
@@ -8,18 +7,19 @@ enum JobInterval: Codable, Hashable, Sendable {
   case seconds(Double)
   case timetable(Timetable)
 
-  /// Largest expected difference between the clocks of members, in seconds. A run that begins too early by less than
+  /// Largest expected difference between the clocks of members. A run that begins too early by less than
   /// this counts as the planned run, and is not repeated at its time.
-  private static let clockTolerance = 600.0
+  private static let clockTolerance = Duration.seconds(600)
 
   init(from decoder: any Decoder) throws {
     let value = try decoder.singleValueContainer()
     if let seconds = try? value.decode(Double.self) {
       self = .seconds(seconds)
     } else {
-      self = .timetable(try value.decode(Timetable.self))
+      let timetable = try value.decode(Timetable.self)
+      self = .timetable(timetable)
       // A job whose time zone is not known here counts as unreadable, and is offered to other members.
-      _ = try timeLeft()
+      _ = try timetable.firstRun(after: 0)
     }
   }
 
@@ -31,19 +31,19 @@ enum JobInterval: Codable, Hashable, Sendable {
     }
   }
 
-  /// The time from now until the first run after `moment`.
-  func timeLeft(after moment: Date = .now) throws(StoreError) -> Duration {
+  /// The time from now until the first run after `moment`, which counts from 1970 and is now by default.
+  func timeLeft(after moment: Duration? = nil, by clock: MeshClock) throws(StoreError) -> Duration {
     switch self {
     case .seconds(let seconds): return .seconds(seconds)
     case .timetable(let timetable):
-      let run = try timetable.firstRun(after: Int(moment.timeIntervalSince1970))
-      return max(.zero, .seconds(Double(run) - Date.now.timeIntervalSince1970))
+      let run = try timetable.firstRun(after: Int((moment ?? clock.timeSince1970).components.seconds))
+      return max(.zero, .seconds(run) - clock.timeSince1970)
     }
   }
 
   /// The time from now, the end of a run, until the next run.
-  func timeLeft(afterRunAt start: Date) throws(StoreError) -> Duration {
-    try timeLeft(after: start + Self.clockTolerance)
+  func timeLeft(afterRunAt start: Duration, by clock: MeshClock) throws(StoreError) -> Duration {
+    try timeLeft(after: start + Self.clockTolerance, by: clock)
   }
 
   /// The time until the next run of a planned job that gets this interval instead of its former one.

@@ -35,6 +35,7 @@ public struct JobScheduler<Job: Codable & Sendable>: Sendable {
 
   let plans: Store<Plan>
   private let serializer: any MessageSerializer
+  var clock: MeshClock { plans.bytes.clock }
 
   /// Describes a list of jobs.
   ///
@@ -94,8 +95,8 @@ public struct JobScheduler<Job: Codable & Sendable>: Sendable {
   ) async throws(StoreError) {
     let plan = Plan(job: job, interval: interval)
     while true {
-      let asked = ContinuousClock.now
-      let first = if let delay { delay } else { try interval.timeLeft() }
+      let asked = clock.now
+      let first = if let delay { delay } else { try interval.timeLeft(by: clock) }
       let entry = try await plans.bytes.get(name)
       do throws(StoreError) {
         guard let entry else {
@@ -103,7 +104,7 @@ public struct JobScheduler<Job: Codable & Sendable>: Sendable {
           return
         }
         if isEqual(plan, to: entry) { return }
-        let timeLeft = max(.zero, (entry.timeLeft ?? .zero) - (.now - asked))
+        let timeLeft = max(.zero, (entry.timeLeft ?? .zero) - (clock.now - asked))
         let rhythm = try? serializer.decode(Rhythm.self, from: entry.value)
         let next = rhythm.map { interval.timeLeft(replacing: $0.interval, in: timeLeft, first: first) }
         try await plans.set(name, plan, dueAfter: next ?? timeLeft, if: .hasVersion(entry.version))
@@ -153,9 +154,9 @@ public struct JobScheduler<Job: Codable & Sendable>: Sendable {
     atOnce limit: Int = 16, _ body: @Sendable @escaping (_ job: Job, _ token: UInt64) async throws -> Void
   ) async {
     await plans.handleDue(maxConcurrent: limit) { entry in
-      let start = Date.now
+      let start = clock.timeSince1970
       try await body(entry.value.job, entry.token)
-      return try entry.value.interval?.timeLeft(afterRunAt: start)
+      return try entry.value.interval?.timeLeft(afterRunAt: start, by: clock)
     }
   }
 }

@@ -14,13 +14,14 @@ package struct LeasedLock: Sendable {
     /// lock.
     package let timeLeft: Duration
 
-    fileprivate init(_ token: UInt64, until end: ContinuousClock.Instant) {
+    fileprivate init(_ token: UInt64, until end: MeshClock.Instant, by clock: MeshClock) {
       self.token = token
-      timeLeft = max(.zero, end - .now)
+      timeLeft = max(.zero, end - clock.now)
     }
   }
 
   private let entry: LockEntry
+  private var clock: MeshClock { entry.clock }
 
   package init(_ name: String, on mesh: Mesh) { entry = LockEntry(name, on: mesh) }
 
@@ -30,18 +31,18 @@ package struct LeasedLock: Sendable {
   /// - Returns: nil when others had the lock all the time.
   /// - Throws: `StoreError` when the store could not be reached or is full; `CancellationError`.
   package func take(for lease: Duration, waiting wait: Duration) async throws -> Grant? {
-    let holder = LockHolder.client()
-    let work = Task { try await entry.take(for: holder, lease: lease) }
-    let limit = Task { if (try? await Task.sleep(for: wait)) != nil { work.cancel() } }
+    let holder = LockHolder.client(on: clock)
+    let work = clock.runtime.throwingTask { try await entry.take(for: holder, lease: lease) }
+    let limit = clock.runtime.task { if (try? await clock.sleep(for: wait)) != nil { work.cancel() } }
     defer { limit.cancel() }
     let result = await withTaskCancellationHandler {
       await work.result
     } onCancel: {
       work.cancel()
     }
-    if !Task.isCancelled, case .success(let hold) = result { return Grant(hold.token, until: hold.end) }
+    if !Task.isCancelled, case .success(let hold) = result { return Grant(hold.token, until: hold.end, by: clock) }
     // The lock may have been taken although the answer was lost, so it is released.
-    Task { _ = try? await entry.remove(for: holder, within: lease) }
+    clock.runtime.task { _ = try? await entry.remove(for: holder, within: lease) }
     try Task.checkCancellation()
     if case .failure(let error as StoreError) = result { throw error }
     return nil
@@ -51,7 +52,7 @@ package struct LeasedLock: Sendable {
   ///
   /// - Returns: nil when the holder has lost the lock.
   package func prolong(_ token: UInt64, by lease: Duration) async throws(StoreError) -> Grant? {
-    try await entry.prolong(for: .client(with: token), by: lease).map { Grant(token, until: $0) }
+    try await entry.prolong(for: .client(with: token), by: lease).map { Grant(token, until: $0, by: clock) }
   }
 
   /// Releases the lock.

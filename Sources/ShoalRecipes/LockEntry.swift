@@ -11,11 +11,13 @@ struct LockEntry: Sendable {
     /// The holder's fencing token: a number that is higher than those of all holders before.
     let token: UInt64
     /// When the holder has to stop its work. A tenth of the lease later, others can take the lock.
-    let end: ContinuousClock.Instant
+    let end: MeshClock.Instant
   }
 
   let name: String
   let entries: Store<String>
+
+  var clock: MeshClock { entries.bytes.clock }
 
   init(_ name: String, on mesh: Mesh) {
     self.name = name
@@ -27,7 +29,7 @@ struct LockEntry: Sendable {
   /// - Throws: `CancellationError`; `StoreError` when the store is full or has stopped, and when the task is cancelled
   ///   while the store cannot be reached. The lock may have been taken nevertheless: call `remove` after an error.
   func take(for holder: LockHolder, lease: Duration) async throws -> Hold {
-    let begun = ContinuousClock.now
+    let begun = clock.now
     var entry: StoredValue<String>?
     var holders = 0.0
     while true {
@@ -35,20 +37,22 @@ struct LockEntry: Sendable {
         if let other = entry, !holder.has(other) {
           try await entries.waitUntilAbsent(name)
           holders += 1
-          try await Task.sleep(for: courtesy(after: holders, in: .now - begun))
+          try await clock.sleep(for: courtesy(after: holders, in: clock.now - begun))
           entry = nil
         }
-        let asked = ContinuousClock.now
+        let asked = clock.now
         let condition = entry.map { StoreCondition.hasVersion($0.version) } ?? .isAbsent
         let token = try await entries.set(name, holder.text, expiresAfter: lease, if: condition)
         // After a late answer the lease is nearly over, so it is prolonged before the holder begins.
-        if ContinuousClock.now - asked < lease / 2 { return Hold(token: token, end: Self.end(of: lease, from: asked)) }
+        if clock.now - asked < lease / 2 { return Hold(token: token, end: Self.end(of: lease, from: asked)) }
       } catch let error as StoreError {
         switch error.code {
         case .conditionFailed: break
         case .noOwner, .tooFewCopies, .unknown:
           entries.bytes.complain("a lock waits, since its store cannot be reached", key: name, reason: "\(error)")
-          guard (try? await Task.sleep(for: .milliseconds(Int.random(in: 20...200)))) != nil else { throw error }
+          guard (try? await clock.sleep(for: .milliseconds(clock.runtime.random(in: 20...200)))) != nil else {
+            throw error
+          }
         default: throw error
         }
       }
@@ -66,21 +70,21 @@ struct LockEntry: Sendable {
   /// first. For fairness, callers that have waited for more holders pause for less time.
   private func courtesy(after holders: Double, in time: Duration) -> Duration {
     let share = min(max(.milliseconds(5), time / holders / 4), .milliseconds(20))
-    return share * Double.random(in: 0.5...1) / holders
+    return share * clock.runtime.random(in: 0.5...1) / holders
   }
 
   /// When a holder has to stop, counted from its request. The lock's entry expires later, so that the holder has time
   /// to stop.
-  private static func end(of lease: Duration, from asked: ContinuousClock.Instant) -> ContinuousClock.Instant {
+  private static func end(of lease: Duration, from asked: MeshClock.Instant) -> MeshClock.Instant {
     asked + lease * 9 / 10
   }
 
   /// Prolongs the lock: its entry now expires after a whole lease again.
   ///
   /// - Returns: the new time at which the holder has to stop; nil when it has lost the lock.
-  func prolong(for holder: LockHolder, by lease: Duration) async throws(StoreError) -> ContinuousClock.Instant? {
+  func prolong(for holder: LockHolder, by lease: Duration) async throws(StoreError) -> MeshClock.Instant? {
     while true {
-      let asked = ContinuousClock.now
+      let asked = clock.now
       do throws(StoreError) {
         guard let entry = try await entries.get(name), holder.has(entry) else { return nil }
         try await entries.set(name, holder.text, expiresAfter: lease, if: .hasVersion(entry.version))
@@ -121,11 +125,13 @@ struct LockHolder: Sendable {
   private let token: UInt64?
 
   /// Identifies a task on a member as a holder.
-  static func task() -> LockHolder { LockHolder(text: "\(UInt64.random(in: 1...UInt64.max))", token: nil) }
+  static func task(on clock: MeshClock) -> LockHolder {
+    LockHolder(text: "\(clock.runtime.randomNumber())", token: nil)
+  }
 
   /// Identifies a program outside of the cluster that asks for a lock and has no token yet.
-  static func client() -> LockHolder {
-    LockHolder(text: "\(newClient)\(UInt64.random(in: 1...UInt64.max))", token: nil)
+  static func client(on clock: MeshClock) -> LockHolder {
+    LockHolder(text: "\(newClient)\(clock.runtime.randomNumber())", token: nil)
   }
 
   /// Identifies the program that got this token when it took the lock. Any member recognises it, also after a restart.

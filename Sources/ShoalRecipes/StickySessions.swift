@@ -54,7 +54,8 @@ public struct StickySessions<State: Codable & Sendable>: Sendable {
     }
     if let former, hosts.contains(where: { $0.id == former.member }) { return former }
     let state = try former?.state ?? begin()
-    var session = Session(member: hosts.randomElement()?.id ?? mesh.id, state: state)
+    var generator = mesh.clock.runtime.generator
+    var session = Session(member: hosts.randomElement(using: &generator)?.id ?? mesh.id, state: state)
     // An update preserves what only another release knows of the state.
     try await entries(with: state).update(id, expiresAfter: life) { present in
       if let present, present.member != former?.member {

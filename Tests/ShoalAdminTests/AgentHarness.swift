@@ -1,6 +1,7 @@
 import Programs
 import Foundation
 import Logging
+import PlayedFaults
 import Shoal
 import ShoalAdmin
 import ShoalCore
@@ -27,6 +28,7 @@ struct AgentHarness {
     configuration.placement = placement
     configuration.tracer = tracer
     configuration.logger = silent
+    configuration.allowPlayedFaults()
     return try await Mesh.start(configuration)
   }
 

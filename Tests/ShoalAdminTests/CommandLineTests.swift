@@ -1,5 +1,6 @@
 import Foundation
 import Programs
+import PlayedFaults
 import Shoal
 import ShoalAdmin
 import ShoalCore

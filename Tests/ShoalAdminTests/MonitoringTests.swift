@@ -1,6 +1,7 @@
 import CoreMetrics
 import Foundation
 import MetricsTestKit
+import PlayedFaults
 import Shoal
 import ShoalAdmin
 import Testing

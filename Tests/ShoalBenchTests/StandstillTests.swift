@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import NIOPosix
+import PlayedFaults
 import Shoal
 import ShoalCore
 import ShoalSecurity
@@ -13,6 +14,7 @@ import Testing
       name: name, key: key, bind: "127.0.0.1:0", seeds: seeds.map(\.description))
     configuration.settings = .local
     configuration.logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    configuration.allowPlayedFaults()
     return try await Mesh.start(configuration)
   }
 
@@ -84,11 +86,11 @@ import Testing
     let key = try ClusterKey.generate()
     let a = try await start("a", key: key)
     let b = try await start("b", seeds: [a.endpoint], key: key)
-    try await a.cutLinks(LinkFilter(blocking: [b.endpoint]))
-    try await b.cutLinks(LinkFilter(blocking: [a.endpoint]))
+    try await a.cutLinks(to: [b.endpoint])
+    try await b.cutLinks(to: [a.endpoint])
     await wait(a) { $0.members.count == 1 }
-    try await a.cutLinks(nil)
-    try await b.cutLinks(nil)
+    try await a.cutLinks(to: [])
+    try await b.cutLinks(to: [])
     await wait(a) { $0.members.count == 2 }
     #expect(a.members.count == 2)
     await a.shutdown()

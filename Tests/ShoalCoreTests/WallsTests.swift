@@ -12,8 +12,8 @@ import Testing
     ],
     "ShoalStore": ["Map", "Messages", "Charter", "Partition", "Stores", "Placement"],
     "Shoal": [
-      "Primitives", "Observability", "Disk", "Transport", "Discovery", "Messaging", "Configuration", "Driver", "Mesh",
-      "Stores", "Client",
+      "Primitives", "Runtime", "Observability", "Disk", "Transport", "Links", "Discovery", "Messaging", "Configuration",
+      "Driver", "Stores", "Mesh", "Client",
     ],
   ]
   /// The parts of an engine, each with the folder that alone may write its state.
@@ -87,6 +87,31 @@ import Testing
       print("\(module) \(type): \(count) stored properties are written by several files")
     }
     #expect(shared.filter { $1 > 15 } == [:])
+  }
+
+  @Test("no type of the library has more than 20 stored properties")
+  func storedProperties() throws {
+    let counts = Ownership(of: try Source.all(in: "Sources/Shoal")).types.mapValues(\.properties.count)
+    print("EngineDriver: \(counts["EngineDriver"] ?? 0) stored properties")
+    #expect(counts["EngineDriver"] ?? 0 > 10)
+    #expect(counts.filter { $1 > 20 } == [:])
+  }
+
+  @Test(
+    "the library takes time, tasks and random numbers from its runtime alone, and has no code for a trait",
+    arguments: ["Shoal", "ShoalRecipes", "ShoalActors"])
+  func ambient(module: String) throws {
+    let calls = [
+      "ContinuousClock", "SuspendingClock", "SystemClock", "clock_gettime", "Date.now", "Date()", "NIODeadline.now",
+      " .now()", "Task.sleep", " Task {", "Task.detached {", ".random(in: ", "Sodium.random", ".shuffled()",
+      ".randomElement()", "cancelWhenGracefulShutdown", "cancelOnGracefulShutdown", "#if Tools",
+    ]
+    let found = try Source.all(in: "Sources/\(module)").filter { $0.folder != "Runtime" }.flatMap { source in
+      source.code.filter { line in calls.contains { line.replacing("runtime.random", with: "").contains($0) } }.map {
+        "\(source.path): \($0)"
+      }
+    }
+    #expect(found == [])
   }
 
   @Test("no stored property is written from outside its type", arguments: ["ShoalStore", "Shoal"])

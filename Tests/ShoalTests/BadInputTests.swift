@@ -246,9 +246,7 @@ struct StrangersTests {
   private func filled(_ count: Int, from host: String, _ strangers: inout Strangers, first: UInt64) throws {
     let endpoint = try #require(Endpoint("\(host):4000"))
     for number in 0..<count {
-      let id = StreamID(first + UInt64(number))
-      strangers.add(id)
-      strangers.locate(id, at: endpoint)
+      strangers.add(StreamID(first + UInt64(number)), from: endpoint)
     }
   }
 

@@ -1,3 +1,4 @@
+import PlayedFaults
 import Shoal
 import ShoalRecipes
 import Synchronization

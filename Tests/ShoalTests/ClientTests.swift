@@ -1,5 +1,6 @@
 import Logging
 import NIOCore
+import PlayedFaults
 import Shoal
 import ShoalCore
 import ShoalSecurity

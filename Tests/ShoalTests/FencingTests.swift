@@ -1,4 +1,5 @@
 import Foundation
+import PlayedFaults
 import Shoal
 import ShoalCore
 import Synchronization

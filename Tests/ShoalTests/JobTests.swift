@@ -1,4 +1,5 @@
 import ServiceLifecycle
+import PlayedFaults
 import Shoal
 import ShoalRecipes
 import Synchronization
@@ -196,8 +197,8 @@ import Testing
     try await JobScheduler("reports", on: owner, of: Report.self).schedule("a", Report(kind: "sales"))
     var begun = runs.makeAsyncIterator()
     await begun.next()
-    for other in others { try await other.cutLinks(LinkFilter(blocking: [owner.endpoint])) }
-    try await owner.cutLinks(LinkFilter(blocking: Set(others.map(\.endpoint))))
+    for other in others { try await other.cutLinks(to: [owner.endpoint]) }
+    try await owner.cutLinks(to: Set(others.map(\.endpoint)))
     await begun.next()
     #expect(most.value == 1)
     for task in tasks { task.cancel() }

@@ -1,3 +1,4 @@
+import PlayedFaults
 import Shoal
 import ShoalSecurity
 import Synchronization
@@ -127,13 +128,13 @@ struct KeyChangeTests {
     let nodes = try await MeshHarness.cluster(4, key: old) { $0.logger = log.logger }
     for node in nodes { #expect(await node.sees(4)) }
     for (side, others) in [(nodes[..<2], nodes[2...]), (nodes[2...], nodes[..<2])] {
-      for node in side { try await node.cutLinks(LinkFilter(blocking: Set(others.map(\.endpoint)))) }
+      for node in side { try await node.cutLinks(to: Set(others.map(\.endpoint))) }
     }
     for node in nodes { #expect(await node.sees(2)) }
     _ = try await nodes[0].installKey(new)
     _ = try await nodes[0].useKey(new.id)
     _ = try await nodes[0].removeKey(old.id)
-    for node in nodes { try await node.cutLinks(nil) }
+    for node in nodes { try await node.cutLinks(to: []) }
     for side in [nodes[..<2], nodes[2...]] {
       #expect(await nodes[0].waits { _ in side.contains { $0.health.summary.contains("with another key than") } })
     }

@@ -1,3 +1,4 @@
+import PlayedFaults
 import Shoal
 import ShoalRecipes
 import Synchronization
@@ -169,8 +170,8 @@ import Testing
       }
     }
     _ = await begun.first { true }
-    for node in nodes[..<2] { try await node.cutLinks(LinkFilter(blocking: [nodes[2].endpoint])) }
-    try await nodes[2].cutLinks(LinkFilter(blocking: Set(nodes[..<2].map(\.endpoint))))
+    for node in nodes[..<2] { try await node.cutLinks(to: [nodes[2].endpoint]) }
+    try await nodes[2].cutLinks(to: Set(nodes[..<2].map(\.endpoint)))
     try await ClusterLock("job", on: nodes[0]).withLock { token in
       holders.enter(token)
       holders.leave()

@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import NIOPosix
+import PlayedFaults
 import Shoal
 import ShoalSecurity
 import Testing
@@ -24,6 +25,7 @@ enum MeshHarness {
     configuration.settings = .local
     configuration.membership.joinRetryInterval = .milliseconds(50)
     configuration.logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    configuration.allowPlayedFaults()
     return configuration
   }
 

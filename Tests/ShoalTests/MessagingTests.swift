@@ -1,4 +1,5 @@
 import NIOCore
+import PlayedFaults
 import Shoal
 import ShoalCore
 import ShoalSecurity

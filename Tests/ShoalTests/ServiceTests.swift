@@ -1,5 +1,6 @@
 import Logging
 import ServiceLifecycle
+import PlayedFaults
 import Shoal
 import Synchronization
 import Testing

@@ -1,4 +1,5 @@
 import Foundation
+import PlayedFaults
 import Shoal
 import Testing
 

@@ -1,5 +1,7 @@
 import Foundation
 import Logging
+import NIOCore
+import NIOPosix
 import Shoal
 import ShoalCore
 import Synchronization
@@ -11,36 +13,99 @@ import Testing
   import Darwin
 #endif
 
-/// Real nodes whose system calls fail at random.
+/// Real members whose sockets and disks fail at random.
 @Suite(.serialized, .timeLimit(.minutes(5))) struct SystemFaultTests {
-  /// Fails system calls at random, each with an error that it can really have.
-  private final class DrawnFaults: SystemFaults {
-    private let state: Mutex<(random: PRNG, isActive: Bool, drawn: Set<SystemCall>)>
+  private enum Call: CaseIterable { case send, accept, connect, save }
+
+  /// Sockets whose calls fail at random.
+  private final class DrawnFaults: Transport {
+    private let state: Mutex<(random: PRNG, isActive: Bool, drawn: Set<Call>)>
+    private let opened = Mutex<[FailingPort]>([])
 
     init(seed: UInt64) { state = Mutex((PRNG(seed: seed), false, [])) }
 
     /// Which calls have failed so far.
-    var drawn: Set<SystemCall> { state.withLock { $0.drawn } }
+    var drawn: Set<Call> { state.withLock { $0.drawn } }
+    var ports: [FailingPort] { opened.withLock { $0 } }
 
     func activate(_ isActive: Bool) { state.withLock { $0.isActive = isActive } }
 
-    func failure(of call: SystemCall) -> CInt? {
-      let (oneIn, errors): (Int, [CInt]) =
-        switch call {
-        case .send: (4, [EPERM, EACCES, EINVAL, ENETUNREACH, EHOSTUNREACH, ENETDOWN, ENOBUFS, EADDRNOTAVAIL, EMSGSIZE])
-        case .receive: (60, [EIO])
-        case .bind: (2, [EADDRINUSE, EADDRNOTAVAIL, EMFILE])
-        case .accept: (3, [EMFILE, ENFILE, ECONNABORTED])
-        case .connect: (3, [ECONNREFUSED, ENETUNREACH, EHOSTUNREACH, ETIMEDOUT, EMFILE])
-        case .resolve: (2, [EIO])
-        case .save: (2, [ENOSPC, EIO])
-        }
-      return state.withLock { state in
-        guard state.isActive, state.random.below(oneIn) == 0 else { return nil }
+    func fails(_ call: Call) -> Bool {
+      state.withLock { state in
+        guard state.isActive, state.random.below(3) == 0 else { return false }
         state.drawn.insert(call)
-        return errors[state.random.below(errors.count)]
+        return true
       }
     }
+
+    func draw(_ reasons: [StreamEnd]) -> StreamEnd { state.withLock { reasons[$0.random.below(reasons.count)] } }
+
+    func open(_ context: TransportContext) async throws -> any TransportPort {
+      let sockets = try #require(try await SocketTransport().open(context) as? SocketPort)
+      let port = FailingPort(sockets: sockets, faults: self, eventLoop: context.eventLoop)
+      opened.withLock { $0.append(port) }
+      return port
+    }
+  }
+
+  private final class FailingPort: TransportPort, TransportReceiver, @unchecked Sendable {
+    let sockets: SocketPort
+    let faults: DrawnFaults
+    let eventLoop: any EventLoop
+    private var receiver: (any TransportReceiver)?
+
+    init(sockets: SocketPort, faults: DrawnFaults, eventLoop: any EventLoop) {
+      (self.sockets, self.faults, self.eventLoop) = (sockets, faults, eventLoop)
+    }
+
+    var endpoint: Endpoint? { sockets.endpoint }
+
+    func start(_ receiver: any TransportReceiver) {
+      self.receiver = receiver
+      sockets.start(self)
+    }
+
+    func send(_ datagram: RawSpan, to endpoint: Endpoint) -> Bool {
+      !faults.fails(.send) && sockets.send(datagram, to: endpoint)
+    }
+
+    func connect(to endpoint: Endpoint, timeout: TimeAmount, receiver: any StreamReceiver) -> any TransportStream {
+      guard faults.fails(.connect) else { return sockets.connect(to: endpoint, timeout: timeout, receiver: receiver) }
+      let failure = FailedDial(receiver: receiver, reason: faults.draw([.refused, .silent, .unreachable, .overloaded]))
+      let stream = sockets.connect(to: endpoint, timeout: timeout, receiver: failure)
+      stream.close()
+      return stream
+    }
+
+    func close() -> EventLoopFuture<Void> {
+      receiver = nil
+      return sockets.close()
+    }
+
+    func received(_ datagram: ByteBuffer, from source: Endpoint) { receiver?.received(datagram, from: source) }
+    func readComplete() { receiver?.readComplete() }
+    func accept(_ stream: any TransportStream) -> (any StreamReceiver)? {
+      faults.fails(.accept) ? nil : receiver?.accept(stream)
+    }
+
+    /// Closes a listening socket, as SwiftNIO does after an error that it does not know.
+    func lose(_ kind: SocketKind) async throws {
+      try await eventLoop.submit { self.sockets.channels[kind]?.close(promise: nil) }.get()
+    }
+  }
+
+  /// Reports the end of a dial with another reason.
+  private final class FailedDial: StreamReceiver {
+    let receiver: any StreamReceiver
+    let reason: StreamEnd
+
+    init(receiver: any StreamReceiver, reason: StreamEnd) { (self.receiver, self.reason) = (receiver, reason) }
+
+    func connected() {}
+    func received(_ bytes: ByteBuffer) {}
+    func readComplete() {}
+    func writabilityChanged() {}
+    func ended(_ reason: StreamEnd) { receiver.ended(self.reason) }
   }
 
   /// The seeds of the campaign, or the one in SHOAL_FAULT_SEED.
@@ -56,16 +121,26 @@ import Testing
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: folder) }
     let nodes = try await MeshHarness.cluster(5, key: MeshHarness.key()) { configuration in
-      configuration.systemFaults = faults
+      configuration.transport = faults
+      configuration.runtime = SystemRuntime(disk: FailingDisk { faults.fails(.save) })
       configuration.stateFile = "\(folder)/\(configuration.name).state"
       configuration.coordination.quorum = .voters(["node-0", "node-1", "node-2"])
     }
     for node in nodes { #expect(await node.sees(5), again) }
 
     faults.activate(true)
-    // Waits until each member has lost sockets. By then, other calls have failed too.
-    for node in nodes { _ = await node.counts("sockets_lost", atLeast: 2) }
-    #expect(faults.drawn.isSuperset(of: [.send, .receive, .bind, .connect]), again)
+    for (node, port) in zip(nodes, faults.ports) {
+      for kind in [SocketKind.datagrams, .server] { try await port.lose(kind) }
+      #expect(await node.counts("sockets_reopened", atLeast: 2), again)
+    }
+    let isAllDrawn = await nodes[0].waitsFor {
+      // Elections write to disks. Requests dial, and so do probes while UDP sockets are lost.
+      _ = try? await nodes[1].elect(timeout: .milliseconds(100))
+      for node in nodes[1...] { _ = try? await nodes[0].ping(node.id, over: .channel, timeout: .milliseconds(100)) }
+      for port in faults.ports { try? await port.lose(.datagrams) }
+      return faults.drawn == Set(Call.allCases)
+    }
+    #expect(isAllDrawn, again)
     faults.activate(false)
 
     let isOne = await nodes[0].waitsFor {
@@ -75,23 +150,59 @@ import Testing
     #expect(isOne, again)
     await MeshHarness.shutdown(nodes)
   }
+
+  @Test("a lost socket whose port another process has taken is opened again when the port is free")
+  func takenPort() async throws {
+    let (faults, lines) = (DrawnFaults(seed: 1), LogLines())
+    let node = try await MeshHarness.cluster(1, key: MeshHarness.key()) { configuration in
+      (configuration.transport, configuration.logger) = (faults, lines.logger)
+    }[0]
+    let port = faults.ports[0]
+    let other = try await port.eventLoop.flatSubmit {
+      port.sockets.channels[.datagrams]?.close(promise: nil)
+      return DatagramBootstrap(group: port.eventLoop).bind(to: node.endpoint.socketAddress)
+    }.get()
+    #expect(await node.waitsFor { lines.count(with: "cannot be opened again") > 0 })
+    #expect(node.counter("sockets_reopened") == 0)
+    try await other.close()
+    #expect(await node.counts("sockets_reopened", atLeast: 1))
+    await node.shutdown()
+  }
+}
+
+/// The machine's disk, on which writes fail whenever `fails` says so.
+private struct FailingDisk: Disk {
+  private let disk = SystemDisk()
+  private let fails: @Sendable () -> Bool
+
+  init(fails: @escaping @Sendable () -> Bool) { self.fails = fails }
+
+  func replace(_ path: String, with bytes: [UInt8]) throws(DiskFailure) {
+    guard !fails() else { throw DiskFailure(what: "cannot be written", code: ENOSPC) }
+    try disk.replace(path, with: bytes)
+  }
+
+  func target(of path: String) -> String { disk.target(of: path) }
+  func files(beginningWith prefix: String) -> [String] { disk.files(beginningWith: prefix) }
+  func read(_ path: String, limit: Int) throws(DiskFailure) -> [UInt8]? { try disk.read(path, limit: limit) }
+  func lock(_ path: String) throws(DiskFailure) -> (@Sendable () -> Void)? { try disk.lock(path) }
+  func makeThread() -> any DiskThread { disk.makeThread() }
 }
 
 @Suite("Disks that fail", .timeLimit(.minutes(5)))
 struct FailingDiskTests {
   /// The disk of one machine, which can hang or be full.
-  private final class Disk: SystemFaults, @unchecked Sendable {
+  private final class DiskState: @unchecked Sendable {
     enum State { case works, hangs, isFull }
 
     private let condition = NSCondition()
     private var state = State.works
 
-    func failure(of call: SystemCall) -> CInt? {
-      guard call == .save else { return nil }
+    func failsWrite() -> Bool {
       condition.lock()
       defer { condition.unlock() }
       while state == .hangs { condition.wait() }
-      return state == .isFull ? ENOSPC : nil
+      return state == .isFull
     }
 
     func become(_ next: State) {
@@ -107,13 +218,14 @@ struct FailingDiskTests {
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-disk-\(UUID().uuidString)").path
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: folder) }
-    let disks = (0..<3).map { _ in Disk() }
+    let disks = (0..<3).map { _ in DiskState() }
     let nodes = try await MeshHarness.storeCluster(3, copies: 3) { configuration in
-      configuration.systemFaults = disks[configuration.name == "node-0" ? 0 : configuration.name == "node-1" ? 1 : 2]
+      let disk = disks[configuration.name == "node-0" ? 0 : configuration.name == "node-1" ? 1 : 2]
+      configuration.runtime = SystemRuntime(disk: FailingDisk { disk.failsWrite() })
       configuration.stateFile = "\(folder)/\(configuration.name).state"
       configuration.coordination.quorum = .expectedSize(3)
     }
-    for state in [Disk.State.hangs, .isFull] {
+    for state in [DiskState.State.hangs, .isFull] {
       #expect(await nodes[0].waits { $0.coordinator != nil })
       let place = try #require(nodes.firstIndex { $0.myself.id == nodes[0].coordinator?.coordinator })
       let (failing, other) = (nodes[place], nodes[(place + 1) % 3])

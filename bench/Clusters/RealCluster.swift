@@ -2,6 +2,7 @@ import Foundation
 import Logging
 import NIOCore
 import NIOPosix
+import PlayedFaults
 import Shoal
 import ShoalCharts
 import ShoalCore
@@ -125,6 +126,7 @@ final class RealCluster: Cluster {
         name: name, clusterID: "bench", key: key, bind: "127.0.\(started / Self.nodesPerAddress).1:0", seeds: seeds)
       configuration.settings = plan.configuration
       configuration.logger = Logger(label: "shoal-bench") { _ in SwiftLogNoOpLogHandler() }
+      if recorder != nil { configuration.allowPlayedFaults() }
       let loop = loops[recorder == nil ? min(started, 1) : started % loops.count]
       return (configuration, loop, recorder?.add(name))
     }
@@ -237,12 +239,12 @@ final class RealCluster: Cluster {
   func split(_ names: [String], for duration: Duration) throws {
     let sides = [names, running.filter { !names.contains($0) }].map { $0.compactMap { meshes[$0] } }
     for (side, others) in [(sides[0], sides[1]), (sides[1], sides[0])] {
-      let filter = LinkFilter(blocking: Set(others.map(\.endpoint)))
-      try wait { for mesh in side { try await mesh.cutLinks(filter) } }
+      let endpoints = Set(others.map(\.endpoint))
+      try wait { for mesh in side { try await mesh.cutLinks(to: endpoints) } }
     }
     run(for: duration)
     let all = sides[0] + sides[1]
-    try wait { for mesh in all { try await mesh.cutLinks(nil) } }
+    try wait { for mesh in all { try await mesh.cutLinks(to: []) } }
   }
 
   func publish(_ value: Int, by name: String) throws {

@@ -28,7 +28,7 @@ extension ClientDriver {
     _ draft: MessageGate.Draft, preferring preferred: NodeID? = nil, timeout: Duration, patience: Duration?,
     _ read: ([UInt8], Member) -> Answer?
   ) async throws(MessageError) -> Answer? {
-    var attempts = Attempts(timeout: timeout)
+    var attempts = Attempts(timeout: timeout, clock: clock)
     var unable: Set<NodeID> = []
     repeat {
       guard let member = try helper(besides: unable, preferring: preferred) else { continue }

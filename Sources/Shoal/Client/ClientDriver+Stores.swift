@@ -17,11 +17,11 @@ extension ClientDriver: StoreNode {
   ) async throws(StoreError) -> StoreOutcome {
     let call = ClientCall(operation, on: key, partition: partition, of: store)
     // The call runs in a task of its own, so that it ends with a known outcome even when the caller is cancelled.
-    return try await Task { await self.carryOut(call, timeout: timeout) }.value.get()
+    return try await runtime.task { await self.carryOut(call, timeout: timeout) }.value.get()
   }
 
   private func carryOut(_ call: ClientCall, timeout: Duration) async -> Result<StoreOutcome, StoreError> {
-    let begun = ContinuousClock.now
+    let begun = clock.now
     var (waits, patience) = (false, call.operation.isChange ? nil : Self.patience)
     if case .list(_, let isWaiting) = call.operation {
       // The client fetches the partitions again, because they change when the cluster merges with another one.
@@ -47,7 +47,7 @@ extension ClientDriver: StoreNode {
       // A member that has reached its limit of waiting calls answers at once. The client then pauses before the next
       // call.
       if waits, case .success(.listed(let page)) = answer, page.items.isEmpty, page.isWhole, !page.isReset {
-        try? await Task.sleep(for: Self.pollInterval - (.now - begun))
+        try? await clock.sleep(for: Self.pollInterval - (clock.now - begun))
       }
       return answer ?? .success(refusal)
     } catch {

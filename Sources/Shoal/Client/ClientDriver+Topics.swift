@@ -15,7 +15,7 @@ extension ClientDriver {
     for await _ in follower.signals {
       while let round = follower.nextRound() {
         guard let source = follower.source ?? newSource() else {
-          try? await Task.sleep(for: Self.retryInterval)
+          try? await clock.sleep(for: Self.retryInterval)
           continue
         }
         switch await ask(source, for: round) {
@@ -26,7 +26,7 @@ extension ClientDriver {
           renewReserve(for: round)
         case .failure(let error):
           guard error.code != .cancelled, error.code != .stopped else { continue }
-          if !follower.replaceSource() { try? await Task.sleep(for: Self.retryInterval) }
+          if !follower.replaceSource() { try? await clock.sleep(for: Self.retryInterval) }
         }
       }
       for member in follower.takeIdleMembers() { _ = await ask(member, TopicQuery(isReserve: true, topics: [])) }
@@ -48,8 +48,8 @@ extension ClientDriver {
 
   private func ask(_ source: TopicFollower.Source, for round: TopicFollower.Round) async -> TopicFollower.Answer {
     let query = TopicQuery(
-      position: source.position, longest: messaging.messageLimit, topics: round.topics, newTopics: round.newTopics)
-    let question = Task { await ask(source.member, query) }
+      position: source.position, longest: messageLimit, topics: round.topics, newTopics: round.newTopics)
+    let question = runtime.task { await self.ask(source.member, query) }
     follower.waits(question, for: round)
     return await question.value
   }
@@ -77,7 +77,7 @@ extension ClientDriver {
   /// number of its latest publication.
   private func renewReserve(for round: TopicFollower.Round) {
     guard let members = follower.beginRenewal() else { return }
-    Task {
+    runtime.task { [self] in
       let reserve = members.reserve ?? (try? helper(besides: follower.unable.union([members.source])))?.id
       guard let reserve else { return follower.endRenewal(nil) }
       let query = TopicQuery(isReserve: true, topics: round.topics, newTopics: round.newTopics)

@@ -82,12 +82,15 @@ final class PartitionNews: Sendable {
 
   private struct State {
     /// The last answer; nil when a member has to be asked again.
-    var answer: (hasStores: Bool, freshUntil: ContinuousClock.Instant)?
+    var answer: (hasStores: Bool, freshUntil: MeshClock.Instant)?
     /// The question that is under way. All look-ups wait for its answer.
     var question: Task<Outcome, Never>?
   }
 
   private let state = Mutex(State())
+  private let clock: MeshClock
+
+  init(clock: MeshClock) { self.clock = clock }
 
   func forget() { state.withLock { $0.answer = nil } }
 
@@ -96,8 +99,8 @@ final class PartitionNews: Sendable {
   /// - Parameter span: how long an answer stays fresh.
   func renew(for span: Duration, _ ask: @escaping @Sendable () async -> Outcome) async -> Outcome {
     let (hasStores, question) = state.withLock { state -> (Bool, Task<Outcome, Never>?) in
-      if let answer = state.answer, .now < answer.freshUntil { return (answer.hasStores, nil) }
-      let question = state.question ?? Task { [self] in settle(await ask(), for: span) }
+      if let answer = state.answer, clock.now < answer.freshUntil { return (answer.hasStores, nil) }
+      let question = state.question ?? clock.runtime.task { [self] in settle(await ask(), for: span) }
       state.question = question
       return (false, question)
     }
@@ -107,7 +110,7 @@ final class PartitionNews: Sendable {
   private func settle(_ outcome: Outcome, for span: Duration) -> Outcome {
     state.withLock { state in
       state.question = nil
-      state.answer = (try? outcome.get()).map { ($0, ContinuousClock.now + span) }
+      state.answer = (try? outcome.get()).map { ($0, clock.now + span) }
     }
     return outcome
   }

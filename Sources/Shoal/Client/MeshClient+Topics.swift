@@ -82,7 +82,9 @@ extension MeshClient {
   /// The subscription begins with the loop, as soon as a member knows of it. It ends with the loop, or when its task is
   /// cancelled; see `TopicSubscription`. A client can follow 100 topics. A loop over a further one ends at once, with
   /// an error in the log.
-  public func subscribe(to topic: Topic) -> TopicSubscription<TopicMessage> { driver.subscription(to: topic) { $0 } }
+  public func subscribe(to topic: Topic) -> TopicSubscription<TopicMessage> {
+    driver.messages.subscription(to: topic) { $0 }
+  }
 
   /// Subscribes to a topic whose publications are values of one type, and returns the values for a loop.
   ///
@@ -93,7 +95,7 @@ extension MeshClient {
   public func subscribe<Value: Decodable & Sendable>(
     to topic: Topic, of type: Value.Type
   ) -> TopicSubscription<(Value, TopicMessage)> {
-    driver.subscription(to: topic) { [serializer] in (try serializer.decode(type, from: $0.bytes), $0) }
+    driver.messages.subscription(to: topic) { [serializer] in (try serializer.decode(type, from: $0.bytes), $0) }
   }
 }
 

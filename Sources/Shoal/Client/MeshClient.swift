@@ -1,3 +1,4 @@
+import Logging
 public import NIOCore
 import NIOPosix
 public import ShoalCore
@@ -17,9 +18,11 @@ public import ShoalSecurity
 ///
 /// The client can publish and subscribe to topics, use the cluster's stores, and look up which members have which keys:
 /// see `publish(_:to:timeout:options:)`, `subscribe(to:)`, `store(_:of:)` and `placement`.
-public final class MeshClient: MessageSender {
+public final class MeshClient: MessageSender, ClockedSender {
   /// The identity of this client. It is drawn anew for each `MeshClient`.
   public let id: NodeID
+  /// This client's clock. Code that sleeps and measures with it runs in virtual time in a `TestCluster`.
+  public var clock: MeshClock { driver.clock }
   let outlet: MessageOutlet
   let driver: ClientDriver
 
@@ -27,7 +30,7 @@ public final class MeshClient: MessageSender {
     self.driver = driver
     id = driver.nodeID
     outlet = MessageOutlet(
-      nodeID: driver.nodeID, gate: driver.gate, tracing: driver.tracing,
+      nodeID: driver.nodeID, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { peer in driver.read { $0.member(peer) != nil } },
       isStopped: { driver.read { $0.phase == .stopped } }, lookUp: { await driver.refresh() },
       failedCalls: driver.failedCalls)
@@ -62,8 +65,11 @@ public final class MeshClient: MessageSender {
     var addresses: [SeedAddress] = []
     for seed in seeds { addresses.append(try HostPort.seed(seed)) }
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
-    let driver = ClientDriver(
-      configuration: configuration, keyring: Keyring(try ClusterKey.sealing(key)), eventLoop: loop)
+    let (id, keyring) = (configuration.runtime.randomID(), Keyring(try ClusterKey.sealing(key)))
+    let reporter = Reporter(
+      configuration.logger, metadata: ["client": "\(id.short)"], runtime: configuration.runtime, on: loop)
+    let port = try await configuration.transport.open(at: nil, reporter: reporter)
+    let driver = ClientDriver(configuration, id: id, keyring: keyring, port: port, reporter: reporter)
     let failures = await driver.start(seeds: addresses)
     if let failures {
       await driver.close()
@@ -83,11 +89,11 @@ public final class MeshClient: MessageSender {
   /// If one new handler cannot work, for instance because two types have one name, all new handlers are refused, with
   /// an error in the log. They are also refused when the client would follow more than 100 topics.
   public var handlers: MessageHandlers {
-    get { driver.handlers.current }
-    set { driver.take(newValue) }
+    get { driver.messages.handlers.current }
+    set { driver.messages.add(newValue) }
   }
 
-  public var serializer: any MessageSerializer { driver.handlers.serializer }
+  public var serializer: any MessageSerializer { driver.messages.handlers.serializer }
 
   /// The member that tells this client about the others; nil while the client looks for one.
   public var home: Member? { driver.read { engine in engine.home.flatMap { engine.member($0) } } }

@@ -27,7 +27,7 @@ final class TopicFollower: Sendable {
     /// Topics with a subscriber that is new since the last answer.
     let restarted: Set<Topic>
     fileprivate let revision: UInt64
-    fileprivate let begunAt = ContinuousClock.now
+    fileprivate let begunAt: MeshClock.Instant
   }
 
   private struct Reserve {
@@ -35,7 +35,7 @@ final class TopicFollower: Sendable {
     /// The position that the reserve member had at `renewedAt`. `source` takes over this position when the client has
     /// certainly got all publications before it.
     var nextPosition: UInt64
-    var renewedAt: ContinuousClock.Instant
+    var renewedAt: MeshClock.Instant
   }
 
   private struct State {
@@ -51,9 +51,9 @@ final class TopicFollower: Sendable {
     var isRenewing = false
     var unable: Set<NodeID> = []
     /// A time at which the client had got every publication that the source member had.
-    var caughtUpAt = ContinuousClock.now
+    var caughtUpAt: MeshClock.Instant
     /// When to ask the reserve, the member that can replace the source, for its position again.
-    var renewalDue = ContinuousClock.now
+    var renewalDue: MeshClock.Instant
     /// The request for publications that waits for an answer of the source member.
     var question: Task<Answer, Never>?
     /// Whether the log says already that no member passes publications on.
@@ -70,12 +70,17 @@ final class TopicFollower: Sendable {
   /// Pause before the client asks another member to keep publications in reserve.
   private static let searchInterval = Duration.milliseconds(200)
 
-  private let state = Mutex(State())
+  private let clock: MeshClock
+  private let state: Mutex<State>
   /// Yields when the client may have something to fetch.
   let signals: AsyncStream<Void>
   private let signal: AsyncStream<Void>.Continuation
 
-  init() { (signals, signal) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1)) }
+  init(clock: MeshClock) {
+    self.clock = clock
+    state = Mutex(State(caughtUpAt: clock.now, renewalDue: clock.now))
+    (signals, signal) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+  }
 
   // MARK: Subscriptions and handled publications
 
@@ -99,7 +104,7 @@ final class TopicFollower: Sendable {
       state.answered.subtract(restarted)
       state.restarted.formUnion(restarted)
       state.revision += 1
-      state.renewalDue = .now
+      state.renewalDue = clock.now
       return state.question
     }
     // The request under way lacks the new topics, and its answer may take a second. A new request replaces it.
@@ -115,7 +120,7 @@ final class TopicFollower: Sendable {
       guard !state.isClosed, !state.topics.isEmpty, state.unhandledCost < Self.unhandledLimit else { return nil }
       return Round(
         topics: state.topics, newTopics: state.topics.subtracting(state.answered), restarted: state.restarted,
-        revision: state.revision)
+        revision: state.revision, begunAt: clock.now)
     }
   }
 
@@ -180,7 +185,7 @@ final class TopicFollower: Sendable {
     state.withLock { state in
       state.source = state.reserve?.source
       state.reserve = nil
-      state.renewalDue = .now
+      state.renewalDue = clock.now
       return state.source != nil
     }
   }
@@ -190,9 +195,9 @@ final class TopicFollower: Sendable {
   /// - Returns: the members that are source and reserve now; nil when no renewal is due.
   func beginRenewal() -> (source: NodeID, reserve: NodeID?)? {
     state.withLock { state in
-      guard let source = state.source, !state.isRenewing, state.renewalDue <= .now else { return nil }
+      guard let source = state.source, !state.isRenewing, state.renewalDue <= clock.now else { return nil }
       state.isRenewing = true
-      state.renewalDue = .now + Self.renewalInterval
+      state.renewalDue = clock.now + Self.renewalInterval
       return (source.member, state.reserve?.source.member)
     }
   }
@@ -205,17 +210,17 @@ final class TopicFollower: Sendable {
       state.isRenewing = false
       guard let answer, answer.member != state.source?.member else {
         state.reserve = nil
-        state.renewalDue = min(state.renewalDue, .now + Self.searchInterval)
+        state.renewalDue = min(state.renewalDue, clock.now + Self.searchInterval)
         return
       }
       guard let reserve = state.reserve, reserve.source.member == answer.member else {
-        state.reserve = Reserve(source: answer, nextPosition: answer.position, renewedAt: .now)
+        state.reserve = Reserve(source: answer, nextPosition: answer.position, renewedAt: clock.now)
         return
       }
       guard state.caughtUpAt - reserve.renewedAt >= Self.overlap else { return }
       state.reserve?.source.position = reserve.nextPosition
       state.reserve?.nextPosition = answer.position
-      state.reserve?.renewedAt = .now
+      state.reserve?.renewedAt = clock.now
     }
   }
 

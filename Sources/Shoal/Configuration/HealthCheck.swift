@@ -39,18 +39,18 @@ public struct HealthCheck: Sendable {
     private let state = Mutex(State())
 
     /// Runs a check. Returns why the service is sick; nil when it is healthy.
-    func ask(_ health: HealthCheck) async -> String? {
+    func ask(_ health: HealthCheck, on runtime: any Runtime) async -> String? {
       guard state.withLock({ !$0.isOpen }) else { return "it has not answered yet" }
       return await withCheckedContinuation { continuation in
         let number = state.withLock { state in
           state = State(number: state.number + 1, isOpen: true, waiter: continuation)
           return state.number
         }
-        let timeout = Task {
-          try await Task.sleep(for: health.timeout)
+        let timeout = runtime.task {
+          guard (try? await runtime.clock.sleep(for: health.timeout)) != nil else { return }
           self.answer("it has not answered within \(health.timeout)", to: number, isOver: false)
         }
-        Task {
+        runtime.task {
           let reason: String?
           do {
             try await health.check()
@@ -75,15 +75,15 @@ public struct HealthCheck: Sendable {
   /// Repeats the check until `note` returns false, because the member has stopped.
   ///
   /// - Parameter note: gets the reason why the service is sick, or nil when it is healthy. Returns whether to continue.
-  func run(_ note: @escaping @Sendable (String?) -> Bool) {
+  func run(on runtime: any Runtime, _ note: @escaping @Sendable (String?) -> Bool) {
     let questions = Questions()
-    Task {
+    runtime.task {
       var failures = 0
       while true {
-        let reason = await questions.ask(self)
+        let reason = await questions.ask(self, on: runtime)
         failures = reason == nil ? 0 : failures + 1
         guard reason != nil && failures < failuresToStepAside || note(reason) else { return }
-        try? await Task.sleep(for: interval)
+        try? await runtime.clock.sleep(for: interval)
       }
     }
   }

@@ -22,6 +22,10 @@ public struct MeshClientConfiguration: Sendable {
   public var tracer: (any Tracer)?
   /// The logger. By default its label is `shoal`.
   public var logger = Logger(label: "shoal")
+  /// The network that carries the client's streams. Default `.sockets`, which also reaches members that use `.tcp`.
+  public var transport: any Transport = .sockets
+  /// The client's clock, threads and random numbers.
+  package var runtime: any Runtime = SystemRuntime()
 
   /// Configures a client of the cluster with this id.
   public init(clusterID: String = "shoal") { self.clusterID = clusterID }

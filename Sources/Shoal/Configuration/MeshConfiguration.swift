@@ -14,18 +14,33 @@ public struct MeshConfiguration: Sendable {
   /// `shoal`.
   public var clusterID: String
   /// The secret key that all members share. Required unless `insecure` is set.
-  public var key: ClusterKey?
+  public var key: ClusterKey? {
+    get { keys.key }
+    set { keys.key = newValue }
+  }
   /// Further keys to accept while the cluster changes its key; at most 3. Default none.
-  public var acceptedKeys: [ClusterKey] = []
+  public var acceptedKeys: [ClusterKey] {
+    get { keys.acceptedKeys }
+    set { keys.acceptedKeys = newValue }
+  }
   /// Stores the keys for the next start, `key` first, when they change while this member runs; see
   /// `Mesh.installKey(_:)`. The function may wait for a disk. This member confirms the change only after it has
   /// returned, and logs an error that it throws. Default nil: the change is lost when the process ends.
-  public var persistKeys: (@Sendable ([ClusterKey]) throws -> Void)?
+  public var persistKeys: (@Sendable ([ClusterKey]) throws -> Void)? {
+    get { keys.persistKeys }
+    set { keys.persistKeys = newValue }
+  }
   /// Runs without a secret key. Packets are then encrypted with a publicly known key, which gives no protection.
   /// Default false.
-  public var insecure = false
+  public var insecure: Bool {
+    get { keys.insecure }
+    set { keys.insecure = newValue }
+  }
   /// `HOST:PORT` to listen on, for both UDP and TCP. Default `0.0.0.0:7946`. Port 0 picks a free port.
   public var bind: String
+  /// The network that carries datagrams and streams. Default `.sockets`: UDP and TCP. `.tcp` does without UDP. Give all
+  /// members the same transport.
+  public var transport: any Transport = .sockets
   /// `HOST:PORT` at which other members reach this one. Default: the bound address. If that is unspecified, it is the
   /// address that the admitting member sees, and it follows changes of the machine's address. Port 0 stands for the
   /// bound port.
@@ -40,7 +55,10 @@ public struct MeshConfiguration: Sendable {
   ///
   /// Seeds may list each other: when two of them have met, one founds the cluster. For a seed that stays alone, see
   /// `membership.foundsAloneAfter`.
-  public var seeds: [String]
+  public var seeds: [String] {
+    get { discovery.seeds }
+    set { discovery.seeds = newValue }
+  }
   /// The member's role. Default `member`.
   public var role = MemberRole.member
   /// Short facts about this member that all members see; at most 512 bytes in total.
@@ -96,18 +114,56 @@ public struct MeshConfiguration: Sendable {
   /// nothing is compressed. See `.zlib` in the product `ShoalCompression`.
   public var compression: MessageCompression?
   /// The tracer for spans around messages. Default nil: the tracer of the process, if there is one.
-  public var tracer: (any Tracer)?
+  public var tracer: (any Tracer)? {
+    get { telemetry.tracer }
+    set { telemetry.tracer = newValue }
+  }
   /// The backend for this member's metrics. Default nil: the backend that was set with `MetricsSystem.bootstrap`.
-  public var metrics: (any MetricsFactory)?
+  public var metrics: (any MetricsFactory)? {
+    get { telemetry.metrics }
+    set { telemetry.metrics = newValue }
+  }
   /// The logger. By default its label is `shoal`.
-  public var logger = Logger(label: "shoal")
+  public var logger: Logger {
+    get { telemetry.logger }
+    set { telemetry.logger = newValue }
+  }
 
   /// Addresses of members from before a restart. They are asked for admission beside the seeds.
-  package var formerPeers: [Endpoint] = []
+  package var formerPeers: [Endpoint] {
+    get { discovery.formerPeers }
+    set { discovery.formerPeers = newValue }
+  }
   /// Downloads web pages that list seeds, over TLS. With nil, `https://` seeds fail.
-  package var secureReader: SeedSource.SecureReader?
-  /// Makes calls to the operating system fail, in tests; nil otherwise.
-  package var systemFaults: (any SystemFaults)?
+  package var secureReader: SeedSource.SecureReader? {
+    get { discovery.secureReader }
+    set { discovery.secureReader = newValue }
+  }
+  /// The member's clock, threads, random numbers and disk.
+  package var runtime: any Runtime = SystemRuntime()
+
+  private var keys = Keys()
+  private var discovery = Discovery()
+  private var telemetry = Telemetry()
+
+  private struct Keys {
+    var key: ClusterKey?
+    var acceptedKeys: [ClusterKey] = []
+    var persistKeys: (@Sendable ([ClusterKey]) throws -> Void)?
+    var insecure = false
+  }
+
+  private struct Discovery {
+    var seeds: [String] = []
+    var formerPeers: [Endpoint] = []
+    var secureReader: SeedSource.SecureReader?
+  }
+
+  private struct Telemetry {
+    var tracer: (any Tracer)?
+    var metrics: (any MetricsFactory)?
+    var logger = Logger(label: "shoal")
+  }
 
   /// Timings that fit a kind of network.
   public enum Preset: String, Sendable, Hashable, CaseIterable {
@@ -140,8 +196,8 @@ public struct MeshConfiguration: Sendable {
       }
     self.name = name
     self.clusterID = clusterID
-    self.key = key
     self.bind = bind
+    self.key = key
     self.seeds = seeds
   }
 
@@ -195,12 +251,5 @@ extension ClusterKey {
   static func sealing(_ key: ClusterKey?) throws(MeshError) -> ClusterKey {
     if let key { return key }
     do { return try ClusterKey.insecure() } catch { throw MeshError(.noKey, error.message) }
-  }
-}
-
-extension MeshConfiguration {
-  /// The names of all components, the state machines beside membership, of a member with these settings.
-  var componentNames: [String] {
-    components.map { type(of: $0).name } + (placement == nil ? [] : [PlacementComponent.name])
   }
 }

@@ -64,13 +64,14 @@ struct NetworkSearch {
     /// The number of living members. In a large cluster, only some of them answer.
     let livingCount: Int
     let cluster: SealedSearch.Cluster
+    let runtime: any Runtime
   }
 
   /// Answers processes that look for members in the multicast group. Runs on one event loop.
   ///
-  /// - Parameter presence: called for each question; returns nil while the member should not answer.
+  /// - Parameter presence: called for each question.
   func listen(
-    on eventLoop: any EventLoop, _ presence: @escaping @Sendable () -> Presence?
+    on eventLoop: any EventLoop, _ presence: @escaping @Sendable () -> Presence
   ) -> EventLoopFuture<any Channel> {
     DatagramBootstrap(group: eventLoop)
       .channelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -115,17 +116,18 @@ private final class QuestionReader: ChannelInboundHandler {
 
   /// The average number of members that answer one search. In larger clusters, each member answers only some searches.
   private static let answerCount: UInt64 = 8
-  private let presence: @Sendable () -> NetworkSearch.Presence?
+  private let presence: @Sendable () -> NetworkSearch.Presence
   private var budget = TokenBucket(perSecond: 20, burst: 20)
 
-  init(_ presence: @escaping @Sendable () -> NetworkSearch.Presence?) { self.presence = presence }
+  init(_ presence: @escaping @Sendable () -> NetworkSearch.Presence) { self.presence = presence }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let datagram = unwrapInboundIn(data)
-    guard let member = presence(), Sodium.randomUInt64() % UInt64(max(1, member.livingCount)) < Self.answerCount,
+    let member = presence()
+    guard member.runtime.randomNumber() % UInt64(max(1, member.livingCount)) < Self.answerCount,
       let answer = SealedSearch.answer(
         Array(member.endpoint.description.utf8), to: Array(buffer: datagram.data), in: member.cluster),
-      budget.take(at: SystemClock.now().monotonic)
+      budget.take(at: member.runtime.monotonic)
     else { return }
     let envelope = AddressedEnvelope(
       remoteAddress: datagram.remoteAddress, data: context.channel.allocator.buffer(bytes: answer))

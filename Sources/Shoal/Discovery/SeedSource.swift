@@ -140,11 +140,13 @@ package enum SeedSource: Hashable {
     var output: Int32 = -1
     let process = unsafe shoal_start_shell(limited, &output)
     guard process >= 0 else { throw Failure(description: "no command can be started") }
-    let end = SystemClock.now().monotonic + .seconds(UInt64(patience) + 1)
+    // A command is a real process, so its time is always the system's.
+    let system = SystemRuntime()
+    let end = system.monotonic + .seconds(UInt64(patience) + 1)
     var (bytes, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 4_096))
     while bytes.count < answerLimit {
       // The wait is limited, because a process that the command has left behind may keep the pipe open.
-      let left = end.since(SystemClock.now().monotonic) / 1_000_000
+      let left = end.since(system.monotonic) / 1_000_000
       var waiting = pollfd(fd: output, events: Int16(POLLIN), revents: 0)
       guard unsafe poll(&waiting, 1, Int32(left)) > 0 else { break }
       let count = unsafe read(output, &chunk, chunk.count)

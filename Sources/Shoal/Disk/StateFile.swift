@@ -21,62 +21,53 @@ package final class StateFile: Sendable {
   let path: String
   private let cluster: String
   private let name: String
-  /// The descriptor of the file lock that keeps other processes out, until `release()`.
-  private let lock: Mutex<Int32?>
+  private let disk: any Disk
+  /// Releases the file lock that keeps other processes out; nil after `release()`.
+  private let unlock: Mutex<(@Sendable () -> Void)?>
 
   /// - Throws: `MeshError` with code `.invalidConfiguration` when the file cannot be read or written, belongs to
   ///   another member, or is in use; `.diskFailed` when the disk is full or damaged.
-  init(path: String, cluster: String, name: String) throws(MeshError) {
+  init(path: String, cluster: String, name: String, on disk: any Disk) throws(MeshError) {
     // Symbolic links are resolved only here, so that the files of components are created beside the real state file.
-    let path = FilePath.target(of: path)
-    self.path = path
-    self.cluster = cluster
-    self.name = name
-    let descriptor = try Self.lock(path + ".lock", of: path)
-    lock = Mutex(descriptor)
+    let path = disk.target(of: path)
+    (self.path, self.cluster, self.name, self.disk) = (path, cluster, name, disk)
+    let unlock = try Self.lock(path, on: disk)
+    self.unlock = Mutex(unlock)
     do throws(MeshError) {
-      memory = try Self.load(path, cluster: cluster, name: name)
-      try Self.write(StoredCoordination(memory, cluster: cluster, name: name), to: path)
+      memory = try Self.load(path, cluster: cluster, name: name, from: disk)
+      try Self.write(StoredCoordination(memory, cluster: cluster, name: name), to: path, on: disk)
     } catch {
-      close(descriptor)
+      unlock()
       throw error
     }
   }
 
   /// Releases the lock, so that another process can use the file. Call it after the last save.
-  func release() {
-    lock.withLock { descriptor in
-      if let open = descriptor { close(open) }
-      descriptor = nil
-    }
-  }
+  func release() { unlock.withLock { $0.take() }?() }
 
   deinit { release() }
 
   /// Writes the state of coordination to the file. Returns when it is safe from a crash.
   func save(_ memory: CoordinationMemory) throws(MeshError) {
-    try Self.write(StoredCoordination(memory, cluster: cluster, name: name), to: path)
+    try Self.write(StoredCoordination(memory, cluster: cluster, name: name), to: path, on: disk)
   }
 
-  private static func lock(_ lockPath: String, of path: String) throws(MeshError) -> Int32 {
-    let descriptor = unsafe open(lockPath, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw failure(path, "cannot be locked, since \(lockPath) cannot be opened") }
-    guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-      let isHeld = errno == EWOULDBLOCK
-      close(descriptor)
-      guard isHeld else { throw failure(path, "cannot be locked") }
+  private static func lock(_ path: String, on disk: any Disk) throws(MeshError) -> @Sendable () -> Void {
+    let unlock: (@Sendable () -> Void)?
+    do { unlock = try disk.lock(path + ".lock") } catch { throw failure(path, error) }
+    guard let unlock else {
       throw MeshError(
         .invalidConfiguration, "the state file \(path) is in use by another process; give each node a file of its own",
         mayPass: true)
     }
-    return descriptor
+    return unlock
   }
 
-  private static func load(_ path: String, cluster: String, name: String) throws(MeshError) -> CoordinationMemory {
+  private static func load(
+    _ path: String, cluster: String, name: String, from disk: any Disk
+  ) throws(MeshError) -> CoordinationMemory {
     let content: [UInt8]?
-    do { content = try DurableFile.read(path, limit: StoredCoordination.byteLimit) } catch {
-      throw failure(path, error.what)
-    }
+    do { content = try disk.read(path, limit: StoredCoordination.byteLimit) } catch { throw failure(path, error) }
     guard let bytes = content else { return CoordinationMemory() }
     guard let stored = try? JSONDecoder().decode(StoredCoordination.self, from: Data(bytes)), let memory = stored.memory
     else {
@@ -94,28 +85,30 @@ package final class StateFile: Sendable {
     return memory
   }
 
-  private static func write(_ stored: StoredCoordination, to path: String) throws(MeshError) {
+  private static func write(_ stored: StoredCoordination, to path: String, on disk: any Disk) throws(MeshError) {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
-    guard let data = try? encoder.encode(stored) else { throw failure(path, "cannot be encoded") }
-    do { try DurableFile.replace(path, with: Array(data)) } catch { throw failure(path, error.what) }
+    guard let data = try? encoder.encode(stored) else {
+      throw failure(path, DiskFailure(what: "cannot be encoded", code: EINVAL))
+    }
+    do { try disk.replace(path, with: Array(data)) } catch { throw failure(path, error) }
   }
 
-  private static func failure(_ path: String, _ what: String) -> MeshError {
-    let isDisk = [ENOSPC, EDQUOT, EIO, EROFS].contains(errno)
-    let reason = unsafe String(cString: strerror(errno))
+  private static func failure(_ path: String, _ failure: DiskFailure) -> MeshError {
+    let isDisk = [ENOSPC, EDQUOT, EIO, EROFS].contains(failure.code)
+    let reason = unsafe String(cString: strerror(failure.code))
     let remedy =
       isDisk
       ? "free some space, or mend the disk"
       : FileFailure.ownerRemedy(path) ?? "give one in a folder that is there and that this user may write to"
     return MeshError(
-      isDisk ? .diskFailed : .invalidConfiguration, "the state file \(path) \(what) (\(reason)); \(remedy)",
+      isDisk ? .diskFailed : .invalidConfiguration, "the state file \(path) \(failure.what) (\(reason)); \(remedy)",
       mayPass: true)
   }
 
   /// Returns the name of the member that a state file belongs to; nil when there is no such file, or it cannot be read.
   package static func name(in path: String, cluster: String) -> String? {
-    guard let bytes = try? DurableFile.read(FilePath.target(of: path), limit: StoredCoordination.byteLimit),
+    guard let bytes = try? SystemDisk().read(FilePath.target(of: path), limit: StoredCoordination.byteLimit),
       let stored = try? JSONDecoder().decode(StoredCoordination.self, from: Data(bytes)), stored.cluster == cluster
     else { return nil }
     return stored.name

@@ -1,6 +1,5 @@
 import Logging
 import NIOCore
-import NIOPosix
 import ShoalCore
 
 /// Writes versions of a member's state to disk in order, off the event loop.
@@ -9,6 +8,7 @@ import ShoalCore
 /// disk that has not answered for 2 s counts as failed. Everything except the writing itself runs on the event loop.
 final class StateWriter<Content: Sendable>: @unchecked Sendable {
   private unowned let owner: any StateOwner
+  private let eventLoop: any EventLoop
   /// A text for the log: what the member cannot do while the disk fails.
   private let consequence: String
   private let save: @Sendable (Content) throws -> Void
@@ -27,7 +27,7 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
   private static var patience: TimeAmount { .seconds(2) }
   /// A thread for this writer alone, because votes for a coordinator wait for the disk, and other work must not delay
   /// them.
-  private let thread = NIOThreadPool(numberOfThreads: 1)
+  private let thread: any DiskThread
 
   /// - Parameters:
   ///   - consequence: what the member does not do while the disk fails, for its log.
@@ -46,8 +46,9 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
     self.combine = combine
     self.written = written
     self.release = release
-    released = owner.eventLoop.makePromise()
-    thread.start()
+    eventLoop = owner.reporter.eventLoop
+    released = eventLoop.makePromise()
+    thread = owner.reporter.runtime.disk.makeThread()
   }
 
   func write(_ content: Content, version: UInt64) {
@@ -63,7 +64,7 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
       if writingSince == nil {
         end()
       } else {
-        owner.eventLoop.assumeIsolated().scheduleTask(in: Self.patience) { [released] in released.succeed() }
+        eventLoop.assumeIsolated().scheduleTask(in: Self.patience) { [released] in released.succeed() }
       }
     }
     return released.futureResult
@@ -71,26 +72,21 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
 
   private func end() {
     release()
-    thread.shutdownGracefully { [released] _ in released.succeed() }
+    thread.stop { [released] in released.succeed() }
   }
 
   private func writeNext() {
     guard writingSince == nil, !isStopped, !isRetryScheduled, let (version, content) = waiting else { return }
     waiting = nil
-    writingSince = .now()
+    writingSince = eventLoop.now
     watch()
-    let loop = owner.eventLoop
-    let faults = owner.systemFaults
-    thread.runIfActive(eventLoop: loop) { [save] in
-      if let code = faults?.failure(of: .save) { throw IOError(errnoCode: code, reason: "save") }
-      try save(content)
-    }
-    .assumeIsolated().whenComplete { [self] result in
+    let writing = thread.run(on: eventLoop) { [save] in try save(content) }
+    writing.assumeIsolated().whenComplete { [self] result in
       writingSince = nil
       guard !isStopped else { return end() }
       switch result {
       case .success:
-        if hasFailed { owner.logger.notice("the state of this node can be written again") }
+        if hasFailed { owner.reporter.logger.notice("the state of this node can be written again") }
         note(failure: nil)
         written(version)
         writeNext()
@@ -104,16 +100,16 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
   private func watch() {
     guard !isWatched, let writingSince else { return }
     isWatched = true
-    owner.eventLoop.assumeIsolated().scheduleTask(deadline: writingSince + Self.patience) { [self] in
+    eventLoop.assumeIsolated().scheduleTask(deadline: writingSince + Self.patience) { [self] in
       isWatched = false
       guard !isStopped, let since = self.writingSince else { return }
-      guard .now() >= since + Self.patience else { return watch() }
+      guard eventLoop.now >= since + Self.patience else { return watch() }
       fail(because: "the disk has not answered for \(Self.patience.nanoseconds / 1_000_000_000) s")
     }
   }
 
   private func fail(because reason: String) {
-    if !hasFailed { owner.logger.error("\(consequence)", metadata: ["error": "\(reason)"]) }
+    if !hasFailed { owner.reporter.logger.error("\(consequence)", metadata: ["error": "\(reason)"]) }
     note(failure: reason)
   }
 
@@ -127,7 +123,7 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
     fail(because: "\(error)")
     waiting = waiting.map { ($0.version, combine(state.content, $0.content)) } ?? state
     isRetryScheduled = true
-    owner.eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) { [self] in
+    eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) { [self] in
       isRetryScheduled = false
       writeNext()
     }

@@ -1,5 +1,4 @@
 import Logging
-import NIOCore
 import ShoalCore
 
 /// Explains why another process and this one cannot talk: they differ in their key, their cluster or their version.
@@ -10,18 +9,16 @@ extension EngineDriver {
   private static let rejectionLimit = 64
 
   /// Handles a datagram under a key that this member does not accept. At most ten a second are looked into.
-  func unknownKeyReceived(from source: SocketAddress, at now: Instant) {
-    guard rejectionChecks.take(at: now), let endpoint = Endpoint(source), let member = deadMember(at: endpoint) else {
-      return
-    }
-    reject(member, at: endpoint, for: .unknownKey)
+  func unknownKeyReceived(from source: Endpoint, at now: Instant) {
+    guard rejectionChecks.take(at: now), let member = deadMember(at: source) else { return }
+    reject(member, at: source, for: .unknownKey)
   }
 
   /// Handles a connection whose handshake has failed. A joiner reports its own attempts as `joinFailed`.
-  func handshakeFailed(on connection: StreamConnection, _ failure: StreamFailure) {
+  func streamFailed(_ connection: StreamConnection, _ failure: StreamFailure) {
     guard failure.mismatch != nil, engine.phase == .admitted,
-      let endpoint = connection.remote ?? connection.path?.remote,
-      rejectionChecks.take(at: SystemClock.now().monotonic)
+      let endpoint = connection.dialled ?? connection.path?.remote,
+      rejectionChecks.take(at: runtime.monotonic)
     else { return }
     reject(deadMember(at: endpoint), at: endpoint, for: failure)
   }
@@ -42,7 +39,7 @@ extension EngineDriver {
         state.mismatches[member.id] = mismatch
       }
     }
-    complain(
+    reporter.complain(
       "another process cannot talk to this node, since its key, cluster or version differs; give both the same",
       metadata, cause: "mismatch \(mismatch) \(member?.name ?? "")")
   }

@@ -38,7 +38,7 @@ extension EngineDriver {
   private func watchSelf(_ watch: SelfWatch, in delay: TimeAmount = lookInterval) {
     selfWatch = watch
     eventLoop.assumeIsolated().scheduleTask(in: delay) { [self] in
-      guard !isClosed, var watch = selfWatch else { return }
+      guard !loop.isClosed, var watch = selfWatch else { return }
       let isFailing = publisher.read { !$0.stateFailures.isEmpty || $0.serviceFailure != nil }
       watch.soundLooks = isFailing ? 0 : watch.soundLooks + 1
       if isFailing, !watch.standsAside, mayBeReplaced {
@@ -58,14 +58,14 @@ extension EngineDriver {
 
   /// Performs an operation on this member's protocol engine, such as draining the member. Returns whether it succeeded.
   private func perform(_ operation: ShoalCore.Operation) -> Bool {
-    let now = SystemClock.now()
-    let isDone = change { node in
+    let now = runtime.now
+    let isDone = loop.change { node, outbox in
       do throws(OperationRefusal) {
         try node.engine.perform(operation, now: now, into: &outbox)
         return true
       } catch { return false }
     }
-    carryOut()
+    loop.carryOut()
     return isDone
   }
 }

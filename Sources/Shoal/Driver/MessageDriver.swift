@@ -3,38 +3,93 @@ import NIOCore
 import ShoalCore
 import ShoalSecurity
 
+/// The loop that runs the `Node` for a `MessageDriver`.
+protocol MessageLoop: AnyObject {
+  /// Passes commands of the application to the `Node`.
+  func perform(_ commands: [MessageCommand])
+  /// Stops waiting for the members that have not acknowledged a publication yet. Returns the publication's progress;
+  /// nil when it has already ended, or does not exist.
+  func giveUp(publication: UInt64) -> (progress: BroadcastProgress, isTakenBack: Bool)?
+  /// Takes over the cluster's encryption keys as another process has them, if they are newer than the present ones.
+  func adopt(_ later: Keyring)
+}
+
+/// What only members do about messages, and clients do not.
+protocol MemberServices: AnyObject {
+  /// Records that a peer is silent although this process waits for it, or that it has answered again.
+  func noteSilence(of peer: NodeID, _ isSilent: Bool)
+  /// Returns the answer to a query for members; nil for a malformed query.
+  func rosterPage(for query: RosterQuery) -> [UInt8]?
+  /// Carries out a request of a client that is meant for this member itself, and replies later. Returns false for
+  /// requests to the application.
+  func serve(_ request: MessageReceiver.Item) -> Bool
+}
+
 /// Carries messages between the `Node` and the application: forwards messages that tasks submit, and passes received
-/// ones to handlers and waiting tasks. Confined to the event loop of its driver.
+/// ones to handlers and waiting tasks. Confined to the event loop, except for the constants.
 final class MessageDriver: @unchecked Sendable {
-  private unowned let driver: any StreamDriver
+  let nodeID: NodeID
+  let reporter: Reporter
+  /// Passes messages between any task and the event loop.
+  let gate: MessageGate
+  let handlers: HandlerRegistry
+  let tracing: MessageTracing
+  let receiver: MessageReceiver
+  let firstRelease = FirstReleaseMembers()
+  private let keys: NodeKeys
+  private let link = Link()
+  /// Nil before `start` and after `stop`.
+  private var loop: (any MessageLoop)?
+  private var member: (any MemberServices)?
   private var topicsVersion: UInt64 = 0
   private var deadlines = RequestDeadlines()
   /// The reasons why members refuse this client. An entry is removed when the member accepts the client.
   private var refusals: [NodeID: Refusal] = [:]
-  let receiver: MessageReceiver
-  private var gate: MessageGate { driver.gate }
 
-  init(driver: any StreamDriver) {
-    self.driver = driver
-    receiver = MessageReceiver(
-      handlers: driver.handlers, gate: driver.gate, tracing: driver.tracing, logger: driver.logger,
-      node: driver.receiver)
+  /// Leads from the gate to this driver while it runs. A weak reference would slow down every retain and release.
+  private final class Link: @unchecked Sendable {
+    var driver: MessageDriver?
+  }
+
+  init(
+    nodeID: NodeID, _ configuration: MessagingConfiguration, handlers: HandlerRegistry, tracing: MessageTracing,
+    keys: NodeKeys, reporter: Reporter
+  ) {
+    (self.nodeID, self.handlers, self.tracing, self.keys, self.reporter) = (nodeID, handlers, tracing, keys, reporter)
+    gate = MessageGate(configuration, runtime: reporter.runtime) { [link, eventLoop = reporter.eventLoop] in
+      eventLoop.execute { link.driver?.takeIntake() }
+    }
+    receiver = MessageReceiver(handlers: handlers, gate: gate, tracing: tracing, logger: reporter.logger)
+  }
+
+  /// Makes this the driver of a member. Call it before `start`.
+  ///
+  /// - Parameter node: the member that handlers can send from.
+  func serve(as member: any MemberServices, node: any ReceivingNode) {
+    self.member = member
+    receiver.connect(to: node)
+  }
+
+  func start(on loop: any MessageLoop) {
+    self.loop = loop
+    link.driver = self
+    takeIntake()
   }
 
   // MARK: Messages that tasks submit
 
   /// Passes on everything that tasks have submitted: messages, publications, and reports of handled messages.
   func takeIntake() {
-    guard !driver.isClosed, !driver.isStandingStill else { return }
+    guard let loop else { return }
     let intake = gate.takeIntake()
-    driver.perform(commands(for: intake))
+    loop.perform(commands(for: intake))
     guard !intake.abandoned.isEmpty else { return }
     for number in intake.abandoned {
       deadlines.remove(number)
-      guard let (progress, _) = driver.giveUp(publication: number) else { continue }
+      guard let (progress, _) = loop.giveUp(publication: number) else { continue }
       gate.finishPublication(number, progress, isOverdue: false)
     }
-    driver.perform([])
+    loop.perform([])
   }
 
   /// Returns the commands with which the `Node` sends and publishes what tasks have submitted, and frees the room of
@@ -45,7 +100,7 @@ final class MessageDriver: @unchecked Sendable {
       if let deadline = submission.deadline { deadlines.add(submission.message.number, at: deadline) }
       if let topic = submission.topic {
         commands.append(.publish(submission.message, to: topic))
-      } else if submission.peer == driver.nodeID {
+      } else if submission.peer == nodeID {
         commands += loopBack(submission)
       } else {
         commands.append(
@@ -62,14 +117,14 @@ final class MessageDriver: @unchecked Sendable {
 
   /// Returns a command with the subscribed topics, if they have changed.
   private func subscription() -> [MessageCommand] {
-    guard let topics = driver.handlers.topics(since: &topicsVersion) else { return [] }
+    guard let topics = handlers.topics(since: &topicsVersion) else { return [] }
     return [.subscribe(topics.all, gained: topics.gained)]
   }
 
   /// Frees the room that handled messages took up in their sender's flow-control window, so that the sender may send
   /// more.
   private func release(_ cost: Int, from origin: MessengerEvent.Origin, by commands: inout [MessageCommand]) {
-    if origin.peer == driver.nodeID {
+    if origin.peer == nodeID {
       gate.finish([MessageGate.Finished(number: 0, peer: origin.peer, cost: cost, error: nil)])
     } else {
       commands.append(.consumed(cost: cost, from: origin))
@@ -113,17 +168,17 @@ final class MessageDriver: @unchecked Sendable {
           MessageGate.Finished(
             number: number, peer: peer, cost: ChunkLimits.cost(of: bytes), error: MessageError(refusal, peer: peer)))
       case .broken(let peer, let generation, let end):
-        driver.logger.info(
+        reporter.logger.info(
           "a session has ended", metadata: ["peer": "\(peer.short)", "generation": "\(generation)", "why": "\(end)"])
         ended.append(peer)
-        driver.handlers.sessionHandler?(peer, end)
+        handlers.sessionHandler?(peer, end)
       case .closed(let id, let fault):
-        driver.logger.debug(
+        reporter.logger.debug(
           "closed a message connection", metadata: ["reason": "\(fault.counterName)", "stream": "\(id.raw)"])
-      case .clientCame(let peer): driver.logger.info("client connected", metadata: ["node": "\(peer.short)"])
-      case .clientGone(let peer): driver.logger.info("client gone", metadata: ["node": "\(peer.short)"])
-      case .silent(let peer): driver.noteSilence(of: peer, true)
-      case .silenceEnded(let peer): driver.noteSilence(of: peer, false)
+      case .clientCame(let peer): reporter.logger.info("client connected", metadata: ["node": "\(peer.short)"])
+      case .clientGone(let peer): reporter.logger.info("client gone", metadata: ["node": "\(peer.short)"])
+      case .silent(let peer): member?.noteSilence(of: peer, true)
+      case .silenceEnded(let peer): member?.noteSilence(of: peer, false)
       }
     }
     if !arrivals.isEmpty {
@@ -160,7 +215,7 @@ final class MessageDriver: @unchecked Sendable {
       gate.finish([.init(number: number, peer: .unknown, cost: ChunkLimits.cost(of: bytes), error: nil)])
       gate.finishPublication(number, progress)
     case .orderBroken(let position):
-      driver.logger.warning(
+      reporter.logger.warning(
         "this node has lost its place in total order and begins again where the order is now",
         metadata: ["delivered": "\(position)"])
       arrivals.append(.orderBroken(position))
@@ -180,7 +235,7 @@ final class MessageDriver: @unchecked Sendable {
     case .send where message.name == Message.goodbyeName: commands.append(.endClient(origin.peer))
     case .send, .request:
       let item = MessageReceiver.Item(message: message, origin: origin)
-      if message.kind == .send || !driver.serve(item) { arrivals.append(.message(item)) }
+      if message.kind == .send || member?.serve(item) != true { arrivals.append(.message(item)) }
       return
     case .reply, .failure:
       let reply: MessageGate.Reply =
@@ -188,7 +243,7 @@ final class MessageDriver: @unchecked Sendable {
           .success(message.payload)
         } else {
           .failure(
-            RequestFailure(bytes: message.payload).error(from: origin.peer, serializer: driver.handlers.serializer))
+            RequestFailure(bytes: message.payload).error(from: origin.peer, serializer: handlers.serializer))
         }
       if gate.answer(message.request, from: origin.peer, reply) { deadlines.remove(message.request) }
     case .cancellation:
@@ -215,7 +270,7 @@ final class MessageDriver: @unchecked Sendable {
     var reader = ByteReader(question.rawSpan)
     // A malformed query for the list of members gets no answer. Neither does any query to a process that does not know
     // the members.
-    guard let query = try? RosterQuery(from: &reader), let page = driver.rosterPage(for: query) else { return }
+    guard let query = try? RosterQuery(from: &reader), let page = member?.rosterPage(for: query) else { return }
     answer(request, with: page, to: asker)
   }
 
@@ -224,14 +279,16 @@ final class MessageDriver: @unchecked Sendable {
   private func answerKeys(_ request: Message, to asker: NodeID) {
     let keys = request.payload
     guard let keyring = Keyring(encoded: keys.rawSpan) else { return }
-    driver.adopt(keyring)
-    Task { answer(request, with: driver.keepKeys()?.encoded ?? [], to: asker) }
+    loop?.adopt(keyring)
+    reporter.runtime.task { [self] in answer(request, with: self.keys.keep()?.encoded ?? [], to: asker) }
   }
 
   /// Answers a question that an operator asks through another member. An unreadable question has no answer.
   private func answerOperators(_ request: Message, to asker: NodeID) {
-    Task { [driver] in
-      if let payload = await driver.answer(operators: request.payload) { answer(request, with: payload, to: asker) }
+    reporter.runtime.task { [self] in
+      if let payload = await receiver.node?.answer(operators: request.payload) {
+        answer(request, with: payload, to: asker)
+      }
     }
   }
 
@@ -241,16 +298,16 @@ final class MessageDriver: @unchecked Sendable {
   var nextDeadline: Instant? { deadlines.next }
 
   func advance(to now: Instant) {
-    guard let nextDeadline, nextDeadline <= now else { return }
+    guard let loop, let nextDeadline, nextDeadline <= now else { return }
     while let number = deadlines.popDue(at: now) {
-      guard let (progress, isTakenBack) = driver.giveUp(publication: number) else {
+      guard let (progress, isTakenBack) = loop.giveUp(publication: number) else {
         gate.expire(number)
         continue
       }
       if isTakenBack { gate.failPublication(number) { .noCoordinator($0) } }
       gate.finishPublication(number, progress)
     }
-    driver.perform([])
+    loop.perform([])
   }
 
   // MARK: Saying goodbye, and ending all waiting tasks
@@ -267,6 +324,7 @@ final class MessageDriver: @unchecked Sendable {
 
   /// Ends all waiting tasks. Call it after the `Node` has stopped and has reported the outcomes of its messages.
   func stop() {
+    (loop, member, link.driver) = (nil, nil, nil)
     gate.close()
     receiver.stop()
   }

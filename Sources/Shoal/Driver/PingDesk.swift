@@ -71,7 +71,7 @@ final class PingDesk: Sendable {
     let waiters = state.withLock { state in
       state.isClosed = true
       defer { state.waiters = [:] }
-      return Array(state.waiters.values)
+      return state.waiters.valuesInOrder
     }
     for waiter in waiters { waiter.continuation.resume(returning: .failure(.stopped)) }
   }

@@ -20,8 +20,6 @@ final class Publisher: Sendable {
     var serviceFailure: String?
     /// What dead members that still run differ in from this one, such as `key`.
     var mismatches: [NodeID: String] = [:]
-    /// When this process began to look for its cluster, in milliseconds since 1970.
-    var startedAt = SystemClock.now().wallMilliseconds
     /// Returns the events that this member has recorded; nil without a control API.
     var history: (@Sendable () -> [UInt8])?
     /// Describes the actors of this process; nil when it has no actor system.
@@ -35,7 +33,11 @@ final class Publisher: Sendable {
     weak var mailbox: Mailbox?
   }
 
+  /// When this process began to look for its cluster, in milliseconds since 1970.
+  let startedAt: UInt64
   private let state = Mutex(State())
+
+  init(startedAt: UInt64) { self.startedAt = startedAt }
 
   func read<Value: Sendable>(_ body: @Sendable (borrowing State) -> Value) -> Value {
     state.withLock { body($0) }

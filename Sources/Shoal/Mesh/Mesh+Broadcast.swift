@@ -99,7 +99,9 @@ extension Mesh {
   /// for await message in mesh.subscribe(to: Topic("alarms")) { print(message.publisher, message.bytes) }
   /// ```
   /// The subscription begins with the loop and ends with it, or when its task is cancelled; see `TopicSubscription`.
-  public func subscribe(to topic: Topic) -> TopicSubscription<TopicMessage> { driver.subscription(to: topic) { $0 } }
+  public func subscribe(to topic: Topic) -> TopicSubscription<TopicMessage> {
+    driver.messages.subscription(to: topic) { $0 }
+  }
 
   /// Subscribes to a topic whose publications are values of one type, and returns the values for a loop.
   ///
@@ -110,6 +112,6 @@ extension Mesh {
   public func subscribe<Value: Decodable & Sendable>(
     to topic: Topic, of type: Value.Type
   ) -> TopicSubscription<(Value, TopicMessage)> {
-    driver.subscription(to: topic) { [serializer] in (try serializer.decode(type, from: $0.bytes), $0) }
+    driver.messages.subscription(to: topic) { [serializer] in (try serializer.decode(type, from: $0.bytes), $0) }
   }
 }

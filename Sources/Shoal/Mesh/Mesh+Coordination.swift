@@ -16,14 +16,14 @@ extension Mesh {
 
   /// The state of this member in coordination, such as standing by or coordinating.
   public var coordinationState: CoordinationState {
-    let now = SystemClock.now().monotonic
+    let now = driver.runtime.monotonic
     return hasStopped ? .inactive : driver.read { $0.coordinationState(at: now) }
   }
 
   /// The lease that the voters of the quorum grant this member, while it coordinates or tries to. Nil otherwise, and
   /// without a quorum.
   public var lease: LeaseState? {
-    let now = SystemClock.now().monotonic
+    let now = driver.runtime.monotonic
     return hasStopped ? nil : driver.read { $0.leaseState(at: now) }
   }
 
@@ -32,7 +32,7 @@ extension Mesh {
   public var seats: [Seat] { hasStopped ? [] : driver.read { $0.namedSeats } }
 
   private var isReigning: Bool {
-    let now = SystemClock.now().monotonic
+    let now = driver.runtime.monotonic
     return driver.read { $0.isCoordinator(at: now) }
   }
 

@@ -10,7 +10,7 @@ extension Mesh {
   ///
   /// - Throws: `MeshError` with code `.notCoordinating` when this member does not coordinate, or no longer does.
   public func fencingToken() throws(MeshError) -> FencingToken {
-    let now = SystemClock.now().monotonic
+    let now = driver.runtime.monotonic
     guard phase != .stopped, let epoch = driver.read({ $0.ownEpoch(at: now) }) else {
       throw MeshError(
         .notCoordinating,
@@ -39,8 +39,12 @@ extension Mesh {
   /// - Throws: what `body` throws, unless its reign has ended; `CancellationError` when the surrounding task is
   ///   cancelled without a graceful shutdown.
   public func whileCoordinating(_ body: @escaping @Sendable (FencingToken) async throws -> Void) async throws {
+    let failure = await untilGracefulShutdown { () -> (any Error)? in
+      do { try await self.followReigns(body) } catch { return error }
+      return nil
+    }
     do {
-      try await cancelWhenGracefulShutdown { try await self.followReigns(body) }
+      if let failure { throw failure }
     } catch is CancellationError where Task.isShuttingDownGracefully {
       // The task was cancelled by a graceful shutdown, which is not a failure, so no error is thrown.
     }
@@ -57,12 +61,12 @@ extension Mesh {
         } else {
           // This member may still coordinate, so look again soon: its lease may have been renewed, or `body` has asked
           // another member for a token.
-          try await Task.sleep(for: Self.lapseInterval)
+          try await clock.sleep(for: Self.lapseInterval)
         }
       } else if let reign = coordinator, reign.coordinator == myself.id, reign.epoch > done {
         // This member's lease as coordinator has run out, but a late answer may still renew it. No event reports that,
         // so look again soon.
-        try await Task.sleep(for: Self.lapseInterval)
+        try await clock.sleep(for: Self.lapseInterval)
       } else if await iterator.next() == nil {
         try Task.checkCancellation()
         return

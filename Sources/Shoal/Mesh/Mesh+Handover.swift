@@ -16,9 +16,11 @@ extension Mesh {
 
   /// Waits until other members have taken over from this one, and logs what it leaves behind otherwise.
   func handOver(within limit: Duration) async {
-    let end = ContinuousClock.now + limit
+    let end = clock.now + limit
     var rest = handover(of: myself)
-    while rest.isPending, phase == .admitted, .now < end, (try? await Task.sleep(for: Self.handoverInterval)) != nil {
+    while rest.isPending, phase == .admitted, clock.now < end,
+      (try? await clock.sleep(for: Self.handoverInterval)) != nil
+    {
       rest = handover(of: myself)
     }
     guard rest.leavesSomethingBehind else { return }

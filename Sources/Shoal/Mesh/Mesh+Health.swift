@@ -51,7 +51,7 @@ extension Mesh {
     facts.mayAnybodyCoordinate = living.contains { $0.isEligible }
     facts.hasCoordinator = coordinator != nil
     if let until = driver.read({ $0.reignHistory.last?.until }) {
-      facts.isVacancyLong = SystemClock.now().wallMilliseconds > until + Self.longVacancyMilliseconds
+      facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
     facts.keys = placement.keyFacts
     if !facts.silent.isEmpty {

@@ -39,7 +39,7 @@ extension Mesh {
       return unconfirmed
     }
     // This member needs the keys on disk as well, for its next start.
-    let unkept = driver.keepKeys() == nil ? [myself] : []
+    let unkept = driver.keys.keep() == nil ? [myself] : []
     return KeyStatus(
       accepted: keyring.keys.map(\.id), sealing: keyring.sealing.id,
       unconfirmed: (unconfirmed + unkept).sorted { $0.name < $1.name })
@@ -93,7 +93,7 @@ extension Mesh {
   ) async throws(MeshError) -> KeyStatus {
     let status = try await checkKeys()
     let next: Keyring?
-    do { next = try change(driver.keys.current, SystemClock.now().wallMilliseconds) } catch {
+    do { next = try change(driver.keys.current, driver.runtime.now.wallMilliseconds) } catch {
       throw MeshError(.operationRefused, error.message)
     }
     guard let next else { return status }
@@ -104,29 +104,29 @@ extension Mesh {
           + "their logs may say why; try again when they answer, or are dead")
     }
     await adopt(next)
-    driver.keepKeys()
+    driver.keys.keep()
     return try await checkKeys()
   }
 
   private func adopt(_ keyring: Keyring) async {
-    try? await driver.eventLoop.submit { [driver] in driver.adopt(keyring) }.get()
+    try? await driver.eventLoop.submit { [driver] in driver.loop.adopt(keyring) }.get()
   }
 
   /// Whether a member has stored these keys for its next start, or has gone. If it answers with later keys, this member
   /// takes them over.
   private func confirms(_ keyring: Keyring, _ member: Member) async -> Bool {
-    let deadline = ContinuousClock.now + Self.keyPatience
+    let deadline = clock.now + Self.keyPatience
     while self.member(member.id)?.status.isLiving == true {
       let draft = MessageGate.Draft(
         kind: .request, peer: member.id, lane: .replies, name: Message.keysName, payload: keyring.encoded)
-      if let answer = try? await driver.gate.ask(draft, timeout: deadline - .now),
+      if let answer = try? await driver.gate.ask(draft, timeout: deadline - clock.now),
         let kept = Keyring(encoded: answer.rawSpan)
       {
         await adopt(kept)
         return kept.version == keyring.version
       }
       // The member may have just left, or its connection may have broken. Either is known after a short pause.
-      guard deadline > .now, (try? await Task.sleep(for: Self.keyPause)) != nil else { return false }
+      guard deadline > clock.now, (try? await clock.sleep(for: Self.keyPause)) != nil else { return false }
     }
     return true
   }

@@ -26,7 +26,7 @@ extension Mesh {
   package func continuingTrace<Result: Sendable>(
     of headers: [String: String], _ body: () async throws -> Result
   ) async rethrows -> Result {
-    try await driver.tracing.continuing(headers, body)
+    try await driver.messages.tracing.continuing(headers, body)
   }
 
   /// Ends the drain of this member, so that it may coordinate again. Does nothing on a member that is not drained.
@@ -36,7 +36,7 @@ extension Mesh {
 
   /// The progress of draining this member.
   public var drainProgress: DrainProgress {
-    let now = SystemClock.now().monotonic
+    let now = driver.runtime.monotonic
     return driver.read { engine in
       DrainProgress(
         isDraining: engine.myself.flags.contains(.draining), isCoordinator: engine.isCoordinator(at: now),
@@ -99,8 +99,8 @@ extension Mesh {
         } while await events.mailbox.next() != nil
         return nil
       }
-      group.addTask {
-        try? await Task.sleep(for: timeout)
+      group.addTask { [clock] in
+        try? await clock.sleep(for: timeout)
         return nil
       }
       let first = await group.next() ?? nil
@@ -114,7 +114,7 @@ extension Mesh {
     do {
       refusal = try await driver.eventLoop.flatSubmit { [driver] in
         let outcome = driver.eventLoop.makePromise(of: OperationRefusal?.self)
-        guard !driver.isClosed else {
+        guard !driver.loop.isClosed else {
           outcome.succeed(.notMember)
           return outcome.futureResult
         }

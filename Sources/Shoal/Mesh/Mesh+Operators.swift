@@ -57,7 +57,7 @@ extension Mesh {
   package var facts: PeerFacts {
     let limit = driver.configuration.placement?.storeMemoryLimit
     return PeerFacts(
-      started: driver.publisher.read { $0.startedAt }, clock: SystemClock.now().wallMilliseconds,
+      started: driver.publisher.startedAt, clock: driver.runtime.now.wallMilliseconds,
       storeBytes: limit.map { _ in placement.board.usage }, storeLimit: limit,
       setAsideFiles: placement.setAsideFiles.count,
       actors: driver.publisher.read { $0.actors }?(), fingerprint: driver.read { $0.fingerprint })
@@ -177,8 +177,4 @@ extension Mesh {
   }
 
   private func encoded(_ answer: some Encodable) -> [UInt8]? { (try? JSONEncoder().encode(answer)).map { Array($0) } }
-}
-
-extension EngineDriver {
-  func answer(operators question: [UInt8]) async -> [UInt8]? { await Mesh(driver: self).answer(operators: question) }
 }

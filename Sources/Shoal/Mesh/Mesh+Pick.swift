@@ -1,5 +1,4 @@
 public import ShoalCore
-import ShoalSecurity
 import ShoalStore
 
 /// How `Mesh.pick` chooses a member for a request.
@@ -53,11 +52,11 @@ extension PickRule {
     guard !candidates.isEmpty else { return nil }
     switch self {
     case .roundRobin: return candidates[failedCalls.nextTurn() % candidates.count]
-    case .weighted: return Self.weighted(candidates)
+    case .weighted: return Self.weighted(candidates, by: gate.runtime)
     case .leastLoaded:
-      let first = Int(Sodium.randomUInt64() % UInt64(candidates.count))
+      let first = Int(gate.runtime.randomNumber() % UInt64(candidates.count))
       guard candidates.count > 1 else { return candidates[first] }
-      let second = (first + 1 + Int(Sodium.randomUInt64() % UInt64(candidates.count - 1))) % candidates.count
+      let second = (first + 1 + Int(gate.runtime.randomNumber() % UInt64(candidates.count - 1))) % candidates.count
       let isSecond = gate.requestCount(to: candidates[second].id) < gate.requestCount(to: candidates[first].id)
       return candidates[isSecond ? second : first]
     case .hash(let text):
@@ -67,11 +66,11 @@ extension PickRule {
     }
   }
 
-  private static func weighted(_ candidates: [Member]) -> Member? {
+  private static func weighted(_ candidates: [Member], by runtime: any Runtime) -> Member? {
     let weights = candidates.map { UInt64($0.weight) }
     let sum = weights.reduce(0, +)
     guard sum > 0 else { return nil }
-    var drawn = Sodium.randomUInt64() % sum
+    var drawn = runtime.randomNumber() % sum
     for (member, weight) in zip(candidates, weights) {
       guard drawn >= weight else { return member }
       drawn -= weight

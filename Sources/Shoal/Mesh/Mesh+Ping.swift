@@ -39,12 +39,12 @@ extension Mesh {
         }
       }
     case .channel:
-      let start = SystemClock.now().monotonic
+      let start = driver.runtime.monotonic
       // The request travels in the flow of replies, because busy handlers cannot delay that flow.
       let request = MessageGate.Draft(
         kind: .request, peer: peer, lane: .replies, name: Message.pingName, payload: [])
       _ = try await driver.gate.ask(request, timeout: timeout)
-      return .nanoseconds(Int64(clamping: SystemClock.now().monotonic.since(start)))
+      return .nanoseconds(Int64(clamping: driver.runtime.monotonic.since(start)))
     }
   }
 }

@@ -1,10 +1,6 @@
 public import ShoalCore
 
-extension Mesh: ReceivingNode {}
-
-extension EngineDriver {
-  var receiver: (any ReceivingNode)? { Mesh(driver: self) }
-}
+extension Mesh: ReceivingNode, ClockedSender {}
 
 extension ReceivedMessage {
   /// The member that received the message, to send or publish from a handler. Nil in the handlers of a client, and in a

@@ -16,15 +16,15 @@ extension Mesh: Service {
   /// - Throws: `MeshError` with code `.stopped` when the cluster has removed or refused this member.
   public func run() async throws {
     // Waiting and leaving run in tasks of their own, because a cancelled task cannot wait.
-    let end = Task { await self.waitUntilStopped() }
+    let end = driver.runtime.task { await self.waitUntilStopped() }
     let reason = await withTaskCancellationHandler {
       await withGracefulShutdownHandler {
         await end.value
       } onGracefulShutdown: {
-        Task { await self.leave() }
+        self.driver.runtime.task { await self.leave() }
       }
     } onCancel: {
-      Task { await self.leave(timeout: .seconds(1)) }
+      driver.runtime.task { await self.leave(timeout: .seconds(1)) }
     }
     await shutdown()
     switch reason {

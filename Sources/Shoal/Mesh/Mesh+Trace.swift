@@ -53,17 +53,18 @@ extension Mesh {
   ///   - timeout: how long members that lack the marker are asked again.
   /// - Throws: `MeshError` with code `.operationRefused` while this member cannot spread updates.
   package func trace(sample: Int, timeout: Duration) async throws(MeshError) -> [TracedMember] {
-    let asked = members.filter { $0.id != id }.shuffled().prefix(sample)
+    var generator = driver.runtime.generator
+    let asked = members.filter { $0.id != id }.shuffled(using: &generator).prefix(sample)
     let (marker, published) = try await spreadMarker()
     var traced = asked.map {
       TracedMember(id: $0.id, name: $0.name, gap: $0.recordsMarkers ? .noAnswer : .olderRelease)
     }
-    let end = ContinuousClock.now + timeout
+    let end = clock.now + timeout
     var open = traced.indices.filter { traced[$0].gap != .olderRelease }
     repeat {
-      guard (try? await Task.sleep(for: Self.tracePause)) != nil else { break }
+      guard (try? await clock.sleep(for: Self.tracePause)) != nil else { break }
       await withTaskGroup(of: (Int, TracedMember?).self) { group in
-        for (turn, place) in open.enumerated() where ContinuousClock.now < end + Self.traceGrace {
+        for (turn, place) in open.enumerated() where clock.now < end + Self.traceGrace {
           if turn >= Self.traceWidth, case (let done, let answer?)? = await group.next() { traced[done] = answer }
           group.addTask { (place, await self.ask(asked[place], forMarker: marker, publishedAt: published)) }
         }
@@ -73,7 +74,7 @@ extension Mesh {
       let gone = Set(departed.filter { $0.status == .left }.map(\.id))
       for place in open where gone.contains(traced[place].id) { traced[place].gap = .left }
       open.removeAll { traced[$0].gap == .left }
-    } while !open.isEmpty && ContinuousClock.now < end
+    } while !open.isEmpty && clock.now < end
     return Self.inCausalOrder(traced)
   }
 
@@ -97,9 +98,9 @@ extension Mesh {
   private func ask(_ member: Member, forMarker marker: UInt64, publishedAt published: Instant) async -> TracedMember? {
     var best: TracedMember?
     for _ in 0..<2 {
-      let sent = SystemClock.now().monotonic
+      let sent = driver.runtime.monotonic
       guard let sighting: MarkerSighting = await ask(.marker(marker, origin: id), of: member) else { return best }
-      let halfTrip = SystemClock.now().monotonic.since(sent) / 2
+      let halfTrip = driver.runtime.monotonic.since(sent) / 2
       guard let age = sighting.age else { return TracedMember(id: member.id, name: member.name, gap: .notReached) }
       let (answered, uncertainty) = (sent.since(published) + halfTrip, Double(halfTrip) / 1e9)
       guard uncertainty < best?.uncertainty ?? .infinity else { break }
@@ -134,7 +135,7 @@ extension Mesh {
       case .repair, .page: "anti-entropy"
       }
     return MarkerSighting(
-      age: SystemClock.now().monotonic.since(arrival.time), teller: arrival.teller == .unknown ? nil : arrival.teller,
+      age: driver.runtime.monotonic.since(arrival.time), teller: arrival.teller == .unknown ? nil : arrival.teller,
       way: way)
   }
 }

@@ -1,7 +1,6 @@
-public import NIOCore
-import NIOPosix
+import NIOCore
 public import ShoalCore
-import ShoalSecurity
+import ShoalStore
 
 /// One member of a mesh: the membership layer that a service embeds.
 ///
@@ -12,125 +11,28 @@ public final class Mesh: MessageSender {
   /// The identity of this process. It is drawn at each start, so it differs after a restart.
   public var id: NodeID { driver.identity.id }
   /// The address on which this member listens.
-  public var boundEndpoint: Endpoint { driver.boundEndpoint }
+  public let boundEndpoint: Endpoint
   /// The address at which other members reach this one. Unless it is configured, it may change: when the cluster admits
   /// this member, and when the machine's address changes.
   public var endpoint: Endpoint { myself.endpoint }
   /// The name of the cluster, as configured.
   public var clusterID: String { driver.configuration.clusterID }
+  /// This member's clock. Code that sleeps and measures with it runs in virtual time in a `TestCluster`.
+  public var clock: MeshClock { driver.runtime.clock }
   let outlet: MessageOutlet
   let driver: EngineDriver
+  let stores: StoreDriver
   private var publisher: Publisher { driver.publisher }
 
-  init(driver: EngineDriver) {
-    self.driver = driver
+  init(driver: EngineDriver, stores: StoreDriver, boundEndpoint: Endpoint) {
+    (self.driver, self.stores, self.boundEndpoint) = (driver, stores, boundEndpoint)
     outlet = MessageOutlet(
-      nodeID: driver.identity.id, gate: driver.gate, tracing: driver.tracing,
+      nodeID: driver.identity.id, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { [id = driver.identity.id] peer in
         driver.read { peer == id && $0.phase == .admitted || $0.isLivingPeer(peer) || $0.isClient(peer) }
       },
-      isStopped: { driver.publisher.read { $0.isStopped } }, lookUp: nil, firstRelease: driver.firstRelease)
-  }
-
-  /// Starts a member: binds its port and looks for a seed that admits it.
-  ///
-  /// Returns when the process has become a member, or has founded its cluster because it has no seeds but itself. If no
-  /// seed answers in the first round, it returns as well, and keeps searching for as long as it lives. Call
-  /// `waitUntilAdmitted()` to wait for admission.
-  ///
-  /// If the task is cancelled, the member leaves the cluster, which may have admitted it already, and the call throws.
-  ///
-  /// - Parameter configuration: how the member joins the mesh and behaves in it.
-  /// - Parameter eventLoop: the event loop to run on; by default one of the process-wide loops.
-  /// - Throws: `MeshError` when the configuration cannot work, the port is taken, or the name belongs to a living
-  ///   member. All resources are released then.
-  public static func start(
-    _ configuration: MeshConfiguration, on eventLoop: (any EventLoop)? = nil
-  ) async throws(MeshError) -> Mesh {
-    try await start(configuration, on: eventLoop, observer: nil)
-  }
-
-  /// Starts a member, with an observer that is called on the event loop.
-  package static func start(
-    _ configuration: MeshConfiguration, on eventLoop: (any EventLoop)?, observer: (any DriverObserver)?
-  ) async throws(MeshError) -> Mesh {
-    try configuration.validate()
-    let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
-    let keyring = try configuration.keyring()
-    let holder = SocketHolder()
-    let bind = try HostPort(configuration.bind, setting: "bind")
-    let others = (configuration.seeds + [configuration.advertise].compactMap(\.self)).compactMap { Endpoint($0) }
-    let binding = try await SocketBinding.bind(
-      HostPort(host: ListeningHost.found(for: bind.host, with: others), port: bind.port), on: loop, holder: holder)
-    do throws(MeshError) {
-      return try await start(
-        configuration, keyring: keyring, binding: binding, holder: holder, on: loop, observer: observer)
-    } catch {
-      try? await binding.server.close()
-      try? await binding.datagrams.close()
-      throw error
-    }
-  }
-
-  private static func start(
-    _ configuration: MeshConfiguration, keyring: Keyring, binding: SocketBinding, holder: SocketHolder,
-    on loop: any EventLoop, observer: (any DriverObserver)?
-  ) async throws(MeshError) -> Mesh {
-    var seeds: [SeedAddress] = []
-    for seed in configuration.seeds { seeds.append(try HostPort.seed(seed)) }
-    let advertised = try await advertisedEndpoint(configuration, bound: binding.endpoint, seeds: seeds, on: loop)
-    let identity = LocalIdentity(
-      id: .random(), name: configuration.name, endpoint: advertised,
-      followsSeenAddress: configuration.advertise == nil && binding.endpoint.isUnspecified, salt: Sodium.randomUInt64(),
-      role: configuration.role, tags: configuration.tags, metadata: configuration.metadata,
-      takesAES: NoiseCipher.Function.aesGCM.isAvailable)
-    do { try identity.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
-    for case .endpoint(let seed) in seeds where seed.family != binding.endpoint.family {
-      throw MeshError(
-        .invalidConfiguration,
-        "seed \"\(seed)\" and the bound address \(binding.endpoint) are of different families; "
-          + (seed.family == .v4 && binding.endpoint.isUnspecified
-            ? "give the seed by its host name, or as [::ffff:\(seed.host)]:\(seed.port)"
-            : "bind an address of the seed's family"))
-    }
-    // A seed with the bound address is this member itself, whatever address it advertises.
-    seeds = seeds.map { $0 == .endpoint(binding.endpoint) ? .endpoint(advertised) : $0 }
-    var stateFile: StateFile?
-    var states: [String: ComponentMemory]?
-    if let path = configuration.stateFile {
-      let file = try StateFile(path: path, cluster: configuration.clusterID, name: configuration.name)
-      stateFile = file
-      states = try ComponentFiles.load(
-        configuration.componentNames, beside: file.path, storage: configuration.entryStorage)
-    }
-    let driver = EngineDriver(
-      configuration: configuration, keyring: keyring, identity: identity, boundEndpoint: binding.endpoint,
-      eventLoop: loop,
-      stateFile: stateFile, states: states, observer: observer)
-    // The driver now owns the records that were read from disk. With a second reference here, it would copy them all at
-    // its first change.
-    states = nil
-    let mesh = Mesh(driver: driver)
-    let result: JoinOutcome.Result
-    do {
-      result = try await loop.flatSubmit { [seeds] in
-        holder.connect(to: driver)
-        return driver.start(binding, holder: holder, seeds: seeds)
-      }.getOrLeave(driver)
-    } catch {
-      driver.abandon()
-      throw MeshError(.stopped, "the node ended while it started: \(error)")
-    }
-    switch result {
-    case .admitted, .searching:
-      MetricsReporter.begin(for: mesh, factory: configuration.metrics)
-      configuration.healthCheck?.run { driver.noteServiceFailure($0) }
-      return mesh
-    case .stopped(let reason):
-      await mesh.shutdown()
-      if case .refused(let refusal) = reason { throw MeshError(refusal, name: configuration.name) }
-      throw MeshError(.stopped, "the node was stopped while it started: \(reason)")
-    }
+      isStopped: { driver.publisher.read { $0.isStopped } }, lookUp: nil, firstRelease: driver.messages.firstRelease,
+      failedCalls: FailedCalls(driver.runtime))
   }
 
   // MARK: What this member knows now
@@ -220,13 +122,13 @@ public final class Mesh: MessageSender {
   /// instance because two types have one name, all new handlers are refused, with an error in the log.
   public var handlers: MessageHandlers {
     get { driver.handlers.current }
-    set { driver.take(newValue) }
+    set { driver.messages.add(newValue) }
   }
 
   /// Additional handlers that only observe: they see messages beside the member's own handlers, and answer nothing.
   package var observers: MessageHandlers {
     get { driver.handlers.observers }
-    set { driver.take(newValue, isObserving: true) }
+    set { driver.messages.add(newValue, isObserving: true) }
   }
 
   /// Encodes and decodes values: the serializer of `handlers`.
@@ -273,7 +175,7 @@ public final class Mesh: MessageSender {
   }
 
   /// Tells which members own and copy the application's keys; see `MeshConfiguration.placement`.
-  public var placement: Placement { Placement(board: driver.placements, driver: driver) }
+  public var placement: Placement { Placement(board: stores.placements, driver: driver, files: stores.setAsideFiles) }
 
   // MARK: Metadata of members
 
@@ -332,9 +234,9 @@ public final class Mesh: MessageSender {
   ///   and messages as `.notDelivered` or `.unknown`.
   public func leave(timeout: Duration = .seconds(10)) async {
     guard phase != .stopped else { return }
-    let end = SystemClock.now().monotonic + Nanoseconds(timeout)
+    let end = driver.runtime.monotonic + Nanoseconds(timeout)
     func timeLeft() -> Duration {
-      let now = SystemClock.now().monotonic
+      let now = driver.runtime.monotonic
       return .nanoseconds(Int64(clamping: end > now ? end.since(now) : 0))
     }
     let keepsData = driver.configuration.placement?.hasData ?? false
@@ -342,14 +244,12 @@ public final class Mesh: MessageSender {
       driver.handlers.answersRequests || keepsData || handover(of: myself).hasVote
     {
       try? await perform(.announceLeave)
-      try? await Task.sleep(for: min(timeLeft(), driver.configuration.gossip.interval))
+      try? await clock.sleep(for: min(timeLeft(), driver.configuration.gossip.interval))
       await handOver(within: timeLeft() * 9 / 10)
     }
-    if let receiver = try? await driver.eventLoop.submit({ [driver] in driver.messages.receiver }).get() {
-      await receiver.finish(within: timeLeft())
-    }
+    await driver.messages.receiver.finish(within: timeLeft())
     // A process that is not a member cannot finish its calls to stores, so they are not waited for.
-    await driver.placements.close(within: phase == .admitted ? timeLeft() : .zero)
+    await stores.finishCalls(within: phase == .admitted ? timeLeft() : .zero)
     await driver.gate.waitUntilEmpty(for: timeLeft())
     let events = events.makeAsyncIterator().mailbox
     driver.eventLoop.execute { [driver] in
@@ -375,35 +275,6 @@ public final class Mesh: MessageSender {
   private static func waitForStop(_ events: Mailbox) async {
     while let event = await events.next() {
       if case .stopped = event { return }
-    }
-  }
-}
-
-extension Mesh {
-  /// The address at which other members reach a member that listens at `bound`.
-  fileprivate static func advertisedEndpoint(
-    _ configuration: MeshConfiguration, bound: Endpoint, seeds: [SeedAddress], on loop: any EventLoop
-  ) async throws(MeshError) -> Endpoint {
-    if let advertise = configuration.advertise {
-      let endpoint = try await SocketBinding.endpoint(
-        of: try HostPort(advertise, setting: "advertise"), setting: "advertise", on: loop)
-      return endpoint.port == 0 ? endpoint.with(port: bound.port) : endpoint
-    }
-    guard bound.isUnspecified else { return bound }
-    let addresses = seeds.compactMap { if case .endpoint(let endpoint) = $0 { endpoint } else { nil } }
-    return SourceAddress.guess(family: bound.family, seeds: addresses).with(port: bound.port)
-  }
-}
-
-extension EventLoopFuture<JoinOutcome.Result> {
-  /// Waits for the outcome of joining. If the task is cancelled, the member leaves, and the outcome says so.
-  fileprivate func getOrLeave(_ driver: EngineDriver) async throws -> JoinOutcome.Result {
-    try await withTaskCancellationHandler {
-      try await get()
-    } onCancel: {
-      driver.eventLoop.execute {
-        driver.step { node, now, outbox in node.engine.perform(.leave, now: now, into: &outbox) }
-      }
     }
   }
 }

@@ -26,9 +26,11 @@ extension Placement {
     try await ask("restarted all partitions", within: .seconds(30)) {
       $0.giveUpAbsentMembers(in: &$1)
     } until: { [self] map in
-      keyFacts?.lost == 0 && map.version.epoch >= Mesh(driver: driver).coordinator?.epoch ?? .max
+      keyFacts?.lost == 0 && map.version.epoch >= coordinator?.epoch ?? .max
     }
   }
+
+  private var coordinator: Reign? { driver.publisher.read { $0.isStopped } ? nil : driver.read { $0.coordinator } }
 
   /// Repeats a request to the coordinator until the partition map shows its effect.
   private func ask(
@@ -37,13 +39,14 @@ extension Placement {
     until isDone: (PlacementMap) -> Bool
   ) async throws(MeshError) {
     guard isEnabled else { throw MeshError(.operationRefused, "\(driver.identity.name) does not place keys") }
-    guard Mesh(driver: driver).coordinator != nil else {
+    guard coordinator != nil else {
       throw MeshError(.operationRefused, "nobody coordinates; start most voters first")
     }
-    let end = ContinuousClock.now + limit
+    let clock = driver.runtime.clock
+    let end = clock.now + limit
     while !isDone(map) {
       driver.eventLoop.execute { [driver] in _ = driver.withComponent(PlacementComponent.self, request) }
-      guard .now < end, (try? await Task.sleep(for: .milliseconds(100))) != nil else {
+      guard clock.now < end, (try? await clock.sleep(for: .milliseconds(100))) != nil else {
         throw MeshError(
           .operationRefused, "no coordinator has \(effect); it needs most voters, and must run Shoal 0.4 or later")
       }
@@ -51,5 +54,5 @@ extension Placement {
   }
 
   /// Paths of the files with entries that this member has set aside.
-  package var setAsideFiles: [String] { driver.setAsideFiles?.paths ?? [] }
+  package var setAsideFiles: [String] { files?.paths ?? [] }
 }

@@ -1,5 +1,4 @@
 import NIOCore
-import ServiceLifecycle
 public import ShoalCore
 public import ShoalStore
 
@@ -22,6 +21,7 @@ public import ShoalStore
 public struct Placement: Sendable {
   let board: PlacementBoard
   let driver: EngineDriver
+  let files: SetAsideFiles?
 
   /// Whether `MeshConfiguration.placement` is set.
   public var isEnabled: Bool { driver.configuration.placement != nil }
@@ -57,7 +57,7 @@ public struct Placement: Sendable {
 
   /// The current map of partitions, followed by later ones. A slow reader gets only the latest. The stream ends when
   /// this member stops, and when the service whose task reads it shuts down gracefully.
-  public var maps: AsyncStream<PlacementMap> { board.maps().untilGracefulShutdown }
+  public var maps: AsyncStream<PlacementMap> { board.maps().endingAtGracefulShutdown }
 
   /// The rebalancings, in which partitions move between members. Each comes twice: when the first partition begins to
   /// move, and when none has moved for a second. A new reader gets a rebalancing that is under way at once. The first
@@ -69,7 +69,7 @@ public struct Placement: Sendable {
   /// }
   /// ```
   /// A reader that is 100 elements behind misses the oldest. The stream ends as `maps` does.
-  public var rebalancings: AsyncStream<PlacementMap.Rebalancing> { board.rebalancings().untilGracefulShutdown }
+  public var rebalancings: AsyncStream<PlacementMap.Rebalancing> { board.rebalancings().endingAtGracefulShutdown }
 
   /// Partitions that this member should copy into the application's own storage, if `PlacementConfiguration.keepsData`
   /// is set. The member counts as a holder of the partition once `complete()` is called. Only one task may read the
@@ -82,19 +82,7 @@ public struct Placement: Sendable {
   /// }
   /// ```
   public var moves: some AsyncSequence<PartitionMove, Never> & Sendable {
-    board.moves.untilGracefulShutdown.map { [driver] key in PartitionMove(key: key, driver: driver) }
-  }
-}
-
-extension AsyncStream where Element: Sendable {
-  /// This stream, which also ends when the service whose task reads it shuts down gracefully.
-  fileprivate var untilGracefulShutdown: AsyncStream<Element> {
-    AsyncStream {
-      await cancelWhenGracefulShutdown {
-        var elements = self.makeAsyncIterator()
-        return await elements.next()
-      }
-    }
+    board.moves.endingAtGracefulShutdown.map { [driver] key in PartitionMove(key: key, driver: driver) }
   }
 }
 

@@ -40,7 +40,7 @@ final class ClientTopics: Sendable {
 
   private func keep(_ news: TopicPage.News) {
     let waiters = state.withLock { state in
-      state.log.append(news).compactMap { state.waiters.removeValue(forKey: $0) }
+      state.log.append(news).sorted().compactMap { state.waiters.removeValue(forKey: $0) }
     }
     for waiter in waiters { waiter.resume() }
   }
@@ -66,14 +66,14 @@ final class ClientTopics: Sendable {
         for value in values { _ = state.log.append(.published(value, missed: 0), for: client) }
       }
     }
-    let longest = min(query.longest, mesh.driver.messaging.messageLimit)
-    let end = ContinuousClock.now + (request.timeout ?? .zero) / 3
+    let longest = min(query.longest, mesh.driver.configuration.messaging.messageLimit)
+    let end = mesh.clock.now + (request.timeout ?? .zero) / 3
     while true {
       let (page, isClosed) = state.withLock { ($0.log.page(for: query, of: client, longest: longest), $0.isClosed) }
       let isDue = !page.news.isEmpty || page.isBroken || query.isReserve || !query.newTopics.isEmpty
-      guard !isDue, !isClosed, !Task.isCancelled, .now < end else { return page.bytes }
+      guard !isDue, !isClosed, !Task.isCancelled, mesh.clock.now < end else { return page.bytes }
       query.position = page.position
-      await waitForNews(of: client, after: page.position, until: end)
+      await mesh.clock.limit(to: end - mesh.clock.now) { await self.waitForNews(of: client, after: page.position) }
     }
   }
 
@@ -81,15 +81,6 @@ final class ClientTopics: Sendable {
     state.withLock { state in
       state.log.follow(topics, by: client)
       knownRevision.store(state.log.revision, ordering: .releasing)
-    }
-  }
-
-  private func waitForNews(of client: NodeID, after position: UInt64, until end: ContinuousClock.Instant) async {
-    await withTaskGroup(of: Void.self) { group in
-      group.addTask { await self.waitForNews(of: client, after: position) }
-      group.addTask { try? await Task.sleep(until: end, clock: .continuous) }
-      await group.next()
-      group.cancelAll()
     }
   }
 
@@ -125,7 +116,7 @@ final class ClientTopics: Sendable {
     let waiters = state.withLock { state in
       state.isClosed = true
       defer { state.waiters = [:] }
-      return Array(state.waiters.values)
+      return state.waiters.valuesInOrder
     }
     for waiter in waiters { waiter.resume() }
   }

@@ -7,13 +7,16 @@ final class FailedCalls: Sendable {
   private static let refusalTime = Nanoseconds.seconds(2)
   private let failures = Mutex<[NodeID: Instant]>([:])
   private let turns = Atomic(0)
+  private let runtime: any Runtime
+
+  init(_ runtime: any Runtime) { self.runtime = runtime }
 
   /// Returns the next number of a counter, for round-robin choice.
   func nextTurn() -> Int { turns.wrappingAdd(1, ordering: .relaxed).oldValue & .max }
 
   /// Returns the members without a recent failure, or all of them when each has failed.
   func willing(_ members: [Member]) -> [Member] {
-    let now = SystemClock.now().monotonic
+    let now = runtime.monotonic
     let willing = failures.withLock { failures in
       failures = failures.filter { $0.value > now }
       return members.filter { failures[$0.id] == nil }
@@ -30,12 +33,12 @@ final class FailedCalls: Sendable {
   }
 
   func avoid(_ peer: NodeID) {
-    let until = SystemClock.now().monotonic + Self.refusalTime
+    let until = runtime.monotonic + Self.refusalTime
     failures.withLock { $0[peer] = until }
   }
 
   func isAvoided(_ peer: NodeID) -> Bool {
-    let now = SystemClock.now().monotonic
+    let now = runtime.monotonic
     return failures.withLock { $0[peer].map { $0 > now } ?? false }
   }
 }

@@ -85,7 +85,7 @@ final class HandlerRegistry: Sendable {
   func topicHandler(_ topic: Topic) -> MessageHandlers.TopicHandler? {
     state.withLock { state in
       let handler = Self.both(state.observers.topicHandler(topic), state.handlers.topicHandler(topic))
-      return state.loops[topic]?.values.reduce(handler) { Self.both($0, $1.handler) } ?? handler
+      return state.loops[topic]?.valuesInOrder.reduce(handler) { Self.both($0, $1.handler) } ?? handler
     }
   }
   func updateHandler(_ name: String) -> MessageHandlers.UpdateHandler? {
@@ -155,7 +155,7 @@ final class HandlerRegistry: Sendable {
   func stop() {
     let loops = state.withLock { state in
       state.isStopped = true
-      return state.loops.values.flatMap(\.values)
+      return state.loops.values.flatMap { $0 }.sorted { $0.key < $1.key }.map(\.value)
     }
     for loop in loops { loop.finish() }
   }

@@ -97,6 +97,7 @@ final class MessageGate: Sendable {
     var unhandled: UInt64 = 0
   }
 
+  let runtime: any Runtime
   private let state: Mutex<State>
   private let messageLimit: Int
   private let outboxLimit: Int
@@ -104,8 +105,9 @@ final class MessageGate: Sendable {
   /// Makes the event loop call `takeIntake` soon.
   private let wake: @Sendable () -> Void
 
-  init(_ configuration: MessagingConfiguration, randomSeed: UInt64, wake: @escaping @Sendable () -> Void) {
-    state = Mutex(State(random: PRNG(seed: randomSeed)))
+  init(_ configuration: MessagingConfiguration, runtime: any Runtime, wake: @escaping @Sendable () -> Void) {
+    self.runtime = runtime
+    state = Mutex(State(random: PRNG(seed: runtime.randomNumber())))
     messageLimit = configuration.messageLimit
     outboxLimit = configuration.outboxLimit
     outboxLimitInAll = configuration.outboxLimitInAll
@@ -167,7 +169,7 @@ final class MessageGate: Sendable {
   /// Sends a request and waits for its reply.
   func ask(_ draft: Draft, timeout: Duration) async throws(MessageError) -> [UInt8] {
     let number = draft.number ?? drawNumber()
-    let deadline = SystemClock.now().monotonic + Nanoseconds(timeout)
+    let deadline = runtime.monotonic + Nanoseconds(timeout)
     let reply = await withTaskCancellationHandler {
       await withCheckedContinuation { (continuation: CheckedContinuation<Reply, Never>) in
         let error = enqueue(draft, number: number, timeout: timeout, deadline: deadline) { state in
@@ -187,7 +189,7 @@ final class MessageGate: Sendable {
   /// Publishes a message, and waits until all members have it or the timeout has passed.
   func publish(_ draft: Draft, timeout: Duration) async throws(MessageError) -> BroadcastReceipt {
     let number = draft.number ?? drawNumber()
-    let deadline = SystemClock.now().monotonic + Nanoseconds(timeout)
+    let deadline = runtime.monotonic + Nanoseconds(timeout)
     let result = await withTaskCancellationHandler {
       await withCheckedContinuation { (continuation: Publishing) in
         let error = enqueue(draft, number: number, deadline: deadline) { state in
@@ -252,12 +254,7 @@ final class MessageGate: Sendable {
 
   /// Waits until nothing is left to send, for `limit` at most.
   func waitUntilEmpty(for limit: Duration) async {
-    await withTaskGroup(of: Void.self) { group in
-      group.addTask { await self.waitUntilEmpty() }
-      group.addTask { try? await Task.sleep(for: limit) }
-      await group.next()
-      group.cancelAll()
-    }
+    await runtime.clock.limit(to: limit) { await self.waitUntilEmpty() }
   }
 
   /// Draws an ID that all messages of one cause share.
@@ -408,7 +405,7 @@ final class MessageGate: Sendable {
         }
       }
       if state.waitingInAll == 0, !state.flushers.isEmpty {
-        flushers = Array(state.flushers.values)
+        flushers = state.flushers.valuesInOrder
         state.flushers = [:]
       }
       guard !state.waiters.isEmpty, state.waitingInAll <= outboxLimitInAll / 4 * 3 else { return }
@@ -427,7 +424,7 @@ final class MessageGate: Sendable {
   /// Fails the requests that a peer received before its session ended, because their replies cannot come any more.
   func sessionEnded(with peer: NodeID) {
     let lost = state.withLock { state in
-      let numbers = state.requests.filter { $0.value.peer == peer && $0.value.isDelivered }.keys
+      let numbers = state.requests.filter { $0.value.peer == peer && $0.value.isDelivered }.keys.sorted()
       return numbers.compactMap { state.requests.removeValue(forKey: $0) }
     }
     for request in lost { request.continuation.resume(returning: .failure(.unknown(peer))) }
@@ -487,8 +484,8 @@ final class MessageGate: Sendable {
         state.intake = Intake()
       }
       return (
-        Array(state.receipts.values), Array(state.requests.values), Array(state.publications.values), state.waiters,
-        Array(state.flushers.values)
+        state.receipts.valuesInOrder, state.requests.valuesInOrder, state.publications.valuesInOrder, state.waiters,
+        state.flushers.valuesInOrder
       )
     }
     for receipt in receipts { receipt.resume(returning: .stoppedMeanwhile) }

@@ -11,7 +11,7 @@ struct MessageOutlet: Sendable {
   /// Looks for a receiver that this client does not know yet; nil for a member, which knows all members.
   let lookUp: (@Sendable () async -> Void)?
   var firstRelease = FirstReleaseMembers()
-  var failedCalls = FailedCalls()
+  let failedCalls: FailedCalls
 
   func deliver(_ message: OutgoingMessage) async throws(MessageError) -> [UInt8] {
     if let lookUp, !canSend(message.receiver), !isStopped() { await lookUp() }

@@ -73,7 +73,7 @@ final class MessageReceiver: Sendable {
     }
   }
 
-  private struct Asked: Hashable {
+  private struct Asked: Hashable, Comparable {
     let peer: NodeID
     let number: UInt64
 
@@ -83,6 +83,8 @@ final class MessageReceiver: Sendable {
     }
 
     init(_ item: Item) { self.init(peer: item.origin.peer, number: item.message.number) }
+
+    static func < (left: Self, right: Self) -> Bool { (left.peer, left.number) < (right.peer, right.number) }
   }
 
   /// The progress of the answer to a request.
@@ -116,7 +118,7 @@ final class MessageReceiver: Sendable {
     mutating func takeWaiters() -> [CheckedContinuation<Void, Never>] {
       guard isLeaving, isFinished, !waiters.isEmpty else { return [] }
       defer { waiters = [:] }
-      return Array(waiters.values)
+      return waiters.valuesInOrder
     }
   }
 
@@ -131,14 +133,16 @@ final class MessageReceiver: Sendable {
   private static let reportBytes = 65_536
 
   init(
-    handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger, node: (any ReceivingNode)?
+    handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger
   ) {
     self.handlers = handlers
     self.gate = gate
     self.tracing = tracing
     self.logger = logger
-    state.withLock { $0.node = node }
   }
+
+  /// Lets handlers send from this member, until `stop()`.
+  func connect(to node: any ReceivingNode) { state.withLock { $0.node = node } }
 
   /// Passes received messages to their handlers, or queues them. Call it on the event loop.
   func take(_ arrivals: Arrivals) {
@@ -171,8 +175,10 @@ final class MessageReceiver: Sendable {
       }
     }
     for item in requests where !answerAtOnce(item) { answer(item) }
-    for item in refused { Task { await self.reply(to: item, .failure, RequestFailure(.leaving, "").bytes) } }
-    for flow in idle { Task { await self.empty(flow) } }
+    for item in refused {
+      gate.runtime.task { await self.reply(to: item, .failure, RequestFailure(.leaving, "").bytes) }
+    }
+    for flow in idle { gate.runtime.task { await self.empty(flow) } }
   }
 
   /// Answers a request at once on the event loop, if it has an inline handler. Returns false when the request needs a
@@ -186,7 +192,7 @@ final class MessageReceiver: Sendable {
     if (try? gate.submit(Self.draft(kind, to: item, bytes), handled: Self.handled(item))) != nil {
       ended(Asked(item))
     } else {
-      Task {
+      gate.runtime.task {
         await self.reply(to: item, kind, bytes)
         self.ended(Asked(item))
       }
@@ -203,12 +209,7 @@ final class MessageReceiver: Sendable {
       // behind them.
       state.unfinished = state.queues.mapValues { _ in 1 }
     }
-    await withTaskGroup(of: Void.self) { group in
-      group.addTask { await self.waitUntilFinished() }
-      group.addTask { try? await Task.sleep(for: limit) }
-      await group.next()
-      group.cancelAll()
-    }
+    await gate.runtime.clock.limit(to: limit) { await self.waitUntilFinished() }
   }
 
   private func waitUntilFinished() async {
@@ -254,7 +255,7 @@ final class MessageReceiver: Sendable {
         state.waiters = [:]
         state.node = nil
       }
-      return (Array(state.requests.values), Array(state.waiters.values))
+      return (state.requests.valuesInOrder, state.waiters.valuesInOrder)
     }
     for case .running(let task) in requests { task.cancel() }
     for waiter in waiters { waiter.resume() }
@@ -306,7 +307,7 @@ final class MessageReceiver: Sendable {
     return works
   }
 
-  private var node: (any ReceivingNode)? { state.withLock(\.node) }
+  var node: (any ReceivingNode)? { state.withLock(\.node) }
 
   private func ended(_ asked: Asked) {
     let waiters = state.withLock { state in
@@ -372,7 +373,7 @@ final class MessageReceiver: Sendable {
   /// - Parameter detail: further details of this message.
   private func noteUnhandled(_ message: ReceivedMessage, _ sentence: String, _ detail: String = "") {
     gate.noteUnhandled()
-    let now = SystemClock.now().monotonic
+    let now = gate.runtime.monotonic
     guard state.withLock({ $0.complaints.admit("\(sentence) \(message.name)", at: now) }) != nil else { return }
     logger.warning(
       "\(sentence)\(detail.isEmpty ? "" : ": \(detail)")",
@@ -396,7 +397,7 @@ final class MessageReceiver: Sendable {
     let isWanted = state.withLock { state in
       guard case .waiting = state.requests[asked] else { return false }
       state.requests[asked] = .running(
-        Task {
+        gate.runtime.task {
           await self.respond(to: item)
           self.ended(asked)
         })
@@ -453,7 +454,7 @@ final class MessageReceiver: Sendable {
   ///   - handled: what to report as handled with the reply.
   func reply(to item: Item, with bytes: [UInt8], or spare: [UInt8]?, reporting handled: MessageGate.Handled) {
     guard (try? gate.submit(Self.draft(.reply, to: item, bytes), handled: handled)) == nil else { return }
-    Task { await reply(to: item, .reply, spare ?? bytes, reporting: handled) }
+    gate.runtime.task { await self.reply(to: item, .reply, spare ?? bytes, reporting: handled) }
   }
 
   /// Sends the reply and reports the request as handled, in one step if possible.

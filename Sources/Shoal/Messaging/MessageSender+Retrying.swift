@@ -45,7 +45,7 @@ extension MessageSender {
     at receiver: () async -> NodeID?, timeout: Duration,
     _ body: (NodeID, _ timeLeft: Duration) async throws(MessageError) -> Answer
   ) async throws(MessageError) -> Answer {
-    var attempts = Attempts(timeout: timeout)
+    var attempts = Attempts(timeout: timeout, clock: (self as? any ClockedSender)?.clock ?? SystemRuntime().clock)
     var last = MessageError(.notMember, "no member was there to take the request within \(timeout)")
     repeat {
       guard let member = await receiver() else { continue }
@@ -56,6 +56,11 @@ extension MessageSender {
     } while await attempts.next()
     throw Task.isCancelled ? .cancelledBeforeSending : last
   }
+}
+
+/// A sender with a clock of its own: a member or a client.
+protocol ClockedSender: MessageSender {
+  var clock: MeshClock { get }
 }
 
 extension MessageError {

@@ -69,4 +69,6 @@ public struct ReceivedMessage: Sendable {
 protocol ReceivingNode: AnyObject, MessageSender {
   var id: NodeID { get }
   func member(_ id: NodeID) -> Member?
+  /// Returns the answer to a question that an operator asks through another member; nil for an unreadable question.
+  func answer(operators question: [UInt8]) async -> [UInt8]?
 }

@@ -49,46 +49,9 @@ package final class LogRelay: Sendable {
 
   /// Waits until everything submitted so far is written, or the limit has passed.
   package func flush(within limit: Duration = .seconds(1)) async {
-    await withTaskGroup(of: Void.self) { group in
-      group.addTask { [thread] in
-        // This task ends when all lines before it are written. If writing is blocked, the other task ends the wait
-        // after `limit`.
-        let written = OneShot()
-        thread.submit { _ in written.fire() }
-        await written.wait()
-      }
-      group.addTask { try? await Task.sleep(for: limit) }
-      await group.next()
-      group.cancelAll()
-    }
-  }
-}
-
-/// A signal that a task waits for, until it comes or the task is cancelled.
-private final class OneShot: Sendable {
-  private let state = Mutex<(isFired: Bool, waiter: CheckedContinuation<Void, Never>?)>((false, nil))
-
-  func fire() {
-    let waiter = state.withLock { state in
-      state.isFired = true
-      defer { state.waiter = nil }
-      return state.waiter
-    }
-    waiter?.resume()
-  }
-
-  func wait() async {
-    await withTaskCancellationHandler {
-      await withCheckedContinuation { continuation in
-        let isFired = state.withLock { state in
-          if !state.isFired { state.waiter = continuation }
-          return state.isFired
-        }
-        if isFired { continuation.resume() }
-      }
-    } onCancel: {
-      fire()
-    }
+    let (written, signal) = AsyncStream.makeStream(of: Never.self)
+    thread.submit { _ in signal.finish() }
+    await SystemRuntime().clock.limit(to: limit) { for await _ in written {} }
   }
 }
 

@@ -163,7 +163,7 @@ extension ByteStore {
   /// Logs that a value cannot be read as the type that this program expects, once for each key.
   package func noteUnreadable(_ key: String, _ reason: String) {
     guard driver.unreadableEntries.insert(key, of: name) else { return }
-    driver.logger.warning(
+    driver.reporter.logger.warning(
       "an entry of a store cannot be read here; another release of this service may have set it",
       metadata: ["store": "\(name)", "key": "\(key)", "reason": "\(reason)"])
   }

@@ -26,7 +26,7 @@ final class ChangeFeed: Sendable {
     onGap: (@Sendable (Int) -> Void)? = nil, onStale: (@Sendable (Bool) -> Void)? = nil
   ) {
     buffer = ChangeBuffer(byteLimit: byteLimit, onStale: onStale)
-    task = Task { [buffer] in
+    task = store.runtime.task { [buffer] in
       defer { buffer.finish() }
       guard await Self.learnPartitions(of: store, under: prefix) else { return }
       // The number of partitions is unknown before the first map. It may change when the cluster merges with another
@@ -71,7 +71,7 @@ final class ChangeFeed: Sendable {
           store.complain("the changes of a store cannot be followed", key: prefix, reason: error.message)
           return false
         }
-        try? await Task.sleep(for: .milliseconds(200))
+        try? await store.clock.sleep(for: .milliseconds(200))
       }
     }
     return false
@@ -88,7 +88,7 @@ final class ChangeFeed: Sendable {
     var timeout = loadTimeout
     let placements = store.driver.placements
     while !Task.isCancelled, !placements.isFinished, placements.map.partitions.count == count {
-      await buffer.waitForRoom()
+      await buffer.waitForRoom(on: store.clock)
       let outcome = try? await store.driver.call(
         .list(after: follower.position, waits: isCaughtUp), on: prefix, partition: partition, of: store.name,
         timeout: timeout)
@@ -97,7 +97,7 @@ final class ChangeFeed: Sendable {
         if !isCaughtUp { buffer.noteStale(partition) }
         (timeout, isCaughtUp) = (isCaughtUp ? checkTimeout : loadTimeout, false)
         // The pause limits the retries: some refusals come at once, for instance from a cluster without stores.
-        try? await Task.sleep(for: .milliseconds(200))
+        try? await store.clock.sleep(for: .milliseconds(200))
         continue
       }
       if page.isReset { onGap?(partition) }
@@ -139,9 +139,9 @@ private final class ChangeBuffer: Sendable {
   private static func size(of entry: Entry?) -> Int { 200 + (entry?.value?.count ?? 0) }
 
   /// Returns when the unread changes take less than the limit, and when the task is cancelled.
-  func waitForRoom() async {
+  func waitForRoom(on clock: MeshClock) async {
     var pause = Duration.milliseconds(5)
-    while state.withLock({ $0.byteCount >= byteLimit }), (try? await Task.sleep(for: pause)) != nil {
+    while state.withLock({ $0.byteCount >= byteLimit }), (try? await clock.sleep(for: pause)) != nil {
       pause = min(pause * 2, .seconds(1))
     }
   }

@@ -64,18 +64,18 @@ extension Store {
   public func handleDue(
     maxConcurrent limit: Int = 16, _ body: @Sendable @escaping (DueEntry<Value>) async throws -> Duration?
   ) async {
-    guard let member else {
-      return bytes.driver.logger.error(
+    guard let stores else {
+      return bytes.driver.reporter.logger.error(
         "due entries are handled by members; a client owns no keys", metadata: ["store": "\(bytes.name)"])
     }
     let desk = DueWork()
     let (due, source) = AsyncStream.makeStream(of: StoredDueEntry.self, bufferingPolicy: .bufferingNewest(1_024))
-    takeOffers(into: source)
-    let woken = member.placements.wokenEntries(of: bytes.name)
+    takeOffers(at: stores.member, into: source)
+    let woken = stores.placements.wokenEntries(of: bytes.name)
     async let _: Void = pass(woken, to: source)
     await withTaskGroup(of: Void.self) { group in
       var running = 0
-      for await entry in due.cancelOnGracefulShutdown() {
+      for await entry in due.endingAtGracefulShutdown {
         guard !Task.isCancelled else { break }
         guard desk.begin(entry.key) else { continue }
         if running >= max(1, limit) { await group.next() } else { running += 1 }
@@ -89,7 +89,7 @@ extension Store {
   }
 
   /// The member that works on due entries; nil in a client.
-  private var member: EngineDriver? { bytes.driver as? EngineDriver }
+  private var stores: StoreDriver? { bytes.driver as? StoreDriver }
 
   private func pass(_ woken: AsyncStream<WokenEntry>, to source: AsyncStream<StoredDueEntry>.Continuation) async {
     for await entry in woken { source.yield(StoredDueEntry(entry)) }
@@ -101,7 +101,7 @@ extension Store {
   private static var lease: Duration { .seconds(10) }
 
   /// When work has to end unless the member gets more time. Other members can begin a second later.
-  private static func end(ofLeaseFrom asked: ContinuousClock.Instant) -> ContinuousClock.Instant {
+  private static func end(ofLeaseFrom asked: MeshClock.Instant) -> MeshClock.Instant {
     asked + lease * 9 / 10
   }
 
@@ -122,23 +122,23 @@ extension Store {
       bytes.noteUnreadable(due.key, "\(error)")
       return await offer(due, again: desk.noteFailure(of: due.key))
     }
-    var (token, asked) = (due.version, ContinuousClock.now)
+    var (token, asked) = (due.version, bytes.clock.now)
     // After a late answer the lease is nearly over, so it begins anew, at most twice.
     for _ in 0..<3 {
-      asked = .now
+      asked = bytes.clock.now
       // If the claim fails, another member works on the entry already, or the entry was changed.
       guard let version = try? await claim(due, for: Self.lease, token) else { return }
       token = version
-      guard ContinuousClock.now - asked > Self.lease / 2 else { break }
+      guard bytes.clock.now - asked > Self.lease / 2 else { break }
     }
     // When the lease is over already, another member may work on the entry, which is due again.
-    guard .now < Self.end(ofLeaseFrom: asked) else { return }
+    guard bytes.clock.now < Self.end(ofLeaseFrom: asked) else { return }
     let hold = DueHold(until: Self.end(ofLeaseFrom: asked))
     var (isDone, next, last) = (false, Duration?.none, token)
     await withTaskGroup(of: Outcome.self) { [token] group in
       group.addTask { .kept(await keep(due, token, hold)) }
       group.addTask {
-        await hold.waitForEnd()
+        await hold.waitForEnd(on: bytes.clock)
         return .lost
       }
       group.addTask {
@@ -146,7 +146,7 @@ extension Store {
           return .worked(next: try await body(DueEntry(key: due.key, value: value, token: token)))
         } catch {
           let metadata: Logger.Metadata = ["store": "\(bytes.name)", "key": "\(due.key)", "reason": "\(error)"]
-          bytes.driver.logger.log(
+          bytes.driver.reporter.logger.log(
             level: Task.isCancelled ? .info : .error, "the work on a due entry has failed, and is done again soon",
             metadata: metadata)
           return .failed
@@ -184,15 +184,15 @@ extension Store {
   /// that the entry got last.
   private func keep(_ due: StoredDueEntry, _ token: UInt64, _ hold: DueHold) async -> UInt64 {
     var version = token
-    while (try? await Task.sleep(for: Self.lease / 3)) != nil {
-      let asked = ContinuousClock.now
+    while (try? await bytes.clock.sleep(for: Self.lease / 3)) != nil {
+      let asked = bytes.clock.now
       do throws(StoreError) {
         version = try await claim(due, for: Self.lease, version)
         hold.prolong(until: Self.end(ofLeaseFrom: asked))
       } catch {
         guard error.code == .conditionFailed else { continue }
         // The entry was set anew or removed, which does not end the work.
-        hold.prolong(until: .now + .seconds(1 << 32))
+        hold.prolong(until: bytes.clock.now + .seconds(1 << 32))
         break
       }
     }
@@ -207,17 +207,18 @@ extension Store {
   /// For an entry that this member cannot read: makes the entry due again after `pause`, and asks other members to work
   /// on it.
   private func offer(_ due: StoredDueEntry, again pause: Duration) async {
-    guard let member, let version = try? await claim(due, for: pause, due.version),
+    guard let member = stores?.member, let version = try? await claim(due, for: pause, due.version),
       let offer = try? serializer.encode(DueOffer(key: due.key, version: version))
     else { return }
     let others = member.members(living: true).filter { $0.id != member.identity.id && $0.isAvailable }
-    for other in others.shuffled().prefix(DueOffer.count) {
+    var generator = bytes.runtime.generator
+    for other in others.shuffled(using: &generator).prefix(DueOffer.count) {
       try? member.gate.submit(MessageGate.Draft(kind: .send, peer: other.id, name: offerName, payload: offer))
     }
   }
 
   /// Takes over due entries that other members cannot decode, if this member can.
-  private func takeOffers(into source: AsyncStream<StoredDueEntry>.Continuation) {
+  private func takeOffers(at member: EngineDriver, into source: AsyncStream<StoredDueEntry>.Continuation) {
     var handlers = MessageHandlers(serializer: serializer)
     handlers.onMessage(DueOffer.self, named: offerName) { offer, _ in
       guard let entry = try? await bytes.get(offer.key), entry.version == offer.version, entry.wakesOwner,
@@ -225,7 +226,7 @@ extension Store {
       else { return }
       source.yield(StoredDueEntry(key: offer.key, value: entry.value, version: entry.version))
     }
-    bytes.driver.take(handlers)
+    member.messages.add(handlers)
   }
 }
 
@@ -253,16 +254,16 @@ private struct DueOffer: Codable {
 
 /// The time until which no other member works on a due entry.
 private final class DueHold: Sendable {
-  private let end: Mutex<ContinuousClock.Instant>
+  private let end: Mutex<MeshClock.Instant>
 
-  init(until end: ContinuousClock.Instant) { self.end = Mutex(end) }
+  init(until end: MeshClock.Instant) { self.end = Mutex(end) }
 
-  func prolong(until end: ContinuousClock.Instant) { self.end.withLock { $0 = end } }
+  func prolong(until end: MeshClock.Instant) { self.end.withLock { $0 = end } }
 
   /// Returns when the time is over, or the task is cancelled.
-  func waitForEnd() async {
-    while case let rest = end.withLock({ $0 }) - .now, rest > .zero {
-      guard (try? await Task.sleep(for: rest)) != nil else { return }
+  func waitForEnd(on clock: MeshClock) async {
+    while case let rest = end.withLock({ $0 }) - clock.now, rest > .zero {
+      guard (try? await clock.sleep(for: rest)) != nil else { return }
     }
   }
 }

@@ -12,7 +12,7 @@ extension Store {
     _ key: String, _ update: Update
   ) async throws(StoreError) -> Update.Answer where Update.Value == Value {
     let operation = StoreOperation.update(try encode(update, for: key))
-    let end = ContinuousClock.now + bytes.timeout
+    let end = bytes.clock.now + bytes.timeout
     var pause = Duration.milliseconds(1)
     repeat {
       do throws(StoreError) {
@@ -22,9 +22,9 @@ extension Store {
         guard error.code == .notUnderstood else { throw error }
       }
       if let answer = try await carryOut(update, on: key, until: end) { return answer }
-      try? await Task.sleep(for: pause * Double.random(in: 0...1))
+      try? await bytes.clock.sleep(for: pause * bytes.runtime.random(in: 0...1))
       pause = min(pause * 2, .milliseconds(100))
-    } while ContinuousClock.now < end
+    } while bytes.clock.now < end
     throw StoreError(.conditionFailed, "other members have changed \(key) each time before this one could; try again")
   }
 
@@ -34,7 +34,7 @@ extension Store {
       throw StoreError(.notCodable, "the update of \(key) cannot be made into bytes: \(error)")
     }
     // 4,096 bytes of the message are left for the key and the update's name.
-    let limit = bytes.driver.messaging.messageLimit - 4_096
+    let limit = bytes.driver.messageLimit - 4_096
     guard argument.count <= limit else {
       throw StoreError(
         .invalidInput,
@@ -60,9 +60,9 @@ extension Store {
   ///
   /// - Returns: the update's answer; nil when the entry was changed meanwhile.
   private func carryOut<Update: EntryUpdate>(
-    _ update: Update, on key: String, until end: ContinuousClock.Instant
+    _ update: Update, on key: String, until end: MeshClock.Instant
   ) async throws(StoreError) -> Update.Answer? where Update.Value == Value {
-    let begun = ContinuousClock.now
+    let begun = bytes.clock.now
     guard case .found(let entry) = try await bytes(until: end).call(.get, on: key) else { return nil }
     let former = StoredBytes(value: entry?.value, timeLeft: entry?.end)
     var next = former
@@ -80,7 +80,7 @@ extension Store {
       guard former.timeLeft != nil else { return timeLeft }
       // Messages carry whole milliseconds, rounded up, so the entry had half a millisecond less on average. Chance
       // decides on the rest: otherwise many updates would prolong or shorten the entry.
-      let rest = (timeLeft - (.now - begun)) / .milliseconds(1) + Double.random(in: -0.5..<0.5)
+      let rest = (timeLeft - (bytes.clock.now - begun)) / .milliseconds(1) + bytes.runtime.random(in: -0.5...0.5)
       return .milliseconds(Int64(max(0, rest)))
     }
     // Updates wait for other copies also where `set` does not.
@@ -96,9 +96,9 @@ extension Store {
   }
 
   /// The entries as bytes, with a timeout that ends at an instant.
-  private func bytes(until end: ContinuousClock.Instant) -> ByteStore {
+  private func bytes(until end: MeshClock.Instant) -> ByteStore {
     var limited = bytes
-    limited.timeout = max(.zero, end - .now)
+    limited.timeout = max(.zero, end - bytes.clock.now)
     return limited
   }
 }

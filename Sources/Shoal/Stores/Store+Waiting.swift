@@ -25,7 +25,7 @@ extension ByteStore {
     // The timeout is longer than the 20 seconds after which an owner answers, even when nothing has changed.
     patient.timeout = .seconds(30)
     let (results, result) = AsyncStream.makeStream(of: Result<StoreOutcome, StoreError>.self)
-    Task { [patient] in
+    runtime.task { [patient] in
       do throws(StoreError) {
         result.yield(.success(try await patient.call(.list(after: position, waits: position != nil), on: prefix)))
       } catch { result.yield(.failure(error)) }

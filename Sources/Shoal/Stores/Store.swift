@@ -105,7 +105,7 @@ public struct Store<Value: Codable & Sendable>: Sendable {
     _ key: String, expiresAfter life: Duration? = nil, _ change: (Value?) throws -> Value?
   ) async throws -> Value? {
     while true {
-      let begun = ContinuousClock.now
+      let begun = bytes.clock.now
       let entry = try await bytes.get(key)
       let former = try entry.map { try decode($0, of: key).value }
       let next = try change(former)
@@ -118,7 +118,7 @@ public struct Store<Value: Codable & Sendable>: Sendable {
         var traits = bytes.traits
         if life == nil, entry?.wakesOwner == true { traits.insert(.wakesOwner) }
         let value = try encode(next, for: key, inPlaceOf: entry?.value, former)
-        let timeLeft = entry?.timeLeft.map { max(.zero, $0 - (.now - begun)) }
+        let timeLeft = entry?.timeLeft.map { max(.zero, $0 - (bytes.clock.now - begun)) }
         _ = try await bytes.set(key, value, life ?? timeLeft, traits: traits, if: condition)
         return next
       } catch {
@@ -126,18 +126,4 @@ public struct Store<Value: Codable & Sendable>: Sendable {
       }
     }
   }
-}
-
-extension Mesh {
-  /// Returns a store that all members share. It needs `placement.storeMemoryLimit`.
-  ///
-  /// - Parameters:
-  ///   - name: the same on all members; 1 to 128 bytes without "/".
-  ///   - type: the type of the values.
-  public func store<Value: Codable & Sendable>(_ name: String, of type: Value.Type) -> Store<Value> {
-    Store(bytes: store(name), serializer: serializer)
-  }
-
-  /// Returns a store whose values are bytes. All members share it.
-  public func store(_ name: String) -> ByteStore { ByteStore(name: name, driver: driver) }
 }

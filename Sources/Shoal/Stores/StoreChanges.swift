@@ -154,7 +154,10 @@ extension ByteStore {
   ) async -> Result<[Digest], StoreError> {
     var all: [Digest] = []
     do throws(StoreError) {
-      for partition in partitions { all += try await list(partition, under: prefix, digest).values }
+      for partition in partitions {
+        let found = try await list(partition, under: prefix, digest)
+        all += found.sorted { $0.key.name.utf8.lexicographicallyPrecedes($1.key.name.utf8) }.map(\.value)
+      }
       return .success(all)
     } catch { return .failure(error) }
   }

@@ -1,9 +1,11 @@
-import Logging
 import ShoalCore
 import ShoalStore
 
 /// The process through which a program uses stores: a member, or a client, for which members make the calls.
-protocol StoreNode: StreamDriver {
+protocol StoreNode: AnyObject, Sendable {
+  var reporter: Reporter { get }
+  /// Longest message, in bytes.
+  var messageLimit: Int { get }
   /// The partitions of the key space with their owners, and the calls to stores that wait for their outcomes.
   var placements: PlacementBoard { get }
   /// The entries that were logged as unreadable.
@@ -21,7 +23,4 @@ protocol StoreNode: StreamDriver {
 
   /// Makes sure that `placements` has the partitions of the cluster, so that all entries of a store can be listed.
   func learnPartitions() async throws(StoreError)
-
-  /// Logs a warning, for each cause at most once a minute. Call it on the event loop.
-  func complain(_ message: Logger.Message, _ metadata: Logger.Metadata, cause: String?)
 }

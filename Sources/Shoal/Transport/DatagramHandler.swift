@@ -1,6 +1,8 @@
 import NIOCore
+import NIOPosix
+import ShoalCore
 
-/// Passes datagrams from the socket to the driver. Confined to the driver's event loop.
+/// Passes datagrams from the socket to the receiver of a port. Confined to the port's event loop.
 final class DatagramHandler: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
@@ -12,26 +14,34 @@ final class DatagramHandler: ChannelInboundHandler {
   /// The largest number of datagrams that a busy socket reads before the event loop runs other work.
   static let mostReads: UInt = 32
 
-  private let holder: SocketHolder
+  private let port: SocketPort
   private var received = 0
   private var reads = DatagramHandler.fewestReads
 
-  init(holder: SocketHolder) { self.holder = holder }
+  private init(_ port: SocketPort) { self.port = port }
+
+  /// Opens a UDP socket. It is not read before `autoRead` is set.
+  static func bind(to endpoint: Endpoint, for port: SocketPort, on eventLoop: any EventLoop) -> EventLoopFuture<
+    any Channel
+  > {
+    DatagramBootstrap(group: eventLoop)
+      .channelOption(.autoRead, value: false)
+      .channelOption(.maxMessagesPerRead, value: fewestReads)
+      .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: longestDatagram))
+      .channelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(DatagramHandler(port)) }
+      }
+      .bind(to: endpoint.socketAddress)
+  }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     received += 1
-    if holder.owner?.systemFaults?.failure(of: .receive) != nil {
-      // A test simulates an error of the socket here. It closes the socket, as SwiftNIO does after errors that it does
-      // not know.
-      context.close(promise: nil)
-      return
-    }
     let envelope = unwrapInboundIn(data)
-    holder.owner?.datagramReceived(envelope.data, from: envelope.remoteAddress)
+    if let source = Endpoint(envelope.remoteAddress) { port.receiver?.received(envelope.data, from: source) }
   }
 
   func channelReadComplete(context: ChannelHandlerContext) {
-    holder.owner?.datagramsRead()
+    port.receiver?.readComplete()
     adaptReads(context.channel)
     received = 0
   }

@@ -21,6 +21,17 @@ enum HostResolver {
     threads.runIfActive(eventLoop: eventLoop) { addresses(of: host, port: port) }
   }
 
+  /// Resolves the host that a setting names, and returns its first address.
+  static func endpoint(
+    of address: HostPort, setting: String, on eventLoop: any EventLoop
+  ) async throws(MeshError) -> Endpoint {
+    if let endpoint = address.endpoint { return endpoint }
+    guard let first = try? await resolve(address.host, port: address.port, on: eventLoop).get().first else {
+      throw MeshError(.addressUnavailable, "\(setting): the name \"\(address.host)\" does not resolve")
+    }
+    return first
+  }
+
   static func addresses(of host: String, port: UInt16) -> [Endpoint] {
     var hints = unsafe addrinfo()
     unsafe hints.ai_family = AF_UNSPEC

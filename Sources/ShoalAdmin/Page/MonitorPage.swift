@@ -1,37 +1,31 @@
 /// The live page of the agent, as one HTML text. It loads no other file; all data comes from the agent's API.
 ///
-/// The extensions of this type hold the parts of the page. All scripts share one scope, and run in the order below.
+/// The files of this folder are compiled into the program. The style sheet and the scripts take the places of their
+/// tags in `page.html`. All scripts run as one, in the order of these tags.
 enum MonitorPage {
-  static let html = #"""
-    <!DOCTYPE html>
-    <html lang="en">
-    <head>
-    <meta charset="utf-8">
-    <meta name="viewport" content="width=device-width, initial-scale=1">
-    <title>Shoal</title>
-    <link rel="icon" id="icon" href="data:,">
-    <style>
-    \#(style)
-    </style>
-    </head>
-    \#(body)
-    <script>
-    'use strict';
-    \#(toolsScript)
-    \#(wordsScript)
-    \#(dataScript)
-    \#(storiesScript)
-    \#(verdictScript)
-    \#(attentionScript)
-    \#(factsScript)
-    \#(membersScript)
-    \#(tableScript)
-    \#(keysScript)
-    \#(detailsScript)
-    \#(actionsScript)
-    \#(dayScript)
-    \#(linkScript)
-    </script>
-    </html>
-    """#
+  static let html = text(PackageResources.page_html)
+    .replacing(#"<link rel="stylesheet" href="page.css">"#, with: "<style>\n\(text(PackageResources.page_css))</style>")
+    .replacing(/(?:<script src="\w+\.js"><\/script>\n)+/) { tags in
+      let code = tags.output.matches(of: /(\w+)\.js/).map { text(scripts[$0.1] ?? []) }
+      return "<script>\n'use strict';\n\(code.joined())</script>\n"
+    }
+
+  private static let scripts: [Substring: [UInt8]] = [
+    "tools": PackageResources.tools_js,
+    "words": PackageResources.words_js,
+    "data": PackageResources.data_js,
+    "stories": PackageResources.stories_js,
+    "verdict": PackageResources.verdict_js,
+    "attention": PackageResources.attention_js,
+    "facts": PackageResources.facts_js,
+    "members": PackageResources.members_js,
+    "table": PackageResources.table_js,
+    "keys": PackageResources.keys_js,
+    "details": PackageResources.details_js,
+    "actions": PackageResources.actions_js,
+    "day": PackageResources.day_js,
+    "link": PackageResources.link_js,
+  ]
+
+  private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 }

@@ -45,7 +45,7 @@ package final class PlacementBoard: PlacementObserver {
     var map: PlacementMap
     /// Until when to expect a new partition map that keeps more copies of each partition than the present one; nil when
     /// none is expected.
-    var mapExpectedUntil: ContinuousClock.Instant?
+    var mapExpectedUntil: Instant?
     var watchers: [Int: AsyncStream<PlacementMap>.Continuation] = [:]
     /// The rebalancing under way; nil when there is none.
     var rebalancing: PlacementMap.Rebalancing?
@@ -77,13 +77,16 @@ package final class PlacementBoard: PlacementObserver {
 
   private let state: Mutex<State>
   private let keepsData: Bool
+  private let now: @Sendable () -> Instant
   /// Copies of partitions that the application is to make. Supports one reader.
   package let moves: AsyncStream<MoveKey>
   private let mover: AsyncStream<MoveKey>.Continuation
   /// A stream without elements, which ends when all calls have ended for which `close` waits.
   private let (quiet, quieter) = AsyncStream.makeStream(of: Never.self)
 
-  package init(_ configuration: PlacementConfiguration) {
+  /// - Parameter now: reads the monotonic clock of the node.
+  package init(_ configuration: PlacementConfiguration, now: @escaping @Sendable () -> Instant) {
+    self.now = now
     state = Mutex(State(map: PlacementMap(count: configuration.partitions)))
     keepsData = configuration.keepsData
     (moves, mover) = AsyncStream.makeStream()
@@ -92,13 +95,13 @@ package final class PlacementBoard: PlacementObserver {
   package var map: PlacementMap { state.withLock { $0.map } }
 
   /// Whether the partition map is about to change, since a member has joined that gets copies.
-  package var isMapExpected: Bool { state.withLock { $0.mapExpectedUntil.map { .now < $0 } ?? false } }
+  package var isMapExpected: Bool { state.withLock { $0.mapExpectedUntil.map { now() < $0 } ?? false } }
 
   /// Time for which a new partition map is expected after a member has joined. None may come: the member may have left
   /// again, or run without placement.
   static let mapPatience = Duration.seconds(5)
 
-  package func expectMap() { state.withLock { $0.mapExpectedUntil = .now + Self.mapPatience } }
+  package func expectMap() { state.withLock { $0.mapExpectedUntil = now() + Nanoseconds(Self.mapPatience) } }
 
   // Services look up a key for each of their calls, so these methods hold the lock only briefly: they hash the key
   // before, and copy just the answer out of the map.
@@ -122,7 +125,7 @@ package final class PlacementBoard: PlacementObserver {
     state.withLock { state in
       state.map = map
       state.mapExpectedUntil = nil
-      for watcher in state.watchers.values { watcher.yield(map) }
+      for watcher in Self.inOrder(state.watchers) { watcher.yield(map) }
       guard keepsData else { return false }
       for move in moves where !state.assigned.contains(move) { mover.yield(move) }
       state.assigned = Set(moves)
@@ -141,7 +144,7 @@ package final class PlacementBoard: PlacementObserver {
   package func note(_ rebalancing: PlacementMap.Rebalancing, at member: NodeID) {
     state.withLock { state in
       state.rebalancing = rebalancing.duration == nil ? rebalancing : nil
-      for watcher in state.rebalancingWatchers.values { watcher.yield(rebalancing) }
+      for watcher in Self.inOrder(state.rebalancingWatchers) { watcher.yield(rebalancing) }
     }
     application?.note(rebalancing)
   }
@@ -194,19 +197,14 @@ package final class PlacementBoard: PlacementObserver {
     return isFirst
   }
 
-  /// Refuses new calls, and waits for the outcomes of calls under way, for `limit` at most.
-  package func close(within limit: Duration) async {
+  /// Refuses new calls. Returns a stream without elements, which ends when the calls under way have their outcomes.
+  package func close() -> AsyncStream<Never> {
     let isQuiet = state.withLock { state in
       state.isClosed = true
       return state.isQuiet
     }
     if isQuiet { quieter.finish() }
-    await withTaskGroup { [quiet] group in
-      group.addTask { for await _ in quiet {} }
-      group.addTask { try? await Task.sleep(for: limit) }
-      await group.next()
-      group.cancelAll()
-    }
+    return quiet
   }
 
   /// Whether calls to stores are refused, since the node leaves or has stopped.
@@ -286,7 +284,8 @@ package final class PlacementBoard: PlacementObserver {
       (state.isClosed, state.isFinished) = (true, true)
       let unmade = state.newCalls.compactMap { state.calls.removeValue(forKey: $0.token) }
       return (
-        state.watchers.values, state.rebalancingWatchers.values, unmade, state.calls.values, state.woken.values
+        Self.inOrder(state.watchers), Self.inOrder(state.rebalancingWatchers), unmade, Self.inOrder(state.calls),
+        state.woken.sorted { $0.key.store < $1.key.store }.map(\.value)
       )
     }
     for task in woken { task.finish() }
@@ -296,6 +295,11 @@ package final class PlacementBoard: PlacementObserver {
     for call in calls { call(.unknown) }
     quieter.finish()
     mover.finish()
+  }
+
+  /// Returns values in the order of their keys, which unlike that of `values` is the same in each run of a test.
+  private static func inOrder<Key: Comparable, Value>(_ values: [Key: Value]) -> [Value] {
+    values.sorted { $0.key < $1.key }.map(\.value)
   }
 }
 

@@ -1,0 +1,89 @@
+import Foundation
+import NIOCore
+import ShoalCore
+
+/// Keeps the records of one component on disk, beside its state.
+protocol RecordFiles: Sendable {
+  /// The name of the component.
+  var component: String { get }
+
+  /// Checks the component's state, as it was read from a file, and returns all records.
+  func load(after state: [UInt8]?, from path: String) throws(MeshError) -> [[UInt8]: [UInt8]]
+  /// Returns when the records are safe from a crash.
+  func write(_ records: [KeptRecord]) throws
+}
+
+/// Writes what a member keeps over restarts: its state file, and beside it a file for each component, a state machine
+/// beside membership. Used on the event loop.
+final class MemberFiles: @unchecked Sendable {
+  private unowned let owner: any StateOwner
+  private let stateFile: String
+  private let records: (any RecordFiles)?
+  private let memory: StateWriter<CoordinationMemory>
+  private var writers: [String: StateWriter<ComponentState>] = [:]
+
+  /// The largest file of a component that is read, in bytes. A longer file counts as damaged.
+  private static let byteLimit = 1 << 26
+
+  init(_ stateFile: StateFile, records: (any RecordFiles)?, owner: any StateOwner) {
+    (self.stateFile, self.records, self.owner) = (stateFile.path, records, owner)
+    memory = StateWriter(
+      owner: owner, consequence: "this node neither votes nor coordinates until its state can be kept",
+      save: stateFile.save
+    ) { [unowned owner] version in
+      owner.memoryWritten(version)
+    } release: {
+      stateFile.release()
+    }
+  }
+
+  /// Loads the data of components from disk, by component name.
+  ///
+  /// - Throws: `MeshError` with code `.invalidConfiguration` when a file cannot be read, and the errors of `records`.
+  static func load(
+    _ names: [String], beside stateFile: String, records: (any RecordFiles)?, from disk: any Disk
+  ) throws(MeshError) -> [String: ComponentMemory] {
+    var states: [String: ComponentMemory] = [:]
+    for name in names {
+      let path = path(of: name, beside: stateFile)
+      let state: [UInt8]?
+      do { state = try disk.read(path, limit: byteLimit) } catch {
+        throw MeshError(
+          .invalidConfiguration, "\(path) \(error.what); let the user of this process read it, or remove it")
+      }
+      let kept = records?.component == name ? try records?.load(after: state, from: path) : nil
+      states[name] = ComponentMemory(state: state, records: kept ?? [:])
+    }
+    return states
+  }
+
+  func write(_ content: CoordinationMemory, version: UInt64) { memory.write(content, version: version) }
+
+  func write(_ state: ComponentState) {
+    let writer = writers[state.name] ?? makeWriter(state.name)
+    writers[state.name] = writer
+    writer.write(state, version: state.version)
+  }
+
+  /// Stops writing. The futures complete when the writes in progress have ended.
+  func stop() -> [EventLoopFuture<Void>] { [memory.stop()] + writers.valuesInOrder.map { $0.stop() } }
+
+  private func makeWriter(_ name: String) -> StateWriter<ComponentState> {
+    let path = Self.path(of: name, beside: stateFile)
+    return StateWriter(
+      owner: owner, consequence: "the component \(name) says nothing to other members until its state can be kept"
+    ) { [records, disk = owner.reporter.runtime.disk] change in
+      if let state = change.state { try disk.replace(path, with: state) }
+      if !change.records.isEmpty { try records?.write(change.records) }
+    } combine: {
+      $0.followed(by: $1)
+    } written: { [unowned owner] version in
+      owner.componentWritten(version, of: name)
+    }
+  }
+
+  private static func path(of name: String, beside stateFile: String) -> String {
+    let name = name.addingPercentEncoding(withAllowedCharacters: .alphanumerics.union(.init(charactersIn: "-_."))) ?? ""
+    return "\(stateFile).\(name)"
+  }
+}

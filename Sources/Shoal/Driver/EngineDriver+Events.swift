@@ -1,0 +1,85 @@
+import Logging
+import ShoalCore
+
+/// Publishes and logs what the engine has found out.
+extension EngineDriver {
+  func report(_ events: [Event], _ notices: [Notice], addressQuery: Endpoint?) {
+    var changed: [NodeID] = []
+    if engine.suspectsRevision != suspectsRevision {
+      suspectsRevision = engine.suspectsRevision
+      changed = responsiveness.noteSuspects(engine.suspects)
+    }
+    publish(events)
+    tellResponsiveness(of: changed)
+    for notice in notices {
+      if case .firstRelease(let member) = notice { messages.firstRelease.insert(member) }
+      log.write(notice, of: engine)
+    }
+    if let addressQuery { answerAddressQuery(towards: addressQuery) }
+    observer?.stepped(events, engine)
+  }
+
+  private func publish(_ events: [Event]) {
+    for event in events { times.observe(event, at: runtime.monotonic) }
+    publisher.publish(events.isEmpty ? [] : events.map { MeshEvent($0, judged: judged) }) { state in
+      state.core = engine.counters
+      state.messaging = loop.node.messenger.counters
+      state.broadcasting = loop.node.broadcaster.counters
+      state.security = datagrams.counters
+      state.transport = reporter.counters
+      state.times = times.totals
+      for event in events {
+        switch event {
+        case .joinFailed(let failure): state.joinFailure = failure.explanation
+        case .admitted: state.joinFailure = nil
+        default: break
+        }
+      }
+    }
+    for event in events {
+      log.write(event)
+      outcome.observe(event)
+      if case .reaped(let member) = event { datagrams.forget(member.id) }
+      if case .admitted = event, let peer = engine.anyPeer {
+        addressWatch.begin(from: datagrams.port.localAddress(towards: peer))
+      }
+    }
+    if engine.isBetweenJoinRounds { outcome.roundEnded() }
+  }
+
+  /// Publishes an event for each member that has stopped answering this one, or answers again.
+  private func tellResponsiveness(of ids: [NodeID]) {
+    let events = ids.compactMap { id -> MeshEvent? in
+      guard let member = member(id), member.status.isLiving, id != identity.id else { return nil }
+      logger.debug(
+        member.isResponsive ? "member answers again" : "member does not answer", metadata: ["name": "\(member.name)"])
+      return .responsivenessChanged(member)
+    }
+    if !events.isEmpty { publisher.publish(events) { _ in } }
+  }
+
+  /// Finds this machine's present address. The engine asks for it when it hears no other member, because the address
+  /// may have changed.
+  private func answerAddressQuery(towards endpoint: Endpoint) {
+    let advertised = engine.myself.endpoint
+    switch addressWatch.verdict(current: datagrams.port.localAddress(towards: endpoint), advertised: advertised) {
+    case .unchanged: return
+    case .follow(let current):
+      logger.notice("this machine has another address", metadata: ["address": "\(current)", "before": "\(advertised)"])
+      step { node, now, outbox in node.engine.perform(.setEndpoint(current), now: now, into: &outbox) }
+    case .unknown(let current):
+      reporter.complain(
+        "this machine's address has changed behind a translator, and others may not reach this node any more; restart it, or set --advertise",
+        ["address": "\(current.host)", "advertise": "\(advertised)"])
+    }
+  }
+}
+
+extension EngineDriver: MemberServices {
+  func noteSilence(of peer: NodeID, _ isSilent: Bool) {
+    tellResponsiveness(of: responsiveness.noteSilence(of: peer, isSilent) ? [peer] : [])
+  }
+
+  func rosterPage(for query: RosterQuery) -> [UInt8]? { engine.rosterPage(for: query) }
+  func serve(_ request: MessageReceiver.Item) -> Bool { attachment?.serve(request) ?? false }
+}

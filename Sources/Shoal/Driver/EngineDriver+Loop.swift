@@ -1,0 +1,116 @@
+import Logging
+import NIOCore
+import ShoalCore
+import ShoalSecurity
+
+/// Passes datagrams and new connections to the engine.
+extension EngineDriver: TransportReceiver {
+  func received(_ datagram: ByteBuffer, from source: Endpoint) {
+    guard !loop.isClosed else { return }
+    let now = runtime.now
+    willStep(at: now)
+    let isKeyKnown = datagrams.open(datagram, from: source, at: now) {
+      engine.peer(handle: $0)
+    } deliver: { plaintext, sender in
+      loop.change { $0.engine.receive(plaintext, from: sender, now: now, into: &$1) }
+    }
+    if !isKeyKnown { unknownKeyReceived(from: source, at: now.monotonic) }
+  }
+
+  func readComplete() { loop.carryOut() }
+
+  func accept(_ stream: any TransportStream) -> (any StreamReceiver)? { loop.connections.accept(stream) }
+}
+
+/// A member's part in the work of its loop.
+extension EngineDriver: NodeLoopOwner {
+  func willStep(at now: Now) {
+    guard let salt = datagrams.renewSaltIfNeeded(at: now, deadline: loop.deadline) else { return }
+    loop.change { $0.engine.perform(.renewSalt(salt), now: now, into: &$1) }
+  }
+
+  func send(_ outbox: inout Outbox) {
+    // A method of the outbox would copy all of it for each datagram.
+    let bytes = outbox.bytes
+    for transmit in outbox.transmits {
+      let plaintext = bytes.rawSpan.extracting(transmit.range)
+      observer?.sends(datagram: plaintext)
+      datagrams.send(plaintext, to: transmit.receiver, at: transmit.endpoint)
+    }
+    if let observer {
+      for case .write(_, let range) in outbox.streamActions { observer.sends(frame: bytes.rawSpan.extracting(range)) }
+    }
+    if let memory = outbox.memory { files?.write(memory.content, version: memory.version) }
+    for state in outbox.states { files?.write(state) }
+    for result in outbox.pingResults { pings.finish(result) }
+  }
+
+  func resolve(_ id: ResolveID, host: String, port: UInt16) {
+    let search = NetworkSearch(host)
+    if let search { loop.seeds.beFound(by: search) { [self] in (engine.myself.endpoint, engine.livingCount) } }
+    loop.seeds.lookUp(host, port: port).whenSuccess { found in
+      self.step { node, now, outbox in
+        // This member answers its own multicast search as well, so its address is removed.
+        let endpoints = search == nil ? found : found?.filter { $0 != node.engine.myself.endpoint }
+        node.engine.resolved(id, endpoints: endpoints, now: now, into: &outbox)
+      }
+    }
+  }
+
+  func admit(_ commands: [MessageCommand]) -> [MessageCommand] { commands }
+
+  func didStep() { if engine.phase == .stopped { _ = close(reason: .shutdown) } }
+
+  // MARK: Connections
+
+  func cipher(for peer: NodeID) -> NoiseCipher.Function {
+    NoiseCipher.Function.aesGCM.isAvailable && member(peer)?.takesAES == true ? .aesGCM : .chaChaPoly
+  }
+
+  func keysChanged(to keyring: Keyring) { datagrams.use(keyring) }
+
+  func streamConnected(_ connection: StreamConnection) {
+    let id = connection.id
+    // A probe takes an accepted connection for a sign that the other machine runs.
+    if engine.isProbing(on: id), connection.isProxied { return }
+    step { node, now, outbox in node.engine.streamConnected(id, now: now, into: &outbox) }
+  }
+
+  func streamOpened(_ connection: StreamConnection, peer: NodeID) {
+    let (id, isInbound) = (connection.id, connection.dialled == nil)
+    let path = isInbound ? connection.path : nil
+    step { node, now, outbox in
+      node.engine.streamOpened(id, peer: peer, inbound: isInbound, path: path, now: now, into: &outbox)
+    }
+  }
+
+  // MARK: The timer
+
+  func prepareTimer() -> Bool {
+    guard catchUp == nil else { return false }
+    loop.change { node, _ in node.engine.dropVoidTimers() }
+    return true
+  }
+
+  /// Advances the engine's time, unless the process was paused. After a pause, waiting datagrams are read first.
+  func timerFired() {
+    let now = runtime.monotonic
+    let received = engine.counters.datagramsReceived
+    let lag = loop.deadline.map { now.since($0) }
+    if let lag { times.noteTimer(lag: lag) }
+    if catchUp?.isOver(at: now, received: received) == true {
+      catchUp = nil
+    } else if let catchUp {
+      return loop.setTimer(catchUp.due)
+    } else if let lag, lag > StallGuard.tolerance {
+      reporter.count { $0.stalls += 1 }
+      var catchUp = CatchUp(after: lag, at: now, received: received)
+      self.catchUp = catchUp
+      step { node, now, outbox in node.engine.stalled(by: lag, now: now, into: &outbox) }
+      catchUp.begin(at: runtime.monotonic)
+      self.catchUp = catchUp
+      return loop.setTimer(catchUp.due)
+    }
+    loop.advance()
+  }
+}

@@ -1,0 +1,245 @@
+import NIOCore
+import ShoalCore
+import ShoalSecurity
+import Synchronization
+
+/// What a member and a client do differently while their `NodeLoop` runs. Confined to the event loop.
+protocol NodeLoopOwner: LoopTimerOwner {
+  /// Called before the state machine gets input.
+  func willStep(at now: Now)
+  /// Carries out the output that comes before writes to streams, such as datagrams. Must not change the outbox, which
+  /// is `inout` only to spare a copy.
+  func send(_ outbox: inout Outbox)
+  /// Looks up the addresses of a seed, and passes them to the engine.
+  func resolve(_ id: ResolveID, host: String, port: UInt16)
+  /// Publishes and logs what the engine has found out. Called after each round of output, mostly with nothing.
+  func report(_ events: [Event], _ notices: [Notice], addressQuery: Endpoint?)
+  /// Returns the commands about messages that are meant for the state machine.
+  func admit(_ commands: [MessageCommand]) -> [MessageCommand]
+  /// Called at the end of each round of output.
+  func didStep()
+  /// Called before the timer is set. Returns false to leave the timer as it is.
+  func prepareTimer() -> Bool
+
+  func cipher(for peer: NodeID) -> NoiseCipher.Function
+  func keysChanged(to keyring: Keyring)
+  func streamConnected(_ connection: StreamConnection)
+  func streamOpened(_ connection: StreamConnection, peer: NodeID)
+  func streamFailed(_ connection: StreamConnection, _ failure: StreamFailure)
+}
+
+/// The defaults are those of a client, which sends no datagrams and probes no member.
+extension NodeLoopOwner {
+  func willStep(at now: Now) {}
+  func prepareTimer() -> Bool { true }
+  /// Returns the cipher that every member supports.
+  func cipher(for peer: NodeID) -> NoiseCipher.Function { .chaChaPoly }
+  func keysChanged(to keyring: Keyring) {}
+  func streamConnected(_ connection: StreamConnection) {}
+  func streamFailed(_ connection: StreamConnection, _ failure: StreamFailure) {}
+}
+
+/// Runs the protocol state machine of a member or client, its `Node`, on one event loop.
+///
+/// ```
+/// frames, commands, timer ─▶ step ─▶ Node ─▶ outbox ─▶ carry out ─▶ connections, messages, owner ─▶ set the timer
+/// ```
+/// All methods except `read` run on that event loop. The `Node` changes under a lock, which is never held while
+/// waiting.
+final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @unchecked Sendable {
+  let reporter: Reporter
+  let connections: Connections
+  let messages: MessageDriver
+  let seeds: SeedFinder
+  private(set) var node: Node<Membership>
+  /// The deadline for which the timer was last set; nil when nothing is due.
+  private(set) var deadline: Instant?
+  private(set) var isClosed = false
+  private let lock = Mutex<Void>(())
+  private var outbox = Outbox()
+  /// Nil before `start` and after `close`. Not a weak reference, which would slow down every retain and release.
+  private var owner: (any NodeLoopOwner)?
+  private var timer: LoopTimer?
+  /// True while the output of the `Node` is carried out.
+  private var isRunning = false
+  private var closed: EventLoopFuture<Void>?
+
+  /// How many times in a row the output is carried out before other work on the event loop runs.
+  private static var roundLimit: Int { 4 }
+
+  init(_ node: consuming Node<Membership>, connections: Connections, messages: MessageDriver, seeds: SeedFinder) {
+    self.node = node
+    self.connections = connections
+    self.messages = messages
+    self.seeds = seeds
+    reporter = connections.reporter
+  }
+
+  // MARK: Starting and stopping
+
+  func start(for owner: any NodeLoopOwner) {
+    self.owner = owner
+    timer = reporter.runtime.timer(for: owner, on: reporter.eventLoop)
+    connections.connect(to: self)
+    messages.start(on: self)
+  }
+
+  /// Closes the timer, the connections and the port, and ends all waiting tasks. When the future completes, no further
+  /// work happens.
+  ///
+  /// - Parameter afterWrites: whether the connections send their written data first.
+  func close(afterWrites: Bool) -> EventLoopFuture<Void> {
+    if let closed { return closed }
+    (isClosed, owner) = (true, nil)
+    timer.take()?.remove()
+    let promise = reporter.eventLoop.makePromise(of: Void.self)
+    closed = promise.futureResult
+    change { $0.stop(now: reporter.runtime.now, into: &$1) }
+    _ = messages.take(outbox.messages, outbox.publications)
+    outbox.removeAll()
+    messages.stop()
+    EventLoopFuture.andAllComplete([connections.stop(afterWrites: afterWrites)] + seeds.close(), promise: promise)
+    return promise.futureResult
+  }
+
+  /// Releases what `close` would release, when the event loop has shut down and can run nothing.
+  func abandon() {
+    owner = nil
+    timer.take()?.remove()
+    connections.abandon()
+    messages.stop()
+  }
+
+  // MARK: Running the state machine
+
+  /// Reads the `Node`. Call it from any thread.
+  func read<Value>(_ body: (borrowing Node<Membership>) -> Value) -> Value { lock.withLock { _ in body(node) } }
+
+  /// Changes the `Node`. Its output waits for `carryOut()`.
+  @discardableResult
+  func change<Result>(_ body: (inout Node<Membership>, inout Outbox) -> Result) -> Result {
+    lock.withLock { _ in body(&node, &outbox) }
+  }
+
+  /// Runs `body` on the `Node`, and carries out the output. A call from within a step runs after that step.
+  func step(_ body: @escaping (inout Node<Membership>, Now, inout Outbox) -> Void) {
+    guard let owner else { return }
+    guard !isRunning else {
+      let deferred = UncheckedSendable(body)
+      return reporter.eventLoop.execute { self.step(deferred.value) }
+    }
+    let now = reporter.runtime.now
+    owner.willStep(at: now)
+    change { body(&$0, now, &$1) }
+    carryOut()
+  }
+
+  /// Carries out all output of the `Node`, and what follows from it: sends, dials, writes, closes and publishes.
+  func carryOut() {
+    guard !isRunning else { return }
+    for _ in 0..<Self.roundLimit {
+      guard let owner, carryOutOnce(for: owner) else { return schedule() }
+    }
+    schedule()
+    // The remaining output is carried out later, so that other work on the event loop runs first.
+    reporter.eventLoop.execute { self.carryOut() }
+  }
+
+  /// Carries out the output that the `Node` has now. Returns whether more has come up.
+  private func carryOutOnce(for owner: any NodeLoopOwner) -> Bool {
+    isRunning = true
+    change { $0.settle(now: reporter.runtime.now, into: &$1) }
+    owner.send(&outbox)
+    let written = performStreamActions(for: owner)
+    let (events, arrivals, publications) = (outbox.events, outbox.messages, outbox.publications)
+    let (notices, addressQuery) = (outbox.notices, outbox.addressQuery)
+    outbox.removeAll()
+    let writable = connections.flush(written)
+    isRunning = false
+    owner.report(events, notices, addressQuery: addressQuery)
+    let commands = arrivals.isEmpty && publications.isEmpty ? [] : owner.admit(messages.take(arrivals, publications))
+    if !writable.isEmpty || !commands.isEmpty {
+      change { node, outbox in
+        for (id, isWritable) in writable { node.streamWritable(id, isWritable) }
+        let now = reporter.runtime.now
+        for command in commands { node.perform(command, now: now, into: &outbox) }
+      }
+    }
+    owner.didStep()
+    return change { $0.hasMore(in: &$1) }
+  }
+
+  /// Dials, writes to and closes connections, as the engine asks. Returns those that were written to.
+  private func performStreamActions(for owner: any NodeLoopOwner) -> [StreamID] {
+    var written: [StreamID] = []
+    for action in outbox.streamActions {
+      switch action {
+      case .dial(let id, let endpoint, let expected): connections.dial(id, endpoint, expected: expected)
+      case .write(let id, let range):
+        if written.last != id { written.append(id) }
+        outbox.withBytes(range) { connections.write($0, to: id) }
+      case .close(let id): connections.close(id)
+      case .resolve(let id, let host, let port): owner.resolve(id, host: host, port: port)
+      }
+    }
+    return written
+  }
+
+  // MARK: The timer
+
+  /// Lets time pass for the `Node`, and for requests that wait for replies.
+  func advance() {
+    step { node, now, outbox in node.advance(to: now, into: &outbox) }
+    messages.advance(to: reporter.runtime.monotonic)
+  }
+
+  func setTimer(_ deadline: Instant) {
+    self.deadline = deadline
+    timer?.set(to: deadline)
+  }
+
+  private func schedule() {
+    guard owner?.prepareTimer() == true else { return }
+    if let next = Instant.earlier(node.nextDeadline, messages.nextDeadline) { setTimer(next) } else { deadline = nil }
+  }
+}
+
+extension NodeLoop: ConnectionsOwner, MessageLoop where Membership: ~Copyable {
+  func cipher(for peer: NodeID) -> NoiseCipher.Function { owner?.cipher(for: peer) ?? .chaChaPoly }
+  func adopt(_ later: Keyring) { if connections.keys.adopt(later) { owner?.keysChanged(to: later) } }
+  func streamConnected(_ connection: StreamConnection) { owner?.streamConnected(connection) }
+  func streamOpened(_ connection: StreamConnection, peer: NodeID) { owner?.streamOpened(connection, peer: peer) }
+
+  func streamReceived(_ id: StreamID, frame: RawSpan) {
+    guard let owner else { return }
+    guard !isRunning else {
+      let frame = unsafe frame.withUnsafeBytes { unsafe Array($0) }
+      return step { node, now, outbox in node.streamReceived(id, frame: frame.rawSpan, now: now, into: &outbox) }
+    }
+    let now = reporter.runtime.now
+    owner.willStep(at: now)
+    change { $0.streamReceived(id, frame: frame, now: now, into: &$1) }
+  }
+
+  func streamsRead() { carryOut() }
+
+  func streamWritable(_ id: StreamID, _ isWritable: Bool) {
+    lock.withLock { _ in node.streamWritable(id, isWritable) }
+    carryOut()
+  }
+
+  func streamEnded(_ connection: StreamConnection, failure: StreamFailure) {
+    let id = connection.id
+    owner?.streamFailed(connection, failure)
+    step { node, now, outbox in node.streamClosed(id, failure: failure, now: now, into: &outbox) }
+  }
+
+  func perform(_ commands: [MessageCommand]) {
+    guard let commands = owner?.admit(commands) else { return }
+    step { node, now, outbox in for command in commands { node.perform(command, now: now, into: &outbox) } }
+  }
+
+  func giveUp(publication: UInt64) -> (progress: BroadcastProgress, isTakenBack: Bool)? {
+    lock.withLock { _ in node.giveUp(publication: publication, now: reporter.runtime.now) }
+  }
+}

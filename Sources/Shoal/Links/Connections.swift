@@ -1,0 +1,139 @@
+import NIOCore
+import ShoalCore
+import ShoalSecurity
+
+/// Gets the events of a member's or client's connections. Confined to the event loop.
+protocol ConnectionsOwner: AnyObject {
+  /// Returns the fastest cipher that this process and the peer are known to support.
+  func cipher(for peer: NodeID) -> NoiseCipher.Function
+  /// Takes over a peer's keys, which were changed later than the current ones.
+  func adopt(_ later: Keyring)
+
+  /// Called when a dial has succeeded, before the handshake.
+  func streamConnected(_ connection: StreamConnection)
+  /// Called when the handshake has shown who the peer is.
+  func streamOpened(_ connection: StreamConnection, peer: NodeID)
+  func streamReceived(_ id: StreamID, frame: RawSpan)
+  /// Called when a connection has passed on all frames of the data that it has just read.
+  func streamsRead()
+  func streamWritable(_ id: StreamID, _ isWritable: Bool)
+  func streamEnded(_ connection: StreamConnection, failure: StreamFailure)
+}
+
+/// The encrypted connections of one member or client. Confined to its event loop.
+final class Connections: @unchecked Sendable {
+  let reporter: Reporter
+  let keys: NodeKeys
+  /// Nil when this process does not compress messages.
+  let compressor: FrameCompressor?
+  /// Nil before `connect(to:)` and after `stop`.
+  private(set) var owner: (any ConnectionsOwner)?
+  private let port: any TransportPort
+  private let nodeID: NodeID
+  private let clusterID: String
+  private var streams: [StreamID: StreamConnection] = [:]
+  /// Connections that the engine no longer uses, until their transport has closed them.
+  private var closing: [StreamID: StreamConnection] = [:]
+  /// Inbound connections that have not authenticated yet.
+  private var strangers = Strangers()
+  private var nextInbound: UInt64 = 2
+  private var allClosed: EventLoopPromise<Void>?
+
+  init(
+    _ port: any TransportPort, nodeID: NodeID, clusterID: String, keys: NodeKeys, compression: MessageCompression?,
+    reporter: Reporter
+  ) {
+    (self.port, self.nodeID, self.clusterID, self.keys, self.reporter) = (port, nodeID, clusterID, keys, reporter)
+    compressor = compression.map(FrameCompressor.init)
+  }
+
+  func connect(to owner: any ConnectionsOwner) { self.owner = owner }
+
+  func dial(_ id: StreamID, _ endpoint: Endpoint, expected: NodeID) {
+    guard let owner else { return }
+    reporter.count { $0.streamsDialled += 1 }
+    let secure = SecureStream(
+      initiator: nodeID, expecting: expected, keyring: keys.current, clusterID: clusterID,
+      cipher: owner.cipher(for: expected))
+    let connection = StreamConnection(id: id, dialling: endpoint, secure: secure, among: self)
+    streams[id] = connection
+    connection.begin(on: port.connect(to: endpoint, timeout: StreamConnection.patience, receiver: connection))
+  }
+
+  /// Takes a connection that another process has opened, before its first byte is read.
+  func accept(_ stream: any TransportStream) -> (any StreamReceiver)? {
+    guard owner != nil else { return nil }
+    let id = StreamID(nextInbound)
+    nextInbound &+= 2
+    reporter.count { $0.streamsAccepted += 1 }
+    if strangers.isFull, let displaced = strangers.displace(draw: { Int(reporter.runtime.randomNumber() % UInt64($0)) })
+    {
+      release(displaced)?.abort()
+      reporter.count { $0.streamsDisplaced += 1 }
+    }
+    let secure = SecureStream(responder: nodeID, keyring: keys.current, clusterID: clusterID)
+    let connection = StreamConnection(id: id, dialling: nil, secure: secure, among: self)
+    streams[id] = connection
+    strangers.add(id, from: stream.remoteEndpoint)
+    connection.begin(on: stream)
+    return connection
+  }
+
+  /// Encrypts one frame, which `flush` then sends.
+  func write(_ frame: RawSpan, to id: StreamID) { streams[id]?.write(frame) }
+
+  /// Sends the frames that were written to these connections, and returns for each connection whether it accepts more.
+  func flush(_ written: [StreamID]) -> [(id: StreamID, isWritable: Bool)] {
+    written.compactMap { id in
+      guard let connection = streams[id] else { return nil }
+      connection.flush()
+      return (id, connection.isWritable)
+    }
+  }
+
+  /// Closes a connection after it has sent all written data. The owner gets no more events of it.
+  func close(_ id: StreamID) { release(id)?.closeAfterWrites() }
+
+  /// Closes all connections and the port. The future completes when they have closed.
+  ///
+  /// - Parameter afterWrites: whether the connections send their written data first.
+  func stop(afterWrites: Bool) -> EventLoopFuture<Void> {
+    owner = nil
+    let promise = reporter.eventLoop.makePromise(of: Void.self)
+    allClosed = promise
+    for id in streams.keys.sorted(by: { $0.raw < $1.raw }) {
+      if afterWrites { close(id) } else { _ = release(id) }
+    }
+    if !afterWrites { for connection in closing.values.sorted(by: { $0.id.raw < $1.id.raw }) { connection.abort() } }
+    if closing.isEmpty { allClosed.take()?.succeed() }
+    return .andAllComplete([promise.futureResult, port.close()], on: reporter.eventLoop)
+  }
+
+  /// Releases the owner, when the event loop has shut down and `stop` cannot run.
+  func abandon() { owner = nil }
+
+  // MARK: Events of connections
+
+  func opened(_ connection: StreamConnection, peer: NodeID) {
+    strangers.remove(connection.id)
+    owner?.streamOpened(connection, peer: peer)
+  }
+
+  func ended(_ connection: StreamConnection, failure: StreamFailure) {
+    _ = release(connection.id)
+    owner?.streamEnded(connection, failure: failure)
+  }
+
+  /// Forgets a connection whose transport has closed it.
+  func gone(_ connection: StreamConnection) {
+    closing[connection.id] = nil
+    if closing.isEmpty, streams.isEmpty { allClosed.take()?.succeed() }
+  }
+
+  private func release(_ id: StreamID) -> StreamConnection? {
+    strangers.remove(id)
+    guard let connection = streams.removeValue(forKey: id) else { return nil }
+    closing[id] = connection
+    return connection
+  }
+}

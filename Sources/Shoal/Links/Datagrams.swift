@@ -1,0 +1,83 @@
+import Logging
+import NIOCore
+import ShoalCore
+import ShoalSecurity
+
+/// Encrypts and decrypts the datagrams of one member. Confined to its event loop.
+final class Datagrams {
+  let port: any TransportPort
+  private let reporter: Reporter
+  private var sealed: SealedDatagram
+  private var saltGuard: SaltGuard
+
+  init(_ port: any TransportPort, identity: LocalIdentity, clusterID: String, keyring: Keyring, reporter: Reporter) {
+    (self.port, self.reporter) = (port, reporter)
+    sealed = SealedDatagram(identity: identity.id, clusterID: clusterID, keyring: keyring, salt: identity.salt)
+    saltGuard = SaltGuard(now: reporter.runtime.now)
+  }
+
+  var counters: SecurityCounters { sealed.counters }
+
+  /// Encrypts datagrams with other keys from now on.
+  func use(_ keyring: Keyring) { sealed.setKeyring(keyring) }
+
+  /// Forgets what is known of a sender that is no member any more.
+  func forget(_ id: NodeID) { sealed.forget(id) }
+
+  /// Draws a new salt if this process may have been copied or rolled back, and returns it.
+  ///
+  /// - Parameter deadline: when the member's timer was due.
+  func renewSaltIfNeeded(at now: Now, deadline: Instant?) -> UInt64? {
+    guard saltGuard.demandsNewSalt(now: now, deadline: deadline, activity: reporter.runtime.activity) else {
+      return nil
+    }
+    let salt = reporter.runtime.randomNumber()
+    reporter.count { $0.saltsDrawn += 1 }
+    sealed.setSalt(salt)
+    reporter.logger.info("drew a new salt after a stall or a change of clock")
+    return salt
+  }
+
+  /// Decrypts a datagram, and passes it to `deliver` if it is authentic.
+  ///
+  /// - Parameter known: finds the member that a datagram names as its sender.
+  /// - Returns: false when the datagram is encrypted with a key that this member does not accept.
+  func open(
+    _ datagram: ByteBuffer, from source: Endpoint, at now: Now, known: (UInt64) -> Peer?,
+    deliver: (RawSpan, NodeID) -> Void
+  ) -> Bool {
+    let unknownKeys = sealed.counters.rejectedUnknownKey
+    // Decryption works in place, but on a copy. The transport shares the buffer, so writing to it would copy its whole
+    // capacity.
+    unsafe withUnsafeTemporaryAllocation(byteCount: datagram.readableBytes, alignment: 1) { bytes in
+      unsafe datagram.withUnsafeReadableBytes { unsafe bytes.copyMemory(from: $0) }
+      switch unsafe sealed.open(bytes, now: now, known: known) {
+      case .message(let sender, let range):
+        deliver(unsafe RawSpan(_unsafeBytes: UnsafeRawBufferPointer(rebasing: bytes[range])), sender)
+      case .answered:
+        let reply = sealed.reply
+        if source.canBeMembers, !reply.isEmpty { send(sealed: reply.rawSpan, to: source) }
+      case .proved, .rejected: break
+      }
+    }
+    return sealed.counters.rejectedUnknownKey == unknownKeys
+  }
+
+  func send(_ plaintext: RawSpan, to receiver: NodeID, at endpoint: Endpoint) {
+    unsafe withUnsafeTemporaryAllocation(byteCount: plaintext.byteCount + SealedDatagram.overhead, alignment: 1) {
+      bytes in
+      let count = unsafe sealed.seal(plaintext, for: receiver, into: bytes)
+      let datagram = unsafe UnsafeRawBufferPointer(rebasing: bytes[..<count])
+      send(sealed: unsafe RawSpan(_unsafeBytes: datagram), to: endpoint)
+    }
+  }
+
+  private func send(sealed datagram: RawSpan, to endpoint: Endpoint) {
+    guard port.send(datagram, to: endpoint) else { return reporter.count { $0.datagramSendsFailed += 1 } }
+    let size = UInt64(datagram.byteCount)
+    reporter.count {
+      $0.datagramsWritten += 1
+      $0.datagramBytesWritten += size
+    }
+  }
+}

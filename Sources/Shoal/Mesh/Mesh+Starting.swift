@@ -1,0 +1,119 @@
+import Logging
+public import NIOCore
+import NIOPosix
+import ShoalCore
+import ShoalSecurity
+
+extension Mesh {
+  /// Starts a member: binds its port and looks for a seed that admits it.
+  ///
+  /// Returns when the process has become a member, or has founded its cluster because it has no seeds but itself. If no
+  /// seed answers in the first round, it returns as well, and keeps searching for as long as it lives. Call
+  /// `waitUntilAdmitted()` to wait for admission.
+  ///
+  /// If the task is cancelled, the member leaves the cluster, which may have admitted it already, and the call throws.
+  ///
+  /// - Parameter configuration: how the member joins the mesh and behaves in it.
+  /// - Parameter eventLoop: the event loop to run on; by default one of the process-wide loops.
+  /// - Throws: `MeshError` when the configuration cannot work, the port is taken, or the name belongs to a living
+  ///   member. All resources are released then.
+  public static func start(
+    _ configuration: MeshConfiguration, on eventLoop: (any EventLoop)? = nil
+  ) async throws(MeshError) -> Mesh {
+    try await start(configuration, on: eventLoop, observer: nil)
+  }
+
+  /// Starts a member, with an observer that is called on the event loop.
+  package static func start(
+    _ configuration: MeshConfiguration, on eventLoop: (any EventLoop)?, observer: (any DriverObserver)?
+  ) async throws(MeshError) -> Mesh {
+    try configuration.validate()
+    let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
+    let reporter = Reporter(
+      configuration.logger, metadata: ["self": "\(configuration.name)"], runtime: configuration.runtime, on: loop)
+    let bind = try HostPort(configuration.bind, setting: "bind")
+    let others = (configuration.seeds + [configuration.advertise].compactMap(\.self)).compactMap { Endpoint($0) }
+    let address = try await HostResolver.endpoint(
+      of: HostPort(host: ListeningHost.found(for: bind.host, with: others), port: bind.port), setting: "bind", on: loop)
+    let port = try await configuration.transport.open(at: address, reporter: reporter)
+    let (mesh, seeds): (Mesh, [SeedAddress])
+    do throws(MeshError) {
+      let bound = port.endpoint ?? address
+      let identity: LocalIdentity
+      (identity, seeds) = try await introduce(configuration, bound: bound, on: loop)
+      let parts = StoreDriver.Parts(configuration)
+      let driver = try EngineDriver(
+        configuration, identity: identity, port: port, reporter: reporter,
+        components: configuration.components + parts.components, records: parts.files, observer: observer)
+      mesh = Mesh(driver: driver, stores: StoreDriver(parts, on: driver), boundEndpoint: bound)
+    } catch {
+      try? await loop.flatSubmit { port.close() }.get()
+      throw error
+    }
+    try await mesh.join(through: seeds)
+    MetricsReporter.begin(for: mesh, factory: configuration.metrics)
+    configuration.healthCheck?.run(on: configuration.runtime) { mesh.driver.noteServiceFailure($0) }
+    return mesh
+  }
+
+  /// Returns the identity of a member that listens at `bound`, and its seeds.
+  private static func introduce(
+    _ configuration: MeshConfiguration, bound: Endpoint, on loop: any EventLoop
+  ) async throws(MeshError) -> (LocalIdentity, [SeedAddress]) {
+    var seeds: [SeedAddress] = []
+    for seed in configuration.seeds { seeds.append(try HostPort.seed(seed)) }
+    let advertised = try await advertisedEndpoint(configuration, bound: bound, seeds: seeds, on: loop)
+    let identity = LocalIdentity(
+      id: configuration.runtime.randomID(), name: configuration.name, endpoint: advertised,
+      followsSeenAddress: configuration.advertise == nil && bound.isUnspecified,
+      salt: configuration.runtime.randomNumber(), role: configuration.role, tags: configuration.tags,
+      metadata: configuration.metadata, takesAES: NoiseCipher.Function.aesGCM.isAvailable)
+    do { try identity.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
+    for case .endpoint(let seed) in seeds where seed.family != bound.family {
+      throw MeshError(
+        .invalidConfiguration,
+        "seed \"\(seed)\" and the bound address \(bound) are of different families; "
+          + (seed.family == .v4 && bound.isUnspecified
+            ? "give the seed by its host name, or as [::ffff:\(seed.host)]:\(seed.port)"
+            : "bind an address of the seed's family"))
+    }
+    // A seed with the bound address is this member itself, whatever address it advertises.
+    return (identity, seeds.map { $0 == .endpoint(bound) ? .endpoint(advertised) : $0 })
+  }
+
+  /// The address at which other members reach a member that listens at `bound`.
+  private static func advertisedEndpoint(
+    _ configuration: MeshConfiguration, bound: Endpoint, seeds: [SeedAddress], on loop: any EventLoop
+  ) async throws(MeshError) -> Endpoint {
+    if let advertise = configuration.advertise {
+      let endpoint = try await HostResolver.endpoint(
+        of: try HostPort(advertise, setting: "advertise"), setting: "advertise", on: loop)
+      return endpoint.port == 0 ? endpoint.with(port: bound.port) : endpoint
+    }
+    guard bound.isUnspecified else { return bound }
+    let addresses = seeds.compactMap { if case .endpoint(let endpoint) = $0 { endpoint } else { nil } }
+    return SourceAddress.guess(family: bound.family, seeds: addresses).with(port: bound.port)
+  }
+
+  /// Waits for the first round of asking seeds. If the task is cancelled, the member leaves, and this throws.
+  private func join(through seeds: [SeedAddress]) async throws(MeshError) {
+    let result: JoinOutcome.Result
+    do {
+      let joining = eventLoop.flatSubmit { [self] in driver.start(seeds: seeds, as: self, attaching: stores) }
+      result = try await withTaskCancellationHandler {
+        try await joining.get()
+      } onCancel: { [driver] in
+        driver.eventLoop.execute {
+          driver.step { node, now, outbox in node.engine.perform(.leave, now: now, into: &outbox) }
+        }
+      }
+    } catch {
+      driver.abandon()
+      throw MeshError(.stopped, "the node ended while it started: \(error)")
+    }
+    guard case .stopped(let reason) = result else { return }
+    await shutdown()
+    if case .refused(let refusal) = reason { throw MeshError(refusal, name: driver.identity.name) }
+    throw MeshError(.stopped, "the node was stopped while it started: \(reason)")
+  }
+}

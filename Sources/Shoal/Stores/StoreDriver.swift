@@ -1,0 +1,186 @@
+import Logging
+import NIOCore
+import ShoalCore
+import ShoalStore
+
+/// Runs placement and stores on a member, attached to its `EngineDriver`. Any task can use it.
+final class StoreDriver: StoreNode, DriverAttachment {
+  /// What the member's driver needs for placement and stores, before it exists.
+  struct Parts {
+    let board: PlacementBoard
+    /// Empty without placement.
+    let components: [any Component]
+    let files: StoreFiles
+
+    init(_ configuration: MeshConfiguration) {
+      let (runtime, placement) = (configuration.runtime, configuration.placement)
+      var settings = placement ?? PlacementConfiguration()
+      board = PlacementBoard(settings) { runtime.monotonic }
+      settings.isOnDisk = configuration.entryStorage != nil
+      components = placement == nil ? [] : [PlacementComponent(settings, observer: board)]
+      let stateFile = settings.hasStores ? configuration.stateFile.map(runtime.disk.target) : nil
+      files = StoreFiles(
+        storage: configuration.entryStorage, setAside: stateFile.map { SetAsideFiles(beside: $0, on: runtime.disk) })
+    }
+  }
+
+  let member: EngineDriver
+  let placements: PlacementBoard
+  /// The files with entries that stores have set aside; nil without a state file or without stores.
+  let setAsideFiles: SetAsideFiles?
+  let unreadableEntries = UnreadableEntries()
+  let clientWatches = ClientWatches()
+
+  init(_ parts: Parts, on member: EngineDriver) {
+    (self.member, placements, setAsideFiles) = (member, parts.board, parts.files.setAside)
+  }
+
+  /// Whether this member has stores; see `PlacementConfiguration.storeMemoryLimit`.
+  var hasStores: Bool { member.configuration.placement?.hasStores ?? false }
+  var listLimit: Int { .max }
+  var messageLimit: Int { member.configuration.messaging.messageLimit }
+  var reporter: Reporter { member.reporter }
+  var eventLoop: any EventLoop { member.eventLoop }
+
+  /// Connects the stores to the application. This also logs their failures from before the start.
+  func start() { placements.connect(to: self) }
+
+  /// Refuses new calls, and waits for the outcomes of calls under way, for `limit` at most.
+  func finishCalls(within limit: Duration) async {
+    let quiet = placements.close()
+    await reporter.runtime.clock.limit(to: limit) { for await _ in quiet {} }
+  }
+
+  func stop() { placements.finish() }
+
+  // MARK: Calls of this member
+
+  func call(
+    _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration
+  ) async throws(StoreError) -> StoreOutcome {
+    guard hasStores else { throw .noStores(at: member.identity.name) }
+    let outcome = await withCheckedContinuation { (continuation: CheckedContinuation<StoreOutcome, Never>) in
+      begin(operation, on: key, partition: partition, of: store, timeout: timeout) {
+        continuation.resume(returning: $0)
+      }
+    }
+    switch outcome {
+    case .notApplied(.noOwner) where placements.isClosed,
+      .unknown where !operation.isChange && placements.isClosed:
+      throw StoreError(.stopped, "\(member.identity.name) has stopped, or is leaving its cluster; ask another member")
+    default: return outcome
+    }
+  }
+
+  /// Begins a call. `body` gets its outcome, mostly on the event loop.
+  func begin(
+    _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration,
+    _ body: @escaping @Sendable (StoreOutcome) -> Void
+  ) {
+    let isFirst = placements.add(operation, on: key, partition: partition, of: store, timeout: timeout, body)
+    if isFirst { eventLoop.execute { self.makeCalls() } }
+  }
+
+  private func makeCalls() {
+    let calls = placements.takeCalls()
+    let hasBegun: Void? = member.withComponent(PlacementComponent.self) { component, context in
+      for call in calls { component.begin(call, in: &context) }
+    }
+    if hasBegun == nil { for call in calls { placements.finished(call.token, .notApplied(.noOwner)) } }
+  }
+
+  /// Does nothing, because a member always knows the partitions.
+  func learnPartitions() {}
+}
+
+/// Connects stores to the application: runs its updates, finds its rules for conflicts, and logs problems.
+extension StoreDriver: PlacementApplication {
+  func note(_ failure: PlacementFailure) { eventLoop.execute { self.log(failure) } }
+
+  func conflictRule(of store: String) -> String? {
+    let name = MessageHandlers.conflictRule(of: store)
+    return member.handlers.updateHandler(name) == nil ? nil : name
+  }
+
+  func note(_ report: MergeReport) {
+    reporter.logger.notice(
+      "entries that this member had changed on another side of a split have been merged",
+      metadata: [
+        "entries": "\(report.entries)", "conflicts": "\(report.conflicts)", "lost": "\(report.refused)",
+      ])
+  }
+
+  /// Runs the application's updates on an entry, off the event loop.
+  func carryOut(_ work: UpdateWork) {
+    reporter.runtime.task { [self] in
+      var entry = StoredBytes(value: work.value, timeLeft: work.timeLeft)
+      var isChanged = false
+      var room = ByteStore.valueLimit
+      let replies = work.updates.map { update in
+        let before = entry
+        let reply = carryOut(update, on: &entry, for: work, room: room)
+        room -= reply?.count ?? 0
+        isChanged = isChanged || entry != before
+        return reply
+      }
+      let result = UpdateResult(value: entry.value, life: entry.timeLeft, replies: replies, isChanged: isChanged)
+      eventLoop.execute {
+        _ = self.member.withComponent(PlacementComponent.self) { component, context in
+          component.updated(work.key, ticket: work.ticket, result, in: &context)
+        }
+      }
+    }
+  }
+
+  /// Runs one update on an entry.
+  ///
+  /// - Parameter room: how long the answer may be, since the answers of all updates in `work` go to other members in
+  ///   one message.
+  /// - Returns: the update's answer; nil when the update is left to its caller.
+  private func carryOut(
+    _ update: StoreUpdate, on entry: inout StoredBytes, for work: UpdateWork, room: Int
+  ) -> [UInt8]? {
+    guard let handler = member.handlers.updateHandler(update.name) else {
+      complain(
+        about: update, in: work,
+        "an update of a store's entry is left to its caller, since this member has no handler for it")
+      return nil
+    }
+    do {
+      var next = entry
+      let reply = try handler(&next, update.argument)
+      guard next.value?.count ?? 0 <= ByteStore.valueLimit, reply.count <= ByteStore.valueLimit else {
+        throw StoreError(.invalidInput, "its value or its answer is longer than \(ByteStore.valueLimit) bytes")
+      }
+      guard reply.count <= room else { return nil }
+      entry = next
+      return reply
+    } catch {
+      complain(about: update, in: work, "an update of a store's entry was not carried out", reason: "\(error)")
+      return nil
+    }
+  }
+
+  private func complain(
+    about update: StoreUpdate, in work: UpdateWork, _ message: Logger.Message, reason: String? = nil
+  ) {
+    var metadata: Logger.Metadata = ["update": "\(update.name)", "key": "\(work.key)"]
+    if let reason { metadata["reason"] = "\(reason)" }
+    eventLoop.execute { [metadata] in self.reporter.complain(message, metadata, cause: "\(message) \(update.name)") }
+  }
+}
+
+extension ByteStore {
+  /// The clock, threads and random numbers of the member or client.
+  package var runtime: any Runtime { driver.reporter.runtime }
+  package var clock: MeshClock { runtime.clock }
+
+  /// Logs a problem of a store or a recipe, such as a cluster-wide lock, as a warning, at most once a minute for each
+  /// key.
+  package func complain(_ message: String, key: String, reason: String) {
+    driver.reporter.eventLoop.execute { [driver] in
+      driver.reporter.complain(
+        "\(message)", ["store": "\(name)", "key": "\(key)", "reason": "\(reason)"], cause: "\(message) \(name)/\(key)")
+    }
+  }
+}

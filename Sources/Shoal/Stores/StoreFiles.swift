@@ -1,0 +1,57 @@
+import ShoalCore
+import ShoalStore
+
+/// Keeps the entries of a member's stores on disk, and those that it has set aside.
+struct StoreFiles: RecordFiles {
+  let storage: (any EntryStorage)?
+  /// Nil without stores.
+  let setAside: SetAsideFiles?
+
+  var component: String { PlacementComponent.name }
+
+  /// - Throws: `MeshError`: `.invalidConfiguration` for data that this release cannot read, `.diskFailed` when the
+  ///   storage fails.
+  func load(after state: [UInt8]?, from path: String) throws(MeshError) -> [[UInt8]: [UInt8]] {
+    var records: [[UInt8]: [UInt8]] = [:]
+    do { records = try storage?.load() ?? [:] } catch {
+      throw MeshError(.diskFailed, "the entries of stores cannot be read from disk: \(error)")
+    }
+    do throws(UnreadableDisk) { try PlacementComponent.check(records: records.keys) } catch {
+      throw MeshError(
+        .invalidConfiguration,
+        "a later version of Shoal has written the entries of stores; start that version, or give this one a file of its own"
+      )
+    }
+    if let state { try Self.check(state, in: path) }
+    return records
+  }
+
+  func write(_ changes: [KeptRecord]) throws {
+    var (records, entries) = ([StoredRecord](), [SetAsideEntry]())
+    for record in changes {
+      if let entry = SetAsideEntry(recordKey: record.key, value: record.value) {
+        entries.append(entry)
+      } else {
+        records.append(StoredRecord(key: record.key, value: record.value))
+      }
+    }
+    // Entries are set aside before the records that delete them are written.
+    if !entries.isEmpty { try setAside?.write(entries) }
+    if !records.isEmpty { try storage?.write(records) }
+  }
+
+  /// Throws when the stored map of which member has which keys cannot be read. Without it, other members would treat
+  /// this member's entries as worthless.
+  private static func check(_ state: [UInt8], in path: String) throws(MeshError) {
+    do throws(UnreadableDisk) { _ = try CharterRecord(state) } catch {
+      let reason =
+        switch error {
+        case .laterVersion: "was written by a later version of Shoal; start that version"
+        case .damaged: "is damaged; put the right one in its place"
+        }
+      throw MeshError(
+        .invalidConfiguration, "\(path) \(reason), or remove it: this node then gets the places of keys from the others"
+      )
+    }
+  }
+}

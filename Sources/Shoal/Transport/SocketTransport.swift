@@ -1,0 +1,79 @@
+import NIOCore
+import NIOPosix
+import ShoalCore
+
+#if canImport(Glibc)
+  import Glibc
+#elseif canImport(Darwin)
+  import Darwin
+#endif
+
+/// The default transport: UDP for datagrams and TCP for streams, on one port number.
+public struct SocketTransport: Transport {
+  /// The largest number of ports that are tried when port 0 is configured. Another port is tried when the number that
+  /// TCP got is in use for UDP.
+  private static let attempts = 32
+
+  private let kinds: [SocketKind]
+
+  /// Creates the transport. Its sockets are opened when a member or client starts.
+  public init() { kinds = [.server, .datagrams] }
+
+  init(only kind: SocketKind) { kinds = [kind] }
+
+  public func open(_ context: TransportContext) async throws -> any TransportPort {
+    guard let address = context.address else { return SocketPort(context.reporter) }
+    var attemptsLeft = address.port == 0 ? Self.attempts : 1
+    while true {
+      let port = SocketPort(context.reporter)
+      var bound = address
+      for kind in kinds {
+        do { bound = try await port.bind(kind, to: bound) } catch {
+          try? await context.eventLoop.flatSubmit { port.close() }.get()
+          attemptsLeft -= 1
+          guard kind == .datagrams, attemptsLeft > 0 else {
+            throw Self.describe(error, endpoint: bound, transport: kind.name)
+          }
+          break
+        }
+        if kind == kinds.last { return port }
+      }
+    }
+  }
+
+  private static func describe(_ error: any Error, endpoint: Endpoint, transport: String) -> MeshError {
+    if let error = error as? MeshError { return error }
+    guard let code = (error as? IOError)?.errnoCode else {
+      return MeshError(.addressUnavailable, "cannot bind \(endpoint): \(error)")
+    }
+    switch code {
+    case EADDRINUSE:
+      return MeshError(
+        .portInUse,
+        "\(transport) port \(endpoint.port) of \(endpoint.host) is in use; stop the other process, or bind another port"
+      )
+    case EADDRNOTAVAIL:
+      return MeshError(
+        .addressUnavailable, "\(endpoint.host) is not an address of this machine; bind one that is, or 0.0.0.0")
+    case EACCES:
+      return MeshError(.addressUnavailable, "port \(endpoint.port) needs rights that this process does not have")
+    default: return MeshError(.addressUnavailable, "cannot bind \(endpoint): \(error)")
+    }
+  }
+}
+
+/// The largest TCP segment for connections beyond this machine. Its packets fit into 1,280 bytes, which every IPv6 path
+/// carries. Longer packets may be lost silently in a tunnel.
+enum SegmentSize {
+  static let bytes: SocketOptionValue = 1_220
+
+  /// Returns the socket option that limits TCP segments; nil for loopback addresses, which need none.
+  static func option(for endpoint: Endpoint) -> ChannelOptions.Types.SocketOption? {
+    endpoint.isLoopback ? nil : .tcpOption(NIOBSDSocket.Option(rawValue: TCP_MAXSEG))
+  }
+}
+
+extension Transport where Self == SocketTransport {
+  /// UDP for datagrams and TCP for streams. The default.
+  public static var sockets: SocketTransport { SocketTransport() }
+}

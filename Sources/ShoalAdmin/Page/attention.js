@@ -1,0 +1,113 @@
+// The list "Needs attention": a card for each member in trouble, until it is back, replaced, forgotten or dismissed.
+
+const urgency = ['dead', 'suspect', 'silent', 'draining'];
+
+// Returns what is wrong with a member, in a few words from the agent's evidence `why`, and what to do about it.
+function diagnose({ standing, why, details }, lostZone) {
+  if (standing === 'draining') {
+    return ['an operator drains it', details?.partitions ? `It still has ${count(details.partitions, 'partition')}.`
+      : 'End the drain when the maintenance is over.'];
+  }
+  if (standing === 'silent') return ['does not answer', 'Look at the load of its machine.'];
+  if (why?.includes('the process is gone')) {
+    return ['process gone', 'Start it again, or evict it if it is gone for good.'];
+  }
+  if (why?.includes('it is paused')) return ['process paused', 'Let the process go on, or restart it.'];
+  if (lostZone) {
+    return [`all of zone ${visible(lostZone)} at once: rather the network`,
+      'They may live and have a cluster of their own. Look at the network between the zones.'];
+  }
+  if (standing === 'suspect') return ['no answer so far', 'It has a few seconds to answer.'];
+  return ['no answer: machine or network', 'Look at its machine, then at its network.'];
+}
+
+const causeOf = (process, lostZone) => diagnose(process, lostZone)[0];
+
+// Marks members that died within two seconds, as the last living ones of their zone. Probably the network to the
+// zone has failed, and these members still run.
+function findLostZones() {
+  for (const [zone, members] of groupBy(expected(), entry => entry.process.member.tags.zone)) {
+    const isEmpty = zone && members.every(entry => entry.process.standing === 'dead');
+    const last = isEmpty ? Math.max(...members.map(entry => entry.process.since)) : 0;
+    const together = members.filter(({ process }) =>
+      isEmpty && process.since > last - 2000 && causeOf(process).startsWith('no answer'));
+    for (const entry of members) {
+      const lostZone = together.length > 1 && together.includes(entry) ? zone : undefined;
+      if (entry.lostZone !== lostZone) changed.add(entry);
+      entry.lostZone = lostZone;
+    }
+  }
+}
+
+// Cards that the user has dismissed: each member's ID, with the status that the member had at that time.
+const dismissed = new Set(JSON.parse(sessionStorage.getItem('dismissed') ?? '[]'));
+const dismissal = ({ process }) => `${process.member.id} ${process.standing}`;
+
+// Returns the members in trouble, the worst first, with one list for each card. A card shows a single member, or
+// all members of a zone whose network has probably failed.
+function troubles() {
+  const all = [...entries.values()].filter(entry =>
+    urgency.includes(entry.process.standing) && !dismissed.has(dismissal(entry)));
+  const rank = ([{ process }]) => urgency.indexOf(process.standing);
+  return [...groupBy(all, entry => entry.lostZone ?? entry).values()].sort((first, second) =>
+    rank(first) - rank(second) || second[0].process.since - first[0].process.since);
+}
+
+const cardLimit = 8;
+let showsAllCards = false;
+
+function drawAttention() {
+  if (changed.size) findLostZones();
+  const cards = troubles(), number = cards.flat().length;
+  arrange($('cards'), cards.slice(0, showsAllCards ? Infinity : cardLimit).map(drawCard));
+  $('more-cards').hidden = cards.length <= cardLimit;
+  setText($('more-cards'), showsAllCards ? 'Show fewer' : `Show ${cards.length - cardLimit} more`);
+  setText($('attention-title'), number ? `Needs attention: ${number}` : 'Nothing needs attention');
+  const last = number ? null : stories.findLast(story => !story.isHidden && story.name);
+  const news = last && visible(`${last.name} ${last.text.split(':')[0]}`);
+  setText($('quiet'), last ? `Nothing since ${clock(last.time)}, when ${news}.` : '');
+}
+
+$('more-cards').onclick = () => {
+  showsAllCards = !showsAllCards;
+  refresh();
+};
+
+function drawCard(members) {
+  const [entry] = members, { process, lostZone } = entry;
+  const card = entry.card ??= make('article');
+  setClass(card, `card ${process.standing}`);
+  const data = [members.map(dismissal), process.why, process.since, diagnose(process, lostZone), role];
+  renew(card, data, () => makeCard(members));
+  return card;
+}
+
+function makeCard(members) {
+  const [entry] = members, { process, lostZone } = entry, isOne = members.length === 1;
+  const [cause, advice] = diagnose(process, lostZone);
+  const dismiss = make('button', { className: 'plain dismiss', ariaLabel: `Dismiss ${visible(entry.name)}` }, '✕');
+  dismiss.onclick = () => dismissAll(members);
+  return [
+    make('div', { className: 'top' }, make('h3', {}, make('span', { className: 'sign' }, signs[process.standing]),
+      isOne ? nameButton(entry.name) : `${members.length} members of zone ${visible(lostZone)}`), dismiss),
+    make('p', { className: 'cause' }, process.standing, ...(process.since ? [' for ', age(process.since)] : []),
+      `: ${cause}`),
+    make('p', { className: 'why' }, ...(isOne ? [visible(process.why ?? '')]
+      : members.flatMap(({ name }) => [nameButton(name), ' ']))),
+    make('p', {}, advice),
+    ...(isOne ? [make('div', { className: 'buttons' }, offerForCard(entry))] : []),
+  ];
+}
+
+function dismissAll(members) {
+  for (const entry of members) dismissed.add(dismissal(entry));
+  sessionStorage.setItem('dismissed', JSON.stringify([...dismissed].slice(-500)));
+  refresh();
+}
+
+// Makes a button with a member's name, which opens the member's details.
+function nameButton(name) {
+  const button = make('button', { className: 'plain name' }, visible(name));
+  button.onclick = () => openDetails(name, button);
+  return button;
+}

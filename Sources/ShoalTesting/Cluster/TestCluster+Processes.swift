@@ -1,0 +1,205 @@
+public import Shoal
+import ShoalCore
+import Synchronization
+
+/// Starts, pauses and ends the processes of a test cluster.
+extension TestCluster {
+  /// Memory for stores on each member, unless `configure` sets another limit.
+  private static let storeMemoryLimit = 1 << 26
+  /// Partitions of the key space, unless `configure` sets another number. Few partitions make tests quick.
+  private static let partitions = 16
+
+  /// Starts one more member, with the next number. Returns as `Mesh.start` does.
+  @discardableResult
+  public func addMember() async throws -> Mesh {
+    let machine = state.withLock { state in
+      let number = state.machines.count { $0.address.port != 0 }
+      state.machines.append(
+        TestMachine(name: number.testMemberName, address: Endpoint(v4: 0x0A00_0001 + UInt32(number), port: 7_946)))
+      return state.machines[state.machines.count - 1]
+    }
+    return try await start(machine, isFirst: machine.name == 0.testMemberName)
+  }
+
+  /// Connects a client to the cluster. It runs on a machine of its own, and is closed when the test ends.
+  ///
+  /// - Parameters:
+  ///   - name: by this name, faults of links and `pause` can be given to the client.
+  ///   - configure: changes the client's settings.
+  public func connectClient(
+    _ name: String = "client", configure: (inout MeshClientConfiguration) -> Void = { _ in }
+  ) async throws -> MeshClient {
+    let machines = state.withLock(\.machines)
+    guard !machines.contains(where: { $0.name == name }), !name.hasPrefix("node-") else {
+      throw Failure(description: "the name \"\(name)\" is taken, or kept for members; give the client another name")
+    }
+    let machine = TestMachine(name: name, address: Endpoint(v4: 0x0A80_0001 + UInt32(machines.count), port: 0))
+    state.withLock { $0.machines.append(machine) }
+    let process = newProcess(on: machine)
+    let member = machines.first?.mesh?.configuration
+    var configuration = MeshClientConfiguration(clusterID: member?.clusterID ?? "")
+    configuration.transport = HostTransport(network: network, host: machine.address)
+    configuration.logger = process.logger(to: history)
+    configuration.insecure = member?.insecure ?? false
+    configure(&configuration)
+    configuration.runtime = process.runtime
+    let client = try await MeshClient.connect(
+      to: seeds, key: member?.key, configuration: configuration, on: process.runtime.loop)
+    change(name) { $0.client = client }
+    return client
+  }
+
+  /// Starts a task in the process of a member. The task pauses with the member, and is cancelled when the member ends.
+  @discardableResult
+  public func task<Value: Sendable>(
+    on member: some TestMember, _ body: @escaping @Sendable (Mesh) async throws -> Value
+  ) -> Task<Value, any Error> {
+    guard let machine = machine(member), let process = machine.process, let mesh = machine.mesh else {
+      let failure = Failure(description: "\(member.testMemberName) is no member, so no task can run on it")
+      fail(failure)
+      return clock.runtime.throwingTask { throw failure }
+    }
+    return process.task { try await body(mesh) }
+  }
+
+  // MARK: Faults of processes
+
+  /// Kills a member's process, as `kill -9` does. Its machine then refuses connections.
+  public func crash(_ member: some TestMember) async {
+    guard let machine = memberMachine(member) else { return }
+    history.note(fault: "\(machine.name) crashes")
+    await stop(machine)
+    network.setPower(of: machine.address, isOn: true)
+  }
+
+  /// Cuts the power of a member's machine, which then answers nothing until the member is restarted.
+  public func powerOff(_ member: some TestMember) async {
+    guard let machine = memberMachine(member) else { return }
+    history.note(fault: "\(machine.name) loses power")
+    await stop(machine)
+  }
+
+  /// Makes a member leave gracefully, as `Mesh.leave(timeout:)` does. Its tasks are cancelled afterwards.
+  public func leave(_ member: some TestMember, timeout: Duration = .seconds(10)) async {
+    guard let machine = memberMachine(member), let process = machine.process, process.isAlive else { return }
+    history.note(fault: "\(machine.name) leaves")
+    process.resume()
+    await process.runtime.task { await machine.mesh?.leave(timeout: timeout) }.value
+    // The member may have been crashed and restarted meanwhile.
+    guard process.isAlive else { return }
+    change(machine.name) { ($0.disk, $0.isPaused) = (process.disk.copy(), false) }
+    process.end()
+  }
+
+  /// Starts a member again, with a new NodeID. A member that still runs is crashed first.
+  ///
+  /// - Parameter keepingDisk: false gives the member an empty disk.
+  /// - Returns: the new process, as `Mesh.start` does. The subscript of the cluster returns it from now on.
+  @discardableResult
+  public func restart(_ member: some TestMember, keepingDisk: Bool = true) async throws -> Mesh {
+    if memberMachine(member)?.process?.isAlive == true { await crash(member) }
+    if !keepingDisk { change(member.testMemberName) { $0.disk = MemoryDisk() } }
+    try throwFailure()
+    guard let machine = memberMachine(member) else { throw CancellationError() }
+    history.note(fault: "\(machine.name) restarts\(keepingDisk ? "" : " with an empty disk")")
+    return try await start(machine, isFirst: false)
+  }
+
+  /// Stops a member or client and all its tasks until `resume`, as SIGSTOP does. Its machine still accepts connections.
+  /// A call to the paused process waits.
+  public func pause(_ member: some TestMember) {
+    guard let machine = machine(member), let process = machine.process, process.isAlive else { return }
+    history.note(fault: "\(machine.name) pauses")
+    change(machine.name) { $0.isPaused = true }
+    process.pause()
+  }
+
+  /// Lets a paused member or client go on.
+  public func resume(_ member: some TestMember) {
+    guard let machine = machine(member), machine.isPaused else { return }
+    history.note(fault: "\(machine.name) resumes")
+    change(machine.name) { $0.isPaused = false }
+    machine.process?.resume()
+  }
+
+  // MARK: Starting and stopping
+
+  private var seeds: [String] { state.withLock(\.machines).filter { $0.address.port != 0 }.map(\.address.description) }
+
+  private func memberMachine(_ member: some TestMember) -> TestMachine? {
+    guard let machine = machine(member) else { return nil }
+    if machine.address.port != 0 { return machine }
+    fail("\(machine.name) is a client, which cannot crash, leave or restart; close it, or cut its links")
+    return nil
+  }
+
+  private func change(_ name: String, _ body: (inout TestMachine) -> Void) {
+    state.withLock { state in
+      if let place = state.machines.firstIndex(where: { $0.name == name }) { body(&state.machines[place]) }
+    }
+  }
+
+  private func newProcess(on machine: TestMachine) -> TestProcess {
+    let process = TestProcess(
+      machine.name, disk: machine.disk, seed: state.withLock { $0.random.next() }, on: scheduler)
+    change(machine.name) { $0.process = process }
+    network.setPower(of: machine.address, isOn: true)
+    return process
+  }
+
+  private func start(_ machine: TestMachine, isFirst: Bool) async throws -> Mesh {
+    let process = newProcess(on: machine)
+    let others = seeds.filter { $0 != machine.address.description }
+    var configuration = MeshConfiguration(
+      name: machine.name, clusterID: "test", key: key, bind: machine.address.description,
+      seeds: isFirst ? [] : Array(others.prefix(Self.seedLimit)))
+    configuration.transport = network
+    configuration.logger = process.logger(to: history)
+    configuration.stateFile = "shoal.state"
+    configuration.placement = PlacementConfiguration()
+    configuration.placement?.storeMemoryLimit = Self.storeMemoryLimit
+    configuration.placement?.partitions = Self.partitions
+    configuration.entryStorage = process.disk
+    configure(&configuration)
+    if configuration.entryStorage is MemoryDisk,
+      configuration.stateFile == nil || configuration.placement?.storeMemoryLimit == nil
+    {
+      configuration.entryStorage = nil
+    }
+    configuration.runtime = process.runtime
+    let mesh = try await Mesh.start(configuration, on: process.runtime.loop)
+    change(machine.name) { $0.mesh = mesh }
+    // The member may have been crashed while it started.
+    guard process.isAlive else {
+      await mesh.shutdown()
+      return mesh
+    }
+    if let service {
+      _ = process.task { [self] in
+        do { try await service(mesh) } catch {
+          if process.isAlive, mesh.phase != .stopped, !mesh.myself.flags.contains(.leaving) { fail(error) }
+        }
+      }
+    }
+    return mesh
+  }
+
+  /// Most seeds that a member is given.
+  private static let seedLimit = 8
+
+  /// Ends a process at once, and leaves its machine without power.
+  private func stop(_ machine: TestMachine) async {
+    network.setPower(of: machine.address, isOn: false)
+    guard let process = machine.process, process.isAlive else { return }
+    change(machine.name) { ($0.disk, $0.isPaused) = (process.disk.copy(), false) }
+    process.end()
+    await machine.mesh?.shutdown()
+    await machine.client?.close(timeout: .zero)
+  }
+
+  func stopAll() async {
+    for machine in state.withLock(\.machines) { await stop(machine) }
+    // Tasks that wait for a timeout of the stopped processes get their errors.
+    try? await clock.sleep(for: .seconds(60))
+  }
+}

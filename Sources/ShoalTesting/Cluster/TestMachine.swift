@@ -1,0 +1,66 @@
+import Logging
+import Shoal
+import Synchronization
+
+/// Names a member of a `TestCluster`: by its number, from 0, or by its name, such as `"node-2"`.
+public protocol TestMember: Sendable {
+  /// The member's name.
+  var testMemberName: String { get }
+}
+
+extension Int: TestMember {
+  public var testMemberName: String { "node-\(self)" }
+}
+
+extension String: TestMember {
+  public var testMemberName: String { self }
+}
+
+/// One run of a member or client, from its start to its crash or leave.
+final class TestProcess: Sendable {
+  let name: String
+  let disk: MemoryDisk
+  let runtime: VirtualRuntime
+  /// Cancels each task of the application; nil once the process has ended.
+  private let cancellations = Mutex<[@Sendable () -> Void]?>([])
+
+  init(_ name: String, disk: MemoryDisk, seed: UInt64, on scheduler: Scheduler) {
+    (self.name, self.disk) = (name, disk)
+    runtime = VirtualRuntime(scheduler, seed: seed, disk: disk)
+  }
+
+  var isAlive: Bool { cancellations.withLock { $0 != nil } }
+
+  func logger(to timeline: Timeline) -> Logger {
+    Logger(label: "shoal") { _ in TimelineLogHandler(name: name, timeline: timeline) { self.isAlive } }
+  }
+
+  /// Starts a task of the application, which is cancelled when the process ends.
+  func task<Value: Sendable>(_ body: @escaping @Sendable @concurrent () async throws -> Value) -> Task<Value, any Error>
+  {
+    let task = runtime.throwingTask(body)
+    if cancellations.withLock({ $0?.append { task.cancel() } }) == nil { task.cancel() }
+    return task
+  }
+
+  func pause() { runtime.loop.scheduler.pause(runtime.loop.process) }
+  func resume() { runtime.loop.scheduler.resume(runtime.loop.process) }
+
+  /// Cancels the application's tasks, and lets them run to their end.
+  func end() {
+    resume()
+    for cancel in cancellations.withLock({ $0.take() }) ?? [] { cancel() }
+  }
+}
+
+/// A host of a test cluster, with its latest process.
+struct TestMachine: Sendable {
+  let name: String
+  let address: Endpoint
+  /// What the next process finds on the disk.
+  var disk = MemoryDisk()
+  var process: TestProcess?
+  var mesh: Mesh?
+  var client: MeshClient?
+  var isPaused = false
+}

@@ -1,0 +1,2 @@
+// `import ShoalTesting` also provides the library itself.
+@_exported public import Shoal

@@ -1,0 +1,59 @@
+import NIOCore
+import Shoal
+import ShoalCore
+import Synchronization
+
+/// The clock, tasks, random numbers and disk of one process of a test cluster.
+final class VirtualRuntime: Runtime, TaskExecutor {
+  /// The wall-clock time at which every test cluster starts: 1 January 2026, 00:00 UTC.
+  private static let startMilliseconds: UInt64 = 1_767_225_600_000
+
+  let loop: VirtualLoop
+  let disk: any Disk
+  let activity = ProcessActivity()
+  private let random: Mutex<PRNG>
+
+  init(_ scheduler: Scheduler, seed: UInt64, disk: any Disk) {
+    (loop, self.disk) = (VirtualLoop(scheduler), disk)
+    random = Mutex(PRNG(seed: seed))
+  }
+
+  var now: Now {
+    let time = loop.scheduler.now
+    let (milliseconds, fraction) = (time - Scheduler.start).quotientAndRemainder(dividingBy: 1_000_000)
+    return Now(
+      monotonic: Instant(nanoseconds: time), wallMilliseconds: Self.startMilliseconds + milliseconds,
+      wallFraction: fraction)
+  }
+
+  var monotonic: Instant { Instant(nanoseconds: loop.scheduler.now) }
+  var executor: (any TaskExecutor)? { self }
+
+  func stopwatch(isExact: Bool) -> Duration { .nanoseconds(loop.scheduler.now) }
+  func randomNumber() -> UInt64 { random.withLock { $0.next() } }
+
+  func sleep(until deadline: Instant) async throws {
+    try Task.checkCancellation()
+    let timer = loop.scheduleTask(deadline: .uptimeNanoseconds(deadline.nanoseconds)) {}
+    do {
+      try await withTaskCancellationHandler {
+        try await timer.futureResult.get()
+      } onCancel: {
+        timer.cancel()
+      }
+    } catch {
+      try Task.checkCancellation()
+      // Virtual time has ended with the test. A task that outlives it waits in real time, so that it cannot spin.
+      try await SystemRuntime().clock.sleep(for: .nanoseconds(deadline.since(monotonic)))
+    }
+  }
+
+  func timer(for owner: any LoopTimerOwner, on eventLoop: any EventLoop) -> LoopTimer {
+    LoopTimer(for: owner, among: LoopTimers(on: eventLoop) { [self] in monotonic })
+  }
+
+  func enqueue(_ job: consuming ExecutorJob) {
+    let job = UnownedJob(job)
+    loop.execute { unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+  }
+}

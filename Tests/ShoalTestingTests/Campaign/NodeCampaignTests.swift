@@ -1,0 +1,66 @@
+import Foundation
+import ShoalActors
+import ShoalTesting
+import Testing
+
+/// Whole members with stores, requests, a lock, jobs, a limit and actors, under random faults.
+@Suite struct NodeCampaignTests {
+  /// The seeds of the campaign, or those in SHOAL_NODE_SEEDS: one seed, or `FIRST-LAST`.
+  private static var seeds: ClosedRange<UInt64> {
+    let bounds = (ProcessInfo.processInfo.environment["SHOAL_NODE_SEEDS"] ?? "1-12").split(separator: "-").compactMap {
+      UInt64($0)
+    }
+    return (bounds.min() ?? 1)...(bounds.max() ?? 1)
+  }
+
+  /// Plays two minutes of faults, and returns the timeline. Every fourth seed plays graceful leaves alone.
+  @discardableResult
+  static func play(seed: UInt64) async throws -> [String] {
+    let workload = Workload()
+    let isRolling = seed.isMultiple(of: 4)
+    return try await TestCluster.run(members: 5, seed: seed, configure: workload.configure, service: workload.serve) {
+      cluster in
+      let start = cluster.clock.now - cluster.elapsed
+      let client = try await cluster.connectClient()
+      async let calls: Void = workload.serve(client)
+      try await cluster.injectFaults(isRolling ? [.leave] : TestCluster.Fault.allCases, for: .seconds(120))
+      try await cluster.settle()
+      workload.log.note { $0.isOver = true }
+      await calls
+      // Calls under way end, and jobs that were cut off run again.
+      try await cluster.run(for: .seconds(30))
+      let actors = MeshActorSystem(client)
+      for key in Workload.keys {
+        let ids = try await actors.actor(Ledger.self, key).all()
+        workload.log.note { $0.ledgers[key] = ids }
+      }
+      let judge = Judge(records: workload.log.records, start: start)
+      let violations = judge.violations + (isRolling ? judge.failedClientCalls : [])
+      try #require(violations.isEmpty, "\(violations.prefix(5).joined(separator: "\n"))")
+      // A campaign in which little succeeds would prove nothing.
+      for kind in CallLog.Kind.allCases {
+        try #require(judge.records.calls.count { $0.kind == kind && $0.number != nil } > 50, "\(kind)")
+      }
+      try #require(Set(judge.records.lockActs.map(\.token)).count > 5)
+      try #require(cluster.isRepeatable)
+      return cluster.timeline + judge.records.calls.map { "\($0.kind) \($0.caller) \($0.begin - start) \($0.outcome)" }
+    }
+  }
+
+  @Test("the documented guarantees hold under leaves, restarts, pauses and faults of links", arguments: seeds)
+  func guarantees(seed: UInt64) async {
+    do { try await Self.play(seed: seed) } catch {
+      Issue.record(error, "SHOAL_NODE_SEEDS=\(seed) make test ONLY=NodeCampaignTests/guarantees")
+    }
+  }
+
+  @Test("the same seed gives the same run, also beside itself, and another seed gives another run")
+  func repeatable() async throws {
+    let seed = Self.seeds.lowerBound
+    async let (first, second, other) = (Self.play(seed: seed), Self.play(seed: seed), Self.play(seed: seed + 1))
+    let runs = try await [first, second, other]
+    let difference = zip(runs[0], runs[1]).first { $0 != $1 }
+    #expect(difference == nil && runs[0].count == runs[1].count, "\(String(describing: difference))")
+    #expect(runs[0].prefix(50) != runs[2].prefix(50))
+  }
+}
