@@ -13,7 +13,7 @@ EVERYTHING := --disable-build-manifest-caching
 TEST := $(SWIFT) test -c release --disable-testable-imports --traits Tools $(EVERYTHING)
 # Tests on virtual time keep every thread busy for minutes. Tests with sockets and processes wait for real answers, so they run after them, and
 # have a second try where an answer came too late.
-VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.'
+VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.|NodeCampaignTests'
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
@@ -36,7 +36,7 @@ ONLY ?=
 
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-agent agent shoal-bench build example quick test field upgrade allocations embedding sim campaign scenarios baseline
-.PHONY: bench bench-full goals ablation rivals format lint check spare-time package docs clean
+.PHONY: planted-bugs bench bench-full goals ablation rivals format lint check spare-time package docs clean
 
 help: ## List the targets.
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r target text; do \
@@ -126,6 +126,10 @@ scenarios: shoal-bench ## New scenarios, checked: SEEDS of a minute, and STORIES
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --lasting
 
+planted-bugs: ## Check that the campaign over whole members finds a bug in leave, in a lock and in an actor; minutes.
+	@.ci/install
+	@.ci/planted-bugs
+
 baseline: build ## Write down anew what the protocol does, after a change that is meant to change it; tests compare with it.
 	SHOAL_WRITE_BASELINE=1 $(TEST) --filter BaselineTests
 
@@ -154,6 +158,7 @@ lint: ## Fail on code that is not formatted as .swift-format says, or needs a la
 	$(SWIFT) format lint --strict --parallel --recursive $(SOURCES)
 	.ci/check-portability $(SOURCES)
 	.ci/check-workflow
+	.ci/planted-bugs --check
 
 # Warnings are errors here and nowhere else; the variable is the same for all steps, so that there is one build.
 check: export SHOAL_WARNINGS_AS_ERRORS := 1

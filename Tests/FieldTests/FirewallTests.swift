@@ -23,6 +23,28 @@ extension FieldTests {
       }
     }
 
+    @Test("five agents on TCP alone form a cluster and notice a crash and a silent machine while all UDP is dropped")
+    func withoutUDP() async throws {
+      try await FieldNetwork.run { network in
+        let names = (1...5).map { "n\($0)" }
+        for (number, name) in zip(1..., names) {
+          try network.addMachine(name, "10.77.0.\(number)")
+          try network.on(
+            name, "nft 'table inet wall { chain in { type filter hook input priority 0; meta l4proto udp drop; }; }'")
+          try network.startAgent(
+            on: name, ["--transport", "tcp"] + (number == 1 ? [] : ["--seed", FieldNetwork.seed]))
+        }
+        try await network.until("all see all") { names.allSatisfy { network.living(at: $0) == 5 } }
+        #expect(network.succeeds("! grep -qi ':1F0A ' /proc/net/udp", on: "n2"), "a UDP socket listens on port 7946")
+        #expect(try network.shoal("n2", "send", "n3", "hello", "--acknowledged").isSuccess)
+        network.signal("n5", 9)
+        try await network.until("the crash is known") { names[..<4].allSatisfy { network.living(at: $0) == 4 } }
+        try network.on("n4", "nft add rule inet wall in iif eth0 drop")
+        try await network.until("the silence is known") { names[..<3].allSatisfy { network.living(at: $0) == 3 } }
+        #expect(!names.contains { network.log(of: $0).contains("over TCP only") })
+      }
+    }
+
     @Test(
       "the agent behind it is a full member, and the operator learns which path is blocked", arguments: Rules.allCases)
     func member(behind rules: Rules) async throws {

@@ -39,13 +39,15 @@ struct DocumentationTests {
       ("docs/EMBEDDING.md", "Tests/ShoalTests/UnitTestExampleTests.swift"),
       ("docs/CONFIGURATION.md", "Tests/ShoalAdminTests/MemberSettingsTests.swift"),
       ("docs/ACTORS.md", "Tests/ShoalActorsTests/ActorExampleTests.swift"),
+      ("docs/TESTING.md", "Tests/ShoalTestingTests/TestingExampleTests.swift"),
       ("docs/ROLLING_RESTARTS.md", "Examples/Orders/Orders.swift"),
     ])
   func examples(page: String, source: String) throws {
     let examples = try Self.examples(in: source)
     #expect(!examples.isEmpty)
-    // A block of the page may begin with imports that the source has, too.
+    // A block of the page may begin with imports that the source has, too, or that a reader's own package needs.
     let imports = Set(try Self.text(source).split(separator: "\n").filter { $0.hasPrefix("import ") })
+      .union(["import Shoal", "import Shop"])
     let page = try Self.text(page).replacing(/```swift\n((?:import \w+\n)+)\n/) { match in
       match.1.split(separator: "\n").allSatisfy(imports.contains) ? "```swift\n" : match.0
     }
