@@ -47,7 +47,7 @@ struct DocumentationTests {
     #expect(!examples.isEmpty)
     // A block of the page may begin with imports that the source has, too, or that a reader's own package needs.
     let imports = Set(try Self.text(source).split(separator: "\n").filter { $0.hasPrefix("import ") })
-      .union(["import Shoal", "import Shop"])
+      .union(["import Shoal", "import ShoalTesting", "import Shop"])
     let page = try Self.text(page).replacing(/```swift\n((?:import \w+\n)+)\n/) { match in
       match.1.split(separator: "\n").allSatisfy(imports.contains) ? "```swift\n" : match.0
     }

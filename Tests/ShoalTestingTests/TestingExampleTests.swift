@@ -1,4 +1,4 @@
-import ShoalTesting
+public import ShoalTesting
 import Testing
 
 // The code that docs/TESTING.md shows.

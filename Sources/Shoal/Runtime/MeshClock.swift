@@ -12,7 +12,9 @@ public struct MeshClock: Clock {
   public struct Instant: InstantProtocol {
     fileprivate let offset: Swift.Duration
 
+    /// Returns the instant that comes `duration` later.
     public func advanced(by duration: Swift.Duration) -> Self { Self(offset: offset + duration) }
+    /// Returns the time from this instant to another.
     public func duration(to other: Self) -> Swift.Duration { other.offset - offset }
     public static func < (left: Self, right: Self) -> Bool { left.offset < right.offset }
     /// Returns the instant that comes `duration` later.
@@ -27,7 +29,9 @@ public struct MeshClock: Clock {
 
   init(_ runtime: any Runtime) { self.runtime = runtime }
 
+  /// The present instant.
   public var now: Instant { Instant(offset: .nanoseconds(runtime.monotonic.nanoseconds)) }
+  /// One nanosecond.
   public var minimumResolution: Swift.Duration { .nanoseconds(1) }
 
   /// The wall-clock time since 1970, UTC. Unlike `now`, it may jump.
@@ -36,6 +40,7 @@ public struct MeshClock: Clock {
     return .milliseconds(now.wallMilliseconds) + .nanoseconds(now.wallFraction)
   }
 
+  /// Waits until a deadline; `tolerance` has no effect. Throws `CancellationError` when the task is cancelled.
   public func sleep(until deadline: Instant, tolerance: Swift.Duration? = nil) async throws {
     // A deadline between two nanoseconds is rounded up, so that it has passed when the sleep ends.
     let rounded = deadline.offset + Swift.Duration(secondsComponent: 0, attosecondsComponent: 999_999_999)
