@@ -350,9 +350,10 @@ let package = Package(
     .testTarget(
       name: "ShoalTestingTests",
       dependencies: [
-        "ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes",
+        "ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes", "PlayedFaults",
         .product(name: "Logging", package: "swift-log"),
         .product(name: "NIOCore", package: "swift-nio"),
+        .product(name: "NIOPosix", package: "swift-nio"),
       ],
       swiftSettings: testSettings
     ),

@@ -151,6 +151,33 @@ import Testing
     }
   }
 
+  /// Asks to be woken at once, again and again, until a time has passed.
+  private struct Waker: Component {
+    static let name = "waker"
+    var end = Duration.zero
+    var wakes = 0
+
+    func follow(_ event: MeshEvent, in context: inout ComponentContext) {}
+    func receive(_ message: [UInt8], from sender: NodeID, in context: inout ComponentContext) {}
+
+    mutating func wake(in context: inout ComponentContext) {
+      wakes += 1
+      if context.now < end { context.wake(after: .zero) }
+    }
+  }
+
+  @Test("a component that asks to be woken at once, again and again, does not stop virtual time")
+  func busyComponent() async throws {
+    try await TestCluster.run(members: 1, configure: { $0.components = [Waker()] }) { cluster in
+      _ = await cluster[0].withComponent(Waker.self) { waker, context in
+        waker.end = context.now + .milliseconds(2)
+        context.wake(after: .zero)
+      }
+      try await cluster.run(for: .seconds(1))
+      #expect(await cluster[0].withComponent(Waker.self) { waker, _ in waker.wakes } ?? 0 > 1)
+    }
+  }
+
   // MARK: Failures
 
   private func failure(

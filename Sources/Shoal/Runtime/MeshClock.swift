@@ -42,9 +42,7 @@ public struct MeshClock: Clock {
 
   /// Waits until a deadline; `tolerance` has no effect. Throws `CancellationError` when the task is cancelled.
   public func sleep(until deadline: Instant, tolerance: Swift.Duration? = nil) async throws {
-    // A deadline between two nanoseconds is rounded up, so that it has passed when the sleep ends.
-    let rounded = deadline.offset + Swift.Duration(secondsComponent: 0, attosecondsComponent: 999_999_999)
-    try await runtime.sleep(until: ShoalCore.Instant(nanoseconds: Nanoseconds(rounded)))
+    try await runtime.sleep(until: ShoalCore.Instant(nanoseconds: Nanoseconds(roundingUp: deadline.offset)))
   }
 
   /// Runs `wait`, and cancels it after `limit`.

@@ -76,7 +76,7 @@ extension Store {
     await withTaskGroup(of: Void.self) { group in
       var running = 0
       for await entry in due.endingAtGracefulShutdown {
-        guard !Task.isCancelled else { break }
+        guard !Task.isCancelled, !Task.isShuttingDownGracefully else { break }
         guard desk.begin(entry.key) else { continue }
         if running >= max(1, limit) { await group.next() } else { running += 1 }
         group.addTask {

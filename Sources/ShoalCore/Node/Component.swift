@@ -160,7 +160,7 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   }
 
   /// Asks for one call of the component's `wake` after this span of time. A later request replaces an earlier one.
-  public mutating func wake(after span: Duration) { wakeTime = time + Nanoseconds(max(.zero, span)) }
+  public mutating func wake(after span: Duration) { wakeTime = time + Nanoseconds(roundingUp: span) }
 
   /// Draws 64 bits from this member's own generator. Pass the context as `using:` wherever Swift takes a generator, as
   /// in `shuffled(using:)`.

@@ -51,6 +51,12 @@ extension Nanoseconds {
     let (whole, overflow) = UInt64(seconds).multipliedReportingOverflow(by: 1_000_000_000)
     self = overflow ? .max : whole.addingReportingOverflow(UInt64(attoseconds / 1_000_000_000)).partialValue
   }
+
+  /// Converts a wait. A part of a nanosecond is rounded up, so that the whole duration has passed after the wait.
+  package init(roundingUp duration: Duration) {
+    let whole = Nanoseconds(duration)
+    self = whole < .max && Duration.nanoseconds(whole) < duration ? whole + 1 : whole
+  }
 }
 
 /// The present time, which the caller passes with every call. Deadlines use `monotonic`. The wall clock is for times

@@ -63,6 +63,9 @@ final class Scheduler: Sendable {
   /// How often another thread has added work. The moment at which such work runs is not repeatable.
   var strayCount: Int { state.withLock(\.strayCount) }
 
+  /// Lets the time of one job pass within a job, and returns the new time.
+  func tick() -> UInt64 { time.add(Self.jobTime, ordering: .relaxed).newValue }
+
   /// Returns the number of a new process, whose jobs can be paused together.
   func addProcess() -> Int {
     state.withLock { state in

@@ -49,7 +49,10 @@ final class VirtualRuntime: Runtime, TaskExecutor {
   }
 
   func timer(for owner: any LoopTimerOwner, on eventLoop: any EventLoop) -> LoopTimer {
-    LoopTimer(for: owner, among: LoopTimers(on: eventLoop) { [self] in monotonic })
+    // Each firing takes time, as on a machine. Otherwise a timer that is set to the present again and again would stop
+    // the clock.
+    let timers = LoopTimers(on: eventLoop) { [scheduler = loop.scheduler] in Instant(nanoseconds: scheduler.tick()) }
+    return LoopTimer(for: owner, among: timers)
   }
 
   func enqueue(_ job: consuming ExecutorJob) {

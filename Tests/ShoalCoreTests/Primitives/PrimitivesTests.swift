@@ -119,6 +119,7 @@ struct PrimitivesTests {
     #expect([10, 11, 20].map { Instant(nanoseconds: $0).roundedUp(to: 10).nanoseconds } == [10, 20, 20])
     #expect(Instant(nanoseconds: .max - 1).roundedUp(to: 10) == Instant(nanoseconds: .max))
     #expect(Nanoseconds(.seconds(-1)) == 0)
+    #expect([.seconds(-1), .nanoseconds(1) / 3, .nanoseconds(2)].map(Nanoseconds.init(roundingUp:)) == [0, 1, 2])
     #expect(Nanoseconds(.milliseconds(1_500)) == 1_500_000_000)
   }
 }
