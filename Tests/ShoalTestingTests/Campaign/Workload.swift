@@ -49,7 +49,7 @@ struct Workload: Sendable {
     configuration.handlers.onRequest(Work.self) { work, message -> Int in
       guard let clock = message.mesh?.clock else { throw CancellationError() }
       log.note { $0.begun[work.id, default: []].append(clock.now) }
-      try await clock.sleep(for: .milliseconds(work.id % 10 * 100))
+      try await clock.sleep(for: .milliseconds(work.id % 10 * 300))
       return work.id
     }
   }
@@ -100,7 +100,7 @@ struct Workload: Sendable {
     _ actors: MeshActorSystem, pick: @escaping @Sendable () -> NodeID?
   ) async {
     await withDiscardingTaskGroup { group in
-      for kind in [CallLog.Kind.write, .read, .request, .actor] {
+      for kind in [CallLog.Kind.write, .read, .request, .request, .actor] {
         group.addTask {
           await repeating(clock, .milliseconds(name == "client" ? 300 : 1_500)) { draw in
             let key = Self.keys[Int(draw % UInt64(Self.keys.count))]
