@@ -3,43 +3,81 @@ import NIOCore
 import NIOPosix
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Synchronization
 import Testing
 
-/// Members with actor systems on 127.0.0.1, with ports that the system picks, quick timings and no log output.
+/// A test that gets a cluster, and the actor system of each member that it began with.
+typealias ActorTest = @Sendable (TestCluster, [MeshActorSystem]) async throws -> Void
+
+/// Runs a test in virtual time, with members that have actor systems, quick timings and no disk.
+///
+/// - Parameters:
+///   - idleTime: how long actors run without a call.
+///   - quorum: the members whose consent a coordinator needs.
+///   - host: lets a member run actors.
+func withActors(
+  _ count: Int, idleTime: Duration = .seconds(60), quorum: Quorum = .none,
+  host: @escaping @Sendable (MeshActorSystem) -> Void = { _ in }, test: @escaping ActorTest
+) async throws {
+  @Sendable func configure(_ configuration: inout MeshConfiguration) {
+    configuration.settings = .local
+    configuration.coordination.quorum = quorum
+    configuration.stateFile = nil
+  }
+  try await TestCluster.run(members: count, configure: configure) { cluster in
+    let systems = try cluster.members.map { try MeshActorSystem($0, idleTime: idleTime) }
+    systems.forEach(host)
+    try await cluster.waitUntilAllOwnKeys()
+    try await test(cluster, systems)
+    #expect(cluster.isRepeatable)
+  }
+}
+
+extension TestCluster {
+  /// Waits until the cluster has settled on a map in which each member owns keys.
+  func waitUntilAllOwnKeys() async throws {
+    try await wait {
+      isSettled && members.allSatisfy { node in node.placement.map.partitions.contains { $0.owner == node.id } }
+    }
+  }
+
+  /// A key that a member owns.
+  func key(at place: Int) throws -> String { try self[place].ownKey() }
+}
+
+extension Mesh {
+  /// A key that this member owns.
+  func ownKey() throws -> String {
+    try #require((0..<10_000).lazy.map { "key-\($0)" }.first { placement.isOwner(of: $0) })
+  }
+}
+
+/// Members with actor systems on 127.0.0.1, for tests of races between threads, which virtual time hides.
 struct ActorHarness {
   let key: ClusterKey
-  var quorum = Quorum.none
   private(set) var nodes: [Mesh] = []
   private(set) var systems: [MeshActorSystem] = []
 
   /// Starts members one after the other, all through the first.
-  ///
-  /// - Parameters:
-  ///   - idleTime: how long actors run without a call.
-  ///   - quorum: the members whose consent a coordinator needs.
-  ///   - host: lets a member run actors.
-  static func start(
-    _ count: Int, idleTime: Duration = .seconds(60), quorum: Quorum = .none, host: (MeshActorSystem) -> Void = { _ in }
-  ) async throws -> ActorHarness {
-    var harness = ActorHarness(key: try ClusterKey.generate(), quorum: quorum)
-    for _ in 0..<count { try await harness.add(idleTime: idleTime, host: host) }
+  static func start(_ count: Int, host: (MeshActorSystem) -> Void) async throws -> ActorHarness {
+    var harness = ActorHarness(key: try ClusterKey.generate())
+    for _ in 0..<count { try await harness.add(host: host) }
     #expect(await harness.isComplete())
     return harness
   }
 
   /// Starts one more member.
-  mutating func add(idleTime: Duration = .seconds(60), host: (MeshActorSystem) -> Void) async throws {
+  mutating func add(host: (MeshActorSystem) -> Void) async throws {
     var configuration = MeshConfiguration(
       name: "node-\(nodes.count)", key: key, bind: "127.0.0.1:0", seeds: nodes.prefix(1).map(\.endpoint.description),
       preset: .local)
     configuration.membership.joinRetryInterval = .milliseconds(50)
-    configuration.coordination.quorum = quorum
     configuration.placement = PlacementConfiguration()
     configuration.placement?.storeMemoryLimit = 1 << 26
     configuration.logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let mesh = try await Mesh.start(configuration)
-    let system = try MeshActorSystem(mesh, idleTime: idleTime)
+    let system = try MeshActorSystem(mesh)
     host(system)
     nodes.append(mesh)
     systems.append(system)
@@ -59,16 +97,6 @@ struct ActorHarness {
   /// Waits until the first member knows this number of members, and a complete map of their keys.
   func isWhole(with count: Int) async -> Bool {
     await waits { [node = nodes[0]] in node.members.count == count && node.placement.isComplete }
-  }
-
-  /// The place of a key's owner in the lists of this harness.
-  func owner(of key: String) throws -> Int {
-    try #require(nodes.firstIndex { $0.placement.isOwner(of: key) })
-  }
-
-  /// A key that a member owns.
-  func key(at place: Int) throws -> String {
-    try #require((0..<10_000).lazy.map { "key-\($0)" }.first { nodes[place].placement.isOwner(of: $0) })
   }
 
   func shutdown() async {

@@ -1,5 +1,6 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// Actors that a process creates by itself, and how others find them.
@@ -31,47 +32,48 @@ import Testing
 
   @Test("every member finds the actors that are checked in, also those of before it has joined, and loses the dead")
   func listing() async throws {
-    var cluster = try await ActorHarness.start(2)
-    for (place, system) in cluster.systems.enumerated() {
-      system.checkIn(Worker("worker \(place)", actorSystem: system), as: "workers")
-      system.checkIn(Worker("other", actorSystem: system), as: "others")
+    try await withActors(2) { cluster, systems in
+      for (place, system) in systems.enumerated() {
+        system.checkIn(Worker("worker \(place)", actorSystem: system), as: "workers")
+        system.checkIn(Worker("other", actorSystem: system), as: "others")
+      }
+      let newest = try MeshActorSystem(try await cluster.addMember())
+      newest.checkIn(Worker("worker 2", actorSystem: newest), as: "workers")
+      for system in systems + [newest] {
+        var lists = system.listing(of: Worker.self, as: "workers").makeAsyncIterator()
+        var workers: [Worker] = []
+        while workers.count < 3 { workers = try #require(await lists.next()) }
+        #expect(try await names(workers) == ["worker 0", "worker 1", "worker 2"])
+      }
+      var lists = systems[0].listing(of: Worker.self, as: "workers").makeAsyncIterator()
+      #expect(await lists.next()?.count == 3)
+      await cluster.crash(1)
+      let rest = try #require(await lists.next())
+      #expect(try await names(rest) == ["worker 0", "worker 2"])
+      let own = try #require(rest.first { $0.id.node == cluster[0].id })
+      systems[0].checkOut(own)
+      #expect(await lists.next()?.count == 1)
+      await cluster.leave(0)
+      while let list = await lists.next() { #expect(list.count <= 1) }
     }
-    try await cluster.add { $0.checkIn(Worker("worker 2", actorSystem: $0), as: "workers") }
-    for system in cluster.systems {
-      var lists = system.listing(of: Worker.self, as: "workers").makeAsyncIterator()
-      var workers: [Worker] = []
-      while workers.count < 3 { workers = try #require(await lists.next()) }
-      #expect(try await names(workers) == ["worker 0", "worker 1", "worker 2"])
-    }
-    var lists = cluster.systems[0].listing(of: Worker.self, as: "workers").makeAsyncIterator()
-    #expect(await lists.next()?.count == 3)
-    await cluster.nodes[1].shutdown()
-    let rest = try #require(await lists.next())
-    #expect(try await names(rest) == ["worker 0", "worker 2"])
-    let own = try #require(rest.first { $0.id.node == cluster.nodes[0].id })
-    cluster.systems[0].checkOut(own)
-    #expect(await lists.next()?.count == 1)
-    await cluster.nodes[0].leave()
-    while let list = await lists.next() { #expect(list.count <= 1) }
-    await cluster.shutdown()
   }
 
   @Test("references travel as arguments, and a call to an actor that has ended has not run")
   func references() async throws {
-    let cluster = try await ActorHarness.start(2)
-    let here = Worker("here", actorSystem: cluster.systems[0])
-    var there: Worker? = Worker("there", actorSystem: cluster.systems[1])
-    let identity = try #require(there?.id)
-    let distant = try Worker.resolve(id: identity, using: cluster.systems[0])
-    #expect(try await distant.ask([here, distant]) == ["here", "there"])
-    #expect(try Worker.resolve(id: here.id, using: cluster.systems[0]) === here)
-    there = nil
-    for _ in 0..<2 {
-      let error = await #expect(throws: ActorCallError.self) { try await distant.work() }
-      #expect(error?.code == .ended && error?.mayHaveRun == false)
-      await cluster.nodes[1].shutdown()
-      #expect(await cluster.isWhole(with: 1))
+    try await withActors(2) { cluster, systems in
+      let here = Worker("here", actorSystem: systems[0])
+      var there: Worker? = Worker("there", actorSystem: systems[1])
+      let identity = try #require(there?.id)
+      let distant = try Worker.resolve(id: identity, using: systems[0])
+      #expect(try await distant.ask([here, distant]) == ["here", "there"])
+      #expect(try Worker.resolve(id: here.id, using: systems[0]) === here)
+      there = nil
+      for _ in 0..<2 {
+        let error = await #expect(throws: ActorCallError.self) { try await distant.work() }
+        #expect(error?.code == .ended && error?.mayHaveRun == false)
+        await cluster.crash(1)
+        try await cluster.settle()
+      }
     }
-    await cluster.shutdown()
   }
 }

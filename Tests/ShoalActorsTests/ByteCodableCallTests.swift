@@ -1,5 +1,6 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// A number in one byte. Zero has no bytes.
@@ -36,16 +37,18 @@ distributed actor Scales {
 struct ByteCodableCallTests {
   @Test("such values are arguments and results of actors on other members, and are kept by them")
   func calls() async throws {
-    let cluster = try await ActorHarness.start(2) { $0.host(Scales.self) { _, actors in Scales(actorSystem: actors) } }
-    for place in 0..<2 {
-      let scales = try cluster.systems[0].actor(Scales.self, try cluster.key(at: place))
-      #expect(try await scales.add(Weight(0)) == Weight(0))
-      #expect(try await scales.add(Weight(2)) == Weight(2))
-      #expect(try await scales.heaviest(of: [Weight(1), Weight(3)]) == Weight(3))
-      #expect(try await scales.heaviest(of: []) == nil)
-      let kept = try await cluster.nodes[0].store("Scales.total").get(try cluster.key(at: place))
-      #expect(kept?.value == [2])
+    try await withActors(2) {
+      $0.host(Scales.self) { _, actors in Scales(actorSystem: actors) }
+    } test: { cluster, systems in
+      for place in 0..<2 {
+        let scales = try systems[0].actor(Scales.self, try cluster.key(at: place))
+        #expect(try await scales.add(Weight(0)) == Weight(0))
+        #expect(try await scales.add(Weight(2)) == Weight(2))
+        #expect(try await scales.heaviest(of: [Weight(1), Weight(3)]) == Weight(3))
+        #expect(try await scales.heaviest(of: []) == nil)
+        let kept = try await cluster[0].store("Scales.total").get(try cluster.key(at: place))
+        #expect(kept?.value == [2])
+      }
     }
-    await cluster.shutdown()
   }
 }

@@ -1,5 +1,6 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// Calls of keyed actors, and what callers learn about them.
@@ -34,62 +35,62 @@ import Testing
     distributed var content: [Item] { items }
   }
 
-  private func start(_ count: Int) async throws -> ActorHarness {
-    try await ActorHarness.start(count) { $0.host(Cart.self) { _, actors in Cart(actorSystem: actors) } }
+  private func run(_ count: Int, test: @escaping ActorTest) async throws {
+    try await withActors(count, host: { $0.host(Cart.self) { _, actors in Cart(actorSystem: actors) } }, test: test)
   }
 
   @Test("all members reach one actor by its key, and actors of other keys are other actors")
   func oneActor() async throws {
-    let cluster = try await start(3)
-    for (place, system) in cluster.systems.enumerated() {
-      let cart = try system.actor(Cart.self, "user:7")
-      #expect(try await cart.add(Cart.Item(name: "item \(place)")) == place + 1)
+    try await run(3) { _, systems in
+      for (place, system) in systems.enumerated() {
+        let cart = try system.actor(Cart.self, "user:7")
+        #expect(try await cart.add(Cart.Item(name: "item \(place)")) == place + 1)
+      }
+      for system in systems {
+        #expect(try await system.actor(Cart.self, "user:7").content.map(\.name) == ["item 0", "item 1", "item 2"])
+        #expect(try await system.actor(Cart.self, "user:8").content.isEmpty)
+      }
     }
-    for system in cluster.systems {
-      #expect(try await system.actor(Cart.self, "user:7").content.map(\.name) == ["item 0", "item 1", "item 2"])
-      #expect(try await system.actor(Cart.self, "user:8").content.isEmpty)
-    }
-    await cluster.shutdown()
   }
 
   @Test("generic arguments, results and errors arrive with their types, from this process and from others")
   func types() async throws {
-    let cluster = try await start(2)
-    for place in 0..<2 {
-      let cart = try cluster.systems[0].actor(Cart.self, try cluster.key(at: place))
-      #expect(try await cart.first(of: ["a", "b"]) == "a")
-      #expect(try await cart.first(of: [Cart.Item(name: "c")]) == Cart.Item(name: "c"))
-      #expect(try await cart.first(of: [Int]()) == nil)
-      for _ in 0..<3 { _ = try await cart.add(Cart.Item(name: "d")) }
-      await #expect(throws: Cart.Full(limit: 3)) { try await cart.add(Cart.Item(name: "e")) }
-      try await cart.clear()
-      #expect(try await cart.add(Cart.Item(name: "f")) == 1)
-      // Of errors that are not Codable or private, only the description arrives. The method has run.
-      let error = await #expect(throws: ActorCallError.self) { try await cart.fail() }
-      #expect(error?.code == .failed && error?.mayHaveRun == true)
-      #expect(error?.message.contains("Unspeakable") == true)
-      let hidden = await #expect(throws: ActorCallError.self) { try await cart.failInPrivate() }
-      #expect(hidden?.code == .failed && hidden?.message.contains("Hidden") == true)
+    try await run(2) { cluster, systems in
+      for place in 0..<2 {
+        let cart = try systems[0].actor(Cart.self, try cluster.key(at: place))
+        #expect(try await cart.first(of: ["a", "b"]) == "a")
+        #expect(try await cart.first(of: [Cart.Item(name: "c")]) == Cart.Item(name: "c"))
+        #expect(try await cart.first(of: [Int]()) == nil)
+        for _ in 0..<3 { _ = try await cart.add(Cart.Item(name: "d")) }
+        await #expect(throws: Cart.Full(limit: 3)) { try await cart.add(Cart.Item(name: "e")) }
+        try await cart.clear()
+        #expect(try await cart.add(Cart.Item(name: "f")) == 1)
+        // Of errors that are not Codable or private, only the description arrives. The method has run.
+        let error = await #expect(throws: ActorCallError.self) { try await cart.fail() }
+        #expect(error?.code == .failed && error?.mayHaveRun == true)
+        #expect(error?.message.contains("Unspeakable") == true)
+        let hidden = await #expect(throws: ActorCallError.self) { try await cart.failInPrivate() }
+        #expect(hidden?.code == .failed && hidden?.message.contains("Hidden") == true)
+      }
     }
-    await cluster.shutdown()
   }
 
   @Test("an unknown method and wrong arguments fail without running anything")
   func unknownMethod() async throws {
-    let cluster = try await start(2)
-    for place in 0..<2 {
-      let system = cluster.systems[0]
-      let cart = try system.actor(Cart.self, try cluster.key(at: place))
-      for name in ["$s4Shop4CartC4sellyyYaKFTE", "sell", ""] {
-        var invocation = system.makeInvocationEncoder()
-        let error = await #expect(throws: ActorCallError.self) {
-          try await system.remoteCallVoid(
-            on: cart, target: RemoteCallTarget(name), invocation: &invocation, throwing: Never.self)
+    try await run(2) { cluster, systems in
+      for place in 0..<2 {
+        let system = systems[0]
+        let cart = try system.actor(Cart.self, try cluster.key(at: place))
+        for name in ["$s4Shop4CartC4sellyyYaKFTE", "sell", ""] {
+          var invocation = system.makeInvocationEncoder()
+          let error = await #expect(throws: ActorCallError.self) {
+            try await system.remoteCallVoid(
+              on: cart, target: RemoteCallTarget(name), invocation: &invocation, throwing: Never.self)
+          }
+          #expect(error?.code == .noSuchMethod && error?.mayHaveRun == false)
         }
-        #expect(error?.code == .noSuchMethod && error?.mayHaveRun == false)
       }
     }
-    await cluster.shutdown()
   }
 
   /// Has the name of `Cart` on the wire, as a type of another release may.
@@ -102,33 +103,34 @@ import Testing
 
   @Test("a method of another type with the same name does not run")
   func impostor() async throws {
-    let cluster = try await start(2)
-    for place in 0..<2 {
-      let cart = try cluster.systems[0].actor(Impostor.self, try cluster.key(at: place))
-      let error = await #expect(throws: ActorCallError.self) { try await cart.add(Cart.Item(name: "a")) }
-      #expect(error?.code == .noSuchMethod && error?.mayHaveRun == false)
-      let other = await #expect(throws: ActorCallError.self) { try await cart.first(of: [1]) }
-      #expect(other?.code == .noSuchMethod && other?.mayHaveRun == false)
+    try await run(2) { cluster, systems in
+      for place in 0..<2 {
+        let cart = try systems[0].actor(Impostor.self, try cluster.key(at: place))
+        let error = await #expect(throws: ActorCallError.self) { try await cart.add(Cart.Item(name: "a")) }
+        #expect(error?.code == .noSuchMethod && error?.mayHaveRun == false)
+        let other = await #expect(throws: ActorCallError.self) { try await cart.first(of: [1]) }
+        #expect(other?.code == .noSuchMethod && other?.mayHaveRun == false)
+      }
     }
-    await cluster.shutdown()
   }
 
   @Test("calls wait until the owner hosts the type, and say so when it never does")
   func notHosted() async throws {
-    let cluster = try await ActorHarness.start(2)
-    for place in 0..<2 {
-      let cart = try cluster.systems[0].actor(Cart.self, try cluster.key(at: place))
-      let error = await #expect(throws: ActorCallError.self) {
-        try await cluster.systems[0].withCalls(timeout: .seconds(1)) { try await cart.add(Cart.Item(name: "a")) }
+    try await withActors(2) { cluster, systems in
+      for place in 0..<2 {
+        let cart = try systems[0].actor(Cart.self, try cluster.key(at: place))
+        let error = await #expect(throws: ActorCallError.self) {
+          try await systems[0].withCalls(timeout: .seconds(1)) { try await cart.add(Cart.Item(name: "a")) }
+        }
+        #expect(error?.code == .notHosted && error?.mayHaveRun == false)
       }
-      #expect(error?.code == .notHosted && error?.mayHaveRun == false)
+      let early = cluster.task(on: 0) { _ in
+        try await systems[0].actor(Cart.self, try cluster.key(at: 1)).add(Cart.Item(name: "b"))
+      }
+      try await cluster.run(for: .seconds(1))
+      for system in systems { system.host(Cart.self) { _, actors in Cart(actorSystem: actors) } }
+      #expect(try await early.value == 1)
     }
-    let early = Task { [system = cluster.systems[0], key = try cluster.key(at: 1)] in
-      try await system.actor(Cart.self, key).add(Cart.Item(name: "b"))
-    }
-    for system in cluster.systems { system.host(Cart.self) { _, actors in Cart(actorSystem: actors) } }
-    #expect(try await early.value == 1)
-    await cluster.shutdown()
   }
 
   @Test("keys that a store would refuse are refused at once")

@@ -1,5 +1,6 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// Methods that were called before, and therefore run without a look at their types.
@@ -49,65 +50,65 @@ import Testing
     distributed var sum: Int { count }
   }
 
-  private func start() async throws -> ActorHarness {
-    try await ActorHarness.start(2) { $0.host(Mirror.self) { _, actors in Mirror(actorSystem: actors) } }
+  private func run(test: @escaping ActorTest) async throws {
+    try await withActors(2, host: { $0.host(Mirror.self) { _, actors in Mirror(actorSystem: actors) } }, test: test)
   }
 
   @Test("further calls of a method give what the first one gave, in this process and from others")
   func furtherCalls() async throws {
-    let cluster = try await start()
-    for place in 0..<2 {
-      let mirror = try cluster.systems[0].actor(Mirror.self, try cluster.key(at: place))
-      for round in 1...3 {
-        try await mirror.take(round)
-        try await mirror.nothing()
-        #expect(try await mirror.join("a", round, true, 0.5) == "a \(round) true 0.5")
-        #expect(try await mirror.mark(.read, "b", .read, round) == "read b \(round)")
-        #expect(try await mirror.echo(.read) == .read)
-        let letter = Mirror.Letter(sender: "sender \(round)")
-        #expect(try await mirror.letter(letter) == letter)
-        #expect(try await mirror.maybe(round) == round)
-        #expect(try await mirror.maybe(nil) == nil)
-        #expect(try await mirror.list("a") == ["a"])
-        #expect(try await mirror.list(Mirror.Mark.read) == [.read])
-        #expect(try await mirror.list(round) == [round])
-      }
-      #expect(try await mirror.sum == 6)
-      #expect(try await mirror.pause() == 6)
-      #expect(try await mirror.refuse(after: 7) == 7)
-      for count in 8...10 {
-        await #expect(throws: Mirror.Refused(count: count)) { try await mirror.refuse(after: 7) }
+    try await run { cluster, systems in
+      for place in 0..<2 {
+        let mirror = try systems[0].actor(Mirror.self, try cluster.key(at: place))
+        for round in 1...3 {
+          try await mirror.take(round)
+          try await mirror.nothing()
+          #expect(try await mirror.join("a", round, true, 0.5) == "a \(round) true 0.5")
+          #expect(try await mirror.mark(.read, "b", .read, round) == "read b \(round)")
+          #expect(try await mirror.echo(.read) == .read)
+          let letter = Mirror.Letter(sender: "sender \(round)")
+          #expect(try await mirror.letter(letter) == letter)
+          #expect(try await mirror.maybe(round) == round)
+          #expect(try await mirror.maybe(nil) == nil)
+          #expect(try await mirror.list("a") == ["a"])
+          #expect(try await mirror.list(Mirror.Mark.read) == [.read])
+          #expect(try await mirror.list(round) == [round])
+        }
+        #expect(try await mirror.sum == 6)
+        #expect(try await mirror.pause() == 6)
+        #expect(try await mirror.refuse(after: 7) == 7)
+        for count in 8...10 {
+          await #expect(throws: Mirror.Refused(count: count)) { try await mirror.refuse(after: 7) }
+        }
       }
     }
-    await cluster.shutdown()
   }
 
   @Test("wrong arguments of a method that was called before fail, and the method does not run")
   func wrongArguments() async throws {
-    let cluster = try await start()
-    let type = try #require(_mangledTypeName(Mirror.self))
-    let method = "$s\(type)4takeyySiYaKFTE"
-    for place in 0..<2 {
-      let system = cluster.systems[0]
-      let mirror = try system.actor(Mirror.self, try cluster.key(at: place))
-      for _ in 0..<2 {
-        var right = system.makeInvocationEncoder()
-        try right.recordArgument(RemoteCallArgument(label: nil, name: "number", value: 1))
-        try await system.remoteCallVoid(
-          on: mirror, target: RemoteCallTarget(method), invocation: &right, throwing: Never.self)
-      }
-      var wrong = system.makeInvocationEncoder()
-      try wrong.recordArgument(RemoteCallArgument(label: nil, name: "number", value: "1"))
-      for var invocation in [system.makeInvocationEncoder(), wrong] {
-        let error = await #expect(throws: ActorCallError.self) {
+    try await run { cluster, systems in
+      let type = try #require(_mangledTypeName(Mirror.self))
+      let method = "$s\(type)4takeyySiYaKFTE"
+      for place in 0..<2 {
+        let system = systems[0]
+        let mirror = try system.actor(Mirror.self, try cluster.key(at: place))
+        for _ in 0..<2 {
+          var right = system.makeInvocationEncoder()
+          try right.recordArgument(RemoteCallArgument(label: nil, name: "number", value: 1))
           try await system.remoteCallVoid(
-            on: mirror, target: RemoteCallTarget(method), invocation: &invocation, throwing: Never.self)
+            on: mirror, target: RemoteCallTarget(method), invocation: &right, throwing: Never.self)
         }
-        #expect(error?.code == .notCodable && error?.mayHaveRun == false)
+        var wrong = system.makeInvocationEncoder()
+        try wrong.recordArgument(RemoteCallArgument(label: nil, name: "number", value: "1"))
+        for var invocation in [system.makeInvocationEncoder(), wrong] {
+          let error = await #expect(throws: ActorCallError.self) {
+            try await system.remoteCallVoid(
+              on: mirror, target: RemoteCallTarget(method), invocation: &invocation, throwing: Never.self)
+          }
+          #expect(error?.code == .notCodable && error?.mayHaveRun == false)
+        }
+        #expect(try await mirror.sum == 2)
       }
-      #expect(try await mirror.sum == 2)
     }
-    await cluster.shutdown()
   }
 
   @Test("calls at the same time, also of a method that is new to the process, each get their own result")

@@ -1,5 +1,6 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// When keyed actors start and stop.
@@ -27,15 +28,15 @@ import Testing
   @Test("an actor starts with its first call, and is released when it was idle for a while")
   func idle() async throws {
     let living = Shared(0)
-    let cluster = try await ActorHarness.start(1, idleTime: .milliseconds(20)) { system in
+    try await withActors(1, idleTime: .milliseconds(20)) { system in
       system.host(Visitor.self) { _, actors in Visitor(living, actorSystem: actors) }
+    } test: { cluster, systems in
+      let visitors = try (0..<100).map { try systems[0].actor(Visitor.self, "\($0)") }
+      #expect(living.value == 0)
+      for visitor in visitors { #expect(try await visitor.visit() == 1) }
+      try await cluster.wait { living.value == 0 }
+      #expect(try await visitors[0].visit() == 1)
     }
-    let visitors = try (0..<100).map { try cluster.systems[0].actor(Visitor.self, "\($0)") }
-    #expect(living.value == 0)
-    for visitor in visitors { #expect(try await visitor.visit() == 1) }
-    #expect(await waits { living.value == 0 })
-    #expect(try await visitors[0].visit() == 1)
-    await cluster.shutdown()
   }
 
   @Test("actors move with their keys, and none is left at a member that has stopped")
@@ -44,24 +45,25 @@ import Testing
     let host = { @Sendable (system: MeshActorSystem) in
       system.host(Visitor.self) { _, actors in Visitor(living, actorSystem: actors) }
     }
-    var cluster = try await ActorHarness.start(2, host: host)
-    let visitors = try (0..<100).map { try cluster.systems[0].actor(Visitor.self, "\($0)") }
-    for visitor in visitors { _ = try await visitor.visit() }
-    try await cluster.add(host: host)
-    #expect(await cluster.isComplete())
-    let moved = (0..<100).filter { cluster.nodes[2].placement.isOwner(of: "\($0)") }
-    #expect(!moved.isEmpty && moved.count < 100)
-    // An actor that has moved begins anew, because it keeps nothing. All others have stayed where they were.
-    #expect(await waits { living.value == 100 - moved.count })
-    for (number, visitor) in visitors.enumerated() {
-      #expect(try await visitor.visit() == (moved.contains(number) ? 1 : 2))
+    try await withActors(2, host: host) { cluster, systems in
+      let visitors = try (0..<100).map { try systems[0].actor(Visitor.self, "\($0)") }
+      for visitor in visitors { _ = try await visitor.visit() }
+      let newest = try MeshActorSystem(try await cluster.addMember())
+      host(newest)
+      try await cluster.waitUntilAllOwnKeys()
+      let moved = (0..<100).filter { cluster[2].placement.isOwner(of: "\($0)") }
+      #expect(!moved.isEmpty && moved.count < 100)
+      // An actor that has moved begins anew, because it keeps nothing. All others have stayed where they were.
+      try await cluster.wait { living.value == 100 - moved.count }
+      for (number, visitor) in visitors.enumerated() {
+        #expect(try await visitor.visit() == (moved.contains(number) ? 1 : 2))
+      }
+      await cluster.leave(2)
+      try await cluster.wait { living.value == 100 - moved.count }
+      try await cluster.wait { await stops(at: newest) }
+      for place in 0..<2 { await cluster.crash(place) }
+      try await cluster.wait { living.value == 0 }
     }
-    let newest = cluster.systems[2]
-    await cluster.nodes[2].leave()
-    #expect(await waits { living.value == 100 - moved.count })
-    #expect(await waits { await stops(at: newest) })
-    await cluster.shutdown()
-    #expect(await waits { living.value == 0 })
   }
 
   /// Whether a member that has stopped runs no actors any more.
@@ -76,23 +78,24 @@ import Testing
   func cannotStart() async throws {
     struct NoDatabase: Error {}
     let attempts = Shared(0)
-    let cluster = try await ActorHarness.start(1) { system in
+    try await withActors(1) { system in
       system.host(Visitor.self) { _, _ in
         attempts.change { $0 += 1 }
         throw NoDatabase()
       }
+    } test: { cluster, systems in
+      let visitor = try systems[0].actor(Visitor.self, "a")
+      let start = cluster.clock.now
+      var calls = 0
+      while calls < 1_000 || attempts.value < 2 {
+        let error = await #expect(throws: ActorCallError.self) { try await visitor.visit() }
+        #expect(error?.code == .cannotStart && error?.mayHaveRun == false)
+        #expect(error?.message.contains("NoDatabase") == true)
+        calls += 1
+        try await cluster.run(for: .milliseconds(1))
+      }
+      #expect(Double(attempts.value - 1) <= (cluster.clock.now - start) / .seconds(1))
     }
-    let visitor = try cluster.systems[0].actor(Visitor.self, "a")
-    let start = ContinuousClock.now
-    var calls = 0
-    while calls < 1_000 || attempts.value < 2 {
-      let error = await #expect(throws: ActorCallError.self) { try await visitor.visit() }
-      #expect(error?.code == .cannotStart && error?.mayHaveRun == false)
-      #expect(error?.message.contains("NoDatabase") == true)
-      calls += 1
-    }
-    #expect(Double(attempts.value - 1) <= (.now - start) / .seconds(1))
-    await cluster.shutdown()
   }
 
   /// Calls itself through another actor.
@@ -108,11 +111,13 @@ import Testing
 
   @Test("an actor can call itself through another one")
   func reentrance() async throws {
-    let cluster = try await ActorHarness.start(2) { $0.host(Caller.self) { _, actors in Caller(actorSystem: actors) } }
-    let keys = try (0..<2).map { try cluster.key(at: $0) }
-    #expect(try await cluster.systems[0].actor(Caller.self, keys[0]).call(keys[1], back: keys[0], times: 20) == 20)
-    #expect(try await cluster.systems[0].actor(Caller.self, keys[0]).call(keys[0], back: keys[0], times: 20) == 20)
-    await cluster.shutdown()
+    try await withActors(2) {
+      $0.host(Caller.self) { _, actors in Caller(actorSystem: actors) }
+    } test: { cluster, systems in
+      let keys = try (0..<2).map { try cluster.key(at: $0) }
+      #expect(try await systems[0].actor(Caller.self, keys[0]).call(keys[1], back: keys[0], times: 20) == 20)
+      #expect(try await systems[0].actor(Caller.self, keys[0]).call(keys[0], back: keys[0], times: 20) == 20)
+    }
   }
 
   /// Waits until its task is cancelled.
@@ -139,35 +144,35 @@ import Testing
   @Test("the caller's timeout ends its wait for a method that does not return, and cancels the method")
   func timeout() async throws {
     let (begun, ended) = (Shared(0), Shared(0))
-    let cluster = try await ActorHarness.start(2) { system in
+    try await withActors(2) { system in
       system.host(Sleeper.self) { _, actors in Sleeper(begun, ended, actorSystem: actors) }
-    }
-    for place in 0..<2 {
-      let sleeper = try cluster.systems[0].actor(Sleeper.self, try cluster.key(at: place))
-      let error = await #expect(throws: ActorCallError.self) {
-        try await cluster.systems[0].withCalls(timeout: .seconds(1)) { try await sleeper.sleep() }
+    } test: { cluster, systems in
+      for place in 0..<2 {
+        let sleeper = try systems[0].actor(Sleeper.self, try cluster.key(at: place))
+        let error = await #expect(throws: ActorCallError.self) {
+          try await systems[0].withCalls(timeout: .seconds(1)) { try await sleeper.sleep() }
+        }
+        #expect(error?.code == .timedOut && error?.mayHaveRun == true)
+        #expect(begun.value == place + 1)
+        try await cluster.wait { ended.value == place + 1 }
       }
-      #expect(error?.code == .timedOut && error?.mayHaveRun == true)
-      #expect(begun.value == place + 1)
-      #expect(await waits { ended.value == place + 1 })
     }
-    await cluster.shutdown()
   }
 
   @Test("with a quorum, a member that sees too few voters refuses calls at once, and none of them runs")
   func minority() async throws {
     let living = Shared(0)
-    let cluster = try await ActorHarness.start(3, quorum: .expectedSize(3)) { system in
+    try await withActors(3, quorum: .expectedSize(3)) { system in
       system.host(Visitor.self) { _, actors in Visitor(living, actorSystem: actors) }
+    } test: { cluster, systems in
+      let visitor = try systems[0].actor(Visitor.self, try cluster.key(at: 0))
+      #expect(try await visitor.visit() == 1)
+      for place in 1..<3 { await cluster.crash(place) }
+      try await cluster.wait { await refuses(visitor) }
+      let start = cluster.clock.now
+      for _ in 0..<10 { #expect(await refuses(visitor)) }
+      #expect(cluster.clock.now - start < .milliseconds(1))
     }
-    let visitor = try cluster.systems[0].actor(Visitor.self, try cluster.key(at: 0))
-    #expect(try await visitor.visit() == 1)
-    for place in 1..<3 { await cluster.nodes[place].shutdown() }
-    #expect(await waits { await refuses(visitor) })
-    let start = ContinuousClock.now
-    for _ in 0..<10 { #expect(await refuses(visitor)) }
-    #expect(.now - start < .seconds(1))
-    await cluster.shutdown()
   }
 
   private func refuses(_ visitor: Visitor) async -> Bool {

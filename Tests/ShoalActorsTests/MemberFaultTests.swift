@@ -1,66 +1,64 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// What callers get when an actor's state is outdated, and when its member sees too few voters or leaves.
 @Suite(.timeLimit(.minutes(5))) struct MemberFaultTests {
   distributed actor Clerk {
     typealias ActorSystem = MeshActorSystem
-    private let isWorking: Shared<Bool>
+    private let end: Shared<CheckedContinuation<Void, Never>?>
 
-    init(_ isWorking: Shared<Bool>, actorSystem: MeshActorSystem) {
+    init(_ end: Shared<CheckedContinuation<Void, Never>?>, actorSystem: MeshActorSystem) {
       self.actorSystem = actorSystem
-      self.isWorking = isWorking
+      self.end = end
     }
 
     distributed func greet() -> String { "Hello" }
 
-    /// Ignores that its caller and its member want to stop.
+    /// Works until `end` is resumed, and ignores that its caller and its member want to stop.
     distributed func work() async {
-      isWorking.change { $0 = true }
-      _ = await waits { !isWorking.value }
-    }
-  }
-
-  private func start(_ isWorking: Shared<Bool> = Shared(false), quorum: Quorum = .none) async throws -> ActorHarness {
-    try await ActorHarness.start(3, quorum: quorum) { system in
-      system.host(Clerk.self) { _, actors in Clerk(isWorking, actorSystem: actors) }
+      await withCheckedContinuation { continuation in end.change { $0 = continuation } }
     }
   }
 
   @Test("with a quorum, a client gets no answer from an actor whose member sees too few voters")
   func client() async throws {
-    let cluster = try await start(quorum: .expectedSize(3))
-    let client = try await MeshClient.connect(to: [cluster.nodes[0].endpoint.description], key: cluster.key)
-    let actors = MeshActorSystem(client)
-    let clerk = try actors.actor(Clerk.self, try cluster.key(at: 0))
-    #expect(try await clerk.greet() == "Hello")
-    for place in 1..<3 { await cluster.nodes[place].shutdown() }
-    #expect(
-      await waits {
+    try await withActors(3, quorum: .expectedSize(3)) {
+      $0.host(Clerk.self) { _, actors in Clerk(Shared(nil), actorSystem: actors) }
+    } test: { cluster, _ in
+      let client = try await cluster.connectClient()
+      let home = try #require(cluster.members.firstIndex { $0.id == client.home?.id })
+      let actors = MeshActorSystem(client)
+      let clerk = try actors.actor(Clerk.self, try cluster.key(at: home))
+      #expect(try await clerk.greet() == "Hello")
+      for place in 0..<3 where place != home { await cluster.crash(place) }
+      try await cluster.wait {
         do {
           _ = try await actors.withCalls(timeout: .milliseconds(200)) { try await clerk.greet() }
           return false
         } catch { return (error as? ActorCallError)?.code == .unavailable }
-      })
-    await client.close()
-    await cluster.shutdown()
+      }
+    }
   }
 
   @Test("a member that leaves waits for a call that does not end no longer than it is told to")
   func leaving() async throws {
-    let isWorking = Shared(false)
-    let cluster = try await start(isWorking)
-    let clerk = try cluster.systems[0].actor(Clerk.self, try cluster.key(at: 1))
-    let work = Task { try await clerk.work() }
-    #expect(await waits { isWorking.value })
-    let start = ContinuousClock.now
-    await cluster.nodes[1].leave(timeout: .milliseconds(500))
-    #expect(.now - start < .seconds(5))
-    let error = await #expect(throws: ActorCallError.self) { try await work.value }
-    #expect(error?.mayHaveRun == true)
-    isWorking.change { $0 = false }
-    await cluster.shutdown()
+    let end = Shared<CheckedContinuation<Void, Never>?>(nil)
+    try await withActors(3) {
+      $0.host(Clerk.self) { _, actors in Clerk(end, actorSystem: actors) }
+    } test: { cluster, systems in
+      let clerk = try systems[0].actor(Clerk.self, try cluster.key(at: 1))
+      let work = cluster.task(on: 0) { _ in try await clerk.work() }
+      try await cluster.wait { end.value != nil }
+      let start = cluster.clock.now
+      await cluster.leave(1, timeout: .milliseconds(500))
+      // The goodbye comes after the timeout, and takes about 600 ms.
+      #expect(cluster.clock.now - start < .milliseconds(1_200))
+      let error = await #expect(throws: ActorCallError.self) { try await work.value }
+      #expect(error?.mayHaveRun == true)
+      end.value?.resume()
+    }
   }
 
   distributed actor Account {
@@ -73,19 +71,19 @@ import Testing
 
   @Test("a method that confirms its state first does not answer with an outdated one")
   func confirmation() async throws {
-    let cluster = try await ActorHarness.start(2) { system in
+    try await withActors(2) { system in
       system.host(Account.self) { _, actors in Account(actorSystem: actors) }
+    } test: { cluster, systems in
+      for place in 0..<2 {
+        let key = try cluster.key(at: place)
+        let account = try systems[0].actor(Account.self, key)
+        #expect(try await account.known == 0)
+        // Another instance of the actor would change the entry in this way.
+        try await cluster[0].store("MemberFaultTests.Account.balance", of: Int.self).set(key, 41)
+        #expect(try await account.known == 0)
+        #expect(try await account.confirmed() == 41)
+        #expect(try await account.known == 41)
+      }
     }
-    for place in 0..<2 {
-      let key = try cluster.key(at: place)
-      let account = try cluster.systems[0].actor(Account.self, key)
-      #expect(try await account.known == 0)
-      // Another instance of the actor would change the entry in this way.
-      try await cluster.nodes[0].store("MemberFaultTests.Account.balance", of: Int.self).set(key, 41)
-      #expect(try await account.known == 0)
-      #expect(try await account.confirmed() == 41)
-      #expect(try await account.known == 41)
-    }
-    await cluster.shutdown()
   }
 }

@@ -1,5 +1,6 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// Values that outlive their actors.
@@ -37,87 +38,85 @@ import Testing
     distributed var texts: [String] { notes.value }
   }
 
-  private func start(_ count: Int, idleTime: Duration = .seconds(60)) async throws -> ActorHarness {
-    try await ActorHarness.start(count, idleTime: idleTime) { system in
-      system.host(Counter.self) { _, actors in Counter(actorSystem: actors) }
-    }
+  private static func host(_ system: MeshActorSystem) {
+    system.host(Counter.self) { _, actors in Counter(actorSystem: actors) }
   }
 
   private static let store = "PersistedTests.Counter.count"
 
   @Test("a value is there again after its actor was idle, and after its member has died or left")
   func survival() async throws {
-    let cluster = try await start(3, idleTime: .milliseconds(50))
-    let keys = try (0..<3).map { try cluster.key(at: $0) }
-    let counters = try keys.map { try cluster.systems[0].actor(Counter.self, $0) }
-    for counter in counters { #expect(try await counter.add(2) == 2) }
-    await cluster.nodes[2].leave()
-    for counter in counters { #expect(try await counter.add(2) == 4) }
-    let last = try #require(keys.first { cluster.nodes[1].placement.isOwner(of: $0) })
-    await cluster.nodes[1].shutdown()
-    // The first attempt may have reached the dead member, so that only a call that may run twice is sure to get through.
-    let value = try await cluster.systems[0].withCalls(mayRunTwice: true) {
-      try await cluster.systems[0].actor(Counter.self, last).value
+    try await withActors(3, idleTime: .milliseconds(50), host: Self.host) { cluster, systems in
+      let keys = try (0..<3).map { try cluster.key(at: $0) }
+      let counters = try keys.map { try systems[0].actor(Counter.self, $0) }
+      for counter in counters { #expect(try await counter.add(2) == 2) }
+      await cluster.leave(2)
+      for counter in counters { #expect(try await counter.add(2) == 4) }
+      let last = try #require(keys.first { cluster[1].placement.isOwner(of: $0) })
+      await cluster.crash(1)
+      // The first attempt may have reached the dead member, so that only a call that may run twice is sure to get through.
+      let value = try await systems[0].withCalls(mayRunTwice: true) {
+        try await systems[0].actor(Counter.self, last).value
+      }
+      #expect(value == 4)
+      for counter in counters { #expect(try await counter.add(2) == 6) }
     }
-    #expect(value == 4)
-    for counter in counters { #expect(try await counter.add(2) == 6) }
-    await cluster.shutdown()
   }
 
   @Test("an outdated instance changes nothing: its call is made again by a new one")
   func outdated() async throws {
-    let cluster = try await start(2)
-    for place in 0..<2 {
-      let key = try cluster.key(at: place)
-      let counter = try cluster.systems[0].actor(Counter.self, key)
-      #expect(try await counter.add(1) == 1)
-      try await cluster.nodes[0].store(Self.store, of: Int.self).set(key, 41)
-      #expect(try await counter.value == 1)
-      #expect(try await counter.add(1) == 42)
-      #expect(try await cluster.nodes[1].store(Self.store, of: Int.self).get(key)?.value == 42)
+    try await withActors(2, host: Self.host) { cluster, systems in
+      for place in 0..<2 {
+        let key = try cluster.key(at: place)
+        let counter = try systems[0].actor(Counter.self, key)
+        #expect(try await counter.add(1) == 1)
+        try await cluster[0].store(Self.store, of: Int.self).set(key, 41)
+        #expect(try await counter.value == 1)
+        #expect(try await counter.add(1) == 42)
+        #expect(try await cluster[1].store(Self.store, of: Int.self).get(key)?.value == 42)
+      }
     }
-    await cluster.shutdown()
   }
 
   @Test("an instance that has started cannot be overtaken by an update of an earlier one")
   func fence() async throws {
-    let cluster = try await start(2)
-    let counts = cluster.nodes[0].store(Self.store, of: Int.self)
-    let version = try await counts.set("a", 1)
-    let counter = try cluster.systems[0].actor(Counter.self, "a")
-    #expect(try await counter.value == 1)
-    // An earlier instance bases its update on the value that it has loaded.
-    let error = await #expect(throws: StoreError.self) { try await counts.set("a", 2, if: .hasVersion(version)) }
-    #expect(error?.code == .conditionFailed)
-    // The same holds for an actor that has kept nothing yet.
-    #expect(try await cluster.systems[0].actor(Counter.self, "b").value == 0)
-    await #expect(throws: StoreError.self) { try await counts.set("b", 1, if: .isAbsent) }
-    await cluster.shutdown()
+    try await withActors(2, host: Self.host) { cluster, systems in
+      let counts = cluster[0].store(Self.store, of: Int.self)
+      let version = try await counts.set("a", 1)
+      let counter = try systems[0].actor(Counter.self, "a")
+      #expect(try await counter.value == 1)
+      // An earlier instance bases its update on the value that it has loaded.
+      let error = await #expect(throws: StoreError.self) { try await counts.set("a", 2, if: .hasVersion(version)) }
+      #expect(error?.code == .conditionFailed)
+      // The same holds for an actor that has kept nothing yet.
+      #expect(try await systems[0].actor(Counter.self, "b").value == 0)
+      await #expect(throws: StoreError.self) { try await counts.set("b", 1, if: .isAbsent) }
+    }
   }
 
   @Test("a call that has changed something before it meets a newer value is not made again, and says so")
   func halfDone() async throws {
     let members = Shared<[Mesh]>([])
-    let cluster = try await ActorHarness.start(2) { system in
+    try await withActors(2) { system in
       system.host(Counter.self) { key, actors in
         Counter({ try await members.value[0].store(Self.store, of: Int.self).set(key, 41) }, actorSystem: actors)
       }
+    } test: { cluster, systems in
+      members.change { $0 = cluster.members }
+      for place in 0..<2 {
+        let counter = try systems[0].actor(Counter.self, try cluster.key(at: place))
+        let error = await #expect(throws: ActorCallError.self) { try await counter.note("a") }
+        #expect(error?.code == .failed && error?.mayHaveRun == true)
+        #expect(try await counter.texts == ["a"])
+        #expect(try await counter.value == 41)
+      }
     }
-    members.change { $0 = cluster.nodes }
-    for place in 0..<2 {
-      let counter = try cluster.systems[0].actor(Counter.self, try cluster.key(at: place))
-      let error = await #expect(throws: ActorCallError.self) { try await counter.note("a") }
-      #expect(error?.code == .failed && error?.mayHaveRun == true)
-      #expect(try await counter.texts == ["a"])
-      #expect(try await counter.value == 41)
-    }
-    await cluster.shutdown()
   }
 
   @Test("updates that run at the same time all count, and one that throws changes nothing")
   func concurrency() async throws {
-    let cluster = try await start(2)
-    let counter = try cluster.systems[0].actor(Counter.self, try cluster.key(at: 1))
+    let cluster = try await ActorHarness.start(2, host: Self.host)
+    let counter = try cluster.systems[0].actor(Counter.self, try cluster.nodes[1].ownKey())
     try await withThrowingTaskGroup(of: Void.self) { group in
       for number in 0..<200 {
         group.addTask {
@@ -139,7 +138,7 @@ import Testing
 
   @Test("no acknowledged change is lost and none is made twice, while members leave and die")
   func counting() async throws {
-    var cluster = try await start(4)
+    var cluster = try await ActorHarness.start(4, host: Self.host)
     let isDone = Shared(false)
     let names = (0..<40).map { "counter-\($0)" }
     let calls = names.map { name in
@@ -155,7 +154,7 @@ import Testing
       }
     }
     await cluster.nodes[3].leave()
-    try await cluster.add { system in system.host(Counter.self) { _, actors in Counter(actorSystem: actors) } }
+    try await cluster.add(host: Self.host)
     #expect(await cluster.isWhole(with: 4))
     await cluster.nodes[2].shutdown()
     #expect(await cluster.isWhole(with: 3))

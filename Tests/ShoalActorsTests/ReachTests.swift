@@ -1,5 +1,6 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// Callers that are no members, callers without the actor's type, and tests without a network.
@@ -14,37 +15,40 @@ import Testing
     distributed func echo<Value: Codable & Sendable>(_ value: Value) -> Value { value }
   }
 
-  private func start(_ count: Int) async throws -> ActorHarness {
-    try await ActorHarness.start(count) { $0.host(Greeting.self) { _, actors in Greeting(actorSystem: actors) } }
+  private func run(_ count: Int, test: @escaping ActorTest) async throws {
+    try await withActors(
+      count, host: { $0.host(Greeting.self) { _, actors in Greeting(actorSystem: actors) } }, test: test)
   }
 
   @Test("a client calls actors without being a member, also after their member has left")
   func client() async throws {
-    let cluster = try await start(3)
-    let client = try await MeshClient.connect(to: cluster.nodes.map(\.endpoint.description), key: cluster.key)
-    let actors = MeshActorSystem(client)
-    let keys = try (0..<3).map { try cluster.key(at: $0) }
-    for key in keys { #expect(try await actors.actor(Greeting.self, key).greet("Ann").contains("number 1")) }
-    await cluster.nodes[1].leave()
-    for key in keys { #expect(try await actors.actor(Greeting.self, key).greet("Ann").contains("number 2")) }
-    await client.close()
-    let error = await #expect(throws: ActorCallError.self) {
-      try await actors.withCalls(timeout: .milliseconds(50)) { try await actors.actor(Greeting.self, "a").greet("Ann") }
+    try await run(3) { cluster, systems in
+      let client = try await cluster.connectClient()
+      let actors = MeshActorSystem(client)
+      let keys = try (0..<3).map { try cluster.key(at: $0) }
+      for key in keys { #expect(try await actors.actor(Greeting.self, key).greet("Ann").contains("number 1")) }
+      await cluster.leave(1)
+      for key in keys { #expect(try await actors.actor(Greeting.self, key).greet("Ann").contains("number 2")) }
+      await client.close()
+      let error = await #expect(throws: ActorCallError.self) {
+        try await actors.withCalls(timeout: .milliseconds(50)) {
+          try await actors.actor(Greeting.self, "a").greet("Ann")
+        }
+      }
+      #expect(error?.mayHaveRun == false)
     }
-    #expect(error?.mayHaveRun == false)
-    await cluster.shutdown()
   }
 
   @Test("a caller needs only the protocol of an actor")
   func resolvable() async throws {
-    let cluster = try await start(2)
-    for place in 0..<2 {
-      let greeter: any Greeter = try cluster.systems[0].actor($Greeter.self, try cluster.key(at: place))
-      #expect(try await greeter.greet("Bob") == "Hello Bob, you are number 1.")
-      let error = await #expect(throws: ActorCallError.self) { try await greeter.echo(1) }
-      #expect(error?.code == .notCodable && error?.mayHaveRun == false)
+    try await run(2) { cluster, systems in
+      for place in 0..<2 {
+        let greeter: any Greeter = try systems[0].actor($Greeter.self, try cluster.key(at: place))
+        #expect(try await greeter.greet("Bob") == "Hello Bob, you are number 1.")
+        let error = await #expect(throws: ActorCallError.self) { try await greeter.echo(1) }
+        #expect(error?.code == .notCodable && error?.mayHaveRun == false)
+      }
     }
-    await cluster.shutdown()
   }
 
   @Test("a unit test needs no network: actors start, keep state and find each other")

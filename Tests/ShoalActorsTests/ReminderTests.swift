@@ -1,5 +1,6 @@
 import Shoal
 import ShoalActors
+import ShoalTesting
 import Testing
 
 /// Reminders that start actors again.
@@ -30,17 +31,18 @@ import Testing
   @Test("a reminder comes after its member has died, comes again after an error, and not when it was removed")
   func survival() async throws {
     let rings = Shared([String]())
-    let cluster = try await ActorHarness.start(3) { system in
+    try await withActors(3) { system in
       system.host(Alarm.self) { _, actors in Alarm(rings, actorSystem: actors) }
+    } test: { cluster, systems in
+      let (early, late) = (try cluster.key(at: 2), try cluster.key(at: 1))
+      try await systems[0].actor(Alarm.self, late).set(0.5)
+      try await systems[0].actor(Alarm.self, late).unset()
+      try await systems[0].actor(Alarm.self, early).set(0.5)
+      await cluster.crash(2)
+      try await cluster.wait { rings.value.count == 2 }
+      try await cluster.run(for: .seconds(10))
+      #expect(rings.value == [early, early])
     }
-    let (early, late) = (try cluster.key(at: 2), try cluster.key(at: 1))
-    try await cluster.systems[0].actor(Alarm.self, late).set(0.5)
-    try await cluster.systems[0].actor(Alarm.self, late).unset()
-    try await cluster.systems[0].actor(Alarm.self, early).set(0.5)
-    await cluster.nodes[2].shutdown()
-    #expect(await waits { rings.value.count == 2 })
-    #expect(rings.value == [early, early])
-    await cluster.shutdown()
   }
 
   @Test("a system without a network has reminders too")
