@@ -41,7 +41,7 @@ import Testing
     func draw(_ reasons: [StreamEnd]) -> StreamEnd { state.withLock { reasons[$0.random.below(reasons.count)] } }
 
     func open(_ context: TransportContext) async throws -> any TransportPort {
-      let sockets = try #require(try await SocketTransport().open(context) as? SocketPort)
+      let sockets = try #require(try await SocketTransport().open(context) as? Shoal.SocketPort)
       let port = FailingPort(sockets: sockets, faults: self, eventLoop: context.eventLoop)
       opened.withLock { $0.append(port) }
       return port
@@ -49,12 +49,12 @@ import Testing
   }
 
   private final class FailingPort: TransportPort, TransportReceiver, @unchecked Sendable {
-    let sockets: SocketPort
+    let sockets: Shoal.SocketPort
     let faults: DrawnFaults
     let eventLoop: any EventLoop
     private var receiver: (any TransportReceiver)?
 
-    init(sockets: SocketPort, faults: DrawnFaults, eventLoop: any EventLoop) {
+    init(sockets: Shoal.SocketPort, faults: DrawnFaults, eventLoop: any EventLoop) {
       (self.sockets, self.faults, self.eventLoop) = (sockets, faults, eventLoop)
     }
 
