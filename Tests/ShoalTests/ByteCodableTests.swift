@@ -1,5 +1,6 @@
 import Foundation
 import Shoal
+import ShoalTesting
 import Synchronization
 import Testing
 
@@ -110,8 +111,7 @@ struct ByteCodableTests {
   func messages() async throws {
     let seen = Mutex<[String: Int]>([:])
     @Sendable func note(_ event: String) { seen.withLock { $0[event, default: 0] += 1 } }
-    let key = try MeshHarness.key()
-    let nodes = try await MeshHarness.cluster(3, key: key) { configuration in
+    try await withCluster(3) { configuration in
       let name = configuration.name
       configuration.handlers.onMessage(Order.self) { order, _ in note("\(name) has \(order.articles)") }
       configuration.handlers.onTopic(Topic("orders"), of: Order.self) { order, _ in
@@ -119,60 +119,56 @@ struct ByteCodableTests {
       }
       configuration.handlers.onRequest(Order.self) { order, _ in order.articles.first.map { Order($0) } }
       configuration.handlers.onInlineRequest(Reading.self) { reading, _ in Order(reading.value) }
+    } test: { cluster in
+      // The third member knows the bytes, and not the type, as a program of another release or language does.
+      cluster[2].handlers.onMessage(named: "shop.Order") { message in note("bytes \(message.bytes)") }
+
+      try await cluster[0].send(Order(1, 2), to: cluster[1].id, options: .acknowledged)
+      #expect(try await cluster[0].broadcast(Order(3)).isComplete)
+      #expect(try await cluster[0].publish(Order(4), to: Topic("orders")).isComplete)
+      let expected = [
+        "node-1 has [1, 2]": 1, "node-1 has [3]": 1, "bytes [3]": 1, "node-1 reads [4]": 1, "node-2 reads [4]": 1,
+      ]
+      try await cluster.wait { seen.withLock { $0 == expected } }
+
+      let answer: Order? = try await cluster[0].request(Order(5, 6), to: cluster[1].id)
+      #expect(answer == Order(5))
+      let nothing: Order? = try await cluster[0].request(Order(), to: cluster[1].id)
+      #expect(nothing == nil)
+      let client = try await cluster.connectClient()
+      #expect(
+        try await client.request(Reading(sensor: 1, value: 7), to: cluster[1].id, expecting: Order.self) == Order(7))
     }
-    // The third member knows the bytes, and not the type, as a program of another release or language does.
-    nodes[2].handlers.onMessage(named: "shop.Order") { message in note("bytes \(message.bytes)") }
-    for node in nodes { #expect(await node.sees(3)) }
-
-    try await nodes[0].send(Order(1, 2), to: nodes[1].id, options: .acknowledged)
-    #expect(try await nodes[0].broadcast(Order(3)).isComplete)
-    #expect(try await nodes[0].publish(Order(4), to: Topic("orders")).isComplete)
-    let expected = [
-      "node-1 has [1, 2]": 1, "node-1 has [3]": 1, "bytes [3]": 1, "node-1 reads [4]": 1, "node-2 reads [4]": 1,
-    ]
-    #expect(await nodes[0].waitsFor { seen.withLock { $0 == expected } })
-
-    let answer: Order? = try await nodes[0].request(Order(5, 6), to: nodes[1].id)
-    #expect(answer == Order(5))
-    let nothing: Order? = try await nodes[0].request(Order(), to: nodes[1].id)
-    #expect(nothing == nil)
-    var configuration = MeshClientConfiguration(clusterID: "test")
-    configuration.logger = MeshHarness.configuration("client", key: key).logger
-    let client = try await MeshClient.connect(
-      to: ["\(nodes[0].endpoint)"], key: key, configuration: configuration)
-    #expect(try await client.request(Reading(sensor: 1, value: 7), to: nodes[1].id, expecting: Order.self) == Order(7))
-    await client.close()
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("what cannot be encoded is not sent, and bytes that are no value are refused")
   func malformed() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let mesh = nodes[0]
-    mesh.handlers.onRequest(Order.self) { order, _ in order }
-    mesh.handlers.onRequest(Reading.self) { _, _ in "no order" }
-    var incomplete = Order(1)
-    incomplete.isComplete = false
-    func code(_ value: some Encodable & Sendable, name: String? = nil) async -> MessageError.Code? {
-      var options = SendOptions()
-      options.name = name
-      do throws(MessageError) {
-        let _: Reading = try await mesh.request(value, to: mesh.id, options: options)
-        return nil
-      } catch { return error.code }
-    }
-    #expect(await code(incomplete) == .notEncodable)
-    #expect(await code(Reading(sensor: 1, value: 250), name: "shop.Order") == .notDecodable)
-    #expect(await code(Reading(sensor: 1, value: 2)) == .notDecodable)
-    #expect(await code(Order(1, 2)) == nil)
+    try await withStores(1) { cluster in
+      let mesh = cluster[0]
+      mesh.handlers.onRequest(Order.self) { order, _ in order }
+      mesh.handlers.onRequest(Reading.self) { _, _ in "no order" }
+      var incomplete = Order(1)
+      incomplete.isComplete = false
+      func code(_ value: some Encodable & Sendable, name: String? = nil) async -> MessageError.Code? {
+        var options = SendOptions()
+        options.name = name
+        do throws(MessageError) {
+          let _: Reading = try await mesh.request(value, to: mesh.id, options: options)
+          return nil
+        } catch { return error.code }
+      }
+      #expect(await code(incomplete) == .notEncodable)
+      #expect(await code(Reading(sensor: 1, value: 250), name: "shop.Order") == .notDecodable)
+      #expect(await code(Reading(sensor: 1, value: 2)) == .notDecodable)
+      #expect(await code(Order(1, 2)) == nil)
 
-    let orders = mesh.store("orders", of: Order.self)
-    let refused = await #expect(throws: StoreError.self) { try await orders.set("a", incomplete) }
-    #expect(refused?.code == .notCodable)
-    try await mesh.store("orders").set("a", [250])
-    let unreadable = await #expect(throws: StoreError.self) { try await orders.get("a") }
-    #expect(unreadable?.code == .notCodable)
-    await MeshHarness.shutdown(nodes)
+      let orders = mesh.store("orders", of: Order.self)
+      let refused = await #expect(throws: StoreError.self) { try await orders.set("a", incomplete) }
+      #expect(refused?.code == .notCodable)
+      try await mesh.store("orders").set("a", [250])
+      let unreadable = await #expect(throws: StoreError.self) { try await orders.get("a") }
+      #expect(unreadable?.code == .notCodable)
+    }
   }
 
   private struct Add: EntryUpdate {
@@ -187,22 +183,22 @@ struct ByteCodableTests {
 
   @Test("a store keeps values as their own bytes, and an update keeps what only another release knows")
   func stores() async throws {
-    let nodes = try await MeshHarness.storeCluster(2)
-    for node in nodes { node.handlers.onUpdate(Add.self) }
-    let orders = nodes[0].store("orders", of: Order.self)
-    try await orders.set("empty", Order())
-    #expect(try await nodes[1].store("orders", of: Order.self).get("empty")?.value == Order())
-    try await nodes[1].store("orders").set("a", [1, 150])
-    try await orders.update("a") { order in
-      var order = order
-      order?.articles.append(2)
-      return order
+    try await withStores(2) { cluster in
+      for node in cluster.members { node.handlers.onUpdate(Add.self) }
+      let orders = cluster[0].store("orders", of: Order.self)
+      try await orders.set("empty", Order())
+      #expect(try await cluster[1].store("orders", of: Order.self).get("empty")?.value == Order())
+      try await cluster[1].store("orders").set("a", [1, 150])
+      try await orders.update("a") { order in
+        var order = order
+        order?.articles.append(2)
+        return order
+      }
+      #expect(try await cluster[1].store("orders").get("a")?.value == [1, 2, 150])
+      #expect(try await orders.update("b", Add(order: Order(1))) == nil)
+      #expect(try await orders.update("b", Add(order: Order(2))) == Order(1))
+      #expect(try await orders.entries().mapValues(\.value.articles) == ["empty": [], "a": [1, 2], "b": [1, 2]])
     }
-    #expect(try await nodes[1].store("orders").get("a")?.value == [1, 2, 150])
-    #expect(try await orders.update("b", Add(order: Order(1))) == nil)
-    #expect(try await orders.update("b", Add(order: Order(2))) == Order(1))
-    #expect(try await orders.entries().mapValues(\.value.articles) == ["empty": [], "a": [1, 2], "b": [1, 2]])
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a value whose bytes look like JSON is stored as it is")
@@ -213,11 +209,11 @@ struct ByteCodableTests {
       init(encodedBytes bytes: [UInt8]) { text = String(decoding: bytes, as: UTF8.self) }
       func encodedBytes() -> [UInt8] { Array(text.utf8) }
     }
-    let nodes = try await MeshHarness.storeCluster(1)
-    let texts = nodes[0].store("texts", of: Text.self)
-    try await texts.set("a", Text(#"{"old": 1}"#))
-    try await texts.update("a") { _ in Text(#"{"new": 2}"#) }
-    #expect(try await texts.get("a")?.value == Text(#"{"new": 2}"#))
-    await MeshHarness.shutdown(nodes)
+    try await withStores(1) { cluster in
+      let texts = cluster[0].store("texts", of: Text.self)
+      try await texts.set("a", Text(#"{"old": 1}"#))
+      try await texts.update("a") { _ in Text(#"{"new": 2}"#) }
+      #expect(try await texts.get("a")?.value == Text(#"{"new": 2}"#))
+    }
   }
 }

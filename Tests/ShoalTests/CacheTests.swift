@@ -1,6 +1,6 @@
-import PlayedFaults
 import Shoal
 import ShoalRecipes
+import ShoalTesting
 import Synchronization
 import Testing
 
@@ -12,18 +12,18 @@ import Testing
 
   @Test("a value that was being made when it was removed is kept nowhere")
   func removed() async throws {
-    let nodes = try await MeshHarness.storeCluster(2)
-    let caches = nodes.map { cache(on: $0) }
-    for round in 0..<20 {
-      let key = "page-\(round)"
-      let old = try await caches[round % 2].value(for: key) {
-        try await caches[1].remove(key)
-        return 1
+    try await withStores(2) { cluster in
+      let caches = cluster.members.map { cache(on: $0) }
+      for round in 0..<20 {
+        let key = "page-\(round)"
+        let old = try await caches[round % 2].value(for: key) {
+          try await caches[1].remove(key)
+          return 1
+        }
+        #expect(old == 1)
+        for cache in caches { #expect(try await cache.value(for: key) { 2 } == 2) }
       }
-      #expect(old == 1)
-      for cache in caches { #expect(try await cache.value(for: key) { 2 } == 2) }
     }
-    await MeshHarness.shutdown(nodes)
   }
 
   private struct Text: ByteCodable, Sendable, Equatable {
@@ -76,36 +76,34 @@ import Testing
 
   @Test("many readers of one member make a missing value once, and when that fails the next one makes it")
   func readers() async throws {
-    let nodes = try await MeshHarness.storeCluster(2)
-    let cache = cache(on: nodes[0])
-    let maker = Maker()
-    let values = await withTaskGroup(of: Int?.self) { group in
-      for _ in 0..<100 { group.addTask { try? await cache.value(for: "a") { try await maker.make() } } }
-      maker.endFirst()
-      return await group.reduce(into: []) { $0.append($1) }
+    try await withStores(2) { cluster in
+      let cache = cache(on: cluster[0])
+      let maker = Maker()
+      let values = await withTaskGroup(of: Int?.self) { group in
+        for _ in 0..<100 { group.addTask { try? await cache.value(for: "a") { try await maker.make() } } }
+        try? await cluster.run(for: .milliseconds(100))
+        maker.endFirst()
+        return await group.reduce(into: []) { $0.append($1) }
+      }
+      #expect(maker.count == 2)
+      #expect(values.count { $0 == 2 } == 99)
     }
-    #expect(maker.count == 2)
-    #expect(values.count { $0 == 2 } == 99)
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a store that does not answer costs readers a moment, and then nothing for a while")
   func silentStore() async throws {
-    let gone = try await MeshHarness.storeCluster(1)
-    await MeshHarness.shutdown(gone)
-    var configuration = MeshHarness.configuration("a", key: try MeshHarness.key(), seeds: [gone[0].boundEndpoint])
-    configuration.placement = PlacementConfiguration()
-    configuration.placement?.storeMemoryLimit = 1 << 20
-    // The only seed has stopped. So this member is in no cluster, and keys have no owners.
-    let node = try await Mesh.start(configuration)
-    let cache = ClusterCache("pages", on: node, of: Int.self, timeToLive: .seconds(600))
-    let begun = ContinuousClock.now
-    for number in 0..<50 { #expect(try await cache.value(for: "\(number)") { number } == number) }
-    #expect(.now - begun < .seconds(2))
-    await node.shutdown()
+    try await withStores(1) { cluster in
+      await cluster.crash(0)
+      // The only seed has stopped. So this member is in no cluster, and keys have no owners.
+      let node = try await cluster.addMember()
+      let cache = ClusterCache("pages", on: node, of: Int.self, timeToLive: .seconds(600))
+      let begun = cluster.clock.now
+      for number in 0..<50 { #expect(try await cache.value(for: "\(number)") { number } == number) }
+      #expect(cluster.clock.now - begun < .seconds(2))
+    }
   }
 
-  /// A cluster whose first member owns all keys.
+  /// A cluster on sockets whose first member owns all keys.
   private func cluster() async throws -> [Mesh] {
     let nodes = try await MeshHarness.storeCluster(2) { $0.placement?.partitions = 1 }
     return nodes[0].placement.isOwner(of: "") ? nodes : nodes.reversed()
@@ -168,63 +166,68 @@ import Testing
 
   @Test("a removal leaves no entry, and reaches caches of version 0.2, which follow the typed changes of the store")
   func removedForEarlierRelease() async throws {
-    let nodes = try await cluster()
-    let cache = cache(on: nodes[0])
-    #expect(try await cache.value(for: "a") { 1 } == 1)
-    let store = nodes[1].store("cache.pages", of: Int.self)
-    var changes = store.changes().makeAsyncIterator()
-    while await changes.next() != .caughtUp {}
-    for key in ["never cached", "a"] { try await cache.remove(key) }
-    try #require(try await store.bytes.keys() == [])
-    #expect(await changes.next() == .removed("a"))
-    await MeshHarness.shutdown(nodes)
+    try await withStores(2) {
+      $0.placement?.partitions = 1
+    } test: { cluster in
+      let (owner, other) = cluster[0].placement.isOwner(of: "") ? (cluster[0], cluster[1]) : (cluster[1], cluster[0])
+      let cache = cache(on: owner)
+      #expect(try await cache.value(for: "a") { 1 } == 1)
+      let store = other.store("cache.pages", of: Int.self)
+      var changes = store.changes().makeAsyncIterator()
+      while await changes.next() != .caughtUp {}
+      for key in ["never cached", "a"] { try await cache.remove(key) }
+      try #require(try await store.bytes.keys() == [])
+      #expect(await changes.next() == .removed("a"))
+    }
   }
 
   @Test("after a removal, no reader gets a value that was begun before, also while the store is not asked")
   func removedInSilence() async throws {
-    let nodes = try await cluster()
-    let cache = ClusterCache("pages", on: nodes[1], of: Int.self, timeToLive: .seconds(600))
-    try await nodes[0].standStill(.process)
-    // Nobody answers, so the cache does not ask the owner again for five seconds.
-    #expect(try await cache.value(for: "b") { 0 } == 0)
-    try await nodes[0].goOn()
-    let (begun, begin) = AsyncStream.makeStream(of: Void.self)
-    let (work, worker) = AsyncStream.makeStream(of: Void.self)
-    async let old = cache.value(for: "a") {
-      begin.yield()
-      for await _ in work { break }
-      return 1
+    try await withStores(2) {
+      $0.placement?.partitions = 1
+    } test: { cluster in
+      let (owner, other) = cluster[0].placement.isOwner(of: "") ? (cluster[0], cluster[1]) : (cluster[1], cluster[0])
+      let cache = ClusterCache("pages", on: other, of: Int.self, timeToLive: .seconds(600))
+      cluster.pause(owner)
+      // Nobody answers, so the cache does not ask the owner again for five seconds.
+      #expect(try await cache.value(for: "b") { 0 } == 0)
+      cluster.resume(owner)
+      let (begun, begin) = AsyncStream.makeStream(of: Void.self)
+      let (work, worker) = AsyncStream.makeStream(of: Void.self)
+      async let old = cache.value(for: "a") {
+        begin.yield()
+        for await _ in work { break }
+        return 1
+      }
+      _ = await begun.first { true }
+      try await cache.remove("a")
+      // If the next reader waits for the old value, it gets that now.
+      let release = cluster.task(on: other) { mesh in
+        try await mesh.clock.sleep(for: .milliseconds(200))
+        worker.yield()
+      }
+      #expect(try await cache.value(for: "a") { 2 } == 2)
+      try await release.value
+      _ = try await old
     }
-    _ = await begun.first { true }
-    try await cache.remove("a")
-    // If the next reader waits for the old value, it gets that now.
-    let end = ContinuousClock.now + .milliseconds(200)
-    let release = Task {
-      _ = await nodes[1].waitsFor { .now >= end }
-      worker.yield()
-    }
-    #expect(try await cache.value(for: "a") { 2 } == 2)
-    await release.value
-    _ = try await old
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("names with slashes and keys of any length are cached, and none is taken for another")
   func names() async throws {
-    let nodes = try await MeshHarness.storeCluster(2)
-    let long = String(repeating: "x", count: 600)
-    for name in ["shop/pages", "shop", String(repeating: "n", count: 200)] {
-      let caches = nodes.map { cache(on: $0, named: name) }
-      let keys = ["", "a/b", "line\n", "é", "e\u{301}", long, long + "y", String(long.prefix(512))]
-      for (number, key) in keys.enumerated() {
-        for cache in caches { #expect(try await cache.value(for: key) { number } == number) }
+    try await withStores(2) { cluster in
+      let long = String(repeating: "x", count: 600)
+      for name in ["shop/pages", "shop", String(repeating: "n", count: 200)] {
+        let caches = cluster.members.map { cache(on: $0, named: name) }
+        let keys = ["", "a/b", "line\n", "é", "e\u{301}", long, long + "y", String(long.prefix(512))]
+        for (number, key) in keys.enumerated() {
+          for cache in caches { #expect(try await cache.value(for: key) { number } == number) }
+        }
+        for (number, key) in keys.enumerated() {
+          for cache in caches { #expect(try await cache.value(for: key) { -1 } == number) }
+        }
+        try await caches[0].remove(long)
+        #expect(try await caches[1].value(for: long) { 100 } == 100)
       }
-      for (number, key) in keys.enumerated() {
-        for cache in caches { #expect(try await cache.value(for: key) { -1 } == number) }
-      }
-      try await caches[0].remove(long)
-      #expect(try await caches[1].value(for: long) { 100 } == 100)
     }
-    await MeshHarness.shutdown(nodes)
   }
 }

@@ -1,5 +1,5 @@
-import Logging
 import Shoal
+import ShoalTesting
 import Testing
 
 /// Stores and placement for processes that are no members.
@@ -14,24 +14,16 @@ import Testing
     }
   }
 
-  /// Starts members that keep stores, and a client whose home is the first of them.
-  private func start(
-    _ count: Int, adjust: (inout MeshConfiguration) -> Void = { _ in }
-  ) async throws -> (nodes: [Mesh], client: MeshClient) {
-    var key: ClusterKey?
-    let nodes = try await MeshHarness.storeCluster(count) { configuration in
-      key = configuration.key
+  /// Runs a test with members that keep stores, and a client.
+  private func run(
+    _ count: Int, partitions: Int = 16, test: @escaping @Sendable (TestCluster, MeshClient) async throws -> Void
+  ) async throws {
+    try await withStores(count) { configuration in
+      configuration.placement?.partitions = partitions
       configuration.handlers.onUpdate(Add.self)
-      adjust(&configuration)
+    } test: { cluster in
+      try await test(cluster, cluster.connectClient { $0.client.refreshInterval = .milliseconds(50) })
     }
-    return (nodes, try await connect(to: nodes, key: key))
-  }
-
-  private func connect(to nodes: [Mesh], key: ClusterKey?, log: LogLines = LogLines()) async throws -> MeshClient {
-    var configuration = MeshClientConfiguration(clusterID: "test")
-    configuration.client.refreshInterval = .milliseconds(50)
-    configuration.logger = log.logger
-    return try await MeshClient.connect(to: [nodes[0].endpoint.description], key: key, configuration: configuration)
   }
 
   /// Code of a service that knows nothing but a store.
@@ -44,7 +36,7 @@ import Testing
     try await carts.update("ann") { cart in Cart(items: (cart?.items ?? []) + ["milk"]) }
     let cart = try await carts.get("ann")
     #expect(cart?.value == Cart(items: ["milk"]))
-    #expect((Duration.seconds(50)...Duration.seconds(60)).contains(cart?.timeLeft ?? .zero))
+    #expect((Duration.seconds(59)...Duration.seconds(60)).contains(cart?.timeLeft ?? .zero))
     #expect(try await carts.entries(under: "a").keys.sorted() == ["ann"])
     try await carts.remove("ann")
     #expect(try await carts.get("ann") == nil)
@@ -54,124 +46,125 @@ import Testing
 
   @Test("code that is written for a store works at a member and in a client, and both have the same entries")
   func sameCode() async throws {
-    let (nodes, client) = try await start(3)
-    try await shop(with: nodes[1].store("carts", of: Cart.self))
-    let carts = client.store("carts", of: Cart.self)
-    try await shop(with: carts)
-    for number in 0..<50 { try await carts.set("user:\(number)", Cart(items: ["\(number)"])) }
-    #expect(try await nodes[2].store("carts", of: Cart.self).get("user:7")?.value == Cart(items: ["7"]))
-    #expect(try await carts.entries().count == 50)
-    #expect(try await client.store("sums", of: Int.self).update("all", Add(number: 5)) == 5)
-    #expect(try await nodes[0].store("sums", of: Int.self).update("all", Add(number: 2)) == 7)
-    await client.close()
-    let closed = await #expect(throws: StoreError.self) { try await carts.set("ann", Cart()) }
-    #expect(closed?.code == .stopped && closed?.mayBeApplied == false)
-    await MeshHarness.shutdown(nodes)
+    try await run(3) { cluster, client in
+      try await shop(with: cluster[1].store("carts", of: Cart.self))
+      let carts = client.store("carts", of: Cart.self)
+      try await shop(with: carts)
+      for number in 0..<50 { try await carts.set("user:\(number)", Cart(items: ["\(number)"])) }
+      #expect(try await cluster[2].store("carts", of: Cart.self).get("user:7")?.value == Cart(items: ["7"]))
+      #expect(try await carts.entries().count == 50)
+      #expect(try await client.store("sums", of: Int.self).update("all", Add(number: 5)) == 5)
+      #expect(try await cluster[0].store("sums", of: Int.self).update("all", Add(number: 2)) == 7)
+      await client.close()
+      let closed = await #expect(throws: StoreError.self) { try await carts.set("ann", Cart()) }
+      #expect(closed?.code == .stopped && closed?.mayBeApplied == false)
+    }
   }
 
   @Test("a client's changes all succeed while its home leaves, and each is made once")
   func leavingHome() async throws {
-    let (nodes, client) = try await start(3)
-    let sums = client.store("sums", of: Int.self)
-    let home = try #require(nodes.first { $0.id == client.home?.id })
-    async let departure: Void = home.leave()
-    var count = 0
-    while home.phase != .stopped || count < 500 {
-      count += 1
-      #expect(try await sums.update("key-\(count % 8)", Add(number: 1)) == (count + 7) / 8)
+    try await run(3) { cluster, client in
+      let sums = client.store("sums", of: Int.self)
+      let home = try #require(cluster.members.first { $0.id == client.home?.id })
+      async let departure: Void = cluster.leave(home)
+      var count = 0
+      while home.phase != .stopped || count < 500 {
+        count += 1
+        #expect(try await sums.update("key-\(count % 8)", Add(number: 1)) == (count + 7) / 8)
+      }
+      await departure
+      #expect(client.home?.id != home.id)
     }
-    await departure
-    #expect(client.home?.id != home.id)
-    await client.close()
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("when its home dies, a client is told which changes may have been made, and all others are made once")
   func dyingHome() async throws {
-    let (nodes, client) = try await start(3)
-    let sums = client.store("sums", of: Int.self)
-    let home = try #require(nodes.first { $0.id == client.home?.id })
-    let (made, doubtful) = try await withThrowingTaskGroup(of: (made: Int, doubtful: Int).self) { group in
-      for _ in 0..<8 {
-        group.addTask {
-          var (made, doubtful) = (0, 0)
-          for _ in 0..<100 {
-            do throws(StoreError) {
-              _ = try await sums.update("all", Add(number: 1))
-              made += 1
-            } catch {
-              #expect(error.mayBeApplied)
-              doubtful += 1
+    try await run(3) { cluster, client in
+      let sums = client.store("sums", of: Int.self)
+      let home = try #require(cluster.members.first { $0.id == client.home?.id })
+      let (made, doubtful) = try await withThrowingTaskGroup(of: (made: Int, doubtful: Int).self) { group in
+        for _ in 0..<8 {
+          group.addTask {
+            var (made, doubtful) = (0, 0)
+            for _ in 0..<100 {
+              do throws(StoreError) {
+                _ = try await sums.update("all", Add(number: 1))
+                made += 1
+              } catch {
+                #expect(error.mayBeApplied)
+                doubtful += 1
+              }
+              if made == 30 { await cluster.crash(home) }
             }
-            if made == 30 { await home.shutdown() }
+            return (made, doubtful)
           }
-          return (made, doubtful)
         }
+        return try await group.reduce(into: (0, 0)) { $0 = ($0.0 + $1.made, $0.1 + $1.doubtful) }
       }
-      return try await group.reduce(into: (0, 0)) { $0 = ($0.0 + $1.made, $0.1 + $1.doubtful) }
+      #expect(made + doubtful == 800)
+      // Each task has at most one change under way when the home dies.
+      #expect(doubtful <= 8)
+      let sum = try await sums.get("all")?.value ?? 0
+      #expect((made...(made + doubtful)).contains(sum))
     }
-    #expect(made + doubtful == 800)
-    // Each task has at most one change under way when the home dies.
-    #expect(doubtful <= 8)
-    let sum = try await sums.get("all")?.value ?? 0
-    #expect((made...(made + doubtful)).contains(sum))
-    await client.close()
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a client gets the entries of a store, then each change, also after its home has died")
   func changes() async throws {
-    let (nodes, client) = try await start(3)
-    let things = client.store("things", of: Int.self)
-    for number in 0..<20 { try await nodes[1].store("things", of: Int.self).set("a/\(number)", number) }
-    try await things.set("b/1", 1)
-    var seen: [String: Int] = [:]
-    var changes = things.changes(under: "a/").makeAsyncIterator()
-    while let change = await changes.next(), change != .caughtUp {
-      if case .set(let key, let entry) = change { seen[key] = entry.value }
-    }
-    #expect(seen.count == 20)
-    let home = try #require(nodes.firstIndex { $0.id == client.home?.id })
-    await nodes[home].shutdown()
-    let other = nodes[(home + 1) % 3].store("things", of: Int.self)
-    try await other.set("a/7", 70)
-    try await other.remove("a/8")
-    while seen["a/7"] != 70 || seen["a/8"] != nil {
-      switch try #require(await changes.next()) {
-      case .set(let key, let entry): seen[key] = entry.value
-      case .removed(let key): seen[key] = nil
-      case .caughtUp: break
+    try await run(3) { cluster, client in
+      let things = client.store("things", of: Int.self)
+      for number in 0..<20 { try await cluster[1].store("things", of: Int.self).set("a/\(number)", number) }
+      try await things.set("b/1", 1)
+      var seen: [String: Int] = [:]
+      var changes = things.changes(under: "a/").makeAsyncIterator()
+      while let change = await changes.next(), change != .caughtUp {
+        if case .set(let key, let entry) = change { seen[key] = entry.value }
       }
+      #expect(seen.count == 20)
+      let home = try #require(cluster.members.firstIndex { $0.id == client.home?.id })
+      await cluster.crash(home)
+      let other = cluster[(home + 1) % 3].store("things", of: Int.self)
+      try await other.set("a/7", 70)
+      try await other.remove("a/8")
+      while seen["a/7"] != 70 || seen["a/8"] != nil {
+        switch try #require(await changes.next()) {
+        case .set(let key, let entry): seen[key] = entry.value
+        case .removed(let key): seen[key] = nil
+        case .caughtUp: break
+        }
+      }
+      await client.close()
+      #expect(await changes.next() == nil)
     }
-    await client.close()
-    #expect(await changes.next() == nil)
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a client that follows more than a member keeps for it still gets each change")
   func manyFollowers() async throws {
-    let (nodes, client) = try await start(1)
-    let things = client.store("things", of: Int.self)
-    // Each of them waits for changes in 256 partitions, and the member lets 1,024 calls wait.
-    var followers = (0..<5).map { _ in things.changes().makeAsyncIterator() }
-    for place in followers.indices { #expect(await followers[place].next() == .caughtUp) }
-    for number in 1...3 {
-      try await things.set("a", number)
-      for place in followers.indices {
-        guard case .set("a", let entry)? = await followers[place].next() else {
-          Issue.record("another change")
-          return
+    try await run(1, partitions: 256) { _, client in
+      let things = client.store("things", of: Int.self)
+      // Each of them waits for changes in 256 partitions, and the member lets 1,024 calls wait.
+      var followers = (0..<5).map { _ in things.changes().makeAsyncIterator() }
+      for place in followers.indices { #expect(await followers[place].next() == .caughtUp) }
+      for number in 1...3 {
+        try await things.set("a", number)
+        for place in followers.indices {
+          guard case .set("a", let entry)? = await followers[place].next() else {
+            Issue.record("another change")
+            return
+          }
+          #expect(entry.value == number)
         }
-        #expect(entry.value == number)
       }
     }
-    await client.close()
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a store that is far larger than a member's outbox reaches a client whole")
   func large() async throws {
-    let (nodes, client) = try await start(1) { $0.messaging.outboxLimit = 65_536 }
+    let nodes = try await MeshHarness.storeCluster(1) { $0.messaging.outboxLimit = 65_536 }
+    var configuration = MeshClientConfiguration(clusterID: "test")
+    configuration.logger = LogLines().logger
+    let client = try await MeshClient.connect(
+      to: [nodes[0].endpoint.description], key: nodes[0].configuration.key, configuration: configuration)
     let files = nodes[0].store("files", of: [UInt8].self)
     for number in 0..<200 { try await files.bytes.set("\(number)", [UInt8](repeating: 7, count: 20_000)) }
     #expect(try await client.store("files").entries().values.allSatisfy { $0.value.count == 20_000 })
@@ -187,26 +180,23 @@ import Testing
 
   @Test("where members have no stores, a client is told so by each call, and waits for no changes")
   func noStores() async throws {
-    let key = try MeshHarness.key()
-    let nodes = try await MeshHarness.cluster(1, key: key)
-    let log = LogLines()
-    let client = try await connect(to: nodes, key: key, log: log)
-    let things = client.store("things", of: Int.self)
-    let errors = [
-      await #expect(throws: StoreError.self) { try await things.get("a") },
-      await #expect(throws: StoreError.self) { try await things.set("a", 1) },
-      await #expect(throws: StoreError.self) { try await things.entries() },
-    ]
-    for error in errors {
-      #expect(error?.code == .noStores && error?.message.contains("storeMemoryLimit") == true)
+    try await withCluster(1) { cluster in
+      let client = try await cluster.connectClient()
+      let things = client.store("things", of: Int.self)
+      let errors = [
+        await #expect(throws: StoreError.self) { try await things.get("a") },
+        await #expect(throws: StoreError.self) { try await things.set("a", 1) },
+        await #expect(throws: StoreError.self) { try await things.entries() },
+      ]
+      for error in errors {
+        #expect(error?.code == .noStores && error?.message.contains("storeMemoryLimit") == true)
+      }
+      for await _ in things.changes() { Issue.record("a change of no store") }
+      try await cluster.wait { cluster.logCount(with: "cannot be followed", "storeMemoryLimit") == 1 }
+      #expect(try await client.placement.owner(of: "a") == nil)
+      await things.handleDue { _ in nil }
+      try await cluster.wait { cluster.logCount(with: "a client owns no keys") == 1 }
     }
-    for await _ in things.changes() { Issue.record("a change of no store") }
-    #expect(await nodes[0].waitsFor { log.count(with: "cannot be followed", "storeMemoryLimit") == 1 })
-    #expect(try await client.placement.owner(of: "a") == nil)
-    await things.handleDue { _ in nil }
-    #expect(await nodes[0].waitsFor { log.count(with: "a client owns no keys") == 1 })
-    await client.close()
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("members of the last release are not asked, and the error says what to do")
@@ -219,23 +209,23 @@ import Testing
 
   @Test("a client names the owners and holders of keys as members do, also after one of them has left")
   func placement() async throws {
-    let (nodes, client) = try await start(3)
-    let keys = (0..<50).map { "user:\($0)" }
-    @Sendable func agrees(with mesh: Mesh) async -> Bool {
-      for key in keys {
-        guard let owner = try? await client.placement.owner(of: key), owner == mesh.placement.owner(of: key),
-          let holders = try? await client.placement.holders(of: key), holders == mesh.placement.holders(of: key)
-        else { return false }
+    try await run(3) { cluster, client in
+      let keys = (0..<50).map { "user:\($0)" }
+      @Sendable func agrees(with mesh: Mesh) async -> Bool {
+        for key in keys {
+          guard let owner = try? await client.placement.owner(of: key), owner == mesh.placement.owner(of: key),
+            let holders = try? await client.placement.holders(of: key), holders == mesh.placement.holders(of: key)
+          else { return false }
+        }
+        return true
       }
-      return true
+      try await cluster.wait { await agrees(with: cluster[0]) }
+      await cluster.leave(2)
+      try await cluster.wait { cluster[0].placement.isComplete }
+      try await cluster.wait { await agrees(with: cluster[0]) }
+      await client.close()
+      let error = await #expect(throws: MeshError.self) { try await client.placement.owner(of: "a") }
+      #expect(error?.code == .stopped)
     }
-    #expect(await nodes[0].waitsFor { await agrees(with: nodes[0]) })
-    await nodes[2].leave()
-    #expect(await nodes[0].waits { $0.placement.isComplete })
-    #expect(await nodes[0].waitsFor { await agrees(with: nodes[0]) })
-    await client.close()
-    let error = await #expect(throws: MeshError.self) { try await client.placement.owner(of: "a") }
-    #expect(error?.code == .stopped)
-    await MeshHarness.shutdown(nodes)
   }
 }

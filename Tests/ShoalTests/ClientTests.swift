@@ -4,10 +4,11 @@ import PlayedFaults
 import Shoal
 import ShoalCore
 import ShoalSecurity
+import ShoalTesting
 import Synchronization
 import Testing
 
-@Suite("Clients on sockets", .timeLimit(.minutes(5)))
+@Suite("Clients", .timeLimit(.minutes(5)))
 struct ClientTests {
   private final class Record: Sendable {
     private let seen = Mutex<[[UInt8]]>([])
@@ -45,74 +46,71 @@ struct ClientTests {
 
   @Test("a client sees the members, asks one that it was not connected to, and is no member itself")
   func request() async throws {
-    let key = try MeshHarness.key()
-    let nodes = try await Self.cluster(3, key: key)
-    nodes[2].handlers.onRequest { $0.bytes + [9] }
-    let client = try await Self.connect(to: [nodes[0]], key: key)
-    #expect(try await client.members().map(\.name) == ["node-0", "node-1", "node-2"])
-    #expect(client.home?.id == nodes[0].myself.id)
-    #expect(try await client.request([1], to: nodes[2].myself.id) == [1, 9])
-    for node in nodes { #expect(node.members.count == 3) }
-    #expect(nodes[0].counter("clients") == 1)
-    #expect(nodes[1].counter("clients") == 0)
-    let stranger = await #expect(throws: MessageError.self) {
-      try await client.send([1], to: NodeID(high: 7, low: 7))
+    try await withCluster(3) { cluster in
+      let client = try await cluster.connectClient { $0.client = Self.configuration.client }
+      let nodes = try cluster.members(homeFirst: client)
+      nodes[2].handlers.onRequest { $0.bytes + [9] }
+      #expect(try await client.members().map(\.name) == ["node-0", "node-1", "node-2"])
+      #expect(try await client.request([1], to: nodes[2].myself.id) == [1, 9])
+      for node in cluster.members { #expect(node.members.count == 3) }
+      #expect(nodes[0].counter("clients") == 1)
+      #expect(nodes[1].counter("clients") == 0)
+      let stranger = await #expect(throws: MessageError.self) {
+        try await client.send([1], to: NodeID(high: 7, low: 7))
+      }
+      #expect(stranger?.code == .notMember)
+      await client.close()
+      // The client has said goodbye.
+      for node in cluster.members { try await cluster.wait { node.counter("clients") == 0 } }
+      let closed = await #expect(throws: MessageError.self) { try await client.send([1], to: nodes[0].myself.id) }
+      #expect(closed?.code == .stopped)
+      let late = await #expect(throws: MeshError.self) { _ = try await client.members() }
+      #expect(late?.code == .stopped)
     }
-    #expect(stranger?.code == .notMember)
-    await client.close()
-    // The client has said goodbye.
-    for node in nodes { #expect(await node.waitsFor { node.counter("clients") == 0 }) }
-    let closed = await #expect(throws: MessageError.self) { try await client.send([1], to: nodes[0].myself.id) }
-    #expect(closed?.code == .stopped)
-    let late = await #expect(throws: MeshError.self) { _ = try await client.members() }
-    #expect(late?.code == .stopped)
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a member sends to a client by the sender of what it got, asks it, and is told when it has gone")
   func unasked() async throws {
-    let key = try MeshHarness.key()
-    let nodes = try await Self.cluster(1, key: key)
-    let node = nodes[0]
-    let record = Record()
-    node.handlers.onMessage { message in
-      record.note(message.bytes)
-      try? await node.send([2], to: message.sender)
+    try await withCluster(1) { cluster in
+      let node = cluster[0]
+      let record = Record()
+      node.handlers.onMessage { message in
+        record.note(message.bytes)
+        try? await node.send([2], to: message.sender)
+      }
+      let client = try await cluster.connectClient { $0.client = Self.configuration.client }
+      client.handlers.onMessage { record.note($0.bytes) }
+      client.handlers.onRequest { $0.bytes + $0.bytes }
+      try await client.send([1], to: node.myself.id, options: .acknowledged)
+      try await cluster.wait { record.all == [[1], [2]] }
+      #expect(try await node.request([4], to: client.id) == [4, 4])
+      #expect(try await node.broadcast([5]).acknowledged.isEmpty)
+      await client.close()
+      try await cluster.wait { node.counter("clients") == 0 }
+      let gone = await #expect(throws: MessageError.self) { try await node.send([3], to: client.id) }
+      #expect(gone?.code == .notMember)
     }
-    let client = try await Self.connect(to: nodes, key: key)
-    client.handlers.onMessage { record.note($0.bytes) }
-    client.handlers.onRequest { $0.bytes + $0.bytes }
-    try await client.send([1], to: node.myself.id, options: .acknowledged)
-    #expect(await node.waitsFor { record.all == [[1], [2]] })
-    #expect(try await node.request([4], to: client.id) == [4, 4])
-    #expect(try await node.broadcast([5]).acknowledged.isEmpty)
-    await client.close()
-    #expect(await node.waitsFor { node.counter("clients") == 0 })
-    let gone = await #expect(throws: MessageError.self) { try await node.send([3], to: client.id) }
-    #expect(gone?.code == .notMember)
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a member that dies: what waits for it ends, and the client goes on with another home")
   func death() async throws {
-    let key = try MeshHarness.key()
-    let nodes = try await Self.cluster(3, key: key)
-    let client = try await Self.connect(to: [nodes[0]], key: key)
-    let victim = nodes[0].myself.id
-    try await client.send([1], to: victim, options: .acknowledged)
-    await nodes[0].shutdown()
-    let error = await #expect(throws: MessageError.self) {
-      try await client.send([2], to: victim, options: .acknowledged)
+    try await withCluster(3) { cluster in
+      let client = try await cluster.connectClient { $0.client = Self.configuration.client }
+      let nodes = try cluster.members(homeFirst: client)
+      let victim = nodes[0].myself.id
+      try await client.send([1], to: victim, options: .acknowledged)
+      await cluster.crash(nodes[0])
+      let error = await #expect(throws: MessageError.self) {
+        try await client.send([2], to: victim, options: .acknowledged)
+      }
+      let codes: [MessageError.Code] = [.notDelivered, .unknown, .notMember]
+      #expect(error.map { codes.contains($0.code) } == true)
+      try await cluster.wait { client.home != nil && client.home?.id != victim }
+      let record = Record()
+      nodes[2].handlers.onMessage { record.note($0.bytes) }
+      try await client.send([3], to: nodes[2].myself.id, options: .acknowledged)
+      try await cluster.wait { record.all == [[3]] }
     }
-    let codes: [MessageError.Code] = [.notDelivered, .unknown, .notMember]
-    #expect(error.map { codes.contains($0.code) } == true)
-    #expect(await nodes[1].waitsFor { client.home != nil && client.home?.id != victim })
-    let record = Record()
-    nodes[2].handlers.onMessage { record.note($0.bytes) }
-    try await client.send([3], to: nodes[2].myself.id, options: .acknowledged)
-    #expect(await nodes[2].waitsFor { record.all == [[3]] })
-    await client.close()
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("beyond the limit a client is told so when it connects, and when it sends; the next one finds room again")
@@ -206,18 +204,19 @@ struct ClientTests {
 
   @Test("an observer sends, is sent to, and gets broadcasts as any member does")
   func observer() async throws {
-    let key = try MeshHarness.key()
-    let nodes = try await Self.cluster(3, key: key) { if $0.name == "node-2" { $0.role = .observer } }
-    let observer = nodes[2]
-    #expect(nodes[0].member(observer.myself.id)?.role == .observer)
-    let record = Record()
-    observer.handlers.onMessage { record.note($0.bytes) }
-    nodes[0].handlers.onRequest { $0.bytes + [9] }
-    #expect(try await observer.request([1], to: nodes[0].myself.id) == [1, 9])
-    try await nodes[0].send([2], to: observer.myself.id, options: .acknowledged)
-    #expect(try await nodes[1].broadcast([3]).isComplete)
-    #expect(try await observer.broadcast([4]).acknowledged.count == 2)
-    #expect(await observer.waitsFor { Set(record.all) == [[2], [3]] })
-    await MeshHarness.shutdown(nodes)
+    try await withCluster(3) {
+      if $0.name == "node-2" { $0.role = .observer }
+    } test: { cluster in
+      let observer = cluster[2]
+      #expect(cluster[0].member(observer.myself.id)?.role == .observer)
+      let record = Record()
+      observer.handlers.onMessage { record.note($0.bytes) }
+      cluster[0].handlers.onRequest { $0.bytes + [9] }
+      #expect(try await observer.request([1], to: cluster[0].myself.id) == [1, 9])
+      try await cluster[0].send([2], to: observer.myself.id, options: .acknowledged)
+      #expect(try await cluster[1].broadcast([3]).isComplete)
+      #expect(try await observer.broadcast([4]).acknowledged.count == 2)
+      try await cluster.wait { Set(record.all) == [[2], [3]] }
+    }
   }
 }

@@ -1,8 +1,9 @@
 import Shoal
 import ShoalSecurity
+import ShoalTesting
 import Testing
 
-@Suite("Clusters on sockets", .timeLimit(.minutes(5)))
+@Suite("Clusters", .timeLimit(.minutes(5)))
 struct ClusterTests {
   @Test("one node alone founds its cluster and is its only member")
   func one() async throws {
@@ -78,36 +79,32 @@ struct ClusterTests {
 
   @Test("a component of the user's own talks to its like on other members")
   func component() async throws {
-    let key = try MeshHarness.key()
-    var configuration = MeshHarness.configuration("first", key: key)
-    configuration.components = [Greeter()]
-    let first = try await Mesh.start(configuration)
-    configuration = MeshHarness.configuration("second", key: key, seeds: [first.endpoint])
-    configuration.components = [Greeter()]
-    let second = try await Mesh.start(configuration)
-    for (node, other) in [(first, second), (second, first)] {
-      let id = other.myself.id
-      #expect(
-        await node.waitsFor {
+    try await withCluster(2) {
+      $0.components = [Greeter()]
+    } test: { cluster in
+      let (first, second) = (cluster[0], cluster[1])
+      for (node, other) in [(first, second), (second, first)] {
+        let id = other.myself.id
+        try await cluster.wait {
           await node.withComponent(Greeter.self) { greeter, _ in greeter.greetings == [id: 1] && greeter.delivered == 1
           } == true
-        })
+        }
+      }
     }
-    await MeshHarness.shutdown([second, first])
   }
 
   @Test("new tags come to the others; tags that no member would take are refused and change nothing")
   func tags() async throws {
-    let nodes = try await MeshHarness.cluster(2, key: try MeshHarness.key())
-    try await nodes[1].setTags(["zone": "b"])
-    #expect(await nodes[0].waits { $0.member(named: "node-1")?.tags == ["zone": "b"] })
-    let incarnation = nodes[1].myself.incarnation
-    try await nodes[1].setTags(["zone": "b"])
-    let error = await #expect(throws: MeshError.self) { try await nodes[1].setTags(["": "b"]) }
-    #expect(error?.code == .invalidConfiguration)
-    #expect(nodes[1].myself.incarnation == incarnation)
-    #expect(nodes[1].myself.tags == ["zone": "b"])
-    await MeshHarness.shutdown(nodes)
+    try await withCluster(2) { cluster in
+      try await cluster[1].setTags(["zone": "b"])
+      try await cluster.wait { cluster[0].member(named: "node-1")?.tags == ["zone": "b"] }
+      let incarnation = cluster[1].myself.incarnation
+      try await cluster[1].setTags(["zone": "b"])
+      let error = await #expect(throws: MeshError.self) { try await cluster[1].setTags(["": "b"]) }
+      #expect(error?.code == .invalidConfiguration)
+      #expect(cluster[1].myself.incarnation == incarnation)
+      #expect(cluster[1].myself.tags == ["zone": "b"])
+    }
   }
 
   @Test("a cluster forms on the loopback address of IPv6", .enabled(if: MeshHarness.hasIPv6))
@@ -159,43 +156,39 @@ struct ClusterTests {
 
   @Test("in three nodes a graceful leave is seen as left, and never as a failure")
   func leave() async throws {
-    let nodes = try await MeshHarness.cluster(3, key: try MeshHarness.key())
-    for node in nodes { #expect(await node.sees(3)) }
-    let leaver = nodes[2].myself.id
-    let (watching, begun) = AsyncStream<Void>.makeStream()
-    async let seen: [MeshEvent] = {
-      var seen: [MeshEvent] = []
-      for await event in nodes[0].events {
-        if case .snapshot = event { begun.finish() }
-        guard event.member?.id == leaver else { continue }
-        seen.append(event)
-        if case .left = event { break }
-      }
-      return seen
-    }()
-    // The snapshot that events begin with must still hold the leaver.
-    for await _ in watching {}
-    await nodes[2].leave()
-    #expect(await nodes[1].sees(leaver, as: .left))
-    let events = await seen
-    #expect(events.last?.member?.leaveReason == .left)
-    #expect(!events.contains { if case .died = $0 { true } else { false } })
-    await MeshHarness.shutdown(nodes)
+    try await withCluster(3) { cluster in
+      let leaver = cluster[2].myself.id
+      let (watching, begun) = AsyncStream<Void>.makeStream()
+      async let seen: [MeshEvent] = {
+        var seen: [MeshEvent] = []
+        for await event in cluster[0].events {
+          if case .snapshot = event { begun.finish() }
+          guard event.member?.id == leaver else { continue }
+          seen.append(event)
+          if case .left = event { break }
+        }
+        return seen
+      }()
+      // The snapshot that events begin with must still hold the leaver.
+      for await _ in watching {}
+      await cluster.leave(2)
+      try await cluster.wait { cluster[1].status(of: leaver) == .left }
+      let events = await seen
+      #expect(events.last?.member?.leaveReason == .left)
+      #expect(!events.contains { if case .died = $0 { true } else { false } })
+    }
   }
 
   @Test("a restart under the old name replaces the old process at once")
   func restart() async throws {
-    let key = try MeshHarness.key()
-    let nodes = try await MeshHarness.cluster(3, key: key)
-    for node in nodes { #expect(await node.sees(3)) }
-    let old = nodes[2].myself.id
-    await nodes[2].shutdown()
-    let again = try await Mesh.start(
-      MeshHarness.configuration("node-2", key: key, seeds: [nodes[0].endpoint]))
-    #expect(await nodes[1].sees(old, as: .left))
-    #expect(nodes[1].departed.first { $0.id == old }?.leaveReason == .superseded)
-    #expect(await nodes[1].waits { $0.member(named: "node-2")?.id == again.myself.id })
-    await MeshHarness.shutdown(nodes + [again])
+    try await withCluster(3) { cluster in
+      let old = cluster[2].myself.id
+      await cluster.crash(2)
+      let again = try await cluster.restart(2)
+      try await cluster.wait { cluster[1].status(of: old) == .left }
+      #expect(cluster[1].departed.first { $0.id == old }?.leaveReason == .superseded)
+      try await cluster.wait { cluster[1].member(named: "node-2")?.id == again.myself.id }
+    }
   }
 
   @Test("64 sealed nodes through one seed reach one fingerprint, and all see a killed node")
@@ -224,24 +217,22 @@ struct ClusterTests {
 
   @Test("a slow reader finds a snapshot first, and then the latest state of each member")
   func slowReader() async throws {
-    let key = try MeshHarness.key()
-    let nodes = try await MeshHarness.cluster(2, key: key)
-    #expect(await nodes[0].sees(2))
-    var reader = nodes[0].events.makeAsyncIterator()
-    let third = try await Mesh.start(MeshHarness.configuration("node-2", key: key, seeds: [nodes[0].endpoint]))
-    let id = third.myself.id
-    #expect(await nodes[0].sees(3))
-    await third.shutdown()
-    #expect(await nodes[0].sees(id, as: .dead))
-    guard case .snapshot(let members)? = await reader.next() else {
-      Issue.record("the first event is no snapshot")
-      return
+    try await withCluster(2) { cluster in
+      var reader = cluster[0].events.makeAsyncIterator()
+      let third = try await cluster.addMember()
+      let id = third.myself.id
+      try await cluster.wait { cluster[0].members.count == 3 }
+      await cluster.crash(third)
+      try await cluster.wait { cluster[0].status(of: id) == .dead }
+      guard case .snapshot(let members)? = await reader.next() else {
+        Issue.record("the first event is no snapshot")
+        return
+      }
+      #expect(members.count == 2)
+      // Joined, suspected and died have become one event: the last.
+      var last: MeshEvent?
+      while last?.member?.id != id { last = await reader.next() }
+      #expect(last?.member?.status == .dead)
     }
-    #expect(members.count == 2)
-    // Joined, suspected and died have become one event: the last.
-    var last: MeshEvent?
-    while last?.member?.id != id { last = await reader.next() }
-    #expect(last?.member?.status == .dead)
-    await MeshHarness.shutdown(nodes)
   }
 }

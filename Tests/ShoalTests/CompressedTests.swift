@@ -1,6 +1,7 @@
 import Shoal
 import ShoalCompression
 import ShoalCore
+import ShoalTesting
 import Testing
 
 /// Values that are sent and stored in compressed form.
@@ -59,17 +60,17 @@ struct CompressedTests {
   @Test("members send each other compressed values, and keep them in stores")
   func members() async throws {
     let page = Page(title: "Home", text: String(repeating: "Welcome. ", count: 1_000))
-    let nodes = try await MeshHarness.storeCluster(2) { configuration in
+    try await withStores(2) { configuration in
       configuration.handlers.onRequest(Compressed<Page>.self) { page, _ in page.value.title }
+    } test: { cluster in
+      let title: String = try await cluster[0].request(Compressed(page), to: cluster[1].id)
+      #expect(title == "Home")
+      let pages = cluster[0].store("pages", of: Compressed<Page>.self)
+      try await pages.set("home", Compressed(page))
+      let found = try await cluster[1].store("pages", of: Compressed<Page>.self).get("home")
+      #expect(found?.value.value == page)
+      let size = try await cluster[1].store("pages").get("home")?.value.count
+      #expect(try #require(size) < 1_000)
     }
-    let title: String = try await nodes[0].request(Compressed(page), to: nodes[1].id)
-    #expect(title == "Home")
-    let pages = nodes[0].store("pages", of: Compressed<Page>.self)
-    try await pages.set("home", Compressed(page))
-    let found = try await nodes[1].store("pages", of: Compressed<Page>.self).get("home")
-    #expect(found?.value.value == page)
-    let size = try await nodes[1].store("pages").get("home")?.value.count
-    #expect(try #require(size) < 1_000)
-    await MeshHarness.shutdown(nodes)
   }
 }

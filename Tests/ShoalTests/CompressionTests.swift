@@ -1,17 +1,21 @@
-import Logging
 import Shoal
 import ShoalCompression
 import ShoalCore
+import ShoalTesting
 import Testing
 
 /// Compression of what members and clients send each other.
 @Suite(.timeLimit(.minutes(5))) struct CompressionTests {
   private static let text = String(repeating: "All work and no play. ", count: 10_000)
 
-  private func cluster(compressing names: Set<String>, key: ClusterKey) async throws -> [Mesh] {
-    try await MeshHarness.cluster(2, key: key) { configuration in
+  private func run(compressing names: Set<String>, test: @escaping @Sendable (TestCluster) async throws -> Void)
+    async throws
+  {
+    try await withCluster(2) { configuration in
       if names.contains(configuration.name) { configuration.compression = .zlib }
       configuration.handlers.onRequest(String.self) { text, _ in text }
+    } test: {
+      try await test($0)
     }
   }
 
@@ -19,51 +23,50 @@ import Testing
     "a request and its answer are compressed if both members have the setting, and arrive whole in any case",
     arguments: [["node-0", "node-1"], ["node-0"], ["node-1"]] as [Set<String>])
   func members(compressing names: Set<String>) async throws {
-    let nodes = try await cluster(compressing: names, key: MeshHarness.key())
-    for text in ["first", Self.text] {
-      let answer: String = try await nodes[1].request(text, to: nodes[0].id)
-      #expect(answer == text)
-    }
-    for node in nodes {
-      if names.count == 2 {
-        #expect(await node.counts("stream_bytes_saved", atLeast: 200_000))
-        #expect(node.counter("stream_bytes_written") < 20_000)
-      } else {
-        #expect(await node.counts("stream_bytes_written", atLeast: 220_000))
-        #expect(node.counter("stream_bytes_saved") == 0)
+    try await run(compressing: names) { cluster in
+      for text in ["first", Self.text] {
+        let answer: String = try await cluster[1].request(text, to: cluster[0].id)
+        #expect(answer == text)
       }
-      for name in ["channel_fault_unknown_kind", "channel_fault_malformed"] {
-        #expect(node.counters.first { $0.name == name }?.value == 0, "\(name)")
+      for node in cluster.members {
+        if names.count == 2 {
+          try await cluster.wait { node.counter("stream_bytes_saved") >= 200_000 }
+          #expect(node.counter("stream_bytes_written") < 20_000)
+        } else {
+          try await cluster.wait { node.counter("stream_bytes_written") >= 220_000 }
+          #expect(node.counter("stream_bytes_saved") == 0)
+        }
+        for name in ["channel_fault_unknown_kind", "channel_fault_malformed"] {
+          #expect(node.counters.first { $0.name == name }?.value == 0, "\(name)")
+        }
       }
     }
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a member compresses its answers only for a client that has the setting", arguments: [true, false])
   func client(compresses: Bool) async throws {
-    let key = try MeshHarness.key()
-    let nodes = try await cluster(compressing: ["node-0"], key: key)
-    var configuration = MeshClientConfiguration(clusterID: "test")
-    configuration.logger.logLevel = .critical
-    if compresses { configuration.compression = .zlib }
-    let client = try await MeshClient.connect(to: ["\(nodes[0].endpoint)"], key: key, configuration: configuration)
-    let answer: String = try await client.request(Self.text, to: nodes[0].id)
-    #expect(answer == Self.text)
-    #expect(await nodes[0].counts(compresses ? "stream_bytes_saved" : "stream_bytes_written", atLeast: 200_000))
-    await client.close()
-    await MeshHarness.shutdown(nodes)
+    try await run(compressing: ["node-0"]) { cluster in
+      let client = try await cluster.connectClient { if compresses { $0.compression = .zlib } }
+      let answer: String = try await client.request(Self.text, to: cluster[0].id)
+      #expect(answer == Self.text)
+      try await cluster.wait {
+        cluster[0].counter(compresses ? "stream_bytes_saved" : "stream_bytes_written") >= 200_000
+      }
+    }
   }
 
   @Test("entries are compressed on their way to their copies")
   func entries() async throws {
-    let nodes = try await MeshHarness.storeCluster(2) { $0.compression = .zlib }
-    let owner = try #require(nodes.first { $0.placement.isOwner(of: "home") })
-    let other = try #require(nodes.first { $0.id != owner.id })
-    try await owner.store("pages", of: String.self).set("home", Self.text)
-    #expect(await owner.counts("stream_bytes_saved", atLeast: 200_000))
-    await owner.shutdown()
-    #expect(try await other.store("pages", of: String.self).get("home")?.value == Self.text)
-    await other.shutdown()
+    try await withStores(2) {
+      $0.compression = .zlib
+    } test: { cluster in
+      let owner = try #require(cluster.members.first { $0.placement.isOwner(of: "home") })
+      let other = try #require(cluster.members.first { $0.id != owner.id })
+      try await owner.store("pages", of: String.self).set("home", Self.text)
+      try await cluster.wait { owner.counter("stream_bytes_saved") >= 200_000 }
+      await cluster.crash(owner)
+      #expect(try await other.store("pages", of: String.self).get("home")?.value == Self.text)
+    }
   }
 
   @Test("frames above 1 KiB are compressed, unless that makes them no shorter")

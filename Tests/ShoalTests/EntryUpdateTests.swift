@@ -1,6 +1,5 @@
-import Logging
 import Shoal
-import Synchronization
+import ShoalTesting
 import Testing
 
 /// Updates whose owner cannot carry them out.
@@ -21,59 +20,38 @@ import Testing
     }
   }
 
-  /// Keeps the lines of a log, each with its level.
-  private struct Recorder: LogHandler {
-    let lines: @Sendable (String) -> Void
-    var metadata: Logger.Metadata = [:]
-    var logLevel = Logger.Level.info
-
-    subscript(metadataKey key: String) -> Logger.Metadata.Value? {
-      get { metadata[key] }
-      set { metadata[key] = newValue }
-    }
-
-    func log(event: LogEvent) { lines("\(event.level) \(event.message)") }
-  }
-
-  private final class Lines: Sendable {
-    let all = Mutex<[String]>([])
-    func append(_ line: String) { all.withLock { $0.append(line) } }
-    func count(of text: String) -> Int { all.withLock { $0.count { $0.contains(text) } } }
-  }
-
   @Test("updates are each counted once where no owner has a handler, and the log says so once")
   func withoutHandler() async throws {
-    let lines = Lines()
-    let nodes = try await MeshHarness.storeCluster(3, copies: 3) { configuration in
-      configuration.placement?.partitions = 1
-      configuration.logger = Logger(label: "test") { _ in Recorder(lines: lines.append) }
-    }
-    let answers = try await withThrowingTaskGroup(of: Int.self) { group in
-      for number in 0..<60 {
-        group.addTask {
-          try await nodes[number % 3].store("sums", of: Int.self).update("a", Add(number: 1))
+    try await withStores(3, copies: 3) {
+      $0.placement?.partitions = 1
+    } test: { cluster in
+      let answers = try await withThrowingTaskGroup(of: Int.self) { group in
+        for number in 0..<60 {
+          group.addTask {
+            try await cluster[number % 3].store("sums", of: Int.self).update("a", Add(number: 1))
+          }
         }
+        return try await group.reduce(into: []) { $0.append($1) }
       }
-      return try await group.reduce(into: []) { $0.append($1) }
+      #expect(answers.sorted() == Array(1...60))
+      try await cluster.wait {
+        cluster.logCount(with: "warning: an update of a store's entry is left to its caller") == 1
+      }
+      #expect(cluster.logCount(with: "error") == 0)
     }
-    #expect(answers.sorted() == Array(1...60))
-    #expect(
-      await nodes[0].waitsFor { lines.count(of: "warning an update of a store's entry is left to its caller") == 1 })
-    #expect(lines.count(of: "error") == 0)
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("an update by the caller leaves the entry its life")
   func life() async throws {
-    let nodes = try await MeshHarness.storeCluster(3, copies: 3)
-    let store = nodes[0].store("sums", of: Int.self)
-    for key in 0..<10 {
-      try await store.set("\(key)", 1, expiresAfter: .seconds(3_600))
-      #expect(try await store.update("\(key)", Add(number: 1)) == 2)
-      let rest = try #require(await store.get("\(key)")?.timeLeft)
-      #expect(rest > .seconds(3_000) && rest <= .seconds(3_600))
+    try await withStores(3, copies: 3) { cluster in
+      let store = cluster[0].store("sums", of: Int.self)
+      for key in 0..<10 {
+        try await store.set("\(key)", 1, expiresAfter: .seconds(3_600))
+        #expect(try await store.update("\(key)", Add(number: 1)) == 2)
+        let rest = try #require(await store.get("\(key)")?.timeLeft)
+        #expect(rest > .seconds(3_599) && rest <= .seconds(3_600))
+      }
     }
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("an update that is too long, or would make the value too long, says so at once", arguments: [false, true])

@@ -1,11 +1,11 @@
 import Foundation
-import PlayedFaults
 import Shoal
 import ShoalCore
+import ShoalTesting
 import Synchronization
 import Testing
 
-@Suite("Acting as coordinator, on sockets", .timeLimit(.minutes(5)))
+@Suite("Acting as coordinator", .timeLimit(.minutes(5)))
 struct FencingTests {
   private static func folder() throws -> String {
     let url = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-\(UUID().uuidString)")
@@ -13,109 +13,108 @@ struct FencingTests {
     return url.path
   }
 
-  /// - Parameter lease: short in tests that lose it. In other tests, longer than any machine stands still.
-  private static func voting(lease: Duration) -> (inout MeshConfiguration) -> Void {
-    { configuration in
-      configuration.coordination.quorum = .voters(["node-0", "node-1", "node-2"])
-      configuration.coordination.leaseTime = lease
-    }
+  private static func voting(_ configuration: inout MeshConfiguration) {
+    configuration.coordination.quorum = .voters(["node-0", "node-1", "node-2"])
+    configuration.coordination.leaseTime = .milliseconds(500)
   }
 
   @Test("with a quorum only the coordinator has tokens, and each is above the one before")
   func tokens() async throws {
-    let nodes = try await MeshHarness.cluster(3, key: try MeshHarness.key(), adjust: Self.voting(lease: .seconds(30)))
-    #expect(await nodes[0].waits { $0.isCoordinator })
-    let first = try nodes[0].fencingToken()
-    let second = try nodes[0].fencingToken()
-    #expect(first < second)
-    #expect(first.epoch == nodes[0].coordinator?.epoch)
-    #expect(await nodes[1].waits { $0.coordinator?.epoch == first.epoch })
-    let error = #expect(throws: MeshError.self) { try nodes[1].fencingToken() }
-    #expect(error?.code == .notCoordinating)
-    let lease = try #require(nodes[0].lease)
-    #expect(lease.seats == 3 && lease.granted >= 2)
-    await MeshHarness.shutdown(nodes)
-    #expect(throws: MeshError.self) { try nodes[0].fencingToken() }
+    try await withCluster(3, configure: Self.voting) { cluster in
+      try await cluster.wait { cluster[0].isCoordinator }
+      let first = try cluster[0].fencingToken()
+      let second = try cluster[0].fencingToken()
+      #expect(first < second)
+      #expect(first.epoch == cluster[0].coordinator?.epoch)
+      try await cluster.wait { cluster[1].coordinator?.epoch == first.epoch }
+      let error = #expect(throws: MeshError.self) { try cluster[1].fencingToken() }
+      #expect(error?.code == .notCoordinating)
+      let lease = try #require(cluster[0].lease)
+      #expect(lease.seats == 3 && lease.granted >= 2)
+      for node in cluster.members { await cluster.crash(node) }
+      #expect(throws: MeshError.self) { try cluster[0].fencingToken() }
+    }
   }
 
   @Test("a coordinator that loses the majority of the seats has no tokens, without being told")
   func minority() async throws {
-    let nodes = try await MeshHarness.cluster(
-      3, key: try MeshHarness.key(), adjust: Self.voting(lease: .milliseconds(500)))
-    #expect(await nodes[0].waits { $0.isCoordinator })
-    await nodes[1].shutdown()
-    await nodes[2].shutdown()
-    #expect(await nodes[0].waits { !$0.isCoordinator && $0.coordinator == nil })
-    #expect(
-      await nodes[0].waitsFor { nodes[0].coordinationState == .noQuorum || nodes[0].coordinationState == .confirming })
-    #expect(nodes[0].reignHistory.last?.end != nil)
-    await nodes[0].shutdown()
+    try await withCluster(3, configure: Self.voting) { cluster in
+      try await cluster.wait { cluster[0].isCoordinator }
+      await cluster.crash(1)
+      await cluster.crash(2)
+      try await cluster.wait { !cluster[0].isCoordinator && cluster[0].coordinator == nil }
+      try await cluster.wait {
+        cluster[0].coordinationState == .noQuorum || cluster[0].coordinationState == .confirming
+      }
+      #expect(cluster[0].reignHistory.last?.end != nil)
+    }
   }
 
   @Test("work runs while its node coordinates, and is cancelled when the reign ends")
   func work() async throws {
-    let nodes = try await MeshHarness.cluster(2, key: try MeshHarness.key())
-    let ran = Runs()
-    let tasks = nodes.map { node in
-      Task {
-        let name = node.myself.name
-        try await node.whileCoordinating { token in
-          #expect(token.counter >= 1)
-          ran.begin(name)
-          // Waits until the reign ends.
-          let (endless, _) = AsyncStream.makeStream(of: Never.self)
-          for await _ in endless {}
-          #expect(Task.isCancelled)
-          ran.end(name)
+    try await withCluster(2) { cluster in
+      let ran = Runs()
+      let tasks = cluster.members.map { node in
+        // Both tasks run on the survivor, because a crash would cancel the tasks of its member.
+        cluster.task(on: 1) { _ in
+          let name = node.myself.name
+          try await node.whileCoordinating { token in
+            #expect(token.counter >= 1)
+            ran.begin(name)
+            // Waits until the reign ends.
+            let (endless, _) = AsyncStream.makeStream(of: Never.self)
+            for await _ in endless {}
+            #expect(Task.isCancelled)
+            ran.end(name)
+          }
         }
       }
+      try await cluster.wait { ran.begun("node-0") == 1 }
+      #expect(ran.begun("node-1") == 0)
+      await cluster.crash(0)
+      try await cluster.wait { ran.begun("node-1") == 1 }
+      try await cluster.wait { ran.ended("node-0") == 1 }
+      // The task returns when its member has stopped.
+      try await tasks[0].value
+      tasks[1].cancel()
+      await #expect(throws: CancellationError.self) { try await tasks[1].value }
     }
-    #expect(await nodes[0].waitsFor { ran.begun("node-0") == 1 })
-    #expect(ran.begun("node-1") == 0)
-    await nodes[0].shutdown()
-    #expect(await nodes[1].waitsFor { ran.begun("node-1") == 1 })
-    #expect(await nodes[1].waitsFor { ran.ended("node-0") == 1 })
-    // The task returns when its member has stopped.
-    try await tasks[0].value
-    tasks[1].cancel()
-    await #expect(throws: CancellationError.self) { try await tasks[1].value }
-    await nodes[1].shutdown()
   }
 
   @Test("what a body throws is thrown while its reign lasts")
   func failure() async throws {
     struct Failure: Error {}
-    let nodes = try await MeshHarness.cluster(1, key: try MeshHarness.key())
-    await #expect(throws: Failure.self) { try await nodes[0].whileCoordinating { _ in throw Failure() } }
-    await MeshHarness.shutdown(nodes)
+    try await withCluster(1) { cluster in
+      await #expect(throws: Failure.self) { try await cluster[0].whileCoordinating { _ in throw Failure() } }
+    }
   }
 
   @Test("a body that ends since it has no tokens any more runs again in the next reign of its node")
   func outOfTokens() async throws {
-    let nodes = try await MeshHarness.cluster(
-      3, key: try MeshHarness.key(), adjust: Self.voting(lease: .milliseconds(500)))
-    let ran = Runs()
-    let (gate, opening) = AsyncStream.makeStream(of: Never.self)
-    let task = Task {
-      try await nodes[0].whileCoordinating { _ in
-        ran.begin("node-0")
-        defer { ran.end("node-0") }
-        for await _ in gate {}
-        _ = try nodes[0].fencingToken()
+    try await withCluster(3, configure: Self.voting) { cluster in
+      let ran = Runs()
+      let (gate, opening) = AsyncStream.makeStream(of: Never.self)
+      // The task runs on another member, so that it goes on during the pause.
+      let task = cluster.task(on: 1) { _ in
+        try await cluster[0].whileCoordinating { _ in
+          ran.begin("node-0")
+          defer { ran.end("node-0") }
+          for await _ in gate {}
+          _ = try cluster[0].fencingToken()
+        }
       }
+      try await cluster.wait { ran.begun("node-0") >= 1 }
+      cluster.pause(0)
+      let begun = ran.begun("node-0")
+      try await cluster.wait { cluster[1].isCoordinator }
+      // While the member stands still, the body is the first to notice that there are no tokens.
+      opening.finish()
+      try await cluster.wait { ran.ended("node-0") >= 1 }
+      cluster.resume(0)
+      try await cluster.wait { ran.begun("node-0") > begun }
+      task.cancel()
+      await #expect(throws: CancellationError.self) { try await task.value }
     }
-    #expect(await nodes[0].waitsFor { ran.begun("node-0") >= 1 })
-    try await nodes[0].standStill(.process)
-    let begun = ran.begun("node-0")
-    #expect(await nodes[1].waits { $0.isCoordinator })
-    // While the member stands still, the body is the first to notice that there are no tokens.
-    opening.finish()
-    #expect(await nodes[1].waitsFor { ran.ended("node-0") >= 1 })
-    try await nodes[0].goOn()
-    #expect(await nodes[0].waitsFor { ran.begun("node-0") > begun })
-    task.cancel()
-    await #expect(throws: CancellationError.self) { try await task.value }
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("epochs and history survive a restart in the state file, which one process has at a time")

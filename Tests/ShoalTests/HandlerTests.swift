@@ -1,5 +1,6 @@
 import Logging
 import Shoal
+import ShoalTesting
 import Synchronization
 import Testing
 
@@ -35,20 +36,21 @@ struct HandlerTests {
   @Test(
     "messages under a type's full name, as members of Shoal 0.1 send them, reach its handler, and similar names do not")
   func fullNames() async throws {
-    var configuration = MeshHarness.configuration("a", key: try MeshHarness.key())
-    configuration.handlers.onRequest(Secret.self) { secret, _ in secret.id + 1 }
-    let mesh = try await Mesh.start(configuration)
-    var options = SendOptions()
-    options.name = String(reflecting: Secret.self)
-    let answer = try await mesh.request(Secret(id: 7), to: mesh.id, expecting: Int.self, options: options)
-    #expect(answer == 8)
-    options.name = "vault.Secret"
-    var code: MessageError.Code?
-    do throws(MessageError) {
-      let _: Int = try await mesh.request(Secret(id: 7), to: mesh.id, options: options)
-    } catch { code = error.code }
-    #expect(code == .noHandler)
-    await mesh.shutdown()
+    try await withCluster(1) {
+      $0.handlers.onRequest(Secret.self) { secret, _ in secret.id + 1 }
+    } test: { cluster in
+      let mesh = cluster[0]
+      var options = SendOptions()
+      options.name = String(reflecting: Secret.self)
+      let answer = try await mesh.request(Secret(id: 7), to: mesh.id, expecting: Int.self, options: options)
+      #expect(answer == 8)
+      options.name = "vault.Secret"
+      var code: MessageError.Code?
+      do throws(MessageError) {
+        let _: Int = try await mesh.request(Secret(id: 7), to: mesh.id, options: options)
+      } catch { code = error.code }
+      #expect(code == .noHandler)
+    }
   }
 
   @Test("two types of one name are refused before the node starts, and by a running one in its log")
@@ -115,26 +117,25 @@ struct HandlerTests {
 
   @Test("a node answers itself, and a handler can ask others and publish")
   func oneself() async throws {
-    let nodes = try await MeshHarness.cluster(2, key: try MeshHarness.key())
-    #expect(await nodes[0].sees(2))
-    #expect(await nodes[1].sees(2))
-    nodes[1].handlers.onRequest(Secret.self) { secret, _ in secret.id * 2 }
-    let other = nodes[1].id
-    nodes[0].handlers.onRequest(named: "ask") { message in
-      let answer: Int = try await #require(message.mesh).request(Secret(id: 21), to: other, timeout: .seconds(60))
-      return Array("\(answer)".utf8)
+    try await withCluster(2) { cluster in
+      cluster[1].handlers.onRequest(Secret.self) { secret, _ in secret.id * 2 }
+      let other = cluster[1].id
+      cluster[0].handlers.onRequest(named: "ask") { message in
+        let answer: Int = try await #require(message.mesh).request(Secret(id: 21), to: other, timeout: .seconds(60))
+        return Array("\(answer)".utf8)
+      }
+      var options = SendOptions()
+      options.name = "ask"
+      #expect(
+        try await cluster[0].request([], to: cluster[0].id, timeout: .seconds(60), options: options) == Array("42".utf8)
+      )
+      let count = Mutex(0)
+      cluster[0].handlers.onMessage { message in count.withLock { $0 += message.bytes.count } }
+      for _ in 0..<100 { try await cluster[0].send([1, 2], to: cluster[0].id, options: .acknowledged) }
+      try await cluster.wait { count.withLock { $0 } == 200 }
+      // Messages that wait for a handler count against the sender's room, as between two members.
+      await cluster.leave(0)
     }
-    var options = SendOptions()
-    options.name = "ask"
-    #expect(
-      try await nodes[0].request([], to: nodes[0].id, timeout: .seconds(60), options: options) == Array("42".utf8))
-    let count = Mutex(0)
-    nodes[0].handlers.onMessage { message in count.withLock { $0 += message.bytes.count } }
-    for _ in 0..<100 { try await nodes[0].send([1, 2], to: nodes[0].id, options: .acknowledged) }
-    #expect(await nodes[0].waitsFor { count.withLock { $0 } == 200 })
-    // Messages that wait for a handler count against the sender's room, as between two members.
-    await nodes[0].leave()
-    await nodes[1].shutdown()
   }
 
   private struct OutOfStock: Error, Codable, Equatable { var left: Int }
@@ -142,22 +143,21 @@ struct HandlerTests {
 
   @Test("an error that a handler throws arrives as what it was, where it can be encoded")
   func remoteErrors() async throws {
-    let nodes = try await MeshHarness.cluster(2, key: try MeshHarness.key())
-    #expect(await nodes[0].sees(2))
-    nodes[1].handlers.onRequest { message -> [UInt8] in
-      if message.bytes.isEmpty { throw Opaque() }
-      throw OutOfStock(left: Int(message.bytes[0]))
+    try await withCluster(2) { cluster in
+      cluster[1].handlers.onRequest { message -> [UInt8] in
+        if message.bytes.isEmpty { throw Opaque() }
+        throw OutOfStock(left: Int(message.bytes[0]))
+      }
+      let typed = await #expect(throws: MessageError.self) { try await cluster[0].request([3], to: cluster[1].id) }
+      #expect(typed?.code == .remoteFailure)
+      #expect(typed?.mayHaveArrived == true)
+      #expect(typed?.remoteError(as: OutOfStock.self) == OutOfStock(left: 3))
+      #expect(typed?.remoteError(as: MemberFailure.self) == nil)
+      let opaque = await #expect(throws: MessageError.self) { try await cluster[0].request([], to: cluster[1].id) }
+      #expect(opaque?.code == .remoteFailure)
+      #expect(opaque?.message.contains("Opaque") == true)
+      #expect(opaque?.remoteError(as: OutOfStock.self) == nil)
     }
-    let typed = await #expect(throws: MessageError.self) { try await nodes[0].request([3], to: nodes[1].id) }
-    #expect(typed?.code == .remoteFailure)
-    #expect(typed?.mayHaveArrived == true)
-    #expect(typed?.remoteError(as: OutOfStock.self) == OutOfStock(left: 3))
-    #expect(typed?.remoteError(as: MemberFailure.self) == nil)
-    let opaque = await #expect(throws: MessageError.self) { try await nodes[0].request([], to: nodes[1].id) }
-    #expect(opaque?.code == .remoteFailure)
-    #expect(opaque?.message.contains("Opaque") == true)
-    #expect(opaque?.remoteError(as: OutOfStock.self) == nil)
-    await MeshHarness.shutdown(nodes)
   }
 
   private struct MemberFailure: Error, Codable {}
@@ -180,23 +180,22 @@ struct HandlerTests {
 
   @Test("a quick handler answers requests, fails, and is replaced, as any other")
   func quick() async throws {
-    let nodes = try await MeshHarness.cluster(2, key: MeshHarness.key())
-    #expect(await nodes[0].sees(2))
-    nodes[1].handlers.onInlineRequest { message in
-      guard !message.bytes.isEmpty else { throw CancellationError() }
-      return message.bytes + [UInt8(ReceivedMessage.currentCorrelation == message.correlation ? 1 : 0)]
+    try await withCluster(2) { cluster throws in
+      cluster[1].handlers.onInlineRequest { message in
+        guard !message.bytes.isEmpty else { throw CancellationError() }
+        return message.bytes + [UInt8(ReceivedMessage.currentCorrelation == message.correlation ? 1 : 0)]
+      }
+      cluster[1].handlers.onInlineRequest(Secret.self) { secret, _ in secret.id * 2 }
+      for number in UInt8(1)..<100 {
+        #expect(try await cluster[0].request([number], to: cluster[1].id) == [number, 1])
+      }
+      #expect(try await cluster[0].request(Secret(id: 4), to: cluster[1].id, expecting: Int.self) == 8)
+      do throws(MessageError) {
+        _ = try await cluster[0].request([UInt8](), to: cluster[1].id)
+        Issue.record("An error of a handler did not arrive.")
+      } catch { #expect(error.code == .remoteFailure) }
+      cluster[1].handlers.onRequest { _ in [7] }
+      #expect(try await cluster[0].request([1], to: cluster[1].id) == [7])
     }
-    nodes[1].handlers.onInlineRequest(Secret.self) { secret, _ in secret.id * 2 }
-    for number in UInt8(1)..<100 {
-      #expect(try await nodes[0].request([number], to: nodes[1].id) == [number, 1])
-    }
-    #expect(try await nodes[0].request(Secret(id: 4), to: nodes[1].id, expecting: Int.self) == 8)
-    do {
-      _ = try await nodes[0].request([UInt8](), to: nodes[1].id)
-      Issue.record("An error of a handler did not arrive.")
-    } catch { #expect(error.code == .remoteFailure) }
-    nodes[1].handlers.onRequest { _ in [7] }
-    #expect(try await nodes[0].request([1], to: nodes[1].id) == [7])
-    await MeshHarness.shutdown(nodes)
   }
 }

@@ -1,4 +1,5 @@
 import Shoal
+import ShoalTesting
 import Synchronization
 import Testing
 
@@ -111,7 +112,7 @@ struct HealthTests {
     enum State { case well, sick, hanging }
     let state = Mutex(State.well)
     let (answers, answer) = AsyncStream.makeStream(of: Void.self)
-    let nodes = try await MeshHarness.cluster(2, key: MeshHarness.key()) { configuration in
+    try await withCluster(2) { configuration in
       guard configuration.name == "node-0" else { return }
       configuration.healthCheck = HealthCheck(interval: .milliseconds(20), timeout: .milliseconds(100)) {
         switch state.withLock({ $0 }) {
@@ -120,17 +121,17 @@ struct HealthTests {
         case .hanging: for await _ in answers {}
         }
       }
+    } test: { cluster in
+      let (sick, other) = (cluster[0], cluster[1])
+      for (trouble, reason) in [(State.sick, "the database does not answer"), (.hanging, "it has not answered")] {
+        try await cluster.wait { other.coordinator?.coordinator == sick.id }
+        state.withLock { $0 = trouble }
+        try await cluster.wait { other.isCoordinator && other.member(sick.id)?.isAvailable == false }
+        #expect(sick.health.findings.contains { $0.cause.contains("The service at node-0 is sick: \(reason)") })
+        state.withLock { $0 = .well }
+        if trouble == .hanging { answer.finish() }
+        try await cluster.wait { other.member(sick.id)?.isAvailable == true }
+      }
     }
-    let (sick, other) = (nodes[0], nodes[1])
-    for (trouble, reason) in [(State.sick, "the database does not answer"), (.hanging, "it has not answered")] {
-      #expect(await other.waits { $0.coordinator?.coordinator == sick.id })
-      state.withLock { $0 = trouble }
-      #expect(await other.waits { $0.isCoordinator && $0.member(sick.id)?.isAvailable == false })
-      #expect(sick.health.findings.contains { $0.cause.contains("The service at node-0 is sick: \(reason)") })
-      state.withLock { $0 = .well }
-      if trouble == .hanging { answer.finish() }
-      #expect(await other.waits { $0.member(sick.id)?.isAvailable == true })
-    }
-    await MeshHarness.shutdown(nodes)
   }
 }

@@ -1,7 +1,7 @@
 import ServiceLifecycle
-import PlayedFaults
 import Shoal
 import ShoalRecipes
+import ShoalTesting
 import Synchronization
 import Testing
 
@@ -31,33 +31,33 @@ import Testing
 
   @Test("a repeated job keeps its time however often it is planned; a new interval counts from the last run")
   func repeated() async throws {
-    let nodes = try await MeshHarness.storeCluster(2)
-    let jobs = nodes.map { JobScheduler("reports", on: $0, of: Report.self) }
-    func plan(_ report: Report, after delay: Double, every interval: Double) async throws -> Int {
-      try await jobs[1].schedule("nightly", report, after: .seconds(delay), every: .seconds(interval))
-      return try await timeLeft(of: "nightly", on: nodes[0])
+    try await withStores(2) { cluster in
+      let jobs = cluster.members.map { JobScheduler("reports", on: $0, of: Report.self) }
+      func plan(_ report: Report, after delay: Double, every interval: Double) async throws -> Int {
+        try await jobs[1].schedule("nightly", report, after: .seconds(delay), every: .seconds(interval))
+        return try await timeLeft(of: "nightly", on: cluster[0])
+      }
+      #expect(try await plan(Report(kind: "sales"), after: 1_000, every: 5_000.1) == 1_000)
+      let version = try await cluster[0].store("jobs.reports").get("nightly")?.version
+      for _ in 0..<10 { #expect(try await plan(Report(kind: "sales"), after: 4_000, every: 5_000.1) == 1_000) }
+      #expect(try await cluster[0].store("jobs.reports").get("nightly")?.version == version)
+      // Another value changes no time. New intervals count from the last run, which was 4,000 seconds ago.
+      #expect(try await plan(Report(kind: "stock"), after: 2_000, every: 5_000.1) == 1_000)
+      #expect(try await plan(Report(kind: "stock"), after: 10, every: 6_000) == 2_000)
+      #expect(try await plan(Report(kind: "stock"), after: 10, every: 600) == 0)
+      try await jobs[0].reschedule("nightly", Report(kind: "stock"), after: .seconds(300), every: .seconds(600))
+      #expect(try await timeLeft(of: "nightly", on: cluster[0]) == 300)
     }
-    #expect(try await plan(Report(kind: "sales"), after: 1_000, every: 5_000.1) == 1_000)
-    let version = try await nodes[0].store("jobs.reports").get("nightly")?.version
-    for _ in 0..<10 { #expect(try await plan(Report(kind: "sales"), after: 4_000, every: 5_000.1) == 1_000) }
-    #expect(try await nodes[0].store("jobs.reports").get("nightly")?.version == version)
-    // Another value changes no time. New intervals count from the last run, which was 4,000 seconds ago.
-    #expect(try await plan(Report(kind: "stock"), after: 2_000, every: 5_000.1) == 1_000)
-    #expect(try await plan(Report(kind: "stock"), after: 10, every: 6_000) == 2_000)
-    #expect(try await plan(Report(kind: "stock"), after: 10, every: 600) == 0)
-    try await jobs[0].reschedule("nightly", Report(kind: "stock"), after: .seconds(300), every: .seconds(600))
-    #expect(try await timeLeft(of: "nightly", on: nodes[0]) == 300)
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a job that runs once is planned anew by each call")
   func once() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let jobs = JobScheduler("reports", on: nodes[0], of: Report.self)
-    try await jobs.schedule("a", Report(kind: "sales"), after: .seconds(100))
-    try await jobs.schedule("a", Report(kind: "sales"), after: .seconds(1_000))
-    #expect(try await timeLeft(of: "a", on: nodes[0]) == 1_000)
-    await MeshHarness.shutdown(nodes)
+    try await withStores(1) { cluster in
+      let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
+      try await jobs.schedule("a", Report(kind: "sales"), after: .seconds(100))
+      try await jobs.schedule("a", Report(kind: "sales"), after: .seconds(1_000))
+      #expect(try await timeLeft(of: "a", on: cluster[0]) == 1_000)
+    }
   }
 
   /// The next release of `Report`, which the former one cannot read.
@@ -65,76 +65,72 @@ import Testing
 
   @Test("jobs that their owner cannot read are run by a member that can, and until then listed and logged once")
   func nextRelease() async throws {
-    let log = LogLines()
-    let nodes = try await MeshHarness.storeCluster(2) { $0.logger = log.logger }
-    let jobs = JobScheduler("reports", on: nodes[0], of: Report.self)
-    let nextJobs = JobScheduler("reports", on: nodes[1], of: NextReport.self)
-    let names = (0..<1_000).map { "job-\($0)" }.filter { nodes[0].placement.isOwner(of: $0) }.prefix(10).sorted()
-    for name in names { try await nextJobs.schedule(name, NextReport(path: name)) }
-    let runs = Task { await jobs.run { _, _ in Issue.record("a job of another release has run") } }
-    #expect(await nodes[0].waitsFor { log.count(with: "cannot be read") == names.count })
-    #expect(try await jobs.names == names)
-    try await jobs.cancel(names[0])
-    let done = Notes<Set<String>>([])
-    let nextRuns = Task { await nextJobs.run { job, _ in done.change { $0.insert(job.path) } } }
-    #expect(await nodes[0].waitsFor { (try? await jobs.names) == [] })
-    #expect(done.value == Set(names.dropFirst()))
-    #expect(log.count(with: "cannot be read") == names.count)
-    for task in [runs, nextRuns] { task.cancel() }
-    await MeshHarness.shutdown(nodes)
+    try await withStores(2) { cluster in
+      let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
+      let nextJobs = JobScheduler("reports", on: cluster[1], of: NextReport.self)
+      let names = (0..<1_000).map { "job-\($0)" }.filter { cluster[0].placement.isOwner(of: $0) }.prefix(10).sorted()
+      for name in names { try await nextJobs.schedule(name, NextReport(path: name)) }
+      cluster.task(on: 0) { _ in await jobs.run { _, _ in Issue.record("a job of another release has run") } }
+      try await cluster.wait { cluster.logCount(with: "cannot be read") == names.count }
+      #expect(try await jobs.names == names)
+      try await jobs.cancel(names[0])
+      let done = Notes<Set<String>>([])
+      cluster.task(on: 1) { _ in await nextJobs.run { job, _ in done.change { $0.insert(job.path) } } }
+      try await cluster.wait { (try? await jobs.names) == [] }
+      #expect(done.value == Set(names.dropFirst()))
+      #expect(cluster.logCount(with: "cannot be read") == names.count)
+    }
   }
 
   @Test("a job that throws runs again after growing pauses")
   func failing() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let jobs = JobScheduler("reports", on: nodes[0], of: Report.self)
-    try await jobs.schedule("a", Report(kind: "sales"))
-    let (runs, run) = AsyncStream.makeStream(of: ContinuousClock.Instant.self)
-    let task = Task {
-      await jobs.run { _, _ in
-        run.yield(.now)
-        throw CancellationError()
+    try await withStores(1) { cluster in
+      let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
+      try await jobs.schedule("a", Report(kind: "sales"))
+      let (runs, run) = AsyncStream.makeStream(of: MeshClock.Instant.self)
+      cluster.task(on: 0) { _ in
+        await jobs.run { _, _ in
+          run.yield(cluster.clock.now)
+          throw CancellationError()
+        }
       }
+      var times: [MeshClock.Instant] = []
+      for await time in runs {
+        times.append(time)
+        if times.count == 4 { break }
+      }
+      let pauses = zip(times, times.dropFirst()).map { $1 - $0 }
+      #expect(pauses[0] >= .seconds(1) && pauses[1] >= .seconds(2) && pauses[2] >= .seconds(4))
     }
-    var times: [ContinuousClock.Instant] = []
-    for await time in runs {
-      times.append(time)
-      if times.count == 4 { break }
-    }
-    let pauses = zip(times, times.dropFirst()).map { $1 - $0 }
-    #expect(pauses[0] >= .seconds(1) && pauses[1] >= .seconds(2) && pauses[2] >= .seconds(4))
-    task.cancel()
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a job that is planned anew while it runs waits for the end of that run")
   func plannedAnew() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let jobs = JobScheduler("reports", on: nodes[0], of: Report.self)
-    let (begun, begin) = AsyncStream.makeStream(of: String.self)
-    let (work, worker) = AsyncStream.makeStream(of: Void.self)
-    let running = Notes(0)
-    try await jobs.schedule("a", Report(kind: "first"))
-    let task = Task {
-      await jobs.run { job, _ in
-        running.change { $0 += 1 }
-        #expect(running.value == (job.kind == "other" ? 2 : 1))
-        begin.yield(job.kind)
-        if job.kind == "first" { for await _ in work {} }
-        running.change { $0 -= 1 }
+    try await withStores(1) { cluster in
+      let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
+      let (begun, begin) = AsyncStream.makeStream(of: String.self)
+      let (work, worker) = AsyncStream.makeStream(of: Void.self)
+      let running = Notes(0)
+      try await jobs.schedule("a", Report(kind: "first"))
+      cluster.task(on: 0) { _ in
+        await jobs.run { job, _ in
+          running.change { $0 += 1 }
+          #expect(running.value == (job.kind == "other" ? 2 : 1))
+          begin.yield(job.kind)
+          if job.kind == "first" { for await _ in work {} }
+          running.change { $0 -= 1 }
+        }
       }
+      var runs = begun.makeAsyncIterator()
+      #expect(await runs.next() == "first")
+      try await jobs.schedule("a", Report(kind: "second"))
+      // Until job `b` runs, the owner is told every second that job `a` is due.
+      try await jobs.schedule("b", Report(kind: "other"), after: .milliseconds(2_500))
+      #expect(await runs.next() == "other")
+      worker.finish()
+      #expect(await runs.next() == "second")
+      try await cluster.wait { (try? await jobs.names) == [] }
     }
-    var runs = begun.makeAsyncIterator()
-    #expect(await runs.next() == "first")
-    try await jobs.schedule("a", Report(kind: "second"))
-    // Until job `b` runs, the owner is told every second that job `a` is due.
-    try await jobs.schedule("b", Report(kind: "other"), after: .milliseconds(2_500))
-    #expect(await runs.next() == "other")
-    worker.finish()
-    #expect(await runs.next() == "second")
-    #expect(await nodes[0].waitsFor { (try? await jobs.names) == [] })
-    task.cancel()
-    await MeshHarness.shutdown(nodes)
   }
 
   private struct Worker: Service {
@@ -173,35 +169,27 @@ import Testing
 
   @Test("the job of a member that is cut off is cancelled there before another member begins it")
   func cutOff() async throws {
-    let members = try await MeshHarness.storeCluster(3, copies: 3) {
+    try await withStores(3, copies: 3) {
       $0.coordination.quorum = .voters(["node-0", "node-1", "node-2"])
-    }
-    let owner = try #require(members.first { $0.placement.isOwner(of: "a") })
-    let others = members.filter { $0.id != owner.id }
-    let (running, most) = (Notes(0), Notes(0))
-    let (runs, run) = AsyncStream.makeStream(of: Void.self)
-    let (work, worker) = AsyncStream.makeStream(of: Void.self)
-    defer { worker.finish() }
-    let tasks = members.map { node in
-      Task {
-        await JobScheduler("reports", on: node, of: Report.self).run { _, _ in
-          running.change { $0 += 1 }
-          most.change { $0 = max($0, running.value) }
-          defer { running.change { $0 -= 1 } }
-          run.yield()
-          for await _ in work {}
-          try Task.checkCancellation()
+    } test: { cluster in
+      let owner = try #require(cluster.members.first { $0.placement.isOwner(of: "a") })
+      let (running, most, runs) = (Notes(0), Notes(0), Notes(0))
+      for node in cluster.members {
+        cluster.task(on: node) { node in
+          await JobScheduler("reports", on: node, of: Report.self).run { _, _ in
+            running.change { $0 += 1 }
+            most.change { $0 = max($0, running.value) }
+            defer { running.change { $0 -= 1 } }
+            runs.change { $0 += 1 }
+            try await node.clock.sleep(for: .seconds(3_600))
+          }
         }
       }
+      try await JobScheduler("reports", on: owner, of: Report.self).schedule("a", Report(kind: "sales"))
+      try await cluster.wait { runs.value == 1 }
+      cluster.partition([owner], from: cluster.members(except: owner.id))
+      try await cluster.wait { runs.value == 2 }
+      #expect(most.value == 1)
     }
-    try await JobScheduler("reports", on: owner, of: Report.self).schedule("a", Report(kind: "sales"))
-    var begun = runs.makeAsyncIterator()
-    await begun.next()
-    for other in others { try await other.cutLinks(to: [owner.endpoint]) }
-    try await owner.cutLinks(to: Set(others.map(\.endpoint)))
-    await begun.next()
-    #expect(most.value == 1)
-    for task in tasks { task.cancel() }
-    await MeshHarness.shutdown(members)
   }
 }

@@ -1,6 +1,6 @@
-import PlayedFaults
 import Shoal
 import ShoalRecipes
+import ShoalTesting
 import Testing
 
 /// `RateLimiter`, and the budgets that it keeps.
@@ -101,60 +101,66 @@ import Testing
 
   @Test("of many calls on all members at once, as many are allowed as the limit says")
   func limit() async throws {
-    let nodes = try await MeshHarness.storeCluster(3, copies: 3) { RateLimiter.register(in: &$0.handlers) }
-    let limiters = nodes.map { RateLimiter("mail", on: $0, limit: 20, per: .seconds(36_000)) }
-    let allowed = try await withThrowingTaskGroup(of: Bool.self) { group in
-      for number in 0..<60 { group.addTask { try await limiters[number % 3].allows("a") } }
-      return try await group.reduce(0) { $0 + ($1 ? 1 : 0) }
+    try await withStores(3, copies: 3) {
+      RateLimiter.register(in: &$0.handlers)
+    } test: { cluster in
+      let limiters = cluster.members.map { RateLimiter("mail", on: $0, limit: 20, per: .seconds(36_000)) }
+      let allowed = try await withThrowingTaskGroup(of: Bool.self) { group in
+        for number in 0..<60 { group.addTask { try await limiters[number % 3].allows("a") } }
+        return try await group.reduce(0) { $0 + ($1 ? 1 : 0) }
+      }
+      #expect(allowed == 20)
     }
-    #expect(allowed == 20)
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a limiter counts also at members that have none, as while they start")
   func start() async throws {
-    let nodes = try await MeshHarness.storeCluster(3, copies: 3)
-    let limiter = RateLimiter("mail", on: nodes[0], limit: 2, per: .seconds(36_000))
-    for key in 0..<30 {
-      var answers: [Bool] = []
-      for _ in 0..<3 { answers.append(try await limiter.allows("\(key)")) }
-      #expect(answers == [true, true, false])
+    try await withStores(3, copies: 3) { cluster in
+      let limiter = RateLimiter("mail", on: cluster[0], limit: 2, per: .seconds(36_000))
+      for key in 0..<30 {
+        var answers: [Bool] = []
+        for _ in 0..<3 { answers.append(try await limiter.allows("\(key)")) }
+        #expect(answers == [true, true, false])
+      }
     }
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a high limit holds also where the owner of its key has no limiter, and callers change the budget")
   func highLimit() async throws {
-    let nodes = try await MeshHarness.storeCluster(2) { $0.placement?.partitions = 1 }
-    let caller = try #require(nodes.first { !$0.placement.isOwner(of: "") })
-    let limiter = RateLimiter("mail", on: caller, limit: 1_000, per: .seconds(1))
-    let begun = ContinuousClock.now
-    let allowed = try await withThrowingTaskGroup(of: Int.self) { group in
-      // Each call of many at once makes the others try again, so that more tasks would be slower.
-      for _ in 0..<10 {
-        group.addTask {
-          var allowed = 0
-          for _ in 0..<300 where try await limiter.allows("a") { allowed += 1 }
-          return allowed
+    try await withStores(2) {
+      $0.placement?.partitions = 1
+    } test: { cluster in
+      let caller = try #require(cluster.members.first { !$0.placement.isOwner(of: "") })
+      let limiter = RateLimiter("mail", on: caller, limit: 1_000, per: .seconds(1))
+      let begun = cluster.clock.now
+      let allowed = try await withThrowingTaskGroup(of: Int.self) { group in
+        // Each call of many at once makes the others try again, so that more tasks would be slower.
+        for _ in 0..<10 {
+          group.addTask {
+            var allowed = 0
+            for _ in 0..<300 where try await limiter.allows("a") { allowed += 1 }
+            return allowed
+          }
         }
+        return try await group.reduce(0, +)
       }
-      return try await group.reduce(0, +)
+      let most = 1_000 * (1 + (cluster.clock.now - begun) / .seconds(1))
+      #expect(Double(allowed) <= most * 1.05, "\(allowed) of 3000")
     }
-    let most = 1_000 * (1 + (ContinuousClock.now - begun) / .seconds(1))
-    #expect(Double(allowed) <= most * 1.05, "\(allowed) of 3000")
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a limiter that nobody answers throws when its time is over")
   func timeout() async throws {
-    let nodes = try await MeshHarness.storeCluster(3, copies: 3) { $0.placement?.partitions = 1 }
-    let owner = try #require(nodes.firstIndex { $0.id == nodes[0].placement.owner(of: "") })
-    let limiter = RateLimiter(
-      "mail", on: nodes[(owner + 1) % 3], limit: 1, per: .seconds(1), timeout: .milliseconds(100))
-    try await nodes[owner].standStill(.process)
-    let begun = ContinuousClock.now
-    await #expect(throws: StoreError.self) { try await limiter.allows() }
-    #expect(ContinuousClock.now - begun < .seconds(5))
-    await MeshHarness.shutdown(nodes)
+    try await withStores(3, copies: 3) {
+      $0.placement?.partitions = 1
+    } test: { cluster in
+      let owner = try #require(cluster.members.firstIndex { $0.id == cluster[0].placement.owner(of: "") })
+      let limiter = RateLimiter(
+        "mail", on: cluster[(owner + 1) % 3], limit: 1, per: .seconds(1), timeout: .milliseconds(100))
+      cluster.pause(owner)
+      let begun = cluster.clock.now
+      await #expect(throws: StoreError.self) { try await limiter.allows() }
+      #expect((Duration.milliseconds(100)..<Duration.milliseconds(110)).contains(cluster.clock.now - begun))
+    }
   }
 }

@@ -1,4 +1,5 @@
 import Shoal
+import ShoalTesting
 import Synchronization
 import Testing
 
@@ -90,40 +91,33 @@ import Testing
 
   @Test("a member and a client get all answers while the members that they ask are restarted")
   func restarts() async throws {
-    let key = try MeshHarness.key()
     let buyer = Buyer()
-    func serve(_ configuration: inout MeshConfiguration) {
+    @Sendable func serve(_ configuration: inout MeshConfiguration) {
       configuration.tags = ["role": "prices"]
       configuration.handlers.onRequest(Quote.self) { quote, _ in
         buyer.handled.add(1, ordering: .relaxed)
         return quote.id
       }
     }
-    var nodes = try await MeshHarness.cluster(3, key: key) { if $0.name != "node-0" { serve(&$0) } }
-    for node in nodes { #expect(await node.sees(3)) }
-    let asker = nodes[0]
-    var configuration = MeshClientConfiguration(clusterID: "test")
-    configuration.client.refreshInterval = .milliseconds(50)
-    configuration.logger = LogLines().logger
-    let client = try await MeshClient.connect(
-      to: [asker.endpoint.description], key: key, configuration: configuration)
-    #expect(client.pick(tagged: ["role": "prices"])?.name == "node-1")
-    #expect(client.pick(tagged: ["role": "none"]) == nil)
-    #expect(Set((0..<10).map { _ in client.pick()?.name }) == ["node-0", "node-1", "node-2"])
-    async let byMember = buyer.buy(through: asker) { asker.pick(tagged: ["role": "prices"])?.id }
-    async let byClient = buyer.buy(through: client) { client.pick(tagged: ["role": "prices"])?.id }
-    for place in 1...2 {
-      await nodes[place].leave()
-      var configuration = MeshHarness.configuration("node-\(place)", key: key, seeds: [asker.endpoint])
-      serve(&configuration)
-      let restarted = try await Mesh.start(configuration)
-      nodes[place] = restarted
-      #expect(await asker.sees(restarted.id, as: .alive))
+    try await withCluster(3) {
+      if $0.name != "node-0" { serve(&$0) }
+    } test: { cluster in
+      let asker = cluster[0]
+      let client = try await cluster.connectClient { $0.client.refreshInterval = .milliseconds(50) }
+      for sender in ["node-0", "client"] { cluster.delayLinks(of: sender, by: .milliseconds(2)) }
+      #expect(client.pick(tagged: ["role": "prices"])?.name == "node-1")
+      #expect(client.pick(tagged: ["role": "none"]) == nil)
+      #expect(Set((0..<10).map { _ in client.pick()?.name }) == ["node-0", "node-1", "node-2"])
+      async let byMember = buyer.buy(through: asker) { asker.pick(tagged: ["role": "prices"])?.id }
+      async let byClient = buyer.buy(through: client) { client.pick(tagged: ["role": "prices"])?.id }
+      for place in 1...2 {
+        await cluster.leave(place)
+        let restarted = try await cluster.restart(place)
+        try await cluster.wait { asker.status(of: restarted.id) == .alive }
+      }
+      buyer.end()
+      let asked = try await (byMember, byClient)
+      #expect(buyer.handled.load(ordering: .relaxed) == asked.0 + asked.1)
     }
-    buyer.end()
-    let asked = try await (byMember, byClient)
-    #expect(buyer.handled.load(ordering: .relaxed) == asked.0 + asked.1)
-    await client.close()
-    await MeshHarness.shutdown(nodes)
   }
 }

@@ -1,7 +1,7 @@
 import Logging
 import ServiceLifecycle
-import PlayedFaults
 import Shoal
+import ShoalTesting
 import Synchronization
 import Testing
 
@@ -94,16 +94,17 @@ struct ServiceTests {
 
   @Test("a member that leaves waits for its messages, up to its limit")
   func limit() async throws {
-    let (silent, leaving) = try await pair()
-    let id = silent.myself.id
-    try await silent.standStill(.process)
-    let waiting = Task { try await leaving.send([1], to: id, options: .acknowledged) }
-    #expect(await leaving.counts("messages_accepted", atLeast: 1))
-    await leaving.leave(timeout: .milliseconds(100))
-    #expect(leaving.phase == .stopped)
-    let result = await waiting.result
-    let error = #expect(throws: MessageError.self) { try result.get() }
-    #expect(error.map { [.notDelivered, .unknown, .stopped].contains($0.code) } == true)
-    await silent.shutdown()
+    try await withCluster(2) { cluster in
+      let (silent, leaving) = (cluster[0], cluster[1])
+      let id = silent.myself.id
+      cluster.pause(silent)
+      let waiting = cluster.task(on: 1) { try await $0.send([1], to: id, options: .acknowledged) }
+      try await cluster.wait { leaving.counter("messages_accepted") >= 1 }
+      await leaving.leave(timeout: .milliseconds(100))
+      #expect(leaving.phase == .stopped)
+      let result = await waiting.result
+      let error = #expect(throws: MessageError.self) { try result.get() }
+      #expect(error.map { [.notDelivered, .unknown, .stopped].contains($0.code) } == true)
+    }
   }
 }

@@ -1,4 +1,5 @@
 import Shoal
+import ShoalTesting
 import Testing
 
 /// Members of two successive releases share a store, and have different types for its values.
@@ -35,23 +36,23 @@ import Testing
 
   @Test("an update by the former release keeps fields that only the next one knows, and removes those that it means to")
   func update() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let users = nodes[0].store("users", of: User.self), nextUsers = nodes[0].store("users", of: NextUser.self)
-    try await nextUsers.set("ann", Self.ann)
-    try await users.update("ann") { user in
-      var user = user
-      user?.visits += 1
-      user?.tags["a"] = nil
-      user?.address?.city = "Oslo"
-      return user
+    try await withStores(1) { cluster in
+      let users = cluster[0].store("users", of: User.self), nextUsers = cluster[0].store("users", of: NextUser.self)
+      try await nextUsers.set("ann", Self.ann)
+      try await users.update("ann") { user in
+        var user = user
+        user?.visits += 1
+        user?.tags["a"] = nil
+        user?.address?.city = "Oslo"
+        return user
+      }
+      var expected = Self.ann
+      (expected.visits, expected.tags) = (2, ["b": 2])
+      expected.address?.city = "Oslo"
+      #expect(try await nextUsers.get("ann")?.value == expected)
+      try await users.update("ann") { user in User(name: user?.name ?? "") }
+      #expect(try await nextUsers.get("ann")?.value.address == nil)
     }
-    var expected = Self.ann
-    (expected.visits, expected.tags) = (2, ["b": 2])
-    expected.address?.city = "Oslo"
-    #expect(try await nextUsers.get("ann")?.value == expected)
-    try await users.update("ann") { user in User(name: user?.name ?? "") }
-    #expect(try await nextUsers.get("ann")?.value.address == nil)
-    await MeshHarness.shutdown(nodes)
   }
 
   /// Reads a field by its old name first, and then by its new one.
@@ -75,12 +76,12 @@ import Testing
 
   @Test("an update of a value with an old name for a field counts, also where the type prefers the old name")
   func renamed() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    try await nodes[0].store("users", of: User.self).set("ann", User(name: "Ann"))
-    let users = nodes[0].store("users", of: Renamed.self)
-    try await users.update("ann") { _ in Renamed(title: "Bob") }
-    #expect(try await users.get("ann")?.value.title == "Bob")
-    await MeshHarness.shutdown(nodes)
+    try await withStores(1) { cluster in
+      try await cluster[0].store("users", of: User.self).set("ann", User(name: "Ann"))
+      let users = cluster[0].store("users", of: Renamed.self)
+      try await users.update("ann") { _ in Renamed(title: "Bob") }
+      #expect(try await users.get("ann")?.value.title == "Bob")
+    }
   }
 
   @Test("what a stored value lacks or has in another form comes from the defaults, and the rest from the store")
@@ -94,74 +95,72 @@ import Testing
     struct New: Codable, Sendable, Equatable {
       var isPaused = false, mode = Mode.quick, limits = Limits(), rules: [Rule] = [], region = "eu"
     }
-    let log = LogLines()
-    let nodes = try await MeshHarness.storeCluster(1) { $0.logger = log.logger }
-    try await nodes[0].store("things", of: Old.self).set("a", Old())
-    var things = nodes[0].store("things", of: New.self)
-    let error = await #expect(throws: StoreError.self) { try await things.get("a") }
-    #expect(error?.code == .notCodable)
-    things.defaults = New()
-    let expected = New(isPaused: true, mode: .quick, limits: Limits(count: 7, size: 2), rules: [Rule(path: "/")])
-    for _ in 0..<3 { #expect(try await things.get("a")?.value == expected) }
-    // Only the replaced mode is logged. Missing fields are not.
-    #expect(await nodes[0].waitsFor { log.count(with: "cannot be read", "mode") > 0 })
-    #expect(log.count(with: "cannot be read", "mode") == 1)
-    // An update of another field keeps the old mode for members that can read it.
-    try await things.update("a") { thing in
-      var thing = thing
-      thing?.isPaused = false
-      return thing
+    try await withStores(1) { cluster in
+      try await cluster[0].store("things", of: Old.self).set("a", Old())
+      var things = cluster[0].store("things", of: New.self)
+      let error = await #expect(throws: StoreError.self) { try await things.get("a") }
+      #expect(error?.code == .notCodable)
+      things.defaults = New()
+      let expected = New(isPaused: true, mode: .quick, limits: Limits(count: 7, size: 2), rules: [Rule(path: "/")])
+      for _ in 0..<3 { #expect(try await things.get("a")?.value == expected) }
+      // Only the replaced mode is logged. Missing fields are not.
+      try await cluster.wait { cluster.logCount(with: "cannot be read", "mode") > 0 }
+      #expect(cluster.logCount(with: "cannot be read", "mode") == 1)
+      // An update of another field keeps the old mode for members that can read it.
+      try await things.update("a") { thing in
+        var thing = thing
+        thing?.isPaused = false
+        return thing
+      }
+      let stored = try await cluster[0].store("things", of: Old.self).get("a")?.value
+      #expect(stored?.isPaused == false && stored?.mode == "sleepy")
     }
-    let stored = try await nodes[0].store("things", of: Old.self).get("a")?.value
-    #expect(stored?.isPaused == false && stored?.mode == "sleepy")
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("one value that cannot be read neither hides the others nor goes unnoticed")
   func unreadable() async throws {
-    let log = LogLines()
-    let nodes = try await MeshHarness.storeCluster(1) { $0.logger = log.logger }
-    let numbers = nodes[0].store("x", of: Int.self), words = nodes[0].store("x", of: String.self)
-    for key in ["a", "b", "c"] { try await numbers.set(key, 1) }
-    var changes = numbers.changes().makeAsyncIterator()
-    var checked = numbers.checkedChanges().makeAsyncIterator()
-    while await changes.next() != .caughtUp {}
-    while let change = await checked.next(), case .set = change {}
-    for _ in 0..<3 {
-      try await words.set("b", "one")
-      try await numbers.set("c", 2)
-      guard case .set("c", let entry)? = await changes.next() else {
+    try await withStores(1) { cluster in
+      let numbers = cluster[0].store("x", of: Int.self), words = cluster[0].store("x", of: String.self)
+      for key in ["a", "b", "c"] { try await numbers.set(key, 1) }
+      var changes = numbers.changes().makeAsyncIterator()
+      var checked = numbers.checkedChanges().makeAsyncIterator()
+      while await changes.next() != .caughtUp {}
+      while let change = await checked.next(), case .set = change {}
+      for _ in 0..<3 {
+        try await words.set("b", "one")
+        try await numbers.set("c", 2)
+        guard case .set("c", let entry)? = await changes.next() else {
+          Issue.record("another change")
+          return
+        }
+        #expect(entry.value == 2)
+      }
+      guard case .set("b", let entry)? = await checked.next(), case .failure(let error) = entry.value else {
         Issue.record("another change")
         return
       }
-      #expect(entry.value == 2)
+      #expect(error.code == .notCodable)
+      #expect(try await numbers.entries().mapValues(\.value) == ["a": 1, "c": 2])
+      #expect(try await numbers.bytes.keys().sorted() == ["a", "b", "c"])
+      #expect(cluster.logCount(with: "cannot be read", "key=b") == 1)
     }
-    guard case .set("b", let entry)? = await checked.next(), case .failure(let error) = entry.value else {
-      Issue.record("another change")
-      return
-    }
-    #expect(error.code == .notCodable)
-    #expect(try await numbers.entries().mapValues(\.value) == ["a": 1, "c": 2])
-    #expect(try await numbers.bytes.keys().sorted() == ["a", "b", "c"])
-    #expect(log.count(with: "cannot be read", "\"key\": b") == 1)
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("who follows one key hears of no other")
   func oneKey() async throws {
-    let nodes = try await MeshHarness.storeCluster(2)
-    let store = nodes[0].store("x", of: Int.self)
-    try await store.set("mailing", 1)
-    try await store.set("mail", 2)
-    var changes = store.changes(of: "mail").makeAsyncIterator()
-    guard case .set("mail", _)? = await changes.next() else {
-      Issue.record("another change")
-      return
+    try await withStores(2) { cluster in
+      let store = cluster[0].store("x", of: Int.self)
+      try await store.set("mailing", 1)
+      try await store.set("mail", 2)
+      var changes = store.changes(of: "mail").makeAsyncIterator()
+      guard case .set("mail", _)? = await changes.next() else {
+        Issue.record("another change")
+        return
+      }
+      #expect(await changes.next() == .caughtUp)
+      try await store.remove("mailing")
+      try await store.remove("mail")
+      #expect(await changes.next() == .removed("mail"))
     }
-    #expect(await changes.next() == .caughtUp)
-    try await store.remove("mailing")
-    try await store.remove("mail")
-    #expect(await changes.next() == .removed("mail"))
-    await MeshHarness.shutdown(nodes)
   }
 }

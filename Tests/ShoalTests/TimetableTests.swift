@@ -1,6 +1,7 @@
 import Foundation
 import Shoal
 import ShoalRecipes
+import ShoalTesting
 import Testing
 
 /// Jobs that run at local times, also on days on which the clocks change.
@@ -86,26 +87,28 @@ import Testing
 
   @Test("a wrong time, time zone or day is told by its value, and plans nothing")
   func wrong() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let jobs = JobScheduler("reports", on: nodes[0], of: Report.self)
-    let timetables: [(Timetable, String)] = [
-      (.daily(at: "24:00", in: "UTC"), "\"24:00\""), (.daily(at: "2:30 pm", in: "UTC"), "\"2:30 pm\""),
-      (.daily(at: "", in: "UTC"), "\"\""), (.daily(at: "02:30", in: "Europe/Berln"), "\"Europe/Berln\""),
-      (.weekly(at: "02:30", in: "UTC"), "day of the week"), (.monthly(on: 32, at: "02:30", in: "UTC"), "32"),
-    ]
-    for (timetable, mention) in timetables {
-      let error = await #expect(throws: StoreError.self) {
-        try await jobs.schedule("nightly", Report(), repeating: timetable)
+    try await withStores(1) { cluster throws in
+      let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
+      let timetables: [(Timetable, String)] = [
+        (.daily(at: "24:00", in: "UTC"), "\"24:00\""), (.daily(at: "2:30 pm", in: "UTC"), "\"2:30 pm\""),
+        (.daily(at: "", in: "UTC"), "\"\""), (.daily(at: "02:30", in: "Europe/Berln"), "\"Europe/Berln\""),
+        (.weekly(at: "02:30", in: "UTC"), "day of the week"), (.monthly(on: 32, at: "02:30", in: "UTC"), "32"),
+      ]
+      for (timetable, mention) in timetables {
+        let error = await #expect(throws: StoreError.self) {
+          try await jobs.schedule("nightly", Report(), repeating: timetable)
+        }
+        #expect(
+          error?.code == .invalidInput && error?.message.contains(mention) == true, "\(String(describing: error))")
       }
-      #expect(error?.code == .invalidInput && error?.message.contains(mention) == true, "\(String(describing: error))")
+      #expect(try await jobs.names == [])
     }
-    #expect(try await jobs.names == [])
-    await MeshHarness.shutdown(nodes)
   }
 
   /// A daily run in UTC whose next time is `hours` away, or up to a minute less.
-  private func daily(inHours hours: Double) -> Timetable {
-    let time = (Date.now + hours * 3_600).formatted(.iso8601.time(includingFractionalSeconds: false))
+  private func daily(inHours hours: Double, in cluster: TestCluster) -> Timetable {
+    let now = Date(timeIntervalSince1970: cluster.clock.timeSince1970 / .seconds(1))
+    let time = (now + hours * 3_600).formatted(.iso8601.time(includingFractionalSeconds: false))
     return .daily(at: String(time.prefix(5)), in: "UTC")
   }
 
@@ -117,22 +120,22 @@ import Testing
 
   @Test("planning an equal job again changes nothing; a changed timetable takes effect at once")
   func plannedAgain() async throws {
-    let nodes = try await MeshHarness.storeCluster(2)
-    let jobs = nodes.map { JobScheduler("reports", on: $0, of: Report.self) }
-    let evening = daily(inHours: 12)
-    try await jobs[0].schedule("nightly", Report(), repeating: evening)
-    #expect(try await isDue("nightly", inHours: 12, on: nodes[0]))
-    let version = try await nodes[0].store("jobs.reports").get("nightly")?.version
-    for jobs in jobs + jobs { try await jobs.schedule("nightly", Report(), repeating: evening) }
-    #expect(try await nodes[0].store("jobs.reports").get("nightly")?.version == version)
-    try await jobs[1].schedule("nightly", Report(kind: "stock"), repeating: daily(inHours: 6))
-    #expect(try await isDue("nightly", inHours: 6, on: nodes[0]))
-    // Jobs can change between intervals and timetables.
-    try await jobs[1].schedule("nightly", Report(), after: .seconds(3_600), every: .seconds(7_200))
-    #expect(try await isDue("nightly", inHours: 1, on: nodes[0]))
-    try await jobs[1].schedule("nightly", Report(), repeating: evening)
-    #expect(try await isDue("nightly", inHours: 12, on: nodes[0]))
-    await MeshHarness.shutdown(nodes)
+    try await withStores(2) { cluster in
+      let jobs = cluster.members.map { JobScheduler("reports", on: $0, of: Report.self) }
+      let evening = daily(inHours: 12, in: cluster)
+      try await jobs[0].schedule("nightly", Report(), repeating: evening)
+      #expect(try await isDue("nightly", inHours: 12, on: cluster[0]))
+      let version = try await cluster[0].store("jobs.reports").get("nightly")?.version
+      for jobs in jobs + jobs { try await jobs.schedule("nightly", Report(), repeating: evening) }
+      #expect(try await cluster[0].store("jobs.reports").get("nightly")?.version == version)
+      try await jobs[1].schedule("nightly", Report(kind: "stock"), repeating: daily(inHours: 6, in: cluster))
+      #expect(try await isDue("nightly", inHours: 6, on: cluster[0]))
+      // Jobs can change between intervals and timetables.
+      try await jobs[1].schedule("nightly", Report(), after: .seconds(3_600), every: .seconds(7_200))
+      #expect(try await isDue("nightly", inHours: 1, on: cluster[0]))
+      try await jobs[1].schedule("nightly", Report(), repeating: evening)
+      #expect(try await isDue("nightly", inHours: 12, on: cluster[0]))
+    }
   }
 
   /// A plan as version 0.2 reads and writes it.
@@ -149,36 +152,35 @@ import Testing
 
   @Test("a job that has run waits for the next time of its timetable, also when it began a little early")
   func nextRun() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let plans = nodes[0].store("jobs.reports", of: StoredPlan.self)
-    try await plans.set("late", StoredPlan(interval: daily(inHours: 12)), dueAfter: .zero)
-    try await plans.set("early", StoredPlan(interval: daily(inHours: 0.1)), dueAfter: .zero)
-    try await nodes[0].store("jobs.reports", of: FormerPlan.self).set(
-      "former", FormerPlan(interval: 7_200), dueAfter: .zero)
-    let jobs = JobScheduler("reports", on: nodes[0], of: Report.self)
-    let (runs, run) = AsyncStream.makeStream(of: String.self)
-    let task = Task { await jobs.run { report, _ in run.yield(report.kind) } }
-    var count = 0
-    for await _ in runs {
-      count += 1
-      if count == 3 { break }
+    try await withStores(1) { cluster in
+      let plans = cluster[0].store("jobs.reports", of: StoredPlan.self)
+      try await plans.set("late", StoredPlan(interval: daily(inHours: 12, in: cluster)), dueAfter: .zero)
+      try await plans.set("early", StoredPlan(interval: daily(inHours: 0.1, in: cluster)), dueAfter: .zero)
+      try await cluster[0].store("jobs.reports", of: FormerPlan.self).set(
+        "former", FormerPlan(interval: 7_200), dueAfter: .zero)
+      let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
+      let (runs, run) = AsyncStream.makeStream(of: String.self)
+      cluster.task(on: 0) { _ in await jobs.run { report, _ in run.yield(report.kind) } }
+      var count = 0
+      for await _ in runs {
+        count += 1
+        if count == 3 { break }
+      }
+      for (name, hours) in [("late", 12), ("early", 24.1), ("former", 2)] {
+        try await cluster.wait { (try? await isDue(name, inHours: hours, on: cluster[0])) == true }
+      }
     }
-    for (name, hours) in [("late", 12), ("early", 24.1), ("former", 2)] {
-      #expect(await nodes[0].waitsFor { (try? await isDue(name, inHours: hours, on: nodes[0])) == true }, "\(name)")
-    }
-    task.cancel()
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("members of version 0.2 cannot read a timetable, so that they never run its job at a wrong time")
   func formerRelease() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let jobs = JobScheduler("reports", on: nodes[0], of: Report.self)
-    try await jobs.schedule("nightly", Report(), repeating: daily(inHours: 12))
-    let error = await #expect(throws: StoreError.self) {
-      try await nodes[0].store("jobs.reports", of: FormerPlan.self).get("nightly")
+    try await withStores(1) { cluster in
+      let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
+      try await jobs.schedule("nightly", Report(), repeating: daily(inHours: 12, in: cluster))
+      let error = await #expect(throws: StoreError.self) {
+        try await cluster[0].store("jobs.reports", of: FormerPlan.self).get("nightly")
+      }
+      #expect(error?.code == .notCodable)
     }
-    #expect(error?.code == .notCodable)
-    await MeshHarness.shutdown(nodes)
   }
 }
