@@ -127,26 +127,24 @@ import Testing
 
   @Test("a high limit holds also where the owner of its key has no limiter, and callers change the budget")
   func highLimit() async throws {
-    try await withStores(2) {
-      $0.placement?.partitions = 1
-    } test: { cluster in
-      let caller = try #require(cluster.members.first { !$0.placement.isOwner(of: "") })
-      let limiter = RateLimiter("mail", on: caller, limit: 1_000, per: .seconds(1))
-      let begun = cluster.clock.now
-      let allowed = try await withThrowingTaskGroup(of: Int.self) { group in
-        // Each call of many at once makes the others try again, so that more tasks would be slower.
-        for _ in 0..<10 {
-          group.addTask {
-            var allowed = 0
-            for _ in 0..<300 where try await limiter.allows("a") { allowed += 1 }
-            return allowed
-          }
+    let nodes = try await MeshHarness.storeCluster(2) { $0.placement?.partitions = 1 }
+    let caller = try #require(nodes.first { !$0.placement.isOwner(of: "") })
+    let limiter = RateLimiter("mail", on: caller, limit: 1_000, per: .seconds(1))
+    let begun = ContinuousClock.now
+    let allowed = try await withThrowingTaskGroup(of: Int.self) { group in
+      // Each call of many at once makes the others try again, so that more tasks would be slower.
+      for _ in 0..<10 {
+        group.addTask {
+          var allowed = 0
+          for _ in 0..<300 where try await limiter.allows("a") { allowed += 1 }
+          return allowed
         }
-        return try await group.reduce(0, +)
       }
-      let most = 1_000 * (1 + (cluster.clock.now - begun) / .seconds(1))
-      #expect(Double(allowed) <= most * 1.05, "\(allowed) of 3000")
+      return try await group.reduce(0, +)
     }
+    let most = 1_000 * (1 + (ContinuousClock.now - begun) / .seconds(1))
+    #expect(Double(allowed) <= most * 1.05, "\(allowed) of 3000")
+    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a limiter that nobody answers throws when its time is over")

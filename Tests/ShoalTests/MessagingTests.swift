@@ -153,9 +153,8 @@ struct MessagingTests {
       let victim = cluster[3].myself.id
       await cluster.crash(3)
       let partial = try await cluster[0].broadcast([4], timeout: .seconds(60))
-      // The stopped member may have been declared dead before the broadcast. Then the receipt does not name it.
       #expect(partial.acknowledged == cluster.members[1...2].map(\.myself.id).sorted())
-      #expect(partial.missing.keys.allSatisfy { $0 == victim })
+      #expect(Array(partial.missing.keys) == [victim])
     }
   }
 

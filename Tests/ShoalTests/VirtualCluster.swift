@@ -48,7 +48,7 @@ extension TestCluster {
     return members.filter { $0.id == home } + members(except: home)
   }
 
-  /// Slows the links between a member or client and all other members, so that calls in a loop are fewer.
+  /// Sets the delay of the links from a member or client to all other members. The delay paces calls in a loop.
   func delayLinks(of sender: some TestMember, by delay: Duration) {
     for other in members where other.testMemberName != sender.testMemberName {
       setLink(from: sender, to: other, delay: delay)
