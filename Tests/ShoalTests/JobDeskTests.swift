@@ -1,6 +1,6 @@
-import PlayedFaults
 import Shoal
 import ShoalRecipes
+import ShoalTesting
 import Testing
 
 /// Jobs that workers outside of the cluster ask members for.
@@ -33,62 +33,65 @@ import Testing
 
   @Test("a job whose worker vanishes goes to another one with a higher token, and the first cannot end it any more")
   func vanished() async throws {
-    let nodes = try await MeshHarness.storeCluster(2)
-    let jobs = JobScheduler("mails", on: nodes[0], of: String.self)
-    try await jobs.schedule("a", "hello", every: .seconds(5_000))
-    let first = try #require(try await JobDesk(jobs).take(for: .seconds(1), waiting: .seconds(60)))
-    let other = JobDesk(JobScheduler("mails", on: nodes[1], of: String.self))
-    let second = try #require(try await other.take(for: .seconds(600), waiting: .seconds(60)))
-    #expect(second.job == "hello" && second.token > first.token)
-    #expect(try await jobs.finish("a", first.token) == false)
-    #expect(try await jobs.finish("a", second.token))
-    // The next run is due after the interval.
-    let timeLeft = try #require(try await nodes[0].store("jobs.mails").get("a")?.timeLeft)
-    #expect(timeLeft > .seconds(4_000) && timeLeft <= .seconds(5_000))
-    await MeshHarness.shutdown(nodes)
+    try await withStores(2) { cluster in
+      let jobs = JobScheduler("mails", on: cluster[0], of: String.self)
+      try await jobs.schedule("a", "hello", every: .seconds(5_000))
+      let first = try #require(try await JobDesk(jobs).take(for: .seconds(1), waiting: .seconds(60)))
+      let other = JobDesk(JobScheduler("mails", on: cluster[1], of: String.self))
+      let second = try #require(try await other.take(for: .seconds(600), waiting: .seconds(60)))
+      #expect(second.job == "hello" && second.token > first.token)
+      #expect(try await jobs.finish("a", first.token) == false)
+      #expect(try await jobs.finish("a", second.token))
+      // The next run is due after the interval.
+      let timeLeft = try #require(try await cluster[0].store("jobs.mails").get("a")?.timeLeft)
+      #expect(timeLeft > .seconds(4_999) && timeLeft <= .seconds(5_000))
+    }
   }
 
   @Test("a job with a timetable is due again at its next local time, once a worker has done it")
   func timetable() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let jobs = JobScheduler("mails", on: nodes[0], of: Int.self)
-    // The first run is made to be due at once, by a job of the same name that had run by now.
-    try await jobs.schedule("a", 1)
-    try await jobs.schedule("a", 1, repeating: .daily(at: "02:30", in: "Europe/Berlin"))
-    let taken = try #require(try await JobDesk(jobs).take(for: .seconds(600), waiting: .seconds(60)))
-    #expect(try await jobs.finish("a", taken.token))
-    let timeLeft = try #require(try await nodes[0].store("jobs.mails").get("a")?.timeLeft)
-    #expect(timeLeft <= .seconds(26 * 3_600))
-    await MeshHarness.shutdown(nodes)
+    try await withStores(1) { cluster in
+      let jobs = JobScheduler("mails", on: cluster[0], of: Int.self)
+      // The first run is made to be due at once, by a job of the same name that had run by now.
+      try await jobs.schedule("a", 1)
+      try await jobs.schedule("a", 1, repeating: .daily(at: "02:30", in: "Europe/Berlin"))
+      let taken = try #require(try await JobDesk(jobs).take(for: .seconds(600), waiting: .seconds(60)))
+      #expect(try await jobs.finish("a", taken.token))
+      let timeLeft = try #require(try await cluster[0].store("jobs.mails").get("a")?.timeLeft)
+      // Virtual time begins on 1 January at 01:00 in Berlin.
+      #expect(abs((timeLeft + cluster.elapsed) / .seconds(1) - 5_400) < 2)
+    }
   }
 
   @Test("a worker that gets its job late has it for its whole lease")
   func lateAnswer() async throws {
-    let nodes = try await MeshHarness.storeCluster(3, copies: 3) { $0.placement?.partitions = 1 }
-    let owner = try #require(nodes.first { $0.placement.isOwner(of: "") })
-    let jobs = JobScheduler("mails", on: owner, of: Int.self)
-    let desk = JobDesk(jobs)
-    for number in 0..<2 {
-      try await jobs.schedule("a", number)
-      // The second time, a member with a copy stands still. The answer comes when that member counts as dead.
-      if number == 1 { try await nodes.first { $0.id != owner.id }?.standStill(.process) }
-      let taken = try #require(try await desk.take(for: .seconds(1), waiting: .seconds(60)))
-      let timeLeft = try #require(try await owner.store("jobs.mails").get("a")?.timeLeft)
-      #expect(timeLeft > .milliseconds(300))
-      #expect(try await jobs.finish("a", taken.token))
+    try await withStores(3, copies: 3) {
+      $0.placement?.partitions = 1
+    } test: { cluster in
+      let owner = try #require(cluster.members.first { $0.placement.isOwner(of: "") })
+      let jobs = JobScheduler("mails", on: owner, of: Int.self)
+      let desk = JobDesk(jobs)
+      for number in 0..<2 {
+        try await jobs.schedule("a", number)
+        // The second time, a member with a copy stands still. The answer comes when that member counts as dead.
+        if number == 1 { cluster.pause(try #require(cluster.members.first { $0.id != owner.id })) }
+        let taken = try #require(try await desk.take(for: .seconds(1), waiting: .seconds(60)))
+        let timeLeft = try #require(try await owner.store("jobs.mails").get("a")?.timeLeft)
+        #expect(timeLeft > .milliseconds(300))
+        #expect(try await jobs.finish("a", taken.token))
+      }
     }
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("jobs that a desk cannot read keep no worker from the others")
   func unreadable() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let others = JobScheduler("mails", on: nodes[0], of: String.self)
-    for number in 0..<20 { try await others.schedule("other-\(number)", "hello") }
-    let jobs = JobScheduler("mails", on: nodes[0], of: Int.self)
-    try await jobs.schedule("a", 1, after: .milliseconds(500))
-    let taken = try #require(try await JobDesk(jobs).take(for: .seconds(600), waiting: .seconds(60)))
-    #expect(taken.name == "a")
-    await MeshHarness.shutdown(nodes)
+    try await withStores(1) { cluster in
+      let others = JobScheduler("mails", on: cluster[0], of: String.self)
+      for number in 0..<20 { try await others.schedule("other-\(number)", "hello") }
+      let jobs = JobScheduler("mails", on: cluster[0], of: Int.self)
+      try await jobs.schedule("a", 1, after: .milliseconds(500))
+      let taken = try #require(try await JobDesk(jobs).take(for: .seconds(600), waiting: .seconds(60)))
+      #expect(taken.name == "a")
+    }
   }
 }
