@@ -120,6 +120,8 @@ private final class DueTimes: Sendable {
     var times: [String: MeshClock.Instant] = [:]
     /// No job is due before this time.
     var next: MeshClock.Instant
+    /// The jobs that were due at the latest search and have not been offered since, the earliest last.
+    var found: [String] = []
     var isComplete = false
   }
 
@@ -148,12 +150,16 @@ private final class DueTimes: Sendable {
 
   func remove(_ name: String) { state.withLock { $0.times[name] = nil } }
 
-  /// Returns any job that is due. Other callers do not get this job for a second.
+  /// Returns a job that is due, mostly the earliest. Other callers do not get this job for a second.
   func takeDue() -> String? {
     let now = clock.now
     return state.withLock { state in
       guard now >= state.next else { return nil }
-      guard let name = state.times.first(where: { $1 <= now })?.key else {
+      while let name = state.found.last, state.times[name].map({ $0 > now }) ?? true { state.found.removeLast() }
+      if state.found.isEmpty {
+        state.found = state.times.filter { $1 <= now }.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.map(\.key)
+      }
+      guard let name = state.found.popLast() else {
         state.next = state.times.values.min() ?? now + Self.pause
         return nil
       }

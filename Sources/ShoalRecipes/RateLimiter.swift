@@ -40,6 +40,7 @@ public struct RateLimiter: Sendable {
 
   /// Lets a node count uses for other members as soon as it starts. Without this call, it does so from its first
   /// `RateLimiter` on, and until then the other members have to change the counts themselves, which is slower.
+  /// At hundreds of uses a second for one key, it may also allow up to twice the limit.
   ///
   /// - Parameter handlers: those of `MeshConfiguration`.
   public static func register(in handlers: inout MessageHandlers) { handlers.onUpdate(Spend.self) }

@@ -109,12 +109,15 @@ import Testing
   @Test("a client can be cut off by its name")
   func client() async throws {
     try await TestCluster.run(members: 3) { cluster in
-      let notes = try await cluster.connectClient("shop").store("notes")
+      let client = try await cluster.connectClient("shop", through: [2])
+      #expect(client.home?.name == "node-2")
+      let notes = client.store("notes")
       try await notes.set("a", [1])
       cluster.partition(["shop"], from: 0..<3)
       await #expect(throws: StoreError.self) { try await notes.get("a") }
       cluster.heal()
-      try await cluster.wait { (try? await notes.get("a"))?.value == [1] }
+      try await cluster.task { try await cluster.wait { (try? await notes.get("a"))?.value == [1] } }.value
+      #expect(cluster.isRepeatable)
     }
   }
 

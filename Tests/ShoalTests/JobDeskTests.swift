@@ -7,28 +7,28 @@ import Testing
 @Suite(.timeLimit(.minutes(5))) struct JobDeskTests {
   @Test("each due job goes to one of many workers, and is done once")
   func oneWorker() async throws {
-    let nodes = try await MeshHarness.storeCluster(3, copies: 3)
-    let jobs = nodes.map { JobScheduler("mails", on: $0, of: Int.self) }
-    let desks = jobs.map { JobDesk($0) }
-    for number in 0..<60 { try await jobs[number % 3].schedule("\(number)", number) }
-    try await jobs[0].schedule("later", 1_000, after: .seconds(10_000))
-    let done = try await withThrowingTaskGroup { group in
-      for worker in 0..<6 {
-        group.addTask {
-          var done: [Int] = []
-          while let taken = try await desks[worker % 3].take(for: .seconds(600), waiting: .seconds(1)) {
-            #expect(taken.name == "\(taken.job)")
-            #expect(try await jobs[(worker + 1) % 3].finish(taken.name, taken.token))
-            done.append(taken.job)
+    try await withStores(3, copies: 3) { cluster in
+      let jobs = cluster.members.map { JobScheduler("mails", on: $0, of: Int.self) }
+      let desks = jobs.map { JobDesk($0) }
+      for number in 0..<60 { try await jobs[number % 3].schedule("\(number)", number) }
+      try await jobs[0].schedule("later", 1_000, after: .seconds(10_000))
+      let done = try await withThrowingTaskGroup { group in
+        for worker in 0..<6 {
+          group.addTask {
+            var done: [Int] = []
+            while let taken = try await desks[worker % 3].take(for: .seconds(600), waiting: .seconds(1)) {
+              #expect(taken.name == "\(taken.job)")
+              #expect(try await jobs[(worker + 1) % 3].finish(taken.name, taken.token))
+              done.append(taken.job)
+            }
+            return done
           }
-          return done
         }
+        return try await group.reduce(into: []) { $0 += $1 }
       }
-      return try await group.reduce(into: []) { $0 += $1 }
+      #expect(done.sorted() == Array(0..<60))
+      #expect(try await jobs[0].names == ["later"])
     }
-    #expect(done.sorted() == Array(0..<60))
-    #expect(try await jobs[0].names == ["later"])
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("a job whose worker vanishes goes to another one with a higher token, and the first cannot end it any more")

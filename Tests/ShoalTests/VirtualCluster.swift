@@ -1,5 +1,5 @@
-public import Shoal
-public import ShoalTesting
+import Shoal
+import ShoalTesting
 import Testing
 
 /// Runs a test in virtual time, with members that have quick timings, no stores and no disk.
@@ -59,9 +59,7 @@ extension TestCluster {
   func logCount(with words: String...) -> Int { timeline.count { line in words.allSatisfy { line.contains($0) } } }
 }
 
-extension Mesh: TestMember {
-  public var testMemberName: String { myself.name }
-
+extension Mesh {
   /// The status in which this member holds a living or departed one.
   func status(of id: NodeID) -> MemberStatus? { (members + departed).first { $0.id == id }?.status }
 }

@@ -12,7 +12,8 @@ final class Reporter: @unchecked Sendable {
 
   /// - Parameter metadata: added to each log line.
   init(_ logger: Logger, metadata: Logger.Metadata = [:], runtime: any Runtime, on eventLoop: any EventLoop) {
-    var logger = RelayedLogHandler.relaying(logger)
+    // A runtime with its own executor keeps all work there, also the writing of log lines.
+    var logger = runtime.executor == nil ? RelayedLogHandler.relaying(logger) : logger
     for (key, value) in metadata { logger[metadataKey: key] = value }
     (self.logger, self.runtime, self.eventLoop) = (logger, runtime, eventLoop)
   }

@@ -25,14 +25,18 @@ extension TestCluster {
   ///
   /// - Parameters:
   ///   - name: by this name, faults of links and `pause` can be given to the client.
+  ///   - members: the members that the client may connect to first. Default nil: all members.
   ///   - configure: changes the client's settings.
   public func connectClient(
-    _ name: String = "client", configure: (inout MeshClientConfiguration) -> Void = { _ in }
+    _ name: String = "client", through members: [any TestMember]? = nil,
+    configure: (inout MeshClientConfiguration) -> Void = { _ in }
   ) async throws -> MeshClient {
     let machines = state.withLock(\.machines)
     guard !machines.contains(where: { $0.name == name }), !name.hasPrefix("node-") else {
       throw Failure(description: "the name \"\(name)\" is taken, or kept for members; give the client another name")
     }
+    let seeds = members?.compactMap { memberMachine($0)?.address.description } ?? seeds
+    try throwFailure()
     let machine = TestMachine(name: name, address: Endpoint(v4: 0x0A80_0001 + UInt32(machines.count), port: 0))
     state.withLock { $0.machines.append(machine) }
     let process = newProcess(on: machine)
@@ -57,9 +61,15 @@ extension TestCluster {
     guard let machine = machine(member), let process = machine.process, let mesh = machine.mesh else {
       let failure = Failure(description: "\(member.testMemberName) is no member, so no task can run on it")
       fail(failure)
-      return clock.runtime.throwingTask { throw failure }
+      return task { throw failure }
     }
     return process.task { try await body(mesh) }
+  }
+
+  /// Starts a task of the test itself, in place of `Task.init`. It is never paused, and is cancelled when the test ends.
+  @discardableResult
+  public func task<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) -> Task<Value, any Error> {
+    test.task { try await body() }
   }
 
   // MARK: Faults of processes

@@ -15,7 +15,7 @@ import Synchronization
 /// }
 /// ```
 /// All tasks of a cluster share one thread, and time jumps when all of them wait. So the same seed gives the same run,
-/// as long as the test and its service start tasks only by `task(on:_:)`, `async let` and task groups, and take their
+/// as long as the test and its service start tasks only by `task(_:)`, `task(on:_:)`, `async let` and task groups, and take their
 /// time from `mesh.clock`. `docs/TESTING.md` lists what falls outside of that.
 public final class TestCluster: Sendable {
   /// The reason why a test cluster has failed its test.
@@ -42,7 +42,7 @@ public final class TestCluster: Sendable {
   let configure: @Sendable (inout MeshConfiguration) -> Void
   let service: (@Sendable (Mesh) async throws -> Void)?
   /// Runs the test itself. It is never paused.
-  private let test: TestProcess
+  let test: TestProcess
   private let start: MeshClock.Instant
 
   /// Most log lines in the report of a failure.
@@ -218,10 +218,10 @@ public final class TestCluster: Sendable {
     timeLimit: Duration, _ body: @escaping @Sendable () async throws -> Value
   ) async -> Result<Value, any Error> {
     let (ending, end) = AsyncStream.makeStream(of: Result<Value, any Error>.self)
-    let work = test.task {
+    _ = test.task {
       do { end.yield(.success(try await body())) } catch { end.yield(.failure(error)) }
     }
-    let watchdog = test.task { [self] in
+    _ = test.task { [self] in
       while case let deadline = state.withLock(\.deadline), clock.now < deadline {
         try await clock.sleep(until: deadline)
       }
@@ -229,8 +229,7 @@ public final class TestCluster: Sendable {
     }
     let result = await ending.first { _ in true } ?? .failure(CancellationError())
     let failure = state.withLock(\.failure)
-    watchdog.cancel()
-    work.cancel()
+    test.end()
     await test.runtime.task { await self.stopAll() }.value
     scheduler.end()
     return failure.map { .failure($0) } ?? result
@@ -241,7 +240,7 @@ public final class TestCluster: Sendable {
       isRepeatable
       ? []
       : [
-        "The seed may not repeat this run: work came from another thread. Replace Task { } by cluster.task(on:), and Task.sleep by mesh.clock.sleep."
+        "The seed may not repeat this run: work came from another thread. Replace Task { } by cluster.task { }, and Task.sleep by mesh.clock.sleep."
       ]
     let lines =
       history.lines(logLimit: Self.reportedLogs) + ["TestCluster failed with seed: \(seed): \(error)"] + strays

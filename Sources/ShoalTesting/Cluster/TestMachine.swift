@@ -1,8 +1,8 @@
 import Logging
-import Shoal
+public import Shoal
 import Synchronization
 
-/// Names a member of a `TestCluster`: by its number, from 0, or by its name, such as `"node-2"`.
+/// Names a member of a `TestCluster`: by its number, from 0, by its name, such as `"node-2"`, or by its `Mesh`.
 public protocol TestMember: Sendable {
   /// The member's name.
   var testMemberName: String { get }
@@ -14,6 +14,10 @@ extension Int: TestMember {
 
 extension String: TestMember {
   public var testMemberName: String { self }
+}
+
+extension Mesh: TestMember {
+  public var testMemberName: String { myself.name }
 }
 
 /// One run of a member or client, from its start to its crash or leave.

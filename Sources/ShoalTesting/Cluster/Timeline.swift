@@ -1,6 +1,5 @@
 import DequeModule
 import Logging
-import Shoal
 import Synchronization
 
 /// What has happened in a test cluster: its faults, and what its members have logged.
@@ -51,7 +50,7 @@ final class Timeline: Sendable {
 }
 
 /// Writes the log of one process to the timeline.
-struct TimelineLogHandler: PromptLogHandler {
+struct TimelineLogHandler: LogHandler {
   let name: String
   let timeline: Timeline
   /// Returns false once the process has crashed. Its tasks still end then, but what they log is left out.
