@@ -353,7 +353,6 @@ let package = Package(
         "ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes", "PlayedFaults",
         .product(name: "Logging", package: "swift-log"),
         .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
       ],
       swiftSettings: testSettings
     ),

@@ -123,7 +123,7 @@ import Testing
 
   @Test("members on TCP alone detect a crash and a power loss, and survive random faults")
   func tcp() async throws {
-    try await TestCluster.run(members: 5, configure: { $0.transport = TCPTransport(over: $0.transport) }) { cluster in
+    try await TestCluster.run(members: 5, configure: { $0.transport = .tcp }) { cluster in
       try await cluster.run(for: .seconds(40))
       #expect(!cluster.timeline.contains { $0.contains("suspected") || $0.contains("warning") })
       await cluster.crash(1)
@@ -152,6 +152,38 @@ import Testing
       }
       #expect(cluster.timeline.filter { $0.contains("member died") } == [])
     }
+  }
+
+  @Test("a member that is crashed while it starts never joins, and of two restarts at once one succeeds")
+  func crashWhileStarting() async throws {
+    try await TestCluster.run(members: 3) { cluster in
+      await cluster.crash(2)
+      try await cluster.settle()
+      let start = cluster.task { try await cluster.restart(2) }
+      try await cluster.run(for: .microseconds(100))
+      await cluster.crash(2)
+      await #expect(throws: TestCluster.Failure.self) { try await start.value }
+      try await cluster.run(for: .seconds(5))
+      #expect(cluster[0].members.count == 2 && cluster[0].departed.count == 1)
+      async let first = try? cluster.restart(2)
+      async let second = try? cluster.restart(2)
+      #expect(await [first, second].count { $0 != nil } == 1)
+      try await cluster.settle()
+      #expect(cluster[0].members.count == 3)
+    }
+  }
+
+  @Test("a transport of one's own that opens sockets is refused with a reason")
+  func sockets() async {
+    struct Wrapper: Transport {
+      func open(_ context: TransportContext) async throws -> any TransportPort {
+        try await SocketTransport().open(context)
+      }
+    }
+    let error = await #expect(throws: MeshError.self) {
+      try await TestCluster.run(members: 1, configure: { $0.transport = Wrapper() }) { _ in }
+    }
+    #expect(error?.message.contains("TestCluster") == true)
   }
 
   /// Asks to be woken at once, again and again, until a time has passed.
@@ -210,7 +242,7 @@ import Testing
       cluster.pause(0)
       _ = try await cluster[0].store("notes").get("a")
     }
-    #expect(text.contains("timeLimit"))
+    #expect(text.contains("timeLimit; node-0 is paused"))
     try await TestCluster.run(members: 1, timeLimit: .seconds(10)) { try await $0.run(for: .seconds(60)) }
     #expect(await failure { try await $0.wait(within: .seconds(1)) { false } }.contains("TestClusterTests.swift"))
   }
@@ -224,7 +256,7 @@ import Testing
 
   @Test("a task outside of the cluster's thread is noticed")
   func stray() async throws {
-    try await TestCluster.run(members: 1, timeLimit: .seconds(1 << 30)) { cluster in
+    try await TestCluster.run(members: 1, timeLimit: .seconds(Int.max)) { cluster in
       await Task { try? await cluster.clock.sleep(for: .zero) }.value
       #expect(!cluster.isRepeatable)
     }

@@ -1,6 +1,5 @@
 import Logging
 import NIOCore
-import NIOPosix
 import PlayedFaults
 import ShoalTesting
 import Testing
@@ -27,21 +26,6 @@ import Testing
       await mesh.shutdown()
     }
   #endif
-
-  @Test(
-    "TCP alone closes connections that say nothing, or announce too long a datagram",
-    arguments: [[], [0x53, 0x48, 0x44, 0x47, 1, 1, 0xFF, 0xFF]] as [[UInt8]])
-  func badConnection(bytes: [UInt8]) async throws {
-    var configuration = MeshConfiguration(name: "a", key: try ClusterKey.generate(), bind: "127.0.0.1:0")
-    (configuration.transport, configuration.logger.logLevel) = (.tcp, .error)
-    let mesh = try await Mesh.start(configuration)
-    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-      .connect(host: "127.0.0.1", port: Int(mesh.endpoint.port)).get()
-    channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil)
-    try await channel.closeFuture.get()
-    #expect(mesh.phase == .admitted)
-    await mesh.shutdown()
-  }
 
   @Test("TCP alone keeps the promises of a transport", arguments: checks)
   func tcp(check: TransportConformance.Check) async throws {

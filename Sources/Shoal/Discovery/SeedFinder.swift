@@ -21,7 +21,8 @@ final class SeedFinder: @unchecked Sendable {
   /// Resolves a seed to addresses; nil when its name does not resolve, or when a source of seeds lists none.
   func lookUp(_ host: String, port: UInt16) -> EventLoopFuture<[Endpoint]?> {
     find(host, port: port, on: reporter.eventLoop).recover { [reporter] reason in
-      reporter.complain("seed lookup returned no addresses", ["seed": "\(host)", "reason": "\(reason)"])
+      reporter.complain(
+        "seed lookup returned no addresses", ["seed": "\(host)", "reason": "\(reason)"], cause: "seed \(host)")
       return nil
     }
   }

@@ -41,7 +41,7 @@ extension EngineDriver {
       outcome.observe(event)
       if case .reaped(let member) = event { datagrams.forget(member.id) }
       if case .admitted = event, let peer = engine.anyPeer {
-        addressWatch.begin(from: datagrams.port.localAddress(towards: peer))
+        addressWatch.begin(from: datagrams.port?.localAddress(towards: peer))
       }
     }
     if engine.isBetweenJoinRounds { outcome.roundEnded() }
@@ -62,7 +62,7 @@ extension EngineDriver {
   /// may have changed.
   private func answerAddressQuery(towards endpoint: Endpoint) {
     let advertised = engine.myself.endpoint
-    switch addressWatch.verdict(current: datagrams.port.localAddress(towards: endpoint), advertised: advertised) {
+    switch addressWatch.verdict(current: datagrams.port?.localAddress(towards: endpoint), advertised: advertised) {
     case .unchanged: return
     case .follow(let current):
       logger.notice("this machine has another address", metadata: ["address": "\(current)", "before": "\(advertised)"])

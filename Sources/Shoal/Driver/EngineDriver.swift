@@ -117,7 +117,7 @@ final class EngineDriver: @unchecked Sendable {
     eventLoop.preconditionInEventLoop()
     self.attachment = attachment
     attachment.start()
-    datagrams.port.start(self)
+    datagrams.port?.start(self)
     messages.serve(as: self, node: node)
     loop.start(for: self)
     let join = Command.join(seeds: seeds, formerPeers: configuration.formerPeers)
@@ -148,6 +148,7 @@ final class EngineDriver: @unchecked Sendable {
     executor.close()
     attachment.take()?.stop()
     loop.abandon()
+    datagrams.abandon()
   }
 
   // MARK: Running the protocol state machine

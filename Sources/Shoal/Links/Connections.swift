@@ -28,7 +28,8 @@ final class Connections: @unchecked Sendable {
   let compressor: FrameCompressor?
   /// Nil before `connect(to:)` and after `stop`.
   private(set) var owner: (any ConnectionsOwner)?
-  private let port: any TransportPort
+  /// Nil after `abandon()`.
+  private var port: (any TransportPort)?
   private let nodeID: NodeID
   private let clusterID: String
   private var streams: [StreamID: StreamConnection] = [:]
@@ -50,7 +51,7 @@ final class Connections: @unchecked Sendable {
   func connect(to owner: any ConnectionsOwner) { self.owner = owner }
 
   func dial(_ id: StreamID, _ endpoint: Endpoint, expected: NodeID) {
-    guard let owner else { return }
+    guard let owner, let port else { return }
     reporter.count { $0.streamsDialled += 1 }
     let secure = SecureStream(
       initiator: nodeID, expecting: expected, keyring: keys.current, clusterID: clusterID,
@@ -106,11 +107,11 @@ final class Connections: @unchecked Sendable {
     }
     if !afterWrites { for connection in closing.values.sorted(by: { $0.id.raw < $1.id.raw }) { connection.abort() } }
     if closing.isEmpty { allClosed.take()?.succeed() }
-    return .andAllComplete([promise.futureResult, port.close()], on: reporter.eventLoop)
+    return .andAllComplete([promise.futureResult, port?.close()].compactMap(\.self), on: reporter.eventLoop)
   }
 
-  /// Releases the owner, when the event loop has shut down and `stop` cannot run.
-  func abandon() { owner = nil }
+  /// Releases the owner and the port, when the event loop has shut down and `stop` cannot run.
+  func abandon() { (owner, port) = (nil, nil) }
 
   // MARK: Events of connections
 

@@ -5,7 +5,8 @@ import ShoalSecurity
 
 /// Encrypts and decrypts the datagrams of one member. Confined to its event loop.
 final class Datagrams {
-  let port: any TransportPort
+  /// Nil after `abandon()`.
+  private(set) var port: (any TransportPort)?
   private let reporter: Reporter
   private var sealed: SealedDatagram
   private var saltGuard: SaltGuard
@@ -17,6 +18,9 @@ final class Datagrams {
   }
 
   var counters: SecurityCounters { sealed.counters }
+
+  /// Releases the port, which keeps its member alive, when the event loop has shut down and cannot close it.
+  func abandon() { port = nil }
 
   /// Encrypts datagrams with other keys from now on.
   func use(_ keyring: Keyring) { sealed.setKeyring(keyring) }
@@ -73,7 +77,7 @@ final class Datagrams {
   }
 
   private func send(sealed datagram: RawSpan, to endpoint: Endpoint) {
-    guard port.send(datagram, to: endpoint) else { return reporter.count { $0.datagramSendsFailed += 1 } }
+    guard port?.send(datagram, to: endpoint) == true else { return reporter.count { $0.datagramSendsFailed += 1 } }
     let size = UInt64(datagram.byteCount)
     reporter.count {
       $0.datagramsWritten += 1

@@ -42,7 +42,9 @@ public struct MeshClock: Clock {
 
   /// Waits until a deadline; `tolerance` has no effect. Throws `CancellationError` when the task is cancelled.
   public func sleep(until deadline: Instant, tolerance: Swift.Duration? = nil) async throws {
-    try await runtime.sleep(until: ShoalCore.Instant(nanoseconds: Nanoseconds(roundingUp: deadline.offset)))
+    // A later deadline than 270 years would overflow.
+    let offset = min(deadline.offset, .seconds(1 << 33))
+    try await runtime.sleep(until: ShoalCore.Instant(nanoseconds: Nanoseconds(roundingUp: offset)))
   }
 
   /// Runs `wait`, and cancels it after `limit`.

@@ -22,6 +22,11 @@ public struct SocketTransport: Transport {
   init(only kind: SocketKind) { kinds = [kind] }
 
   public func open(_ context: TransportContext) async throws -> any TransportPort {
+    guard ClientBootstrap(validatingGroup: context.eventLoop) != nil else {
+      throw MeshError(
+        .invalidConfiguration,
+        "sockets need an event loop of NIOPosix; give one, or in a TestCluster wrap the given configuration.transport")
+    }
     guard let address = context.address else { return SocketPort(context.reporter) }
     var attemptsLeft = address.port == 0 ? Self.attempts : 1
     while true {

@@ -1,5 +1,6 @@
 import NIOCore
 import ShoalCore
+import ShoalSecurity
 
 /// A transport without UDP: datagrams travel over TCP connections of their own, to the port that accepts streams.
 ///
@@ -17,8 +18,11 @@ public struct TCPTransport: Transport {
   /// Creates a transport that uses only the streams of another transport.
   public init(over streams: any Transport) { self.streams = streams }
 
+  /// Whether this transport opens sockets of its own.
+  package var usesSockets: Bool { streams is SocketTransport }
+
   public func open(_ context: TransportContext) async throws -> any TransportPort {
-    TCPPort(try await streams.open(context), on: context.eventLoop)
+    TCPPort(try await streams.open(context), reporter: context.reporter)
   }
 }
 
@@ -37,19 +41,30 @@ private final class TCPPort: TransportPort, TransportReceiver, @unchecked Sendab
   static let patience = TimeAmount.seconds(3)
   /// Most connections for datagrams that this port dials. Beyond it, the oldest is closed.
   private static let outboundLimit = 256
-  /// Most accepted connections that carry datagrams, or have not said yet what they carry. Beyond it, the oldest is
-  /// closed.
+  /// Most accepted connections that carry datagrams, or have not said yet what they carry. Beyond it, the oldest
+  /// connection of the host with the most connections is closed.
   private static let inboundLimit = 1_024
+  /// The lengths that an encrypted datagram can have. Another length closes its connection.
+  static let lengths = SealedDatagram.overhead...DatagramHandler.longestDatagram
 
-  let eventLoop: any EventLoop
+  /// The accepted connections of one other host.
+  private struct Host {
+    var inlets: [DatagramInlet] = []
+    /// Limits the host's datagrams, which are not authenticated yet. A connection that exceeds it is closed.
+    var budget = TokenBucket(perSecond: 5_000, burst: 1_000)
+  }
+
+  private let reporter: Reporter
   private(set) var receiver: (any TransportReceiver)?
   private let inner: any TransportPort
   private var outbound: [Endpoint: DatagramOutlet] = [:]
-  private var inbound: [UInt64: DatagramInlet] = [:]
+  private var hosts: [Endpoint: Host] = [:]
+  private var inboundCount = 0
   private var nextNumber: UInt64 = 0
 
-  init(_ inner: any TransportPort, on eventLoop: any EventLoop) { (self.inner, self.eventLoop) = (inner, eventLoop) }
+  init(_ inner: any TransportPort, reporter: Reporter) { (self.inner, self.reporter) = (inner, reporter) }
 
+  var eventLoop: any EventLoop { reporter.eventLoop }
   var endpoint: Endpoint? { inner.endpoint }
 
   func start(_ receiver: any TransportReceiver) {
@@ -58,7 +73,7 @@ private final class TCPPort: TransportPort, TransportReceiver, @unchecked Sendab
   }
 
   func send(_ datagram: RawSpan, to target: Endpoint) -> Bool {
-    guard receiver != nil, let endpoint, datagram.byteCount <= DatagramHandler.longestDatagram else { return false }
+    guard receiver != nil, let endpoint, Self.lengths.contains(datagram.byteCount) else { return false }
     if let outlet = outbound[target] { return outlet.send(datagram) }
     if outbound.count >= Self.outboundLimit { outbound.values.min { $0.number < $1.number }?.retire() }
     nextNumber += 1
@@ -77,7 +92,7 @@ private final class TCPPort: TransportPort, TransportReceiver, @unchecked Sendab
   func close() -> EventLoopFuture<Void> {
     receiver = nil
     for outlet in outbound.values.sorted(by: { $0.number < $1.number }) { outlet.retire() }
-    for inlet in inbound.valuesInOrder { inlet.close() }
+    for inlet in hosts.values.flatMap(\.inlets).sorted(by: { $0.number < $1.number }) { inlet.close() }
     return inner.close()
   }
 
@@ -86,15 +101,29 @@ private final class TCPPort: TransportPort, TransportReceiver, @unchecked Sendab
   func readComplete() {}
 
   func accept(_ stream: any TransportStream) -> (any StreamReceiver)? {
-    if inbound.count >= Self.inboundLimit { inbound.values.min { $0.number < $1.number }?.close() }
+    guard let host = stream.remoteEndpoint?.with(port: 0) else { return nil }
+    if inboundCount >= Self.inboundLimit {
+      let busiest = hosts.values.max { ($0.inlets.count, $1.inlets[0].number) < ($1.inlets.count, $0.inlets[0].number) }
+      busiest?.inlets[0].close()
+    }
     nextNumber += 1
-    let inlet = DatagramInlet(number: nextNumber, stream, at: self)
-    inbound[nextNumber] = inlet
+    let inlet = DatagramInlet(number: nextNumber, stream, from: host, at: self)
+    hosts[host, default: Host()].inlets.append(inlet)
+    inboundCount += 1
     return inlet
   }
 
+  /// Counts one datagram of a host, and returns whether the host is within its limit.
+  func admitsDatagram(from host: Endpoint) -> Bool { hosts[host]?.budget.take(at: reporter.runtime.monotonic) ?? false }
+
   func forget(_ outlet: DatagramOutlet) { if outbound[outlet.target] === outlet { outbound[outlet.target] = nil } }
-  func forget(_ inlet: DatagramInlet) { inbound[inlet.number] = nil }
+
+  func forget(_ inlet: DatagramInlet) {
+    guard let place = hosts[inlet.host]?.inlets.firstIndex(where: { $0 === inlet }) else { return }
+    hosts[inlet.host]?.inlets.remove(at: place)
+    inboundCount -= 1
+    if hosts[inlet.host]?.inlets.isEmpty == true { hosts[inlet.host] = nil }
+  }
 }
 
 /// A connection that carries datagrams to one other port.
@@ -170,14 +199,16 @@ private final class DatagramInlet: StreamReceiver, @unchecked Sendable {
   }
 
   let number: UInt64
+  /// The remote address, with port 0.
+  let host: Endpoint
   private let port: TCPPort
   private let stream: any TransportStream
   private var use = Use.unknown
   private var unread = ByteBuffer()
   private var timer: Scheduled<Void>?
 
-  init(number: UInt64, _ stream: any TransportStream, at port: TCPPort) {
-    (self.number, self.stream, self.port) = (number, stream, port)
+  init(number: UInt64, _ stream: any TransportStream, from host: Endpoint, at port: TCPPort) {
+    (self.number, self.stream, self.host, self.port) = (number, stream, host, port)
     close(in: TCPPort.patience)
   }
 
@@ -192,8 +223,9 @@ private final class DatagramInlet: StreamReceiver, @unchecked Sendable {
     unread.writeImmutableBuffer(bytes)
     if case .unknown = use { findUse() }
     while case .datagrams(let source) = use, let length = unread.peekInteger(as: UInt16.self) {
-      guard length <= DatagramHandler.longestDatagram else { return close() }
+      guard TCPPort.lengths.contains(Int(length)) else { return close() }
       guard let datagram = unread.readLengthPrefixedSlice(as: UInt16.self) else { break }
+      guard port.admitsDatagram(from: host) else { return close() }
       port.receiver?.received(datagram, from: source)
     }
     unread.discardReadBytes()
@@ -221,8 +253,7 @@ private final class DatagramInlet: StreamReceiver, @unchecked Sendable {
       return receiver.received(unread)
     }
     guard let (_, sourcePort) = unread.readMultipleIntegers(as: (UInt32, UInt16).self) else { return }
-    guard let remote = stream.remoteEndpoint else { return close() }
-    use = .datagrams(source: remote.with(port: sourcePort))
+    use = .datagrams(source: host.with(port: sourcePort))
     close(in: TCPPort.lifetime + TCPPort.patience)
   }
 

@@ -12,7 +12,8 @@ public import ShoalCore
 /// since the records of members hold them. `TransportConformance` in `ShoalTesting` checks an implementation.
 ///
 /// Shoal calls ports and streams only on `TransportContext.eventLoop`, and they must call their receivers there too.
-/// No call may block.
+/// No call may block. `send`, `write` and `flush` must not deliver bytes before they return, even to another port on the
+/// same event loop.
 public protocol Transport: Sendable {
   /// Opens the network for one member or client.
   ///

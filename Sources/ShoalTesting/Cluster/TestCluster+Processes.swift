@@ -45,7 +45,9 @@ extension TestCluster {
     configuration.transport = HostTransport(network: network, host: machine.address)
     configuration.logger = process.logger(to: history)
     configuration.insecure = member?.insecure ?? false
+    let transport = configuration.transport
     configure(&configuration)
+    configuration.transport = Self.replacingSockets(of: configuration.transport, by: transport)
     configuration.runtime = process.runtime
     let client = try await MeshClient.connect(
       to: seeds, key: member?.key, configuration: configuration, on: process.runtime.loop)
@@ -94,7 +96,7 @@ extension TestCluster {
     guard let machine = memberMachine(member), let process = machine.process, process.isAlive else { return }
     history.note(fault: "\(machine.name) leaves")
     process.resume()
-    await process.runtime.task { await machine.mesh?.leave(timeout: timeout) }.value
+    await process.runtime.task { await (try? machine.start?.value)?.leave(timeout: timeout) }.value
     // The member may have been crashed and restarted meanwhile.
     guard process.isAlive else { return }
     change(machine.name) { ($0.disk, $0.isPaused) = (process.disk.copy(), false) }
@@ -105,9 +107,12 @@ extension TestCluster {
   ///
   /// - Parameter keepingDisk: false gives the member an empty disk.
   /// - Returns: the new process, as `Mesh.start` does. The subscript of the cluster returns it from now on.
+  /// - Throws: the errors of `Mesh.start`, and `Failure` when another task stops the member while it starts.
   @discardableResult
   public func restart(_ member: some TestMember, keepingDisk: Bool = true) async throws -> Mesh {
-    if memberMachine(member)?.process?.isAlive == true { await crash(member) }
+    // Another task may be stopping or starting the member at the same time.
+    if let machine = memberMachine(member), machine.process?.isAlive == false { await end(machine) }
+    while memberMachine(member)?.process?.isAlive == true { await crash(member) }
     if !keepingDisk { change(member.testMemberName) { $0.disk = MemoryDisk() } }
     try throwFailure()
     guard let machine = memberMachine(member) else { throw CancellationError() }
@@ -171,19 +176,20 @@ extension TestCluster {
     configuration.placement?.partitions = Self.partitions
     configuration.entryStorage = process.disk
     configure(&configuration)
+    configuration.transport = Self.replacingSockets(of: configuration.transport, by: network)
     if configuration.entryStorage is MemoryDisk,
       configuration.stateFile == nil || configuration.placement?.storeMemoryLimit == nil
     {
       configuration.entryStorage = nil
     }
     configuration.runtime = process.runtime
-    let mesh = try await Mesh.start(configuration, on: process.runtime.loop)
+    let start = process.task { [configuration] in try await Mesh.start(configuration, on: process.runtime.loop) }
+    change(machine.name) { $0.start = start }
+    let result = await start.result
+    guard process.isAlive else { throw Failure(description: "\(machine.name) was stopped while it started") }
+    if case .failure = result { process.end() }
+    let mesh = try result.get()
     change(machine.name) { $0.mesh = mesh }
-    // The member may have been crashed while it started.
-    guard process.isAlive else {
-      await mesh.shutdown()
-      return mesh
-    }
     if let service {
       _ = process.task { [self] in
         do { try await service(mesh) } catch {
@@ -192,6 +198,12 @@ extension TestCluster {
       }
     }
     return mesh
+  }
+
+  /// Moves `.sockets` and `.tcp` onto the network in memory, so that the settings of production work in a test.
+  private static func replacingSockets(of transport: any Transport, by memory: any Transport) -> any Transport {
+    if transport is SocketTransport { return memory }
+    return (transport as? TCPTransport)?.usesSockets == true ? TCPTransport(over: memory) : transport
   }
 
   /// Most seeds that a member is given.
@@ -203,7 +215,12 @@ extension TestCluster {
     guard let process = machine.process, process.isAlive else { return }
     change(machine.name) { ($0.disk, $0.isPaused) = (process.disk.copy(), false) }
     process.end()
-    await machine.mesh?.shutdown()
+    await end(machine)
+  }
+
+  /// Closes the port of a process that has ended.
+  private func end(_ machine: TestMachine) async {
+    await (try? machine.start?.value)?.shutdown()
     await machine.client?.close(timeout: .zero)
   }
 

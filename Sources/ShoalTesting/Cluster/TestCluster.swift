@@ -72,8 +72,8 @@ public final class TestCluster: Sendable {
   /// - Parameters:
   ///   - members: the number of members, 1 to 1,000.
   ///   - seed: decides all random choices: identities, delays, losses and random faults.
-  ///   - timeLimit: how much virtual time the test may spend waiting. The times that it gives to `run(for:)` and
-  ///     `injectFaults` do not count.
+  ///   - timeLimit: how much virtual time the test may spend waiting. The time in `run(for:)`, `wait`, `settle`
+  ///     and `injectFaults` does not count.
   ///   - configure: changes the settings of a member before each of its starts. Leave name and addresses as they are.
   ///   - service: runs on a member after each of its starts, and is cancelled when the member ends. An error that it
   ///     throws while the member runs fails the test.
@@ -104,7 +104,7 @@ public final class TestCluster: Sendable {
     } onCancel: {
       work.cancel()
     }
-    if case .failure(let error) = result { cluster.report(error) }
+    if case .failure(let error) = result, !Task.isCancelled { cluster.report(error) }
     return try result.get()
   }
 
@@ -163,7 +163,7 @@ public final class TestCluster: Sendable {
     }
   }
 
-  /// Lets virtual time pass until `isSettled` is true.
+  /// Lets virtual time pass until `isSettled` is true. Right after a fault, it still is: no member has noticed yet.
   ///
   /// - Throws: `Failure` when that takes longer than `limit`.
   public func settle(within limit: Duration = .seconds(120), file: StaticString = #fileID, line: UInt = #line)
@@ -184,7 +184,7 @@ public final class TestCluster: Sendable {
     while try await !condition() {
       try throwFailure()
       guard clock.now < end else { return false }
-      try await clock.sleep(for: .milliseconds(10))
+      try await run(for: .milliseconds(10))
     }
     return true
   }
@@ -225,7 +225,9 @@ public final class TestCluster: Sendable {
       while case let deadline = state.withLock(\.deadline), clock.now < deadline {
         try await clock.sleep(until: deadline)
       }
-      end.yield(.failure(Failure(description: "the test has waited for \(timeLimit) of virtual time, its timeLimit")))
+      let paused = state.withLock(\.machines).filter(\.isPaused).map { "; \($0.name) is paused, so calls to it wait" }
+      let text = "the test has waited for \(timeLimit) of virtual time, its timeLimit"
+      end.yield(.failure(Failure(description: text + paused.joined())))
     }
     let result = await ending.first { _ in true } ?? .failure(CancellationError())
     let failure = state.withLock(\.failure)

@@ -64,6 +64,9 @@ struct TestMachine: Sendable {
   /// What the next process finds on the disk.
   var disk = MemoryDisk()
   var process: TestProcess?
+  /// Starts the latest process of a member, and returns it.
+  var start: Task<Mesh, any Error>?
+  /// The latest process of a member whose start has returned.
   var mesh: Mesh?
   var client: MeshClient?
   var isPaused = false

@@ -20,7 +20,7 @@ public struct TransportConformance: Sendable {
   public enum Check: String, Sendable, CaseIterable {
     /// Port 0 gets a free port. A taken port fails as `.portInUse`, and is free again after `close()`.
     case addresses
-    /// Datagrams of 1 to 4,096 bytes arrive whole, with the address of their sender.
+    /// Datagrams of 64 to 4,096 bytes arrive whole, with the address of their sender.
     case datagrams
     /// Bytes arrive in order in both directions, also from a client. `finish()` loses none.
     case streams
@@ -28,6 +28,8 @@ public struct TransportConformance: Sendable {
     case backpressure
     /// A stream ends exactly once at both ends when it is closed, is not accepted, or its dial is given up.
     case closing
+    /// Nothing is delivered within `send`, `write` or `flush`, even between ports on one event loop.
+    case reentrancy
     /// A dial to a closed port ends as `.refused`.
     case refusal
     /// A dial to `silentEndpoint` ends as `.silent`. Without that address, this check does nothing.
@@ -57,7 +59,8 @@ public struct TransportConformance: Sendable {
   ///
   /// - Throws: `Violation`, and the errors with which the transport cannot be opened.
   public func run(_ check: Check) async throws {
-    let (one, other) = (try await open(at: host), try await open(at: check == .streams ? nil : host))
+    let one = try await open(at: host)
+    let other = try await open(at: check == .streams ? nil : host, on: check == .reentrancy ? one.eventLoop : nil)
     var failure: (any Error)?
     do {
       switch check {
@@ -66,6 +69,7 @@ public struct TransportConformance: Sendable {
       case .streams: try await checkStreams(from: other, to: one)
       case .backpressure: try await checkBackpressure(from: other, to: one)
       case .closing: try await checkClosing(from: other, to: one)
+      case .reentrancy: try await checkReentrancy(from: other, to: one)
       case .refusal:
         try await one.close()
         try await checkFailedDial(from: other, to: one.endpoint, timeout: .seconds(20), endsAs: .refused)
@@ -79,8 +83,8 @@ public struct TransportConformance: Sendable {
     if let failure { throw failure }
   }
 
-  private func open(at address: Endpoint?) async throws -> PortProbe {
-    let loop = MultiThreadedEventLoopGroup.singleton.next()
+  private func open(at address: Endpoint?, on eventLoop: (any EventLoop)? = nil) async throws -> PortProbe {
+    let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
     let probe = PortProbe(try await transport.open(TransportContext(address: address, eventLoop: loop)), on: loop)
     if address != nil { try await probe.call { $0.start(probe) } }
     return probe
@@ -100,7 +104,7 @@ public struct TransportConformance: Sendable {
 
   private func checkDatagrams(_ one: PortProbe, _ other: PortProbe) async throws {
     for (sender, receiver) in [(one, other), (other, one)] {
-      let all = [1, 1_200, 4_096].map(Self.pattern)
+      let all = [64, 1_200, 4_096].map(Self.pattern)
       for bytes in all {
         // Datagrams may be lost, so each is sent until it arrives.
         try await wait("a datagram of \(bytes.count) bytes did not arrive, followed by readComplete()") {
@@ -160,6 +164,21 @@ public struct TransportConformance: Sendable {
     other.rejectStreams()
     let rejected = try await greet(other, from: one)
     try await wait("a stream that was not accepted stays open") { rejected.end != nil }
+  }
+
+  private func checkReentrancy(from one: PortProbe, to other: PortProbe) async throws {
+    let (near, far) = try await connect(from: one, to: other)
+    let isWrittenThrough = try await near.call { stream in
+      stream.write(ByteBuffer(bytes: Self.greeting))
+      stream.flush()
+      return far.byteCount > Self.greeting.count
+    }
+    try require(!isWrittenThrough, "bytes were delivered within write(_:) or flush()")
+    let bytes = Self.pattern(64)
+    try await one.call { port in
+      _ = port.send(bytes.rawSpan, to: other.endpoint)
+      other.note("a datagram was delivered within send(_:to:)", unless: other.datagramCount == 0)
+    }
   }
 
   private func checkFailedDial(

@@ -25,6 +25,8 @@ final class PortProbe: TransportReceiver {
 
   var endpoint: Endpoint { port.endpoint ?? Endpoint(v4: 0, port: 0) }
   var datagrams: [Datagram] { state.withLock(\.datagrams) }
+  /// The number of datagrams, whether or not `readComplete()` has followed.
+  var datagramCount: Int { state.withLock { $0.datagrams.count + $0.batch.count } }
   var accepted: [StreamProbe] { state.withLock(\.accepted) }
   var violation: String? { state.withLock(\.violation) }
 
@@ -106,6 +108,8 @@ final class StreamProbe: StreamReceiver {
 
   var isConnected: Bool { state.withLock(\.isConnected) }
   var bytes: [UInt8] { state.withLock(\.bytes) }
+  /// The number of bytes, whether or not `readComplete()` has followed.
+  var byteCount: Int { state.withLock { $0.bytes.count + $0.batch.count } }
   /// Whether the stream was writable at the latest `writabilityChanged()`.
   var toldWritable: Bool? { state.withLock(\.toldWritable) }
   var end: StreamEnd? { state.withLock(\.end) }

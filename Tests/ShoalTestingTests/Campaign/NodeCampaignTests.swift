@@ -65,7 +65,9 @@ import Testing
   @Test("the same seed gives the same run, also beside itself, and another seed gives another run")
   func repeatable() async throws {
     let seed = Self.seeds.lowerBound
-    async let (first, second, other) = (Self.play(seed: seed), Self.play(seed: seed), Self.play(seed: seed + 1))
+    async let first = Self.play(seed: seed)
+    async let second = Self.play(seed: seed)
+    async let other = Self.play(seed: seed + 1)
     let runs = try await [first, second, other]
     let difference = zip(runs[0], runs[1]).first { $0 != $1 }
     #expect(difference == nil && runs[0].count == runs[1].count, "\(String(describing: difference))")
