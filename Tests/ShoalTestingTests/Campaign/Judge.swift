@@ -70,7 +70,7 @@ struct Judge {
       for (count, call) in zip(1..., allowed[first...]) {
         end = max(end, call.end ?? end)
         // Lifetimes of entries are whole milliseconds, so the budget may refill slightly early.
-        let spans = (end - allowed[first].begin + .milliseconds(count)) / Workload.limit.span
+        let spans = (end - allowed[first].begin + .milliseconds(count)) / Workload.limit.period
         if Double(count) > Double(Workload.limit.count) * (1 + spans) {
           return "the limit has allowed \(count) uses from \(describe(allowed[first])) to \(describe(call))"
         }

@@ -23,7 +23,7 @@ distributed actor Ledger {
 /// a limit.
 struct Workload: Sendable {
   static let keys = ["a", "b", "c"]
-  static let limit = (count: 5, span: Duration.seconds(10))
+  static let limit = (count: 5, period: Duration.seconds(10))
   static let jobDelay = Duration.seconds(2)
   /// Time between two acts of a lock's holder.
   private static let beat = Duration.milliseconds(100)
@@ -59,7 +59,7 @@ struct Workload: Sendable {
     let actors = try MeshActorSystem(mesh)
     actors.host(Ledger.self) { _, actors in Ledger(actorSystem: actors) }
     let jobs = JobScheduler("work", on: mesh, of: Work.self)
-    let limiter = RateLimiter("uses", on: mesh, limit: Self.limit.count, per: Self.limit.span)
+    let limiter = RateLimiter("uses", on: mesh, limit: Self.limit.count, per: Self.limit.period)
     await withDiscardingTaskGroup { group in
       group.addTask {
         await call(as: name, clock, mesh, mesh.store("registers", of: Int.self), actors) { mesh.pick()?.id }
