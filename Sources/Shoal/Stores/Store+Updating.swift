@@ -2,7 +2,8 @@ import ShoalStore
 
 extension Store {
   /// Runs an update on an entry at the owner of its key. If the owner has no handler for the update, this member makes
-  /// the change, and repeats it if the entry has changed meanwhile.
+  /// the change, and repeats it if the entry has changed meanwhile. Such a change can prolong an entry that expires by
+  /// about a millisecond, and by a round trip more if the update sets `timeLeft`.
   ///
   /// - Returns: the update's answer.
   /// - Throws: as `set` does; `.notUnderstood` when the value cannot be read, or would become too long;
@@ -78,10 +79,12 @@ extension Store {
     guard next != former else { return answer }
     let life = next.timeLeft.map { timeLeft -> Duration in
       guard former.timeLeft != nil else { return timeLeft }
-      // Messages carry whole milliseconds, rounded up, so the entry had half a millisecond less on average. Chance
-      // decides on the rest: otherwise many updates would prolong or shorten the entry.
-      let rest = (timeLeft - (bytes.clock.now - begun)) / .milliseconds(1) + bytes.runtime.random(in: -0.5...0.5)
-      return .milliseconds(Int64(max(0, rest)))
+      // The owner counts the lifetime from the write, about one round trip after the read. That time is only an estimate,
+      // so a lifetime that the update has set keeps its full length, and cannot end early.
+      let rest = timeLeft == former.timeLeft ? max(.zero, timeLeft - (bytes.clock.now - begun)) : timeLeft
+      // Messages carry whole milliseconds. Random rounding keeps the sum right when many updates add less than that.
+      let (seconds, attoseconds) = (rest + .nanoseconds(999_999) * bytes.runtime.random(in: 0...1)).components
+      return .seconds(seconds) + .milliseconds(attoseconds / 1_000_000_000_000_000)
     }
     // Updates wait for other copies also where `set` does not.
     let confirmation = bytes.confirmation == .majority ? bytes.confirmation.traits : []
