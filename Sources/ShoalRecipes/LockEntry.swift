@@ -100,8 +100,7 @@ struct LockEntry: Sendable {
   ///
   /// - Returns: whether the entry was removed. False means that the holder had lost the lock.
   func remove(for holder: LockHolder, within timeout: Duration = .seconds(10)) async throws(StoreError) -> Bool {
-    var entries = entries
-    entries.bytes.timeout = timeout
+    let entries = entries.within(timeout)
     while true {
       do throws(StoreError) {
         guard let entry = try await entries.get(name), holder.has(entry) else { return false }

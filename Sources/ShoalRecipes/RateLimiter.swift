@@ -7,43 +7,100 @@ public import Shoal
 /// let limiter = RateLimiter("mail", on: mesh, limit: 100, per: .seconds(1))
 /// guard try await limiter.allows(sender) else { return .tooManyRequests }
 /// ```
-/// Each key has a budget that refills evenly. After a pause, the whole limit can be used at once. On average, no more
-/// is allowed than the limit says.
+/// Each key is limited by itself. The default algorithm is a token bucket, which limits the average rate and allows up
+/// to twice the limit in one span. Choose `Algorithm.slidingWindow` where no span may have more uses than the limit.
 ///
 /// A new limit or span applies from the next call on. Earlier uses still count, up to the new limit.
 public struct RateLimiter: Sendable {
-  private let name: String
-  private let spend: Spend
-  private var budgets: Store<Double>
-
-  /// Longest time that one call of `allows` takes.
-  public var timeout: Duration {
-    get { budgets.bytes.timeout }
-    set { budgets.bytes.timeout = newValue }
+  /// How a limiter counts uses. Limiters with equal names share their counts only if they have the same algorithm.
+  #if hasAttribute(nonexhaustive)
+    @nonexhaustive(warn)
+  #endif
+  public enum Algorithm: String, Sendable, CaseIterable {
+    /// A bucket holds up to `limit` tokens, starts full, and refills evenly by `limit` tokens in each span. Each use
+    /// takes one token.
+    ///
+    /// After a pause, one span can have up to twice the limit: the full bucket, and the tokens that refill meanwhile.
+    case tokenBucket = "token-bucket"
+    /// Each use counts for one span, so no span has more than `limit` uses. A key takes up to 3 KB in the store.
+    ///
+    /// Limits up to 64 are exact. Larger limits count uses in 64 groups, and a group counts until its last use is one
+    /// span old. A use can then be refused although up to 1/64 of the limit is free. The span is rounded up to whole
+    /// milliseconds.
+    case slidingWindow = "sliding-window"
   }
 
-  /// Describes a limit. Create it on each member at its start, since each key is counted by the member that owns it.
+  /// Whether a use is allowed, and when to retry a refused one.
+  public struct Decision: Sendable, Hashable {
+    /// Whether the use is within the limit. Only allowed uses are counted.
+    public let isAllowed: Bool
+    /// Time until the next use is free, unless another caller takes it first; nil when this use is allowed.
+    public let retryAfter: Duration?
+
+    fileprivate init(retryAfter: Duration?) {
+      isAllowed = retryAfter == nil
+      self.retryAfter = retryAfter
+    }
+  }
+
+  private let name: String
+  private let algorithm: Algorithm
+  private let spend: Spend
+  private let window: SlidingWindow
+  private let budgets: Store<Double>
+  private let windows: Store<[SlidingWindow.Slot]>
+
+  /// Longest time that one call of `allows` or `take` takes.
+  public var timeout: Duration
+
+  /// Describes a token bucket. Create it on each member at its start, since each key is counted by the member that owns
+  /// it.
   ///
   /// - Parameters:
   ///   - name: the name of the limit, without "/".
   ///   - mesh: a member of a cluster with stores.
-  ///   - limit: how many uses of each key are allowed in a span.
-  ///   - span: time in which an empty budget becomes full again.
-  ///   - timeout: how long `allows` may take. Default 10 s.
+  ///   - limit: the capacity of each key's bucket, and the number of uses that refill in a span.
+  ///   - span: time in which an empty bucket becomes full again.
+  ///   - timeout: how long `allows` and `take` may take. Default 10 s.
   public init(_ name: String, on mesh: Mesh, limit: Int, per span: Duration, timeout: Duration = .seconds(10)) {
+    self.init(name, on: mesh, limit: limit, per: span, algorithm: .tokenBucket, timeout: timeout)
+  }
+
+  /// Describes a limit with a chosen algorithm. Create it on each member at its start, since each key is counted by the
+  /// member that owns it.
+  ///
+  /// - Parameters:
+  ///   - name: the name of the limit, without "/".
+  ///   - mesh: a member of a cluster with stores.
+  ///   - limit: uses of each key in a span: on average for a token bucket, at most for a sliding window.
+  ///   - span: the time to which the limit applies.
+  ///   - algorithm: how uses are counted.
+  ///   - timeout: how long `allows` and `take` may take. Default 10 s.
+  public init(
+    _ name: String, on mesh: Mesh, limit: Int, per span: Duration, algorithm: Algorithm,
+    timeout: Duration = .seconds(10)
+  ) {
     self.name = name
+    self.algorithm = algorithm
+    self.timeout = timeout
     spend = Spend(limit: limit, seconds: span / .seconds(1))
+    window = SlidingWindow(limit: limit, span: span)
     budgets = mesh.store("limits", of: Double.self)
-    budgets.bytes.timeout = timeout
+    windows = mesh.store("limits.windows", of: [SlidingWindow.Slot].self)
     Self.register(in: &mesh.handlers)
   }
 
-  /// Lets a node count uses for other members as soon as it starts. Without this call, it does so from its first
-  /// `RateLimiter` on, and until then the other members have to change the counts themselves, which is slower.
-  /// At hundreds of uses a second for one key, it may also allow up to twice the limit.
+  /// Lets a node count uses for other members as soon as it starts, with both algorithms. Without this call, it does so
+  /// from its first `RateLimiter` on.
+  ///
+  /// Until then the other members change the counts themselves. That is slower and stricter: each allowed use delays
+  /// later ones by about a round trip and a millisecond.
   ///
   /// - Parameter handlers: those of `MeshConfiguration`.
-  public static func register(in handlers: inout MessageHandlers) { handlers.onUpdate(Spend.self) }
+  public static func register(in handlers: inout MessageHandlers) {
+    handlers.onUpdate(Spend.self)
+    handlers.onUpdate(SlidingWindow.self)
+  }
 
   /// Counts one use of a key if the limit allows it, and returns whether it does.
   ///
@@ -52,7 +109,31 @@ public struct RateLimiter: Sendable {
   /// - Throws: `StoreError`, with code `.invalidInput` for an invalid key. With any other code, the use could not be
   ///   checked: decide yourself whether to allow it.
   public func allows(_ key: String = "") async throws(StoreError) -> Bool {
-    try await budgets.update("\(name)/\(key)", spend)
+    switch algorithm {
+    case .tokenBucket: try await budgets.within(timeout).update("\(name)/\(key)", spend)
+    case .slidingWindow: try await take(key).isAllowed
+    }
+  }
+
+  /// Counts one use of a key as `allows` does, and also says when to retry after a refusal. With a token bucket, a
+  /// refusal costs a second call to the store.
+  ///
+  /// - Parameter key: what is limited, such as a user.
+  /// - Throws: as `allows` does.
+  public func take(_ key: String = "") async throws(StoreError) -> Decision {
+    switch algorithm {
+    case .tokenBucket:
+      let end = budgets.bytes.clock.now + timeout
+      if try await allows(key) { return Decision(retryAfter: nil) }
+      // The answer of `Spend` has no time, and stays as it is because members of release 0.3 give and read it.
+      do throws(StoreError) {
+        let entry = try await budgets.within(max(.zero, end - budgets.bytes.clock.now)).get("\(name)/\(key)")
+        return Decision(retryAfter: spend.wait(for: UpdatedEntry(value: entry?.value, timeLeft: entry?.timeLeft)))
+      } catch { return Decision(retryAfter: spend.longestWait) }
+    case .slidingWindow:
+      let wait = try await windows.within(timeout).update("\(name)/\(key)", window)
+      return Decision(retryAfter: wait > 0 ? .nanoseconds(wait) : nil)
+    }
   }
 
   /// Takes one use from a budget.
@@ -92,11 +173,28 @@ public struct RateLimiter: Sendable {
       return isAllowed
     }
 
+    /// Time until an empty budget has one use again. With a limit of zero, this is the span.
+    fileprivate var longestWait: Duration { .seconds(max(0, span) / Double(max(1, limit))) }
+
+    /// Time until a budget has one use again.
+    fileprivate func wait(for budget: UpdatedEntry<Double>) -> Duration {
+      limit > 0 ? longestWait * min(max(0, used(of: budget) + 1 - Double(limit)), 1) : longestWait
+    }
+
     /// How much of a budget has not been refilled yet.
     private func used(of budget: UpdatedEntry<Double>) -> Double {
       guard let value = budget.value, let rest = budget.timeLeft.map({ $0 / .seconds(1) }) else { return 0 }
       guard value >= 0 else { return rest * -value * 1e6 }
       return Double(limit) * (1 - max(0, span - rest) / span) - value
     }
+  }
+}
+
+extension Store {
+  /// This store with another timeout for its calls.
+  func within(_ timeout: Duration) -> Store {
+    var store = self
+    store.bytes.timeout = timeout
+    return store
   }
 }

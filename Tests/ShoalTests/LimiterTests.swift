@@ -99,12 +99,16 @@ import Testing
     #expect(budget.use(20, by: RateLimiter.Spend(limit: 10, seconds: 1)) == 10)
   }
 
-  @Test("of many calls on all members at once, as many are allowed as the limit says")
-  func limit() async throws {
+  @Test(
+    "of many calls on all members at once, as many are allowed as the limit says",
+    arguments: RateLimiter.Algorithm.allCases)
+  func limit(algorithm: RateLimiter.Algorithm) async throws {
     try await withStores(3, copies: 3) {
       RateLimiter.register(in: &$0.handlers)
     } test: { cluster in
-      let limiters = cluster.members.map { RateLimiter("mail", on: $0, limit: 20, per: .seconds(36_000)) }
+      let limiters = cluster.members.map {
+        RateLimiter("mail", on: $0, limit: 20, per: .seconds(36_000), algorithm: algorithm)
+      }
       let allowed = try await withThrowingTaskGroup(of: Bool.self) { group in
         for number in 0..<60 { group.addTask { try await limiters[number % 3].allows("a") } }
         return try await group.reduce(0) { $0 + ($1 ? 1 : 0) }
@@ -125,26 +129,80 @@ import Testing
     }
   }
 
-  @Test("a high limit holds also where the owner of its key has no limiter, and callers change the budget")
-  func highLimit() async throws {
-    let nodes = try await MeshHarness.storeCluster(2) { $0.placement?.partitions = 1 }
-    let caller = try #require(nodes.first { !$0.placement.isOwner(of: "") })
-    let limiter = RateLimiter("mail", on: caller, limit: 1_000, per: .seconds(1))
-    let begun = ContinuousClock.now
-    let allowed = try await withThrowingTaskGroup(of: Int.self) { group in
-      // Each call of many at once makes the others try again, so that more tasks would be slower.
-      for _ in 0..<10 {
-        group.addTask {
-          var allowed = 0
-          for _ in 0..<300 where try await limiter.allows("a") { allowed += 1 }
-          return allowed
-        }
-      }
-      return try await group.reduce(0, +)
+  @Test(
+    "a high limit holds also where the owner of its key has no limiter, and callers change the budget",
+    arguments: [10, 100])
+  func highLimit(linkMicroseconds: Int) async throws {
+    try await withStores(2) {
+      $0.placement?.partitions = 1
+    } test: { cluster in
+      for member in cluster.members { cluster.delayLinks(of: member, by: .microseconds(linkMicroseconds)) }
+      let caller = try #require(cluster.members.first { !$0.placement.isOwner(of: "") })
+      let limiter = RateLimiter("mail", on: caller, limit: 100, per: .milliseconds(100))
+      let begun = cluster.clock.now
+      var allowed = 0
+      for _ in 0..<1_500 where try await limiter.allows("a") { allowed += 1 }
+      let most = 100 + (cluster.clock.now - begun) / .milliseconds(1)
+      #expect((most * 0.6...most).contains(Double(allowed)))
     }
-    let most = 1_000 * (1 + (ContinuousClock.now - begun) / .seconds(1))
-    #expect(Double(allowed) <= most * 1.05, "\(allowed) of 3000")
-    await MeshHarness.shutdown(nodes)
+  }
+
+  @Test("a slow read does not refill a budget that its caller changes", arguments: RateLimiter.Algorithm.allCases)
+  func slowRead(algorithm: RateLimiter.Algorithm) async throws {
+    try await withStores(2) {
+      $0.placement?.partitions = 1
+    } test: { cluster throws in
+      let owner = try #require(cluster.members.first { $0.placement.isOwner(of: "") })
+      let caller = cluster.members(except: owner.id)[0]
+      let limiter = RateLimiter("mail", on: caller, limit: 2, per: .seconds(4), algorithm: algorithm)
+      let begun = cluster.clock.now
+      #expect(try await limiter.allows())
+      // The caller's update is refused at once. Its read then takes 300 ms to the owner, and its write is quick again.
+      cluster.setLink(from: owner, to: caller, delay: .milliseconds(10))
+      async let second = limiter.allows()
+      try await cluster.run(for: .milliseconds(5))
+      cluster.setLink(from: caller, to: owner, delay: .milliseconds(300))
+      try await cluster.run(for: .milliseconds(100))
+      cluster.heal()
+      #expect(try await second)
+      let wait = try #require(try await limiter.take().retryAfter)
+      #expect(cluster.clock.now + wait - begun >= .seconds(algorithm == .tokenBucket ? 2 : 4))
+    }
+  }
+
+  @Test("a refusal says when the next use is free", arguments: RateLimiter.Algorithm.allCases, [false, true])
+  func retryAfter(algorithm: RateLimiter.Algorithm, isRegistered: Bool) async throws {
+    try await withStores(2) {
+      $0.placement?.partitions = 1
+      if isRegistered { RateLimiter.register(in: &$0.handlers) }
+    } test: { cluster in
+      let caller = try #require(cluster.members.first { !$0.placement.isOwner(of: "") })
+      let limiter = RateLimiter("mail", on: caller, limit: 2, per: .seconds(10), algorithm: algorithm)
+      for _ in 0..<2 {
+        let decision = try await limiter.take()
+        #expect(decision.isAllowed && decision.retryAfter == nil)
+        try await cluster.run(for: .seconds(1))
+      }
+      let refusal = try await limiter.take()
+      let wait = try #require(refusal.retryAfter)
+      #expect(!refusal.isAllowed && abs(wait / .seconds(1) - (algorithm == .tokenBucket ? 3 : 8)) < 0.05)
+      try await cluster.run(for: wait - .milliseconds(50))
+      #expect(try await !limiter.allows())
+      try await cluster.run(for: .milliseconds(50))
+      #expect(try await limiter.allows())
+      #expect(cluster.logCount(with: "left to its caller") == (isRegistered ? 0 : 1))
+      let closed = RateLimiter("none", on: caller, limit: 0, per: .seconds(10), algorithm: algorithm)
+      #expect(try await closed.take().retryAfter == .seconds(10))
+    }
+  }
+
+  @Test("the update of a token bucket has the name, fields and answer of release 0.3")
+  func wireForm() throws {
+    let spend = try JSONMessageSerializer().decode(
+      RateLimiter.Spend.self, from: Array(#"{"limit":4,"seconds":2}"#.utf8))
+    var entry = UpdatedEntry<Double>()
+    #expect(spend.apply(to: &entry) == true && RateLimiter.Spend.messageName == "shoal.RateLimiter.Spend")
+    #expect(entry.value == -2e-6 && entry.timeLeft == .milliseconds(500))
   }
 
   @Test("a limiter that nobody answers throws when its time is over")
