@@ -16,6 +16,8 @@ public final class SQLiteStorage: EntryStorage {
 
   /// The format that this version writes. Files of a later format are refused.
   private static let format = 1
+  /// The columns of the table. Keys have an index of their own, so that a search never reads long values.
+  private static let columns = "(key BLOB NOT NULL UNIQUE, value BLOB NOT NULL)"
 
   /// Makes a storage for a file. The file is opened when the member starts, or made with access for this user alone.
   /// Its folder must exist.
@@ -84,6 +86,8 @@ public final class SQLiteStorage: EntryStorage {
       format = try Self.prepare(database)
     } catch { throw failure(Self.reason(for: error)) }
     guard format == Self.format else { throw failure("a later version of Shoal has written it") }
+    // Both layouts work, so a file that cannot be converted now is used as it is.
+    try? Self.convert(database, at: path)
     return database
   }
 
@@ -98,11 +102,40 @@ public final class SQLiteStorage: EntryStorage {
     try database.transaction { () throws(SQLiteConnection.Failure) in
       try database.run("PRAGMA user_version") { found = Int(String(decoding: $0[0], as: UTF8.self)) }
       guard found == 0 else { return }
-      try database.run("CREATE TABLE IF NOT EXISTS record (key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID")
+      try database.run("CREATE TABLE IF NOT EXISTS record \(columns)")
       try database.run("PRAGMA user_version = \(format)")
       found = format
     }
     return found
+  }
+
+  /// Converts the table of releases up to 0.3, which keeps values inside the index of keys, in one transaction.
+  ///
+  /// The format stays the same, because those releases read and write the converted table with the same statements.
+  private static func convert(_ database: SQLiteConnection, at path: String) throws {
+    var isFormer = false
+    try database.run("SELECT 1 FROM sqlite_master WHERE name = 'record' AND sql LIKE '%WITHOUT ROWID%'") { _ in
+      isFormer = true
+    }
+    guard isFormer else { return }
+    try database.run("PRAGMA wal_checkpoint(TRUNCATE)")
+    // The copy and its journal must fit. An attempt that fails would fill the disk for a moment at each start.
+    guard let size = try FileManager.default.attributesOfItem(atPath: path)[.size] as? UInt64,
+      let free = try FileManager.default.attributesOfFileSystem(forPath: path)[.systemFreeSize] as? UInt64,
+      free > 2 * size
+    else { return }
+    // A rollback journal returns all space after a failure. A write-ahead log could commit, and then lack the room to
+    // move its pages into the file.
+    try database.run("PRAGMA journal_mode = TRUNCATE")
+    defer { try? database.run("PRAGMA journal_mode = WAL") }
+    try database.transaction { () throws(SQLiteConnection.Failure) in
+      try database.run("CREATE TABLE converted \(columns)")
+      try database.run("INSERT INTO converted SELECT key, value FROM record")
+      try database.run("DROP TABLE record")
+      try database.run("ALTER TABLE converted RENAME TO record")
+    }
+    // Returns the pages of the former table to the file system. If this fails, later writes reuse them.
+    try database.run("VACUUM")
   }
 }
 
