@@ -10,6 +10,10 @@ package import Shoal
 /// ```
 /// A job runs once on each day of its timetable, also when the clocks change. Where they skip the job's time, it runs
 /// at the moment of the change. Where they show its time twice, it runs at the first.
+///
+/// The rules of a time zone come from the machine's zoneinfo files, in `TZDIR` or `/usr/share/zoneinfo`, and from
+/// Foundation where the machine has no file for the zone. After an update of the files, the next run keeps its planned
+/// time, and later runs follow the new rules.
 public struct Timetable: Codable, Hashable, Sendable {
   /// A day of the week.
   #if hasAttribute(nonexhaustive)
@@ -57,19 +61,19 @@ public struct Timetable: Codable, Hashable, Sendable {
 
   /// Returns the first run after a moment. Both are in seconds since 1970.
   ///
+  /// - Parameter folder: the folder of the zoneinfo files; nil for that of the system.
   /// - Throws: `StoreError` with the code `.invalidInput`, which names the part of the timetable that is wrong.
-  package func firstRun(after moment: Int) throws(StoreError) -> Int {
+  package func firstRun(after moment: Int, zonesIn folder: String? = nil) throws(StoreError) -> Int {
     guard let parts = time.wholeMatch(of: /([01][0-9]|2[0-3]):([0-5][0-9])/), let hour = Int(parts.1),
       let minute = Int(parts.2)
     else { throw StoreError(.invalidInput, "\"\(time)\" is no time for a job; give one from 00:00 to 23:59") }
-    guard let zone = TimeZone(identifier: timeZone) else {
+    guard let clock = LocalClock(zone: timeZone, in: folder) else {
       throw StoreError(.invalidInput, "\"\(timeZone)\" is no known time zone; give a name such as Europe/Berlin")
     }
     guard weekdays != [] else { throw StoreError(.invalidInput, "a weekly job needs a day of the week; give one") }
     if let dayOfMonth, !(1...31).contains(dayOfMonth) {
       throw StoreError(.invalidInput, "\(dayOfMonth) is no day of a month; give 1 to 31")
     }
-    let clock = LocalClock(zone: zone)
     // The search begins with the previous day: when the clocks skip its last hour, a run in that hour takes place at
     // midnight.
     var day = clock.time(at: moment) / LocalClock.day - 1
@@ -101,11 +105,21 @@ public struct Timetable: Codable, Hashable, Sendable {
 private struct LocalClock {
   static let day = 86_400
 
-  let zone: TimeZone
+  private let rules: (_ moment: Int) -> Int
 
-  private func offset(at moment: Int) -> Int {
-    zone.secondsFromGMT(for: Date(timeIntervalSince1970: Double(moment)))
+  /// Reads the zone's rules anew each time, so that an update of the system needs no restart. Returns nil for an unknown
+  /// zone.
+  init?(zone name: String, in folder: String?) {
+    if let file = ZoneFile(named: name, in: folder) {
+      rules = file.offset
+    } else if let zone = TimeZone(identifier: name) {
+      rules = { zone.secondsFromGMT(for: Date(timeIntervalSince1970: Double($0))) }
+    } else {
+      return nil
+    }
   }
+
+  private func offset(at moment: Int) -> Int { rules(moment) }
 
   func time(at moment: Int) -> Int { moment + offset(at: moment) }
 
