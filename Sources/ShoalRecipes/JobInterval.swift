@@ -1,8 +1,8 @@
-import Shoal
+package import Shoal
 
 /// When a repeated job runs again. A stored plan has a number here, or a timetable, which releases before 0.3 cannot
 /// read.
-enum JobInterval: Codable, Hashable, Sendable {
+package enum JobInterval: Codable, Hashable, Sendable {
   /// The time from the end of a run until the next one.
   case seconds(Double)
   case timetable(Timetable)
@@ -11,7 +11,7 @@ enum JobInterval: Codable, Hashable, Sendable {
   /// this counts as the planned run, and is not repeated at its time.
   private static let clockTolerance = Duration.seconds(600)
 
-  init(from decoder: any Decoder) throws {
+  package init(from decoder: any Decoder) throws {
     let value = try decoder.singleValueContainer()
     if let seconds = try? value.decode(Double.self) {
       self = .seconds(seconds)
@@ -23,7 +23,7 @@ enum JobInterval: Codable, Hashable, Sendable {
     }
   }
 
-  func encode(to encoder: any Encoder) throws {
+  package func encode(to encoder: any Encoder) throws {
     var value = encoder.singleValueContainer()
     switch self {
     case .seconds(let seconds): try value.encode(seconds)
@@ -42,8 +42,11 @@ enum JobInterval: Codable, Hashable, Sendable {
   }
 
   /// The time from now, the end of a run, until the next run.
-  func timeLeft(afterRunAt start: Duration, by clock: MeshClock) throws(StoreError) -> Duration {
-    try timeLeft(after: start + Self.clockTolerance, by: clock)
+  ///
+  /// - Parameter start: when the run began, since 1970. A start in the future comes from a wrong clock and counts as
+  ///   now, because otherwise all runs until that time would be skipped.
+  package func timeLeft(afterRunAt start: Duration, by clock: MeshClock) throws(StoreError) -> Duration {
+    try timeLeft(after: min(start, clock.timeSince1970) + Self.clockTolerance, by: clock)
   }
 
   /// The time until the next run of a planned job that gets this interval instead of its former one.

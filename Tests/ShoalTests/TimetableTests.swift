@@ -172,6 +172,16 @@ import Testing
     }
   }
 
+  @Test("a run whose start was noted by a clock that is a year ahead does not skip later runs")
+  func clockAhead() async throws {
+    try await withStores(1) { cluster in
+      let interval = JobInterval.timetable(daily(inHours: 12, in: cluster))
+      let start = cluster.clock.timeSince1970 + .seconds(365 * 86_400)
+      let hours = try interval.timeLeft(afterRunAt: start, by: cluster.clock) / .seconds(3_600)
+      #expect((11.9...12).contains(hours))
+    }
+  }
+
   @Test("members of version 0.2 cannot read a timetable, so that they never run its job at a wrong time")
   func formerRelease() async throws {
     try await withStores(1) { cluster in
