@@ -14,12 +14,16 @@ public struct LockLostError: Error, CustomStringConvertible {
 /// A lock for the whole cluster: one task at a time has it.
 ///
 /// ```swift
+/// configuration.coordination.quorum = .expectedSize(3)             // before the node starts, on all members
 /// let lock = ClusterLock("nightly-report", on: mesh)
 /// try await lock.withLock { token in try await writeReport(fencedBy: token) }
 /// ```
 /// The holder has an entry in a store, and extends the entry's lifetime while it works. When the holder dies, the entry
 /// expires, and another task can begin. When the holder cannot prolong the entry, its task is cancelled a tenth of
 /// `lease` before other tasks can begin.
+///
+/// The cluster needs a quorum. Without one, both sides of a network partition can hold the lock, and each member logs a
+/// warning when it first takes a lock.
 ///
 /// Tasks of one member get the lock in the order in which they ask. After each of them, other members go first. The
 /// lock is not reentrant: a task that has it and asks for it again waits forever.
@@ -38,13 +42,13 @@ public struct ClusterLock: Sendable {
   ///
   /// - Parameters:
   ///   - name: tasks with equal names exclude each other; up to 512 bytes.
-  ///   - mesh: a member of a cluster with stores.
+  ///   - mesh: a member of a cluster with stores and a quorum.
   ///   - lease: how long others wait after the holder has died. Default 10 s, at least 1 s.
   public init(_ name: String, on mesh: Mesh, lease: Duration = .seconds(10)) {
     self.name = name
     self.lease = max(.seconds(1), lease)
     entry = LockEntry(name, on: mesh)
-    queue = LockQueue(member: ObjectIdentifier(mesh), name: Array(name.utf8))
+    queue = LockQueue(name, on: mesh)
   }
 
   /// Waits for the lock, runs `body`, and releases the lock.
@@ -143,44 +147,4 @@ private final class Claim: Sendable {
   }
 
   func end() { limit.withLock { $0 = clock.now } }
-}
-
-/// The tasks of one member that want one lock. Only the first of them asks the cluster.
-private struct LockQueue: Hashable, Sendable {
-  /// Not the NodeID, which is equal in tests that run side by side with the same seed.
-  let member: ObjectIdentifier
-  let name: [UInt8]
-
-  /// The place of a task in the queue for a lock.
-  struct Turn: Sendable {
-    let queue: LockQueue
-    let number: UInt64
-    let call: AsyncStream<Void>.Continuation
-
-    /// Lets the next task in the queue for the lock go on.
-    func end() {
-      LockQueue.turns.withLock { turns in
-        guard var all = turns[queue], let place = all.firstIndex(where: { $0.number == number }) else { return }
-        all.remove(at: place)
-        if place == 0 { all.first?.call.yield() }
-        turns[queue] = all.isEmpty ? nil : all
-      }
-    }
-  }
-
-  private static let turns = Mutex<[LockQueue: [Turn]]>([:])
-  private static let count = Atomic<UInt64>(0)
-
-  func waitForTurn() async throws(CancellationError) -> Turn {
-    let (calls, call) = AsyncStream.makeStream(of: Void.self)
-    let number = Self.count.wrappingAdd(1, ordering: .relaxed).newValue
-    let turn = Turn(queue: self, number: number, call: call)
-    Self.turns.withLock { turns in
-      if turns[self] == nil { call.yield() }
-      turns[self, default: []].append(turn)
-    }
-    for await _ in calls { return turn }
-    turn.end()
-    throw CancellationError()
-  }
 }

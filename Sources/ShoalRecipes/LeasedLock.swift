@@ -4,6 +4,8 @@ package import Shoal
 ///
 /// The member that is asked remembers nothing: the token is enough to prolong or release the lock at any other member.
 /// A program that vanishes loses the lock when its lease ends. `ClusterLock` of the same name is the same lock.
+///
+/// The cluster needs a quorum. Without one, both sides of a network partition can hold the lock.
 package struct LeasedLock: Sendable {
   /// What a program is told when it gets or keeps the lock.
   package struct Grant: Sendable {
@@ -21,19 +23,29 @@ package struct LeasedLock: Sendable {
   }
 
   private let entry: LockEntry
+  private let queue: LockQueue
   private var clock: MeshClock { entry.clock }
 
-  package init(_ name: String, on mesh: Mesh) { entry = LockEntry(name, on: mesh) }
+  package init(_ name: String, on mesh: Mesh) {
+    entry = LockEntry(name, on: mesh)
+    queue = LockQueue(name, on: mesh)
+  }
 
   /// Takes the lock, or waits until it is free. When the calling task is cancelled, the lock is not kept.
   ///
-  /// - Parameter wait: longest wait for other holders. Zero: tries once.
+  /// Callers that wait at one member get the lock in the order in which they asked. A caller whose time ends in the queue
+  /// still tries once, so that it can tell a held lock from a store that cannot be reached.
+  ///
+  /// - Parameter wait: longest wait for other holders. Zero: tries once, without queueing.
   /// - Returns: nil when others had the lock all the time.
   /// - Throws: `StoreError` when the store could not be reached or is full; `CancellationError`.
   package func take(for lease: Duration, waiting wait: Duration) async throws -> Grant? {
+    let end = clock.now + wait
+    let turn = wait > .zero ? try await queue.waitForTurn(atMost: (wait, clock)) : nil
+    defer { turn?.end() }
     let holder = LockHolder.client(on: clock)
     let work = clock.runtime.throwingTask { try await entry.take(for: holder, lease: lease) }
-    let limit = clock.runtime.task { if (try? await clock.sleep(for: wait)) != nil { work.cancel() } }
+    let limit = clock.runtime.task { if (try? await clock.sleep(until: end)) != nil { work.cancel() } }
     defer { limit.cancel() }
     let result = await withTaskCancellationHandler {
       await work.result

@@ -30,6 +30,7 @@ final class StoreDriver: StoreNode, DriverAttachment {
   let setAsideFiles: SetAsideFiles?
   let unreadableEntries = UnreadableEntries()
   let clientWatches = ClientWatches()
+  let quorumWarnings = QuorumWarnings()
 
   init(_ parts: Parts, on member: EngineDriver) {
     (self.member, placements, setAsideFiles) = (member, parts.board, parts.files.setAside)
@@ -174,6 +175,8 @@ extension ByteStore {
   /// The clock, threads and random numbers of the member or client.
   package var runtime: any Runtime { driver.reporter.runtime }
   package var clock: MeshClock { runtime.clock }
+  /// The number of calls that the member has begun, to all stores.
+  package var callCount: UInt64 { driver.placements.callCount }
 
   /// Logs a problem of a store or a recipe, such as a cluster-wide lock, as a warning, at most once a minute for each
   /// key.

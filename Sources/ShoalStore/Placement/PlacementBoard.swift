@@ -197,6 +197,9 @@ package final class PlacementBoard: PlacementObserver {
     return isFirst
   }
 
+  /// The number of calls that `add` has accepted.
+  package var callCount: UInt64 { state.withLock { $0.nextCall - 1 } }
+
   /// Refuses new calls. Returns a stream without elements, which ends when the calls under way have their outcomes.
   package func close() -> AsyncStream<Never> {
     let isQuiet = state.withLock { state in

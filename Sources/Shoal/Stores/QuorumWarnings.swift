@@ -1,0 +1,34 @@
+import Logging
+import ShoalCore
+import Synchronization
+
+/// The kinds of work for which a member has warned that it has no quorum.
+package final class QuorumWarnings: Sendable {
+  /// Work that is exclusive only with a quorum.
+  package enum Work: Sendable {
+    case locks, jobs
+  }
+
+  fileprivate let given = Mutex<Set<Work>>([])
+}
+
+extension ByteStore {
+  /// Logs a warning if the member has stores but no quorum, once for each member and kind of work.
+  package func warnWithoutQuorum(of work: QuorumWarnings.Work) {
+    guard let stores = driver as? StoreDriver, stores.hasStores,
+      stores.member.configuration.coordination.quorum == .none,
+      stores.quorumWarnings.given.withLock({ $0.insert(work).inserted })
+    else { return }
+    let logger = driver.reporter.logger
+    switch work {
+    case .locks:
+      logger.warning(
+        "a lock is used without a quorum, so both sides of a network partition can hold it; set --expected-size or --voter on all members, or coordination.quorum in Swift"
+      )
+    case .jobs:
+      logger.warning(
+        "jobs are used without a quorum, so both sides of a network partition can run the same job; set --expected-size or --voter on all members, or coordination.quorum in Swift"
+      )
+    }
+  }
+}
