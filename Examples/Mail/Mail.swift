@@ -97,6 +97,8 @@ func address(in line: String) -> String {
 func configuration(_ name: String, seeds: [String]) throws -> MeshConfiguration {
   let key = try ClusterKey(base64: ProcessInfo.processInfo.environment["SHOAL_KEY"] ?? "")
   var configuration = MeshConfiguration(name: name, key: key, bind: "127.0.0.1:0", seeds: seeds)
+  // Two of the three relays must agree, so that only one side of a network partition delivers a mail.
+  configuration.coordination.quorum = .voters(["a", "b", "c"])
   configuration.placement = PlacementConfiguration()
   configuration.placement?.storeMemoryLimit = 64 << 20
   configuration.logger.logLevel = .error

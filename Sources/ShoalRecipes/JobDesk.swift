@@ -45,6 +45,7 @@ package final class JobDesk<Job: Codable & Sendable>: Sendable {
   /// - Returns: nil when no job was due in time.
   /// - Throws: `StoreError` when a job's owner cannot be reached; `CancellationError`. A cancelled call takes no job.
   package func take(for lease: Duration, waiting wait: Duration) async throws -> TakenJob<Job>? {
+    scheduler.plans.bytes.warnWithoutQuorum(of: .jobs)
     let begun = clock.now
     while true {
       if let name = times.takeDue() {

@@ -9,6 +9,7 @@ public import Shoal
 /// Runs jobs at their times, each on one member of the cluster.
 ///
 /// ```swift
+/// configuration.coordination.quorum = .expectedSize(3)      // without it, both sides of a partition can run a job
 /// let reports = JobScheduler("reports", on: mesh, of: Report.self)
 /// try await reports.schedule("nightly", Report(kind: .sales), after: .seconds(60), every: .seconds(86_400))
 /// await reports.run { report, token in try await write(report, fencedBy: token) }      // on all members
@@ -153,6 +154,7 @@ public struct JobScheduler<Job: Codable & Sendable>: Sendable {
   public func run(
     atOnce limit: Int = 16, _ body: @Sendable @escaping (_ job: Job, _ token: UInt64) async throws -> Void
   ) async {
+    plans.bytes.warnWithoutQuorum(of: .jobs)
     await plans.handleDue(maxConcurrent: limit) { entry in
       let start = clock.timeSince1970
       try await body(entry.value.job, entry.token)

@@ -29,6 +29,7 @@ struct LockEntry: Sendable {
   /// - Throws: `CancellationError`; `StoreError` when the store is full or has stopped, and when the task is cancelled
   ///   while the store cannot be reached. The lock may have been taken nevertheless: call `remove` after an error.
   func take(for holder: LockHolder, lease: Duration) async throws -> Hold {
+    entries.bytes.warnWithoutQuorum(of: .locks)
     let begun = clock.now
     var entry: StoredValue<String>?
     var holders = 0.0
