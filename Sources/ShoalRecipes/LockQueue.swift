@@ -39,7 +39,7 @@ struct LockQueue: Hashable, Sendable {
   ///
   /// - Parameter limit: longest wait, after which the call returns although others are still ahead. Default: none.
   func waitForTurn(
-    atMost limit: (span: Duration, clock: MeshClock)? = nil
+    atMost limit: (duration: Duration, clock: MeshClock)? = nil
   ) async throws(CancellationError) -> Turn {
     let (calls, call) = AsyncStream.makeStream(of: Void.self)
     let turn = Turn(queue: self, number: Self.count.wrappingAdd(1, ordering: .relaxed).newValue, call: call)
@@ -49,7 +49,7 @@ struct LockQueue: Hashable, Sendable {
     }
     if !isFirst {
       let wait: @Sendable () async -> Void = { for await _ in calls {} }
-      if let limit { await limit.clock.limit(to: limit.span, wait) } else { await wait() }
+      if let limit { await limit.clock.limit(to: limit.duration, wait) } else { await wait() }
     }
     guard Task.isCancelled else { return turn }
     turn.end()
