@@ -1,5 +1,5 @@
-import Dispatch
 import Foundation
+import ShoalOptions
 import Synchronization
 
 /// Handles SIGINT, SIGTERM and SIGHUP. The first signal runs an action; a later SIGINT or SIGTERM ends the process at
@@ -20,21 +20,9 @@ final class SignalWatch: Sendable {
   }
 
   private let state = Mutex(State())
-  // The sources are kept so that they go on firing. They never change after `init`.
-  private nonisolated(unsafe) var sources: [any DispatchSourceSignal] = []
 
   init() {
-    for number in [SIGINT, SIGTERM, SIGHUP] {
-      // Turns off the signal's default action, which would end the process before the source sees the signal.
-      let former = signal(number, SIG_IGN)
-      if number == SIGHUP, unsafe unsafeBitCast(former, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self) {
-        continue
-      }
-      let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
-      source.setEventHandler { [weak self] in self?.received(number) }
-      source.resume()
-      unsafe sources.append(source)
-    }
+    CaughtSignals.handle([SIGINT, SIGTERM] + (CaughtSignals.isIgnored(SIGHUP) ? [] : [SIGHUP])) { self.received($0) }
   }
 
   var hasFired: Bool { state.withLock { $0.received != nil } }

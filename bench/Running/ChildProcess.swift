@@ -16,23 +16,11 @@ package struct ChildProcess: Sendable {
   /// - Parameter label: the text that shows progress while the program runs.
   package static func run(_ path: String, _ arguments: [String], label: String = "") throws -> ChildProcess {
     let (output, errors) = (StartedProgram.makePipe(), StartedProgram.makePipe())
-    let program = try StartedProgram(
-      [path] + arguments, output: .handle(output.fileHandleForWriting), errors: .handle(errors.fileHandleForWriting))
+    let program = try Children.program {
+      try StartedProgram(
+        [path] + arguments, output: .handle(output.fileHandleForWriting), errors: .handle(errors.fileHandleForWriting))
+    }
     for pipe in [output, errors] { try? pipe.fileHandleForWriting.close() }
-    let signals = [SIGINT, SIGTERM].map { number in
-      signal(number, SIG_IGN)
-      let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
-      source.setEventHandler {
-        program.send(number)
-        exit(128 + number)
-      }
-      source.resume()
-      return source
-    }
-    defer {
-      for source in signals { source.cancel() }
-      for number in [SIGINT, SIGTERM] { signal(number, SIG_DFL) }
-    }
     // Reads both pipes at once, because the program would wait if one of them were full.
     let collected = [output, errors].map { PipeContent($0.fileHandleForReading) }
     let started = ContinuousClock().now
@@ -42,7 +30,8 @@ package struct ChildProcess: Sendable {
       }
     }
     return ChildProcess(
-      ending: program.wait(), output: collected[0].data, errors: String(decoding: collected[1].data, as: UTF8.self))
+      ending: Children.wait(for: program), output: collected[0].data,
+      errors: String(decoding: collected[1].data, as: UTF8.self))
   }
 }
 

@@ -15,9 +15,11 @@ struct RedisSubject: StoreSubject {
     }
     let client = RedisClient(servers.ports)
     for port in servers.ports { _ = try await Servers.until { try await client.ask(port, "PING") } }
-    let maker = try StartedProgram(
-      ["/usr/bin/env", "redis-cli", "--cluster", "create"] + servers.ports.map { "127.0.0.1:\($0)" }
-        + ["--cluster-replicas", "1", "--cluster-yes"], output: .null, errors: .null)
+    let maker = try Children.server {
+      try StartedProgram(
+        ["/usr/bin/env", "redis-cli", "--cluster", "create"] + servers.ports.map { "127.0.0.1:\($0)" }
+          + ["--cluster-replicas", "1", "--cluster-yes"], output: .null, errors: .null)
+    }
     guard maker.wait() == .success else { throw Exchange.Broken(description: "redis-cli did not make the cluster") }
     for port in servers.ports {
       try await Servers.until {

@@ -48,9 +48,11 @@ struct Servers: Sendable {
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
     try Data().write(to: URL(fileURLWithPath: path + "/log"))
     let log = FileHandle(forWritingAtPath: path + "/log") ?? .nullDevice
-    return try StartedProgram(
-      ["/usr/bin/env"] + commands[number], environment: ["PATH": "/usr/bin:/usr/sbin:/bin"], output: .handle(log),
-      errors: .handle(log))
+    return try Children.server {
+      try StartedProgram(
+        ["/usr/bin/env"] + commands[number], environment: ["PATH": "/usr/bin:/usr/sbin:/bin"], output: .handle(log),
+        errors: .handle(log))
+    }
   }
 
   /// Calls `body` until it succeeds, for half a minute at most, and waits for each answer for a second.
