@@ -24,7 +24,7 @@ enum ExitStatus: Int32 {
   case notJoined = 14
   /// An option or a setting is wrong. The command fails again until it is corrected.
   case wrongUse = 64
-  /// Another holder had the lock all the time.
+  /// Another holder had the lock all the time, or the lock was lost.
   case lockTaken = 75
   /// The command that was to run under a lock exists, but cannot be run.
   case unusableCommand = 126

@@ -2,95 +2,150 @@ import Foundation
 import ShoalAdmin
 import Synchronization
 
-/// A cluster lock that this program takes and prolongs for a command.
+/// A cluster lock that this program has taken, and renews for a command.
 ///
 /// ```
-/// taken                         70 %       90 %      100 % of the lease, without a prolongation
+/// taken                         70 %       90 %      100 % of the lease, without a renewal
 ///   |------------------------------|----------|----------|
-///   prolonged every quarter     SIGTERM    SIGKILL    others can have the lock
+///   renewed every quarter       SIGTERM    SIGKILL    others can have the lock
 /// ```
-struct HeldLock: Sendable {
+final class HeldLock: Sendable {
+  /// The lock was lost, or could not be renewed in time.
+  struct Lost: Error {}
+
+  private struct State {
+    /// When the holder has to stop. Each renewal moves this time.
+    var end: ContinuousClock.Instant
+    /// Whether the lock was lost, or the command was told to end because of the lease. Never becomes false again.
+    var isLost = false
+  }
+
   /// The variable by which the command learns its fencing token.
   static let variable = "SHOAL_TOKEN"
   /// Longest wait of one request. The agent allows a minute.
   private static let requestTime = Duration.seconds(50)
 
-  let agent: AdminOptions
-  let name: String
-  let lease: Duration
+  private let agent: AdminOptions
+  private let name: String
+  private let lease: Duration
+  private let token: UInt64
+  private let state = Mutex(State(end: .now))
 
-  /// The token of a lock that was taken, and when its holder has to stop.
-  struct Hold {
-    let token: UInt64
-    var end: ContinuousClock.Instant
+  private init(_ name: String, lease: Duration, token: UInt64, at agent: AdminOptions) {
+    (self.name, self.lease, self.token, self.agent) = (name, lease, token, agent)
   }
 
-  /// Takes the lock, or waits until it is free.
+  /// Waits for a lock, and renews it while `body` runs. Then releases the lock.
   ///
-  /// - Parameter wait: longest wait; nil for a wait without limit.
+  /// - Parameter body: may throw `Lost` before it has started its command. The wait for the lock then goes on.
   /// - Returns: nil when others had the lock all the time.
-  func take(waiting wait: Duration?) async throws -> Hold? {
-    let limit = wait.map { ContinuousClock.now + $0 }
-    var hasAnswered = false
+  static func holding<Result>(
+    _ name: String, lease: Duration, at agent: AdminOptions, within wait: inout LockWait,
+    _ body: (HeldLock) async throws -> Result
+  ) async throws -> Result? {
     while true {
-      let asked = ContinuousClock.now
-      let span = max(.zero, min(Self.requestTime, limit.map { $0 - asked } ?? Self.requestTime))
-      do {
-        let report = try await agent.ask("for a lock", timeout: span + .seconds(15)) { client in
+      // The first request does not wait, to learn whether there is an agent.
+      let mayWait = wait.hasAnswer
+      let report = try await wait.ask { wait in
+        let span = mayWait ? min(requestTime, wait.rest ?? requestTime) : .zero
+        return try await agent.ask("for a lock", timeout: span + .seconds(15)) { client in
           try await client.takeLock(name, lease: lease, wait: span)
         }
-        hasAnswered = true
-        // If the answer took long, it is not known when the lease began. Prolonging the lock begins a new lease at a
-        // known time.
-        if let token = report?.token {
-          if ContinuousClock.now - asked < lease / 4 { return Hold(token: token, end: end(of: asked)) }
-          if let end = try await prolong(token) { return Hold(token: token, end: end) }
-        }
-      } catch let error as AdminError
-        where error.isTemporary && (hasAnswered || ContinuousClock.now - asked > .seconds(1))
-      {
-        // Asks again after a second: the agent may be restarting, or its store may be out of reach.
-        try await Task.sleep(for: .seconds(1))
       }
-      if let limit, ContinuousClock.now >= limit { return nil }
+      guard let report else {
+        if wait.isOver { return nil }
+        continue
+      }
+      let held = HeldLock(name, lease: lease, token: report.token, at: agent)
+      do {
+        // It is not known when the lease began. A renewal begins a whole lease at a known time.
+        guard try await wait.ask({ _ in try await held.renew() }) else { throw Lost() }
+        return try await held.keep(during: body)
+      } catch is Lost {
+        guard wait.isOver else { continue }
+        throw CommandFailure("The lock \(name) was lost before the command could begin.", status: .lockTaken)
+      }
     }
   }
 
-  /// Runs a command while the lock is held, and releases the lock.
+  /// Whether the lock was lost at any time, so that another holder may have run.
+  var isLost: Bool { state.withLock { $0.isLost || $0.end <= .now } }
+
+  /// Runs a command, and ends it when the lock is about to be lost. A command whose lock was lost never has status 0.
   ///
-  /// - Parameter finish: runs after the command, before the lock is released. It gets the command's exit status.
-  /// - Returns: the command's exit status.
-  func run(
-    _ command: [String], holding hold: Hold, _ finish: (_ status: Int32) async throws -> Void = { _ in }
-  ) async throws -> Int32 {
-    let result: Result<Int32, any Error>
-    do {
-      // Prolongs the lock first: much of its lease may have passed since it was taken, and the command needs a whole
-      // lease.
-      guard let end = try await prolong(hold.token) else {
-        throw CommandFailure("The lock \(name) was lost before the command could begin.", status: .lockTaken)
+  /// - Throws: `Lost` when too little of the lease is left to begin; `CommandFailure` when the command cannot be run.
+  func run(_ command: [String]) async throws -> CommandEnding {
+    guard !isLost, timeLeft > lease / 5 else { throw Lost() }
+    let started = try StartedCommand(command, variable: "\(Self.variable)=\(token)") { self.timeLeft > .zero }
+    let stopping = Task { await stop(started) }
+    var ending = await started.end()
+    stopping.cancel()
+    await stopping.value
+    // The lock may have been lost since the last renewal. Without an answer, the lease vouches for it.
+    if ending.status == 0, !isLost { _ = try? await renew() }
+    // A supervisor may signal all processes at once, and the command may end before this program sees the signal.
+    ending.interruption = ending.interruption ?? started.interruption
+    if ending.status == 0, state.withLock({ $0.isLost }) {
+      StandardError.say("The lock \(name) was lost while the command ran, so the command does not count as done.")
+      ending.status = ExitStatus.lockTaken.rawValue
+    }
+    return ending
+  }
+
+  /// Makes a request that is valid only under the lock. Repeats it for up to a minute after passing errors.
+  ///
+  /// - Throws: `Lost` when the lock is lost before a request has succeeded; the request's last error.
+  func ask<Answer>(_ deed: String, _ request: (AdminClient) async throws -> Answer) async throws -> Answer {
+    var wait = LockWait(.seconds(60), forAgent: .seconds(60), status: .failure)
+    let answer: Answer? = try await wait.ask { _ in
+      isLost ? nil : try await agent.ask(deed, timeout: min(timeLeft, .seconds(15)), request)
+    }
+    guard let answer else { throw Lost() }
+    return answer
+  }
+
+  // MARK: Helpers
+
+  /// Time between two renewals, and longest wait for the answer to one.
+  private var interval: Duration { min(lease / 4, .seconds(10)) }
+
+  private var timeLeft: Duration { state.withLock { max(.zero, $0.end - .now) } }
+
+  private func keep<Result>(during body: (HeldLock) async throws -> Result) async throws -> Result {
+    let renewing = Task {
+      var pause = interval
+      while (try? await Task.sleep(for: pause)) != nil {
+        let isHeld = try? await renew()
+        guard isHeld != false else { return }
+        pause = isHeld == nil ? min(lease / 20, interval) : interval
       }
-      let started = try unsafe StartedCommand(
-        StartedCommand.arguments(command.count), variable: "\(Self.variable)=\(hold.token)")
-      let deadline = Deadline(end)
-      result = await withTaskGroup(of: Void.self) { group in
-        group.addTask { await keep(hold.token, until: deadline) }
-        group.addTask { await stop(started, before: deadline) }
-        defer { group.cancelAll() }
-        let status = await started.end()
-        do {
-          try await finish(status)
-          return .success(status)
-        } catch { return .failure(error) }
-      }
-    } catch { result = .failure(error) }
-    await release(hold)
+    }
+    let result: Swift.Result<Result, any Error>
+    do { result = .success(try await body(self)) } catch { result = .failure(error) }
+    renewing.cancel()
+    await release()
     return try result.get()
   }
 
-  func release(_ hold: Hold) async {
+  /// Renews the lock.
+  ///
+  /// - Returns: false when the lock is lost.
+  private func renew() async throws -> Bool {
+    let asked = ContinuousClock.now
+    let report = try await agent.ask("for a lock", timeout: interval) { client in
+      try await client.prolongLock(name, token, lease: lease)
+    }
+    state.withLock { state in
+      guard report == nil else { return state.end = max(state.end, asked + lease * 9 / 10) }
+      // Other holders may have the lock already, so the command gets the shortest time to stop.
+      state = State(end: min(state.end, .now + min(lease / 5, .seconds(6))), isLost: true)
+    }
+    return report != nil
+  }
+
+  private func release() async {
     do {
-      try await agent.ask("to release a lock", timeout: .seconds(5)) { try await $0.releaseLock(name, hold.token) }
+      try await agent.ask("to release a lock", timeout: .seconds(5)) { try await $0.releaseLock(name, token) }
     } catch {
       // After any other error there is nothing to release, because the lock was lost before.
       guard (error as? AdminError)?.isTemporary == true else { return }
@@ -99,65 +154,18 @@ struct HeldLock: Sendable {
     }
   }
 
-  // MARK: Helpers
-
-  /// Time between two prolongations, and longest wait for the answer to one.
-  private var interval: Duration { min(lease / 4, .seconds(10)) }
-
-  private func end(of asked: ContinuousClock.Instant) -> ContinuousClock.Instant { asked + lease * 9 / 10 }
-
-  /// Prolongs the lock.
-  ///
-  /// - Returns: the new time at which the holder has to stop; nil when it has lost the lock.
-  private func prolong(_ token: UInt64) async throws -> ContinuousClock.Instant? {
-    let asked = ContinuousClock.now
-    let report = try await agent.ask("for a lock", timeout: interval) { client in
-      try await client.prolongLock(name, token, lease: lease)
-    }
-    return report == nil ? nil : end(of: asked)
-  }
-
-  /// Prolongs the lock until the task is cancelled, or the lock is lost.
-  private func keep(_ token: UInt64, until deadline: Deadline) async {
-    var pause = interval
-    while (try? await Task.sleep(for: pause)) != nil {
-      do {
-        let end = try await prolong(token)
-        // If the lock is lost, other holders may have it already, so the command gets the shortest time to stop.
-        deadline.end = end ?? min(deadline.end, .now + min(lease / 5, .seconds(6)))
-        guard end != nil else { return }
-        pause = interval
-      } catch { pause = lease / 20 }
-    }
-  }
-
-  /// Ends the command when the lock is about to be lost.
-  private func stop(_ command: StartedCommand, before deadline: Deadline) async {
+  /// Ends the command when the lock is about to be lost. Cancel the task when the command has ended.
+  private func stop(_ command: StartedCommand) async {
     for (signal, margin) in [(SIGTERM, lease / 5), (SIGKILL, .zero)] {
-      while case let rest = deadline.end - margin - .now, rest > .zero {
-        guard (try? await Task.sleep(for: min(rest, lease / 20, .seconds(1)))) != nil else { return }
+      while case let rest = timeLeft - margin, rest > .zero {
+        guard !Task.isCancelled else { return }
+        try? await Task.sleep(for: min(rest, lease / 20, .seconds(1)))
       }
+      state.withLock { $0.isLost = true }
+      command.send(signal)
       if signal == SIGTERM {
         StandardError.say("The lock \(name) could not be prolonged, and others can have it soon; the command is ended.")
       }
-      command.stop(signal)
     }
   }
-}
-
-/// When the holder of a lock has to stop. Each prolongation moves this time.
-private final class Deadline: Sendable {
-  private let instant: Mutex<ContinuousClock.Instant>
-
-  init(_ end: ContinuousClock.Instant) { instant = Mutex(end) }
-
-  var end: ContinuousClock.Instant {
-    get { instant.withLock { $0 } }
-    set { instant.withLock { $0 = newValue } }
-  }
-}
-
-extension AdminError {
-  /// Whether the same request may work soon, when the agent is back or its store can be reached.
-  var isTemporary: Bool { mayPass || [.noAgent, .notAnAgent, .notJoined].contains(code) }
 }

@@ -9,7 +9,7 @@ struct LockCommand: AsyncParsableCommand {
     discussion: """
       Ends with the command's exit status, or with 75 when the lock was not free in time. Signals go to the command, and $SHOAL_TOKEN has a number that \
       is higher than those of all holders before. When the lock cannot be prolonged, the command gets SIGTERM, and SIGKILL before others can have the \
-      lock. Needs the agent's token.
+      lock; its status 0 then becomes 75. Needs the agent's token.
 
         shoal lock deploy -- ./deploy.sh
         shoal lock deploy --wait 0 -- ./deploy.sh || echo "another machine deploys"
@@ -19,7 +19,9 @@ struct LockCommand: AsyncParsableCommand {
 
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("How long to wait for other holders; default: as long as it takes.", valueName: "seconds"))
+    help: ArgumentHelp(
+      "How long to wait for other holders, and for an agent that is away; default: as long as it takes, if an agent answers at first.",
+      valueName: "seconds"))
   var wait: Double?
 
   @OptionGroup var lock: LockArguments
@@ -29,11 +31,13 @@ struct LockCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let held = HeldLock(agent: agent, name: lock.name, lease: lock.duration)
-    guard let hold = try await held.take(waiting: wait.map { .seconds($0) }) else {
-      throw CommandFailure("Another holder has the lock \(lock.name).", status: .lockTaken)
+    let length = wait.map { Duration.seconds($0) }
+    var wait = LockWait(length, forAgent: length ?? .zero)
+    let ending = try await HeldLock.holding(lock.name, lease: lock.duration, at: agent, within: &wait) { held in
+      try await held.run(lock.command)
     }
-    Foundation.exit(try await held.run(lock.command, holding: hold))
+    guard let ending else { throw CommandFailure("Another holder has the lock \(lock.name).", status: .lockTaken) }
+    ending.exit()
   }
 }
 

@@ -15,6 +15,8 @@ struct OnceCommand: AsyncParsableCommand {
 
   /// The store that tells in which period each command has succeeded.
   private static let store = "once"
+  /// Longest wait for the agent's first answer, since cron may start the command while the agent restarts.
+  private static let restartTime = Duration.seconds(8)
 
   @OptionGroup var agent: AdminOptions
 
@@ -28,51 +30,89 @@ struct OnceCommand: AsyncParsableCommand {
 
   func run() async throws {
     // A command belongs to the period in which it was started, however long it waits.
-    let period = every.beginning(at: Date(), in: .current)
-    let held = HeldLock(agent: agent, name: "once \(lock.name)", lease: lock.duration)
-    if try await isDone(in: period) { return StandardError.hint("\(lock.name) was done in this period already.") }
-    guard let hold = try await held.take(waiting: every.length) else {
+    let start = Period.Moment.now
+    var wait = LockWait(every.length, forAgent: Self.restartTime)
+    let first = try await wait.ask { _ in try await agent.ask(Self.reading, timeout: .seconds(15), note) }
+    if let first, every.isDone(at: start, by: first), !every.isAhead(first, of: .now) {
+      return StandardError.hint("\(lock.name) was done in this period already.")
+    }
+    var claim = Claim.none
+    let ending = try await HeldLock.holding("once \(lock.name)", lease: lock.duration, at: agent, within: &wait) {
+      held in
+      try await run(under: held, startedAt: start, claim: &claim)
+    }
+    guard let ending else {
       throw CommandFailure(
         "\(lock.name) has been running on another machine for longer than a period.", status: .lockTaken)
     }
-    do {
-      if try await isDone(in: period) {
-        await held.release(hold)
-        return StandardError.hint("\(lock.name) was done on another machine.")
-      }
-      if neverTwice { try await note(period) }
-    } catch {
-      await held.release(hold)
-      throw error
-    }
-    let status = try await held.run(lock.command, holding: hold) { status in
-      if status == 0, !neverTwice { try await note(period) }
-    }
-    Foundation.exit(status)
+    ending.exit()
   }
 
-  private func isDone(in period: String) async throws -> Bool {
-    do {
-      let value = try await agent.ask("whether a command has run", timeout: .seconds(15)) { client in
-        try await client.entry(lock.name, of: Self.store)
+  /// Whether this program has used up the period for `--never-twice`. It may lose the lock before the command begins,
+  /// and must then not take its own note for another machine's.
+  private enum Claim { case none, unconfirmed, confirmed }
+
+  private func run(under held: HeldLock, startedAt start: Period.Moment, claim: inout Claim) async throws
+    -> CommandEnding
+  {
+    if claim != .confirmed, try await isDone(at: start, under: held) {
+      guard claim == .none else {
+        throw CommandFailure(
+          "\(lock.name) has not run here, and its period is used up; it is not known whether another machine ran it.",
+          status: .lockTaken)
       }
-      return String(decoding: value, as: UTF8.self) >= period
-    } catch let error as AdminError where error.code == .unknownMember { return false }
+      StandardError.hint("\(lock.name) was done on another machine.")
+      return CommandEnding(status: 0)
+    }
+    if neverTwice, claim != .confirmed {
+      claim = .unconfirmed
+      try await writeNote(for: start, under: held)
+      claim = .confirmed
+    }
+    var ending = try await held.run(lock.command)
+    guard ending.status == 0 else { return ending }
+    if let signal = ending.interruption {
+      StandardError.say("\(lock.name) was told to end by signal \(signal), so it does not count as a success.")
+      ending.status = 128 + signal
+    } else if !neverTwice {
+      do { try await writeNote(for: start, under: held) } catch is HeldLock.Lost {
+        throw CommandFailure(
+          "\(lock.name) has succeeded, but its lock was lost before that was noted; another machine may run it again.",
+          status: .lockTaken)
+      }
+    }
+    return ending
   }
 
-  /// Notes that the command is done in a period. Tries again for a minute while the agent or its store cannot be
-  /// reached.
-  private func note(_ period: String) async throws {
-    let begun = ContinuousClock.now
-    while true {
-      do {
-        return try await agent.ask("to note that a command has run", timeout: .seconds(15)) { client in
-          try await client.setEntry(
-            lock.name, of: Self.store, to: Array(period.utf8), life: every.length * 2 / .seconds(1))
-        }
-      } catch let error as AdminError where error.isTemporary && .now < begun + .seconds(60) {
-        try await Task.sleep(for: .seconds(1))
-      }
+  // MARK: The note
+
+  private static let reading = "whether a command has run"
+
+  /// Reads the note of the last success; nil when there is none.
+  private func note(at client: AdminClient) async throws -> String? {
+    do {
+      return String(decoding: try await client.entry(lock.name, of: Self.store), as: UTF8.self)
+    } catch  where error.code == .unknownMember { return nil }
+  }
+
+  /// Whether the command is done in its period. A note from a wrong clock is reported, and does not count.
+  private func isDone(at start: Period.Moment, under held: HeldLock) async throws -> Bool {
+    guard let note = try await held.ask(Self.reading, note) else { return false }
+    guard every.isAhead(note, of: .now) else { return every.isDone(at: start, by: note) }
+    let report =
+      "\(lock.name) is noted as done for \(note), more than a period ahead of this machine's clock. "
+      + "Check the clocks and time zones of all machines."
+    guard !neverTwice else {
+      throw CommandFailure("\(report) If it may run, remove the note: shoal remove \(Self.store) \(lock.name)")
+    }
+    StandardError.say("Warning: \(report) The command runs now.")
+    return false
+  }
+
+  private func writeNote(for start: Period.Moment, under held: HeldLock) async throws {
+    try await held.ask("to note that a command has run") { client in
+      try await client.setEntry(
+        lock.name, of: Self.store, to: Array(every.note(for: start).utf8), life: every.length * 2 / .seconds(1))
     }
   }
 }

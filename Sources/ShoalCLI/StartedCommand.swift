@@ -1,154 +1,175 @@
 import Foundation
+import ShoalOptions
 import Synchronization
 
-/// A command that runs in the place of this program: with its streams and environment, and with the signals that this
-/// program gets.
+/// A command that runs in the place of this program: with its streams, environment and terminal, and with the signals
+/// that this program gets.
 ///
-/// In the foreground of a terminal, this program and the command share a process group, and the terminal sends Ctrl-C
-/// and Ctrl-Z to both. Elsewhere the command leads a group of its own, so that signals also reach the programs that it
-/// has started.
+/// The command leads a process group, so that signals also reach the programs that it has started. After a signal to
+/// end, the command counts as running until its group is empty. After a normal exit, programs in the background are
+/// left alone. If this program is killed, a watcher kills the group.
 final class StartedCommand: Sendable {
-  /// The arguments of a command as the system passed them, the program first and nil last.
-  typealias Arguments = UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>
-
   private struct State {
-    /// Nil before the command has started, and after it has ended.
-    var processID: pid_t?
-    /// Signals that came before the command had started.
-    var signals: [Int32] = []
-    var isStopped = false
+    /// The command's process ID, which also names its group. Nil before the start, and after the end.
+    var group: pid_t?
+    var interruption: Int32?
+    /// Ends the group if this program dies.
+    var killer: GroupWatcher?
+    /// Reports the terminal's signals.
+    var listener: GroupWatcher?
   }
 
-  /// Signals that are passed on to the command.
-  private static let relayed = [SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2]
+  /// Signals that tell a command to end.
+  private static let interruptions = [SIGHUP, SIGINT, SIGQUIT, SIGTERM]
 
-  private let hasGroup: Bool
+  private let jobControl = JobControl()
+  private let mayRun: @Sendable () -> Bool
   private let state = Mutex(State())
-  // The sources are kept so that they go on firing. They never change after `init`.
-  private nonisolated(unsafe) var sources: [any DispatchSourceSignal] = []
-
-  /// The last arguments of this program, which are a command.
-  static func arguments(_ count: Int) -> Arguments {
-    unsafe CommandLine.unsafeArgv + (Int(CommandLine.argc) - count)
-  }
 
   /// Starts a command.
   ///
-  /// - Parameter variable: one more variable of the command's environment, as in `NAME=VALUE`.
+  /// - Parameters:
+  ///   - command: the last arguments of this program.
+  ///   - variable: one more variable of the command's environment, as in `NAME=VALUE`.
+  ///   - mayRun: is asked before a stopped command is continued. If it returns false, the command is killed instead.
   /// - Throws: `CommandFailure` with the status that a shell has for a command that is missing or cannot be run.
-  init(_ arguments: Arguments, variable: String) throws(CommandFailure) {
-    hasGroup = !Self.isInForeground
-    var defaults = sigset_t()
-    unsafe sigemptyset(&defaults)
-    unsafe sigaddset(&defaults, SIGPIPE)
+  init(_ command: [String], variable: String, mayRun: @escaping @Sendable () -> Bool) throws(CommandFailure) {
+    self.mayRun = mayRun
     // While SIGCHLD is ignored, as this program's parent may have set it, the system does not keep the exit status.
     signal(SIGCHLD, SIG_DFL)
-    for number in Self.relayed + (hasGroup ? [SIGTSTP] : []) {
-      // A signal that was ignored from the beginning, as by `nohup`, is ignored by the command as well.
-      let former = signal(number, SIG_IGN)
-      if unsafe unsafeBitCast(former, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self) { continue }
-      unsafe sigaddset(&defaults, number)
-      // Ignores SIGTSTP, and does not pass it on: while this program is stopped, nothing would prolong the command's
-      // lock. In the foreground, the terminal itself sends SIGINT and SIGQUIT to the command.
-      guard number != SIGTSTP, hasGroup || number != SIGINT && number != SIGQUIT else { continue }
-      let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
-      source.setEventHandler { [weak self] in self?.send(number) }
-      source.resume()
-      unsafe sources.append(source)
-    }
-    let result = unsafe spawn(arguments, variable: variable, defaults: &defaults)
-    guard result == 0 else {
+    Self.adoptOrphans()
+    do throws(Spawn.Failure) {
+      // Signals that come meanwhile wait for the state's lock, and so reach the command.
+      try state.withLock { state throws(Spawn.Failure) in
+        // A signal that was ignored from the beginning, as by `nohup`, is ignored by the command as well.
+        let caught = Self.interruptions + [SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU]
+        CaughtSignals.handle(caught.filter { !CaughtSignals.isIgnored($0) }) { self.received($0) }
+        let group = try Spawn.command(ofLast: command.count, variable: variable)
+        if let jobControl, jobControl.isForCommand { jobControl.give(to: group) }
+        state = State(group: group, killer: .killing(group), listener: jobControl == nil ? nil : .listening(in: group))
+      }
+    } catch {
       throw CommandFailure(
-        "\(unsafe arguments[0].map { unsafe String(cString: $0) } ?? "The command") could not be run: "
-          + "\(unsafe String(cString: strerror(result))).",
-        status: result == ENOENT ? .noSuchCommand : .unusableCommand)
+        "\(command[0]) could not be run: \(error).", status: error.number == ENOENT ? .noSuchCommand : .unusableCommand)
     }
   }
 
-  /// Whether this program's process group is in the foreground of a terminal.
-  private static var isInForeground: Bool {
-    let terminal = unsafe open("/dev/tty", O_RDONLY | O_CLOEXEC | O_NOCTTY)
-    guard terminal >= 0 else { return false }
-    defer { close(terminal) }
-    return tcgetpgrp(terminal) == getpgrp()
-  }
+  /// The first signal to end that this program has got or sent, even after the command's end.
+  var interruption: Int32? { state.withLock { $0.interruption } }
 
-  /// Starts the command as a new process.
-  ///
-  /// - Returns: 0, or the number of an error.
-  private func spawn(_ arguments: Arguments, variable: String, defaults: inout sigset_t) -> Int32 {
-    guard let program = unsafe arguments[0] else { return ENOENT }
-    #if canImport(Darwin)
-      var attributes: posix_spawnattr_t?
-    #else
-      var attributes = posix_spawnattr_t()
-    #endif
-    unsafe posix_spawnattr_init(&attributes)
-    defer { unsafe posix_spawnattr_destroy(&attributes) }
-    var blocked = sigset_t()
-    unsafe sigemptyset(&blocked)
-    unsafe posix_spawnattr_setsigmask(&attributes, &blocked)
-    unsafe posix_spawnattr_setsigdefault(&attributes, &defaults)
-    let flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (hasGroup ? POSIX_SPAWN_SETPGROUP : 0)
-    unsafe posix_spawnattr_setflags(&attributes, Int16(flags))
-
-    let name = variable.prefix { $0 != "=" } + "="
-    var variables: [UnsafeMutablePointer<CChar>?] = unsafe []
-    var next = unsafe environ
-    while let present = unsafe next.pointee {
-      if unsafe strncmp(present, String(name), name.utf8.count) != 0 { unsafe variables.append(present) }
-      unsafe next += 1
-    }
-    let added = unsafe strdup(variable)
-    defer { unsafe free(added) }
-    unsafe variables += [added, nil]
-    return state.withLock { state in
-      var processID: pid_t = 0
-      let result = unsafe posix_spawnp(&processID, program, nil, &attributes, arguments, &variables)
-      guard result == 0 else { return result }
-      state.processID = processID
-      for number in state.signals { kill(hasGroup ? -processID : processID, number) }
-      return 0
-    }
-  }
-
-  /// Sends a signal to the command. Does nothing when the command has ended.
-  func send(_ signal: Int32) {
+  /// Sends a signal to the command's process group, unless the command has ended.
+  func send(_ number: Int32) {
     state.withLock { state in
-      guard let processID = state.processID else { return state.signals.append(signal) }
-      kill(hasGroup ? -processID : processID, signal)
+      let isInterruption = number == SIGKILL || Self.interruptions.contains(number)
+      if isInterruption { state.interruption = state.interruption ?? number }
+      guard let group = state.group else { return }
+      kill(-group, number)
+      // A stopped process would not act on the signal.
+      if isInterruption { resume(group) }
     }
-  }
-
-  /// Sends a signal that is meant to end the command. When the command ends, other programs of its process group are
-  /// killed.
-  func stop(_ signal: Int32) {
-    state.withLock { $0.isStopped = true }
-    send(signal)
   }
 
   /// Waits until the command has ended.
-  ///
-  /// - Returns: the command's exit status, or 128 plus the number of the signal that has ended the command, as a shell
-  ///   reports it.
-  func end() async -> Int32 {
+  func end() async -> CommandEnding {
     await withCheckedContinuation { continuation in
       Thread.detachNewThread { continuation.resume(returning: self.wait()) }
     }
   }
 
-  private func wait() -> Int32 {
-    guard let processID = state.withLock({ $0.processID }) else { return 0 }
-    var information = unsafe siginfo_t()
-    while unsafe waitid(P_PID, id_t(processID), &information, WEXITED | WNOWAIT) != 0, errno == EINTR {}
-    return state.withLock { state in
-      // Kills other programs of the command's process group. Until `waitpid`, no other group can get this number.
-      if hasGroup, state.isStopped { kill(-processID, SIGKILL) }
-      var status: Int32 = 0
-      while unsafe waitpid(processID, &status, 0) < 0, errno == EINTR {}
-      state.processID = nil
-      let signal = status & 0x7F
-      return signal == 0 ? status >> 8 & 0xFF : 128 + signal
+  // MARK: Signals and the terminal
+
+  private func received(_ number: Int32) {
+    guard [SIGTSTP, SIGTTIN, SIGTTOU].contains(number) else { return send(number) }
+    // Without a terminal these signals are dropped: no shell would continue the job, and its lock would expire.
+    guard let jobControl, let group = state.withLock({ $0.group }) else { return }
+    guard number != SIGTSTP else { return send(SIGTSTP) }
+    // Another program of this group was stopped, because it has used the terminal.
+    jobControl.take(from: group)
+    if jobControl.foreground == getpgrp() { kill(0, SIGCONT) } else { send(SIGTSTP) }
+  }
+
+  /// Reacts to a process of the command's group that a signal has stopped.
+  private func stopped(by number: Int32, group: pid_t, isLeader: Bool) {
+    guard let jobControl else { return }
+    if number == SIGTTIN || number == SIGTTOU {
+      jobControl.give(to: group)
+      if jobControl.foreground != group { jobControl.suspend(with: group) }
+    } else {
+      guard isLeader, number == SIGTSTP || jobControl.foreground == group else { return }
+      jobControl.suspend(with: group)
     }
+    resume(group)
+  }
+
+  private func resume(_ group: pid_t) { kill(-group, mayRun() ? SIGCONT : SIGKILL) }
+
+  // MARK: The end
+
+  private func wait() -> CommandEnding {
+    let (started, listener) = state.withLock { ($0.group, $0.listener) }
+    guard let group = started else { return CommandEnding(status: 0) }
+    var (status, heard): (Int32?, Int32?)
+    while status == nil {
+      var change: Int32 = 0
+      let child = unsafe waitpid(-1, &change, WUNTRACED)
+      if child < 0 {
+        if errno != EINTR { status = ExitStatus.failure.rawValue << 8 }
+      } else if let number = Self.stop(in: change) {
+        if getpgid(child) == group { stopped(by: number, group: group, isLeader: child == group) }
+      } else if child == group {
+        status = change
+      } else if child == listener?.processID {
+        heard = change
+      }
+    }
+    let ending = ending(status: status ?? 0, heard: heard ?? listener?.dismiss(), group: group)
+    if ending.interruption != nil { waitUntilEmpty(group) }
+    state.withLock { state in
+      state.group = nil
+      state.killer?.dismiss()
+    }
+    jobControl?.take(from: group)
+    return ending
+  }
+
+  /// - Parameters:
+  ///   - status: the command's status, as `waitpid` gives it.
+  ///   - heard: the status of the watcher that listens in the command's group.
+  private func ending(status: Int32, heard: Int32?, group: pid_t) -> CommandEnding {
+    let (death, sent) = (status & 0x7F, interruption)
+    var ending = CommandEnding(status: death == 0 ? status >> 8 & 0xFF : 128 + death)
+    // Right after the start the watcher dies of a signal itself, or misses it.
+    let signs = [(heard ?? 0) >> 8, (heard ?? 0) & 0x7F, death == SIGINT ? death : 0]
+    let typed = signs.first { [SIGHUP, SIGINT, SIGQUIT].contains($0) }
+    ending.interruption = sent ?? typed ?? (death == 0 ? nil : death)
+    ending.isFromTerminal = sent == nil && typed != nil && jobControl?.foreground == group
+    return ending
+  }
+
+  private func waitUntilEmpty(_ group: pid_t) {
+    var (change, rounds): (Int32, Int) = (0, 0)
+    while true {
+      while case let child = unsafe waitpid(-group, &change, WNOHANG | WUNTRACED), child > 0 {
+        if let number = Self.stop(in: change) { stopped(by: number, group: group, isLeader: true) }
+      }
+      guard kill(-group, 0) == 0 || errno == EPERM else { return }
+      rounds += 1
+      if rounds == 100 { StandardError.hint("The lock is kept until process group \(group) has ended.") }
+      usleep(20_000)
+    }
+  }
+
+  /// The signal that has stopped a process, from a status of `waitpid`; nil when the process has ended.
+  private static func stop(in status: Int32) -> Int32? { status & 0xFF == 0x7F ? status >> 8 & 0xFF : nil }
+
+  /// Makes this program the parent of the command's orphans. In a container, often no other process collects their
+  /// status, and the group would never become empty.
+  private static func adoptOrphans() {
+    #if os(Linux)
+      // Swift imports neither this variadic function nor the name of its option, PR_SET_CHILD_SUBREAPER.
+      guard let symbol = unsafe dlsym(nil, "prctl") else { return }
+      _ = unsafe unsafeBitCast(symbol, to: (@convention(c) (Int32, UInt, UInt, UInt, UInt) -> Int32).self)(
+        36, 1, 0, 0, 0)
+    #endif
   }
 }

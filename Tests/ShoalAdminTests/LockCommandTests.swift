@@ -6,57 +6,11 @@ import Testing
 
 /// `shoal lock` and `shoal once`, as scripts and cron start them.
 @Suite(.timeLimit(.minutes(5))) struct LockCommandTests {
-  /// An agent that keeps stores, and how a shell's commands find it.
-  private struct Machine {
-    let agent: AgentHarness
-    let environment: [String: String]
-    /// A folder that all commands of a test share.
-    let folder: String
-
-    /// Runs `shoal` with arguments as a shell would split them, and `sh -c SCRIPT FOLDER` as the command.
-    func shoal(
-      _ arguments: String, _ script: String,
-      meanwhile: (_ program: StartedProgram, _ out: String) async throws -> Void = { _, _ in }
-    ) async throws -> FinishedProgram {
-      let words = arguments.split(separator: " ").map(String.init)
-      return try await FinishedProgram.run(
-        [BuiltPrograms.shoal] + words + ["--", "/bin/sh", "-c", script, folder], environment: environment,
-        meanwhile: meanwhile)
-    }
-
-    func lines(_ file: String) -> [String] {
-      ((try? String(contentsOfFile: "\(folder)/\(file)", encoding: .utf8)) ?? "").split(separator: "\n").map(
-        String.init)
-    }
-
-    /// Waits until a file has lines.
-    func waits(for file: String, lines count: Int = 1) async throws {
-      #expect(try await agent.waits { lines(file).count >= count })
-    }
-  }
-
-  private func run(_ body: (Machine) async throws -> Void) async throws {
-    var placement = PlacementConfiguration()
-    placement.storeMemoryLimit = 1 << 20
-    try await AgentHarness.run(placement: placement) { agent in
-      let token = try #require(agent.server.writtenTokenFile)
-      let path = URL(fileURLWithPath: BuiltPrograms.shoal).deletingLastPathComponent().path
-      try await withFolder { folder in
-        try await body(
-          Machine(
-            agent: agent,
-            environment: [
-              "SHOAL_ADMIN": "\(agent.server.address)", "SHOAL_TOKEN_FILE": token, "PATH": "\(path):/usr/bin:/bin",
-            ], folder: folder))
-      }
-    }
-  }
-
   // MARK: shoal lock
 
   @Test("a command runs under the lock with its token, and its exit status is passed on")
   func lock() async throws {
-    try await run { machine in
+    try await LockMachine.run { machine in
       let first = try await machine.shoal("lock deploy", "echo $SHOAL_TOKEN; exit 7")
       let second = try await machine.shoal("lock deploy --wait 0", "echo $SHOAL_TOKEN; kill -KILL $$")
       #expect((first.status, second.status) == (7, 137))
@@ -68,7 +22,7 @@ import Testing
 
   @Test("a lock that is not free in time has an exit status of its own, and a lock that becomes free is taken")
   func taken() async throws {
-    try await run { machine in
+    try await LockMachine.run { machine in
       let client = machine.agent.client
       let holder = try #require(try await client.takeLock("deploy", lease: .seconds(600), wait: .zero))
       let refused = try await machine.shoal("lock deploy --wait 0", "echo run")
@@ -81,7 +35,7 @@ import Testing
 
   @Test("a command that is missing or cannot be run has the status that shells have, and leaves no lock")
   func missing() async throws {
-    try await run { machine in
+    try await LockMachine.run { machine in
       for (command, status) in [("no-such-command", 127), (machine.folder, 126)] {
         let output = try await FinishedProgram.run(
           [BuiltPrograms.shoal, "lock", "deploy", "--", command], environment: machine.environment)
@@ -93,7 +47,7 @@ import Testing
 
   @Test("signals reach the command and what it has started")
   func signals() async throws {
-    try await run { machine in
+    try await LockMachine.run { machine in
       let script = #"trap "echo told; exit 9" TERM; echo ready; sleep 1000 & wait"#
       let output = try await machine.shoal("lock deploy", script) { program, out in
         let isReady = try await machine.agent.waits { try Data(contentsOf: URL(fileURLWithPath: out)).count > 0 }
@@ -106,7 +60,7 @@ import Testing
 
   @Test("a command whose lock is lost is told to end, and killed if it does not")
   func lost() async throws {
-    try await run { machine in
+    try await LockMachine.run { machine in
       let script = #"trap "echo told >> $0/told" TERM; echo > $0/ready; while :; do sleep 1000; done"#
       let output = try await machine.shoal("lock deploy --lease 3", script) { _, _ in
         #expect(try await machine.agent.waits { FileManager.default.fileExists(atPath: machine.folder + "/ready") })
@@ -117,11 +71,108 @@ import Testing
     }
   }
 
+  @Test("a script without #! is run by sh, with its arguments")
+  func plainScript() async throws {
+    try await LockMachine.run { machine in
+      let script = machine.folder + "/plain"
+      try Data(#"echo "$1""#.utf8).write(to: URL(fileURLWithPath: script))
+      try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: script)
+      let output = try await FinishedProgram.run(
+        [BuiltPrograms.shoal, "lock", "deploy", "--", script, "two words"], environment: machine.environment)
+      #expect(output.status == 0 && output.text == "two words\n")
+    }
+  }
+
+  @Test(
+    "a command that ends with 0 after its lock was lost is no success",
+    arguments: [("lock backup", "backup"), ("once backup --every 1000d", "once backup")], [true, false])
+  func lostSuccess(lock: (command: String, name: String), isTold: Bool) async throws {
+    try await LockMachine.run { machine in
+      let script = #"trap "exit 0" TERM; echo ready > $0/ready; \#(LockMachine.waiting(for: "go"))"#
+      // With the long lease, the command ends by itself before the next renewal.
+      let output = try await machine.shoal("\(lock.command) --lease \(isTold ? 8 : 600)", script) { _, _ in
+        try await machine.waits(for: "ready")
+        try await machine.agent.mesh.store("locks").remove(lock.name)
+        if !isTold { try machine.create("go") }
+      }
+      #expect(output.status == 75 && output.errors.contains("lost"))
+      #expect(try await machine.agent.client.entries(of: "once", under: "").entries == [])
+    }
+  }
+
+  @Test("waiters go on waiting while their agent restarts, and so do commands that start meanwhile")
+  func restart() async throws {
+    try await LockMachine.run { machine in
+      let client = machine.agent.client
+      var tokens: [String: UInt64] = [:]
+      for name in ["deploy", "once backup"] {
+        tokens[name] = try await client.takeLock(name, lease: .seconds(600), wait: .zero)?.token
+      }
+      let folder = machine.folder
+      func start(on address: AdminAddress) async throws -> AdminServer {
+        try await AdminServer.start(
+          .init(address: address, logger: AgentHarness.silent, tokenPath: { _ in folder + "/token" }),
+          for: machine.agent.mesh)
+      }
+      let first = try await start(on: AdminAddress("127.0.0.1:0"))
+      let options = "--admin \(first.address) --token-file \(folder)/token"
+      async let lock = machine.shoal("lock deploy --wait 200 \(options)", "echo run")
+      async let once = machine.shoal("once backup --every 1000d \(options)", "echo run")
+      #expect(try await machine.shoal("lock deploy --wait 1 \(options)", "echo run").status == 75)
+      await first.shutdown()
+      async let late = machine.shoal("lock other --wait 200 \(options)", "echo run")
+      #expect(try await machine.shoal("lock deploy --wait 1 \(options)", "echo run").status == 1)
+      let second = try await start(on: first.address)
+      for (name, token) in tokens { try await client.releaseLock(name, token) }
+      let outputs = try await [lock, once, late]
+      await second.shutdown()
+      #expect(outputs.allSatisfy { $0.status == 0 && $0.text == "run\n" }, "\(outputs)")
+    }
+  }
+
   // MARK: shoal once
+
+  @Test("a command that SIGTERM has cut short leaves the period free, although it ends with 0")
+  func cutShort() async throws {
+    try await LockMachine.run { machine in
+      let script = #"trap "exit 0" TERM; echo ready > $0/ready; \#(LockMachine.waiting(for: "nothing"))"#
+      let output = try await machine.shoal("once backup --every 1000d", script) { program, _ in
+        try await machine.waits(for: "ready")
+        program.send(SIGTERM)
+      }
+      #expect(output.status == 143)
+      #expect(try await machine.shoal("once backup --every 1000d", "echo run").text == "run\n")
+    }
+  }
+
+  @Test("a day is the one that date shows, however TZ is written", arguments: ["EAST-14", "UTC+12"])
+  func zone(zone: String) async throws {
+    try await LockMachine.run { machine in
+      // The day is shown before and after, because midnight may come in between.
+      let output = try await FinishedProgram.run(
+        ["/bin/sh", "-c", "date +%F; shoal once backup --every 1d -- date +%F"],
+        environment: machine.environment.merging(["TZ": zone]) { $1 })
+      let note = String(decoding: try await machine.agent.client.entry("backup", of: "once"), as: UTF8.self)
+      #expect(output.text.split(separator: "\n").contains { note == "\($0)T00:00:00" }, "\(note), \(output)")
+    }
+  }
+
+  @Test("a note from a clock that is far ahead is reported, and skips no period silently")
+  func noteAhead() async throws {
+    try await LockMachine.run { machine in
+      try await machine.agent.client.setEntry("backup", of: "once", to: Array("2999-01-01T00:00:00".utf8), life: nil)
+      let careful = try await machine.shoal("once backup --every 1000d --never-twice", "echo run")
+      #expect(careful.status == 1 && careful.text.isEmpty && careful.errors.contains("2999"))
+      let first = try await machine.shoal("once backup --every 1000d", "echo run")
+      #expect(first.status == 0 && first.text == "run\n" && first.errors.contains("2999"))
+      let second = try await machine.shoal("once backup --every 1000d", "echo run")
+      #expect(second.status == 0 && second.text.isEmpty && second.errors.isEmpty)
+    }
+  }
 
   @Test("of several machines that start a command in one period, one runs it, and the others end well")
   func once() async throws {
-    try await run { machine in
+    try await LockMachine.run { machine in
       let outputs = try await withThrowingTaskGroup { group in
         for _ in 0..<4 {
           group.addTask { try await machine.shoal("once backup --every 1000d", "echo run | tee -a $0/runs") }
@@ -141,7 +192,7 @@ import Testing
 
   @Test("after a failure the next machine runs the command, until it succeeds; or none does, if it is told so")
   func failure() async throws {
-    try await run { machine in
+    try await LockMachine.run { machine in
       func statuses(_ options: String, _ script: String) async throws -> [Int32] {
         try await withThrowingTaskGroup { group in
           for _ in 0..<4 {
@@ -159,17 +210,16 @@ import Testing
 
   @Test("when the machine dies that runs the command, another one runs it when the lease has ended")
   func death() async throws {
-    try await run { machine in
+    try await LockMachine.run { machine in
       let dying = [BuiltPrograms.shoal, "once", "backup", "--every", "1000d", "--lease", "3", "--"]
       let program = try StartedProgram(
-        dying + ["/bin/sh", "-c", "echo $$ > $0/pid; sleep 1000", machine.folder], environment: machine.environment,
+        dying + ["/bin/sh", "-c", "echo ready > $0/ready; sleep 1000", machine.folder],
+        environment: machine.environment,
         output: .null, errors: .inherited)
-      try await machine.waits(for: "pid")
+      try await machine.waits(for: "ready")
       async let other = machine.shoal("once backup --every 1000d", "echo run")
-      // With the machine, both the program and its command end.
       program.send(SIGKILL)
       await program.end()
-      kill(-(try #require(Int32(machine.lines("pid")[0]))), SIGKILL)
       #expect(try await other.text == "run\n")
     }
   }
@@ -188,7 +238,7 @@ import Testing
       contentsOf: URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .appendingPathComponent("../../docs/SHELLS.md"), encoding: .utf8)
     let script = try #require(page.firstMatch(of: /```sh\n(#!\/bin\/sh\n[\s\S]*?)```/)).1
-    try await run { machine in
+    try await LockMachine.run { machine in
       let file = machine.folder + "/nightly.sh"
       try Data(script.utf8).write(to: URL(fileURLWithPath: file))
       let outputs = try await withThrowingTaskGroup { group in

@@ -20,14 +20,15 @@
     private let keys: FileHandle
     private let program: StartedProgram
 
-    /// Runs `shoal` until `body` returns.
+    /// Runs `shoal`, or another program, until `body` returns.
     static func run(
-      _ arguments: [String], environment: [String: String] = [:], columns: Int = 80, rows: Int = 24,
+      program: String = BuiltPrograms.shoal, _ arguments: [String], environment: [String: String] = [:],
+      columns: Int = 80, rows: Int = 24,
       _ body: (inout TerminalProgram) async throws -> Void
     ) async throws {
       try await withFolder { folder in
         var terminal = try TerminalProgram(
-          arguments, environment: environment, size: "cols \(columns) rows \(rows)", folder: folder)
+          [program] + arguments, environment: environment, size: "cols \(columns) rows \(rows)", folder: folder)
         do {
           try await terminal.readPlace()
           try await body(&terminal)
@@ -39,11 +40,11 @@
       }
     }
 
-    private init(_ arguments: [String], environment: [String: String], size: String, folder: String) throws {
+    private init(_ command: [String], environment: [String: String], size: String, folder: String) throws {
       // Otherwise the tests would end when they write to a program that has ended.
       signal(SIGPIPE, SIG_IGN)
       let (input, output) = (StartedProgram.makePipe(), StartedProgram.makePipe())
-      let words = ([BuiltPrograms.shoal] + arguments).map { "'\($0)'" }.joined(separator: " ")
+      let words = command.map { "'\($0)'" }.joined(separator: " ")
       // The inner shell becomes the program, so it knows the program's process ID.
       let commands = """
         stty \(size); before=$(stty -g)
