@@ -15,6 +15,7 @@ extension MeshConfiguration {
   /// A setting that is missing has the agent's default. Settings that only an agent has, such as `admin`, are ignored.
   /// The cluster's key comes from the file that `key-file` names, or else from `key`. If both are missing, the program
   /// must set the key before the member starts. An empty value counts as unset, even if a later provider has a value.
+  /// YAML's `null` and `~` are refused, as an agent refuses them.
   ///
   /// - Parameters:
   ///   - reader: the settings, from any providers.
@@ -41,16 +42,20 @@ extension MeshConfiguration {
   }
 }
 
+/// The spellings of YAML's null. A reader returns them as texts, and does not tell whether they were quoted.
+private let nulls: Set = ["null", "Null", "NULL", "~"]
+
 extension AgentOption {
   /// Returns the option with its value from a reader, as words of a command line; none when the reader has no value.
   fileprivate func words(in reader: ConfigReader, tags: [String]) throws -> [String] {
     do {
       let key = ConfigKey([name])
-      if let text = reader.text(forKey: key) {
+      if let text = try reader.text(forKey: key) {
         return try text.isEmpty ? [] : values(in: text, isVariable: true).flatMap(words)
       }
       if let list = reader.list(forKey: key) {
         guard isRepeating else { throw Rule(text: "is a list, but takes one value") }
+        guard !list.contains(where: nulls.contains) else { throw Rule(text: "has no value") }
         return try list.flatMap(words)
       }
       guard hasNames else { return [] }
@@ -63,10 +68,14 @@ extension AgentOption {
 
 extension ConfigReader {
   /// The value under a key as a text, whatever type it has in its file; nil when there is none, or a list.
-  fileprivate func text(forKey key: ConfigKey) -> String? {
+  ///
+  /// - Throws: `AgentOption.Rule` for YAML's null.
+  fileprivate func text(forKey key: ConfigKey) throws -> String? {
     let text: String? =
       string(forKey: key) ?? int(forKey: key).map { "\($0)" } ?? double(forKey: key).map { "\($0)" }
       ?? bool(forKey: key).map { "\($0)" }
+    // An environment variable can also be read as a list, and its "null" is an ordinary word.
+    if let text, nulls.contains(text), stringArray(forKey: key) == nil { throw AgentOption.Rule(text: "has no value") }
     return text?.trimmingCharacters(in: .whitespacesAndNewlines)
   }
 

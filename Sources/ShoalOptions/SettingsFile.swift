@@ -17,6 +17,10 @@
     /// The mistakes in the file, as sentences.
     package private(set) var faults: [String] = []
 
+    /// Most uses of YAML aliases in a file. A file with more is refused: aliases of aliases grow exponentially, and the
+    /// parser itself expands those that are keys.
+    private static let aliasLimit = 20
+
     /// Reads the file at `path`.
     ///
     /// - Parameters:
@@ -29,6 +33,9 @@
         throw Failure(
           description: "The configuration \(path) cannot be read: \(FileFailure.reason(for: error)).",
           mayPass: !(error is TextFile.Failure))
+      }
+      guard Self.aliases(in: text) <= Self.aliasLimit else {
+        throw Failure(description: "\(path) uses more than \(Self.aliasLimit) YAML aliases; write the values out.")
       }
       let root: Yams.Node?
       do { root = try Yams.compose(yaml: text) } catch {
@@ -52,6 +59,17 @@
       }
     }
 
+    /// Counts each `*name` for which the text also has `&name`, even in comments and quotes.
+    private static func aliases(in text: String) -> Int {
+      func names(after sign: Unicode.Scalar) -> [[UInt8]] {
+        text.utf8.split(separator: UInt8(ascii: sign), omittingEmptySubsequences: false).dropFirst().map { rest in
+          Array(rest.prefix { $0 < 0x80 && (isalnum(Int32($0)) != 0 || "-_".utf8.contains($0)) })
+        }
+      }
+      let anchors = Set(names(after: "&"))
+      return names(after: "*").count { !$0.isEmpty && anchors.contains($0) }
+    }
+
     private static func unknown(_ name: String?, among options: [AgentOption]) -> String {
       guard let name else { return "a key that is no text is no setting." }
       let nearest = Spelling.nearest(to: name, among: options.map(\.name))
@@ -64,7 +82,8 @@
       if let list = value.sequence, option.isRepeating {
         // Values of a list are not split at their commas.
         return try list.flatMap { item in
-          item.scalar == nil ? try words(option, item) : try option.words(try plainText(item))
+          guard item.sequence == nil else { throw AgentOption.Rule(text: "has a list within its list") }
+          return item.scalar == nil ? try words(option, item) : try option.words(try plainText(item))
         }
       }
       if let mapping = value.mapping, option.hasNames {

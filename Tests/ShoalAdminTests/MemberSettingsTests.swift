@@ -85,6 +85,18 @@ import Testing
     #expect(try await read("tag: [rack=7, 'hosts=a,b']", as: YAMLSnapshot.self).tags == ["rack": "7", "hosts": "a,b"])
   }
 
+  @Test("YAML's null is no value", arguments: ["name: null", "name: ~", "tag: {role: null}", "voter: [a, ~]"])
+  func null(text: String) async throws {
+    let error = await #expect(throws: MeshError.self) { try await read(text, as: YAMLSnapshot.self) }
+    #expect(error?.message.contains("has no value") == true)
+  }
+
+  @Test("in a variable, null is an ordinary word")
+  func nullVariable() throws {
+    let provider = EnvironmentVariablesProvider(environmentVariables: ["NAME": "null"])
+    #expect(try MeshConfiguration(reading: ConfigReader(provider: provider)).name == "null")
+  }
+
   @Test("without any setting, a member has the defaults of an agent, and may get its key later")
   func defaults() throws {
     let settings = try MeshConfiguration(reading: ConfigReader(provider: InMemoryProvider(values: [:])))

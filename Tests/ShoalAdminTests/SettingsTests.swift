@@ -20,6 +20,7 @@ import Testing
       "",
       "bind: 10.0.0.5:7946\nseed: [10.0.0.6:7946, b.internal:7946]\ntag:\n  role: db\n  zone: eu1\nnot-eligible: true\n",
       "{\"name\": \"007\", \"lease\": 2.5, \"voter\": [\"a\", \"b\", \"c\"], \"insecure\": false}",
+      "name: &me a\nvoter: [*me, b, c]\n",
       "name: -a\ninsecure: yes\nfound-alone-after: 5\n",
     ])
   func accepted(text: String) async throws {
@@ -39,7 +40,8 @@ import Testing
       ("voter: {a: 10.0.0.1}", "voter takes a list"), ("bind: [::]:7946", "needs quotes"), ("name: '\"a\"'", "a quote"),
       ("seed: ''", "no value"), ("tolerated-freeze: nan", "0.1 to 60"),
       ("advertise: 0.0.0.0:1", "no address of one machine"), ("{\"copies\": 1, \"copies\": 2}", "more than once"),
-      ("[1, 2]", "by their names"),
+      ("[1, 2]", "by their names"), ("tag: [&a [x=1], [*a, *a]]", "a list within"),
+      ("tag: [&a x=1" + String(repeating: ", *a", count: 21) + "]", "20 YAML aliases"),
       ("bind: [", "YAML"), ("config: other.yaml", "config"),
       ("state: /nonexistent/state", "no folder /nonexistent"), ("state: /tmp", "the folder /tmp"),
       ("copies: 2\nstore-limit: 64\nstate: /tmp/one\nstore-file: /tmp/one", "both /tmp/one"),

@@ -136,15 +136,21 @@ private enum PEMFile {
     }
   }
 
+  /// Longest file of certificates or keys, in bytes. Longer ones are refused.
+  private static let fileLimit = 1 << 24
+
   private static func content(of path: String) throws(AdminError) -> [UInt8] {
+    let bytes: [UInt8]
     do {
-      let bytes = [UInt8](try Data(contentsOf: URL(fileURLWithPath: FilePath.expanded(path))))
-      // Removes a byte order mark, which would hide the first PEM block. Files that are no text stay as they are:
-      // between blocks, PEM allows any bytes.
-      return (try? TextFile.text(bytes)).map { Array($0.utf8) } ?? bytes
+      let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: FilePath.expanded(path)))
+      bytes = [UInt8](try file.read(upToCount: fileLimit + 1) ?? Data())
     } catch {
       throw failure("The file \(path) cannot be read: \(FileFailure.reason(for: error)).")
     }
+    guard bytes.count <= fileLimit else { throw failure("The file \(path) has more than \(fileLimit) bytes.") }
+    // Removes a byte order mark, which would hide the first PEM block. Files that are no text stay as they are:
+    // between blocks, PEM allows any bytes.
+    return (try? TextFile.text(bytes)).map { Array($0.utf8) } ?? bytes
   }
 
   private static func failure(_ message: String) -> AdminError { AdminError(.unusableCertificate, message) }
