@@ -20,6 +20,6 @@ struct AbdicateCommand: AsyncParsableCommand {
   func run() async throws {
     let report = try await agent.ask("to abdicate", timeout: .seconds(20)) { client in try await client.abdicate() }
     let next = report.coordinator.map { "\($0.name) coordinates under epoch \($0.epoch)" } ?? "nobody coordinates yet"
-    try StandardOutput.say(json ? try jsonText(report) : "\(report.name) has abdicated: \(next).")
+    try StandardOutput.say(report, asJSON: json, or: "\(report.name) has abdicated: \(next).")
   }
 }

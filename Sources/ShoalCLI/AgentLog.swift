@@ -1,6 +1,7 @@
 import Foundation
 import Logging
 import Shoal
+import ShoalAdmin
 import Synchronization
 
 /// Writes log lines to stderr, and never waits for their reader. Holds lines back until `release`, since the first line
@@ -90,7 +91,7 @@ struct AgentLogHandler: PromptLogHandler {
     let leading = leadingKeys.filter { metadata[$0] != nil }
     let rest = metadata.keys.filter { !leadingKeys.contains($0) }.sorted()
     let pairs = (leading + rest).map { "\($0)=\(quoted(metadata[$0].map { "\($0)" } ?? ""))" }
-    return ([time, level.rawValue, message] + pairs).joined(separator: " ")
+    return ShownText.line(([time, level.rawValue, message] + pairs).joined(separator: " "))
   }
 
   /// Quotes a value that is not a single word, so that a value never begins a new line.

@@ -37,7 +37,7 @@ struct BroadcastCommand: AsyncParsableCommand {
     let report = try await agent.ask("to send a message", timeout: .seconds(15)) { client in
       try await client.broadcast(text, topic: topic)
     }
-    try StandardOutput.say(json ? try jsonText(report) : ReceiptTable.text(report))
+    try StandardOutput.say(report, asJSON: json, or: ReceiptTable.text(report))
     let count = report.acknowledged.count + report.missing.count
     guard report.complete else {
       throw CommandFailure("\(report.missing.count) of \(count) members are not known to have it.")

@@ -95,7 +95,7 @@ struct ReloadCommand: AsyncParsableCommand {
 
   func run() async throws {
     let report = try await agent.ask("to reload", timeout: .seconds(15)) { client in try await client.reload() }
-    try StandardOutput.say(json ? try jsonText(report) : report.sentence)
+    try StandardOutput.say(report, asJSON: json, or: report.sentence)
   }
 }
 
@@ -124,6 +124,6 @@ struct TagsCommand: AsyncParsableCommand {
       try await client.setTags(changes)
     }
     let all = report.tags.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
-    try StandardOutput.say(json ? try jsonText(report) : "\(report.name) has the tags: \(all.isEmpty ? "none" : all)")
+    try StandardOutput.say(report, asJSON: json, or: "\(report.name) has the tags: \(all.isEmpty ? "none" : all)")
   }
 }

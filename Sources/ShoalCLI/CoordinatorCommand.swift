@@ -26,10 +26,10 @@ struct CoordinatorCommand: AsyncParsableCommand {
     let client = try agent.client()
     guard history else {
       let report = try await client.coordinator()
-      return try StandardOutput.say(json ? jsonText(report) : report.sentences.joined(separator: "\n"))
+      return try StandardOutput.say(report, asJSON: json, or: report.sentences.joined(separator: "\n"))
     }
     let report = try await client.coordinatorHistory()
-    try StandardOutput.say(json ? jsonText(report) : ReignTable.text(report.reigns))
+    try StandardOutput.say(report, asJSON: json, or: ReignTable.text(report.reigns))
   }
 }
 

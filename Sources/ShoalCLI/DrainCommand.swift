@@ -66,7 +66,7 @@ struct DrainCommand: AsyncParsableCommand {
       report = later
     }
     StandardError.clear()
-    try StandardOutput.say(json ? try jsonText(report) : report.sentence)
+    try StandardOutput.say(report, asJSON: json, or: report.sentence)
     guard report.draining else { throw CommandFailure("\(report.name) was undrained meanwhile.") }
     guard report.handover?.pending != true else {
       throw CommandFailure("Nothing has moved for a minute. The drain goes on; \"shoal status\" says what is wrong.")
@@ -117,9 +117,9 @@ struct UndrainCommand: AsyncParsableCommand {
       let report = try await agent.ask("to undrain \(node)", timeout: .seconds(15)) {
         try await $0.drain(node, timeout: nil)
       }
-      return try StandardOutput.say(json ? try jsonText(report) : report.sentence)
+      return try StandardOutput.say(report, asJSON: json, or: report.sentence)
     }
     let report = try await agent.ask("to undrain", timeout: .seconds(15)) { client in try await client.undrain() }
-    try StandardOutput.say(json ? try jsonText(report) : report.sentence)
+    try StandardOutput.say(report, asJSON: json, or: report.sentence)
   }
 }

@@ -20,8 +20,7 @@ struct ElectCommand: AsyncParsableCommand {
   func run() async throws {
     let report = try await agent.ask("for a new reign", timeout: .seconds(20)) { client in try await client.elect() }
     try StandardOutput.say(
-      json
-        ? try jsonText(report)
-        : "\(report.reign.name) coordinates under epoch \(report.reign.epoch), for the reason \(report.reign.reason).")
+      report, asJSON: json,
+      or: "\(report.reign.name) coordinates under epoch \(report.reign.epoch), for the reason \(report.reign.reason).")
   }
 }

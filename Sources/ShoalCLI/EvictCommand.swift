@@ -41,6 +41,6 @@ struct EvictCommand: AsyncParsableCommand {
       try await client.evict(member.node)
     }
     try StandardOutput.say(
-      json ? try jsonText(report) : "\(report.name) (\(report.id.prefix(8))), which was \(report.status), is evicted.")
+      report, asJSON: json, or: "\(report.name) (\(report.id.prefix(8))), which was \(report.status), is evicted.")
   }
 }

@@ -31,7 +31,7 @@ struct KeysCommand: ParsableCommand {
 
     func ask(_ body: (AdminClient) async throws -> KeysReport) async throws {
       let report = try await agent.ask("about the cluster's keys", timeout: .seconds(60), body)
-      try StandardOutput.say(json ? try jsonText(report) : report.sentences)
+      try StandardOutput.say(report, asJSON: json, or: report.sentences)
       guard report.unconfirmed.isEmpty else { throw ExitCode.failure }
     }
   }

@@ -18,6 +18,6 @@ struct LeaveCommand: AsyncParsableCommand {
 
   func run() async throws {
     let report = try await agent.ask("to leave", timeout: .seconds(15)) { client in try await client.leave() }
-    try StandardOutput.say(json ? try jsonText(report) : "\(report.name) has left its cluster.")
+    try StandardOutput.say(report, asJSON: json, or: "\(report.name) has left its cluster.")
   }
 }

@@ -34,7 +34,6 @@ struct ListenCommand: AsyncParsableCommand {
 
   func run() async throws {
     let signals = SignalWatch()
-    defer { withExtendedLifetime(signals) {} }
     let client = try agent.client()
     let topics = topics.map { Topic($0, order: topicOptions.order) }
     let listening = Task { [json] in
@@ -52,7 +51,7 @@ struct ListenCommand: AsyncParsableCommand {
   }
 
   private static func show(_ report: HeardReport, json: Bool) throws {
-    guard !json else { return try StandardOutput.say(ShownText.json(try jsonLine(report))) }
+    guard !json else { return try StandardOutput.say(jsonLine(report)) }
     if report.lost > 0 {
       StandardError.say("\(report.lost) messages were lost here: they came faster than they were read.")
     }

@@ -73,24 +73,16 @@ enum MemberTable {
     member.tags.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
   }
 
-  /// Pads every column to its widest cell. Lines do not end with spaces.
+  /// Escapes control characters, and pads every column to its widest cell on a terminal. Lines do not end with spaces.
   static func aligned(_ rows: [[String]]) -> String {
+    let rows = rows.map { $0.map { ShownText.line($0) } }
     let columns = rows.map(\.count).max() ?? 0
-    let widths = (0..<columns).map { column in rows.map { $0[column].count }.max() ?? 0 }
+    let widths = (0..<columns).map { column in rows.map { ShownText.width(of: $0[column]) }.max() ?? 0 }
     return rows.map { row in
-      var line = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - $0.count) }.joined(separator: "  ")
+      var line = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - ShownText.width(of: $0)) }.joined(
+        separator: "  ")
       while line.last == " " { line.removeLast() }
       return line
     }.joined(separator: "\n")
   }
-}
-
-/// Encodes a report as one line of JSON, for commands that print many.
-func jsonLine(_ report: some Encodable) throws -> String {
-  String(decoding: try ReportCoding.encode(report), as: UTF8.self)
-}
-
-/// Encodes a report as JSON on several lines, as `--json` prints it.
-func jsonText(_ report: some Encodable) throws -> String {
-  String(decoding: try ReportCoding.encode(report, pretty: true), as: UTF8.self)
 }

@@ -24,7 +24,6 @@ struct MonitorCommand: AsyncParsableCommand {
 
   func run() async throws {
     let signals = SignalWatch()
-    defer { withExtendedLifetime(signals) {} }
     if !json, Terminal.canDraw {
       var monitor = Monitor(agent: agent)
       return try await monitor.run(until: signals)
@@ -33,7 +32,7 @@ struct MonitorCommand: AsyncParsableCommand {
     let watching = Task { [json] in
       try await client.watch { event in
         if json {
-          try StandardOutput.say(ShownText.json(try jsonLine(event)))
+          try StandardOutput.say(jsonLine(event))
         } else if let line = EventLine.text(event) {
           try StandardOutput.say(ShownText.line(line))
         }

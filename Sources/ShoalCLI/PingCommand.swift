@@ -36,7 +36,6 @@ struct PingCommand: AsyncParsableCommand {
 
   func run() async throws {
     let signals = SignalWatch()
-    defer { withExtendedLifetime(signals) {} }
     let client = try agent.client()
     let trips = Trips()
     let pinging = Task { [node = member.node, count, interval] in
@@ -58,7 +57,7 @@ struct PingCommand: AsyncParsableCommand {
     }
     guard let first = trips.all.first else { throw CommandFailure("Nothing was measured.") }
     let report = PingReport(of: first.member, trips.all)
-    try StandardOutput.say(json ? try jsonText(report) : PingTable.text(report))
+    try StandardOutput.say(report, asJSON: json, or: PingTable.text(report))
     if let failure {
       throw CommandFailure("It was broken off after \(trips.all.count) of \(count): \(failure.message)")
     }

@@ -29,7 +29,7 @@ struct PlacementCommand: AsyncParsableCommand {
     let client = try agent.client()
     if let key {
       let report = try await client.placement(of: key)
-      return try StandardOutput.say(json ? jsonText(report) : report.sentence)
+      return try StandardOutput.say(report, asJSON: json, or: report.sentence)
     }
     let report = try await client.placement()
     guard !json else { return try StandardOutput.say(jsonText(report)) }

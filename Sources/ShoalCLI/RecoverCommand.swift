@@ -35,6 +35,6 @@ struct RecoverCommand: AsyncParsableCommand {
       }
       if !json { try StandardOutput.say("The restart of \(count) partitions is acknowledged.") }
     }
-    try StandardOutput.say(json ? try jsonText(report) : report.text)
+    try StandardOutput.say(report, asJSON: json, or: report.text)
   }
 }

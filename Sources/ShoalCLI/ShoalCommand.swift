@@ -53,6 +53,12 @@ struct ShoalCommand: AsyncParsableCommand {
     {
       StandardError.say("Error: \(error)")
       Foundation.exit(ExitStatus.wrongUse.rawValue)
-    } catch { exit(withError: error) }
+    } catch {
+      // Help and the version go to standard output. Other messages may quote names and arguments.
+      let (status, message) = (exitCode(for: error), fullMessage(for: error))
+      guard !status.isSuccess, !message.isEmpty else { exit(withError: error) }
+      StandardError.say(message)
+      Foundation.exit(status.rawValue)
+    }
   }
 }

@@ -1,10 +1,12 @@
 import Foundation
+import ShoalAdmin
 
-/// Writes everything but results to stderr. The program goes on even if a line cannot be written.
+/// Writes everything but results to stderr, with control characters escaped. The program goes on even if a line cannot
+/// be written.
 enum StandardError {
   private static let isInteractive = isatty(FileHandle.standardError.fileDescriptor) == 1
 
-  static func say(_ line: String) { write("\(clearing)\(line)\n") }
+  static func say(_ line: String) { write("\(clearing)\(ShownText.lines(line))\n") }
 
   /// Writes a line for people: on terminals only.
   static func hint(_ line: String) {
@@ -13,7 +15,7 @@ enum StandardError {
 
   /// Writes a line that the next one replaces, on terminals only.
   static func progress(_ line: String) {
-    if isInteractive { write("\(clearing)\(line)\r") }
+    if isInteractive { write("\(clearing)\(ShownText.line(line))\r") }
   }
 
   /// Removes the last line of progress.

@@ -21,7 +21,7 @@ struct StatusCommand: AsyncParsableCommand {
     let report = try await agent.client().health()
     let lines = report.findings.map { "\($0.level): \($0.cause) \($0.effect) \($0.remedy)" }
     try StandardOutput.say(
-      json ? jsonText(report) : lines.isEmpty ? "well: \(report.summary)" : lines.joined(separator: "\n"))
+      report, asJSON: json, or: lines.isEmpty ? "well: \(report.summary)" : lines.joined(separator: "\n"))
     if !report.findings.isEmpty { throw ExitCode.failure }
   }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import Shoal
 import ShoalAdmin
 
 struct EntriesCommand: AsyncParsableCommand {
@@ -83,7 +84,10 @@ struct SetCommand: AsyncParsableCommand {
 
   func run() async throws {
     try ArgumentBytes.requireText()
-    let bytes = try value.map { Array($0.utf8) } ?? [UInt8](FileHandle.standardInput.readToEnd() ?? Data())
+    // The input may never end. One byte over the limit is enough for the agent to refuse it.
+    let bytes =
+      try value.map { Array($0.utf8) }
+      ?? [UInt8](FileHandle.standardInput.read(upToCount: ByteStore.valueLimit + 1) ?? Data())
     try await agent.ask("to set an entry", timeout: .seconds(15)) { client in
       try await client.setEntry(entry.key, of: entry.store, to: bytes, life: ttl, confirmation: change.confirmation)
     }

@@ -44,7 +44,7 @@ struct TraceCommand: AsyncParsableCommand {
       try await $0.trace(sample: sample, timeout: timeout)
     }
     let picture = TracePicture(report)
-    try StandardOutput.say(json ? try jsonText(report) : picture.text)
+    try StandardOutput.say(report, asJSON: json, or: picture.text)
     if let html {
       do {
         try picture.page(command: "shoal trace --sample \(sample) --timeout \(timeout)").html().write(
@@ -126,7 +126,7 @@ private struct TracePicture {
   }
 
   var text: String {
-    let pictures = able > 0 ? [chart.text, Text.table(slowest, leftAligned: [2])] : []
+    let pictures = able > 0 ? [chart.text, Text.table(slowest, leftAligned: [2], width: ShownText.width)] : []
     return (["\(title): \(setting)"] + pictures + [finding]).joined(separator: "\n\n")
   }
 

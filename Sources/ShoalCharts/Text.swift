@@ -57,11 +57,17 @@ package enum Text {
   }
 
   /// Columns of text. The first column and those in `leftAligned` are aligned on the left, all others on the right.
-  package static func table(_ rows: [[String]], leftAligned: Set<Int> = []) -> String {
+  ///
+  /// - Parameter width: the number of cells that a text takes on a terminal. Default: one for each character.
+  package static func table(_ rows: [[String]], leftAligned: Set<Int> = [], width: (String) -> Int = { $0.count })
+    -> String
+  {
     let columns = rows.map(\.count).max() ?? 0
-    let widths = (0..<columns).map { column in rows.map { column < $0.count ? $0[column].count : 0 }.max() ?? 0 }
+    let widths = (0..<columns).map { column in rows.map { column < $0.count ? width($0[column]) : 0 }.max() ?? 0 }
     return rows.map { row in
-      let cells = row.enumerated().map { pad($1, widths[$0], left: $0 > 0 && !leftAligned.contains($0)) }
+      let cells = row.enumerated().map {
+        pad($1, widths[$0] + $1.count - width($1), left: $0 > 0 && !leftAligned.contains($0))
+      }
       return "  " + cells.joined(separator: "  ").reversed().drop { $0 == " " }.reversed()
     }.joined(separator: "\n")
   }

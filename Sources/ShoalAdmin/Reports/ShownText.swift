@@ -11,7 +11,16 @@ package enum ShownText {
   }
 
   package static func line(_ text: String) -> String {
-    text.unicodeScalars.map { isPlain($0) ? String($0) : $0.escaped(asASCII: true) }.joined()
+    escaped(text, keepsNewlines: false)
+  }
+
+  /// Escapes control characters other than the newline.
+  package static func lines(_ text: String) -> String { escaped(text, keepsNewlines: true) }
+
+  private static func escaped(_ text: String, keepsNewlines: Bool) -> String {
+    func isKept(_ scalar: Unicode.Scalar) -> Bool { keepsNewlines && scalar == "\n" || isPlain(scalar) }
+    guard !text.unicodeScalars.allSatisfy(isKept) else { return text }
+    return text.unicodeScalars.map { isKept($0) ? String($0) : $0.escaped(asASCII: true) }.joined()
   }
 
   /// Escapes characters of a JSON text that a terminal might obey. The JSON still means the same.
@@ -41,6 +50,7 @@ package enum ShownText {
   static func base64(_ bytes: [UInt8]) -> String { Data(bytes).base64EncodedString() }
 
   private static func isPlain(_ scalar: Unicode.Scalar) -> Bool {
+    if scalar.isASCII { return (0x20..<0x7F).contains(scalar.value) }
     // The zero-width joiner is allowed, since it joins emoji.
     if scalar.value == 0x200D { return true }
     return switch scalar.properties.generalCategory {
