@@ -31,6 +31,7 @@ struct LockWait {
   mutating func ask<Answer>(_ request: (LockWait) async throws -> Answer) async throws -> Answer {
     var hasFailed = false
     while true {
+      let asked = ContinuousClock.now
       do {
         let answer = try await request(self)
         firstAnswerLimit = nil
@@ -40,8 +41,8 @@ struct LockWait {
         // An agent that has just come back may not have written its new token yet, so any error gets a second try then.
         guard failure?.isTemporary == true || hasFailed else { throw error }
         hasFailed = failure?.isTemporary == true
-        // A busy agent, or one that cannot reach its store, is there.
-        if failure?.code == .refused, hasFailed, !isOver { firstAnswerLimit = nil }
+        // An agent that is busy, paused, or cut off from its store is there, and worth waiting for.
+        if hasFailed, !isOver, failure?.code == .refused || .now - asked > .seconds(1) { firstAnswerLimit = nil }
         if let firstAnswerLimit, .now >= firstAnswerLimit || isOver { throw error }
         if isOver { throw CommandFailure("\(error)", status: status) }
         // The pause varies, so that many waiters do not return at once.

@@ -27,6 +27,22 @@ import Testing
     }
   }
 
+  @Test("control characters are escaped in the agent's log")
+  func log() async throws {
+    try await LockMachine.run { machine in
+      let script = #"exec shoal agent --insecure --name "$1" --bind 127.0.0.1:0 --admin 127.0.0.1:0 2> $0/log"#
+      _ = try await FinishedProgram.run(
+        ["/bin/sh", "-c", script, machine.folder, controls],
+        environment: machine.environment.filter { $0.key == "PATH" }
+      ) { agent, _ in
+        try await machine.waits(for: "log")
+        agent.send(SIGTERM)
+      }
+      let log = machine.lines("log").joined()
+      #expect(log.contains(#"\u{009B}31m\u{202E}"#) && !log.contains(controls), "\(log)")
+    }
+  }
+
   @Test("columns are aligned by their width on a terminal")
   func aligned() async throws {
     try await LockMachine.run { machine in
