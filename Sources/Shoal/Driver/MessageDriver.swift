@@ -239,7 +239,9 @@ final class MessageDriver: @unchecked Sendable {
       return
     case .reply, .failure:
       let reply: MessageGate.Reply =
-        if message.kind == .reply {
+        if message.name == Message.tooLongName {
+          .failure(.replyTooLong(origin.peer))
+        } else if message.kind == .reply {
           .success(message.payload)
         } else {
           .failure(

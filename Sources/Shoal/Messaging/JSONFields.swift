@@ -2,12 +2,12 @@
 ///
 /// Members of neighbouring releases use this to share values whose types differ by some fields. Values other than JSON
 /// objects stay as they are.
-struct JSONFields {
+package struct JSONFields {
   /// The text of each value, by the field's name as written between its quotation marks.
-  private(set) var values: [String: ArraySlice<UInt8>] = [:]
+  package private(set) var values: [String: ArraySlice<UInt8>] = [:]
 
   /// Reads the fields; returns nil when the text is not a JSON object.
-  init?(_ text: ArraySlice<UInt8>) {
+  package init?(_ text: ArraySlice<UInt8>) {
     var scanner = JSONScanner(text: text)
     guard scanner.take("{") else { return nil }
     while !scanner.take("}") {

@@ -37,7 +37,7 @@ public struct MessageError: Error, Sendable, Hashable, CustomStringConvertible {
     case badTopic
     /// There was no coordinator, or this member could not reach it, so a totally ordered publication was not sent.
     case noCoordinator
-    /// A value could not be encoded. Nothing was sent.
+    /// A value could not be encoded, or its name has control characters. Nothing was sent.
     case notEncodable
     /// The peer could not decode the request, or this member could not decode the reply.
     case notDecodable
@@ -119,6 +119,18 @@ extension MessageError {
     .tooLong,
     "the message is longer than messaging.messageLimit, or its name than \(Message.nameLimit) bytes; send it in parts, or raise the "
       + "limit at both ends")
+
+  static func badName(_ name: String) -> MessageError {
+    guard name.utf8.count <= Message.nameLimit else { return .tooLong }
+    return MessageError(
+      .notEncodable, "\(name.debugDescription) cannot name a message: leave out the control characters")
+  }
+
+  static func replyTooLong(_ peer: NodeID) -> MessageError {
+    MessageError(
+      .notDecodable, "the reply of node \(peer) is longer than messaging.messageLimit; set the same limit at both ends",
+      mayHaveArrived: true)
+  }
 
   static func notMember(_ peer: NodeID) -> MessageError {
     MessageError(.notMember, "no living member has the NodeID \(peer); look it up in mesh.members")

@@ -275,9 +275,8 @@ final class MessageGate: Sendable {
     _ draft: Draft, number: UInt64? = nil, timeout: Duration? = nil, deadline: Instant? = nil,
     accepted: (inout State) -> Void = { _ in }
   ) -> MessageError? {
-    guard draft.payload.count <= messageLimit, draft.name.utf8.count <= Message.nameLimit else {
-      return .tooLong
-    }
+    guard draft.payload.count <= messageLimit else { return .tooLong }
+    guard Message.isValid(name: draft.name) else { return .badName(draft.name) }
     let (error, wakes) = state.withLock { state -> (MessageError?, Bool) in
       guard !state.isClosed else { return (.stopped, false) }
       guard hasRoom(state, draft) else { return (.outboxFull(draft.peer), false) }

@@ -259,8 +259,11 @@ public struct MessageHandlers: Sendable {
   }
 
   private mutating func check(_ name: String) {
-    guard name.utf8.count > Message.nameLimit else { return }
-    problems.append("the message name \"\(name)\" is longer than \(Message.nameLimit) bytes; state a shorter one")
+    if name.utf8.count > Message.nameLimit {
+      problems.append("the message name \"\(name)\" is longer than \(Message.nameLimit) bytes; state a shorter one")
+    } else if !WireText.isValid(name) {
+      problems.append("the message name \(name.debugDescription) has control characters; state one without them")
+    }
   }
 
   /// Throws an error for the first mistake in the registered handlers.

@@ -421,7 +421,7 @@ final class MessageReceiver: Sendable {
     let message = ReceivedMessage(item.message, from: item.origin.peer, at: node)
     guard let handler = handlers.requestHandler(message.name) else {
       noteUnhandled(message, "no handler for a request")
-      await reply(to: item, .failure, RequestFailure(.noHandler, "\"\(item.message.name)\"").bytes)
+      await reply(to: item, .failure, RequestFailure(unhandled: message.name).bytes)
       return
     }
     do {

@@ -49,11 +49,20 @@ struct RequestFailure: Equatable {
     self.text = text
   }
 
+  /// Describes a request that no handler takes.
+  init(unhandled name: String) {
+    switch name {
+    case Message.tooLongName: self.init(.notDecodable, "it is longer than messaging.messageLimit there")
+    case Message.unreadableName: self.init(.notDecodable, "its name has control characters")
+    default: self.init(.noHandler, "\"\(name)\"")
+    }
+  }
+
   /// Describes an error of a handler: always its description, and also the error itself if it is `Codable`.
   init(thrown error: any Error, serializer: any MessageSerializer) {
     text = "\(error)"
     let name = MessageName.of(type(of: error))
-    guard let value = error as? any Error & Codable, name.utf8.count <= Message.nameLimit,
+    guard let value = error as? any Error & Codable, Message.isValid(name: name),
       let bytes = try? serializer.encode(value), bytes.count <= Self.errorLimit
     else {
       kind = .handlerFailed

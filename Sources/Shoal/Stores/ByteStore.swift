@@ -1,4 +1,5 @@
 import Logging
+import ShoalCore
 public import ShoalStore
 
 /// A value from a store, with its version.
@@ -126,7 +127,7 @@ public struct ByteStore: Sendable {
         .invalidInput,
         "\(what) has \(range.lowerBound) to \(range.upperBound) bytes, but this one has \(text.utf8.count)")
     }
-    guard text.unicodeScalars.allSatisfy({ $0.value >= 0x20 && $0.value != 0x7F }) else {
+    guard WireText.isValid(text) else {
       throw StoreError(.invalidInput, "\(what) has no control characters, but \(text.debugDescription) has")
     }
   }
@@ -137,6 +138,7 @@ public struct ByteStore: Sendable {
     try Self.check(name, "a store's name", in: 1...128)
     guard !name.contains("/") else { throw StoreError(.invalidInput, "a store's name has no \"/\", but \(name) has") }
     try Self.check(key, "a key", in: 0...Self.keyLimit)
+    if case .update(let update) = operation { try Self.check(update.name, "an update's name", in: 0...Self.keyLimit) }
     switch try await driver.call(operation, on: key, partition: partition, of: name, timeout: timeout) {
     case .notApplied(let refusal): throw StoreError(refusal, key: key)
     case .unknown where !operation.isChange: throw StoreError(.noOwner, key: key)

@@ -41,7 +41,7 @@ package struct LocalIdentity: Sendable {
       (1...RecordLimits.nameBytes).contains(name.utf8.count), "name", "\"\(name)\" (\(name.utf8.count) bytes)",
       "1 to \(RecordLimits.nameBytes) bytes of UTF-8")
     try ConfigurationError.require(
-      !name.unicodeScalars.contains { $0.value < 0x20 || $0.value == 0x7F }, "name", name.debugDescription,
+      WireText.isValid(name), "name", name.debugDescription,
       "without control characters")
     try RecordLimits.validate(tags)
     try MetadataLimits.validate(metadata)

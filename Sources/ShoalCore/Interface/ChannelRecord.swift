@@ -51,7 +51,7 @@ package enum ChannelFault: UInt8, Error, Sendable, Hashable, CaseIterable {
   case contradiction
   /// The peer sent more bytes than this node's receive window allowed.
   case overWindow
-  /// The message is longer than this node accepts.
+  /// The message is longer than any member may send.
   case messageTooLong
   /// A chunk is longer or shorter than its place in the message requires.
   case wrongLength

@@ -24,6 +24,13 @@ package final class Message: Sendable {
   package static let operatorsName = "shoal/operators"
   /// The name of a client's last message to a member, with which the client ends their session.
   package static let goodbyeName = "shoal/goodbye"
+  /// The name that a receiver gives to a message whose own name it cannot read. No handler has this name.
+  package static let unreadableName = "(a name with control characters)"
+  /// The name that a receiver gives to a message whose payload it has dropped. No handler has this name.
+  package static let tooLongName = "(longer than messaging.messageLimit)"
+
+  /// Whether receivers can read a message's name.
+  package static func isValid(name: String) -> Bool { WireText.isValid(name, limit: nameLimit) }
 
   init(_ head: MessageHead, payload: [UInt8]) {
     self.head = head
@@ -152,6 +159,13 @@ extension MessageHead {
     if !context.isEmpty { context.write(to: &bytes) }
   }
 
+  /// This head for a message whose payload the receiver drops, because it is too long.
+  var tooLong: MessageHead {
+    MessageHead(
+      kind: kind, number: number, correlation: correlation, request: request, timeoutMilliseconds: timeoutMilliseconds,
+      name: Message.tooLongName, context: context)
+  }
+
   /// Bit in the byte of the message's kind. It says that the head ends with a trace context.
   private static let contextFlag: UInt8 = 0x80
   /// Limit for the name and the trace context of a message together, in bytes. The other fields of a message's head are
@@ -166,7 +180,7 @@ extension MessageHead {
     number = try reader.readVarint()
     correlation = CorrelationID(high: try reader.readUInt64(), low: try reader.readUInt64())
     request = kind.namesRequest ? try reader.readVarint() : 0
-    name = kind.namesRequest ? "" : try reader.readString(limit: Message.nameLimit)
+    name = kind.namesRequest ? "" : try reader.readStringIfValid(limit: Message.nameLimit) ?? Message.unreadableName
     let timeout = kind == .request ? try reader.readVarint() : 0
     guard let timeout = UInt32(exactly: timeout) else { throw .malformed }
     timeoutMilliseconds = timeout

@@ -13,7 +13,7 @@ package struct MessageContext: Sendable, Hashable {
 
     /// Whether peers accept the field. Strings on the wire hold no control characters.
     fileprivate var isValid: Bool {
-      !key.isEmpty && (key + value).unicodeScalars.allSatisfy { $0.value >= 0x20 && $0.value != 0x7F }
+      !key.isEmpty && WireText.isValid(key) && WireText.isValid(value)
     }
 
     /// Size of the field in bytes, with two bytes for each length.
@@ -56,9 +56,10 @@ package struct MessageContext: Sendable, Hashable {
     guard length <= Self.byteLimit else { throw .malformed }
     var content = ByteReader(try reader.readSpan(length))
     while !content.isAtEnd {
-      fields.append(
-        Field(
-          key: try content.readString(limit: Self.byteLimit), value: try content.readString(limit: Self.byteLimit)))
+      let key = try content.readStringIfValid(limit: Self.byteLimit)
+      let value = try content.readStringIfValid(limit: Self.byteLimit)
+      // An unreadable field is left out, so that its message still arrives.
+      if let key, let value { fields.append(Field(key: key, value: value)) }
     }
   }
 }

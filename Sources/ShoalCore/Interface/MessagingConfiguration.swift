@@ -1,8 +1,10 @@
 /// Settings for messages between processes, and limits for their memory.
 public struct MessagingConfiguration: Sendable, Hashable {
-  /// Longest message, in bytes. Default 16 MiB, 1 KiB to 256 MiB. The sender refuses a longer message. A connection
-  /// that brings one all the same is closed.
+  /// Longest message, in bytes. Default 16 MiB, 1 KiB to 256 MiB. The sender refuses a longer message. A receiver
+  /// with a lower limit than its sender drops the message and logs that; a request then fails.
   public var messageLimit = 16 << 20
+  /// Highest value of `messageLimit`, in bytes. A peer that announces a longer message is disconnected.
+  static let highestMessageLimit = 256 << 20
   /// Bytes that may wait for one peer until it acknowledges them. Default 8 MiB, 64 KiB to 1 GiB. Beyond it, senders
   /// wait or fail, as they choose. A message longer than this is accepted only while no other message waits.
   public var outboxLimit = 8 << 20
@@ -68,7 +70,8 @@ public struct MessagingConfiguration: Sendable, Hashable {
 
   package func validate() throws(ConfigurationError) {
     try ConfigurationError.require(
-      (1_024...256 << 20).contains(messageLimit), "messaging.messageLimit", messageLimit, "1 KiB to 256 MiB")
+      (1_024...Self.highestMessageLimit).contains(messageLimit), "messaging.messageLimit", messageLimit,
+      "1 KiB to 256 MiB")
     try ConfigurationError.require(
       (65_536...1 << 30).contains(outboxLimit), "messaging.outboxLimit", outboxLimit, "64 KiB to 1 GiB")
     try ConfigurationError.require(

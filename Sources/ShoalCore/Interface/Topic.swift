@@ -17,9 +17,7 @@ public struct Topic: Hashable, Sendable {
   package static let everybody = Topic("")
 
   /// Whether other members accept the topic's name.
-  package var isValid: Bool {
-    name.utf8.count <= Message.nameLimit && name.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
-  }
+  package var isValid: Bool { Message.isValid(name: name) }
 }
 
 /// In which order the publications of a topic reach its subscribers.

@@ -60,14 +60,17 @@ extension Messenger {
           let isFirst = record.kind == .firstChunk
           let head = isFirst ? try MessageHead(from: &reader) : nil
           let total = isFirst ? try reader.readVarint() : 0
-          guard total <= UInt64(settings.limit(of: head?.kind ?? .send)) else { throw ChannelFault.messageTooLong }
+          guard total <= UInt64(MessagingConfiguration.highestMessageLimit + PublicationEnvelope.limit) else {
+            throw ChannelFault.messageTooLong
+          }
           let length = try reader.readLength()
           guard length <= ChunkLimits.bytes else { throw ChannelFault.wrongLength }
           let chunk = try reader.readSpan(length)
           let taken =
             if let head {
               try session.receiving[record.lane].takeFirst(
-                sequence, head: head, total: Int(total), chunk: chunk, bug: plantedBug)
+                sequence, head: head, total: Int(total), limit: settings.limit(of: head.kind), chunk: chunk,
+                bug: plantedBug)
             } else {
               try session.receiving[record.lane].takeFurther(sequence, chunk: chunk, bug: plantedBug)
             }
@@ -92,10 +95,11 @@ extension Messenger {
     switch taken {
     case .duplicate: counters.duplicateChunks += 1
     case .partial: assembly.add(bytes)
-    case .whole(let message):
+    case .dropped: break
+    case .whole(let message, let assembled):
       session.attempts = 0
       let length = message.payload.count
-      if length > bytes { assembly.release(length - bytes, slot: slot, lane: lane) }
+      if assembled > 0 { assembly.release(assembled, slot: slot, lane: lane) }
       session.receiving[lane].hold(ChunkLimits.cost(of: length))
       counters.messagesReceived += 1
       counters.payloadBytesReceived += UInt64(length)

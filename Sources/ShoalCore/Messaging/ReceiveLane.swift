@@ -7,6 +7,8 @@ struct ReceiveLane {
     let head: MessageHead
     var payload: [UInt8]
     let total: Int
+    /// Whether the message is longer than this node accepts, so that further chunks are dropped.
+    let isDropped: Bool
     var chunks = 1
   }
 
@@ -16,7 +18,10 @@ struct ReceiveLane {
     case duplicate
     /// The chunk's message is still incomplete.
     case partial
-    case whole(Message)
+    /// The chunk's message is still incomplete, and its payload is not kept.
+    case dropped
+    /// - Parameter assembled: bytes of earlier chunks that have counted as incomplete until now.
+    case whole(Message, assembled: Int)
   }
 
   /// Number of the chunk that the peer has to send next.
@@ -34,13 +39,13 @@ struct ReceiveLane {
   /// Whether the peer has asked for an acknowledgement at once.
   var isPressing = false
 
-  /// Whether a message has been received in part.
-  var isAssembling: Bool { partial != nil }
+  /// Whether a message has been received in part, and takes memory.
+  var isAssembling: Bool { partial?.isDropped == false }
   /// Whether received chunks are not acknowledged yet, or the peer has asked for an acknowledgement.
   var owesAcknowledgement: Bool { unacknowledged > 0 || isPressing }
 
   /// Received bytes of the incomplete message; 0 if there is none.
-  var assembling: Int { partial?.payload.count ?? 0 }
+  var assembling: Int { isAssembling ? partial?.payload.count ?? 0 : 0 }
 
   /// Bytes that the peer may send now, if this lane may hold `share` bytes. Incomplete messages do not count. Otherwise
   /// a message longer than the window could never arrive.
@@ -70,18 +75,22 @@ struct ReceiveLane {
     return window >= offered + share / 2 || (offered < ChunkLimits.largestCost && window >= ChunkLimits.largestCost)
   }
 
+  /// - Parameter limit: longest payload that is kept, in bytes. A longer message arrives under `Message.tooLongName`,
+  ///   and empty, except for the beginning of a publication. Closing the connection would not help, because the sender would repeat the message.
   mutating func takeFirst(
-    _ sequence: UInt64, head: MessageHead, total: Int, chunk: RawSpan, bug: MessagingBug?
+    _ sequence: UInt64, head: MessageHead, total: Int, limit: Int, chunk: RawSpan, bug: MessagingBug?
   ) throws(ChannelFault) -> Taken {
     guard try isNew(sequence, bug: bug) else { return .duplicate }
     guard partial == nil else { throw .malformed }
     guard chunk.byteCount == ChunkLimits.length(of: 0, total: total) else { throw .wrongLength }
     try charge(chunk.byteCount, at: sequence)
     var payload: [UInt8] = []
-    payload.write(chunk)
-    guard total > chunk.byteCount else { return .whole(Message(head, payload: payload)) }
-    partial = Partial(head: head, payload: payload, total: total)
-    return .partial
+    let isDropped = total > limit
+    if !isDropped || head.kind == .publication { payload.write(chunk) }
+    let head = isDropped ? head.tooLong : head
+    guard total > chunk.byteCount else { return .whole(Message(head, payload: payload), assembled: 0) }
+    partial = Partial(head: head, payload: payload, total: total, isDropped: isDropped)
+    return isDropped ? .dropped : .partial
   }
 
   mutating func takeFurther(
@@ -91,12 +100,14 @@ struct ReceiveLane {
     guard let position = partial?.chunks, let total = partial?.total else { throw .malformed }
     guard chunk.byteCount == ChunkLimits.length(of: position, total: total) else { throw .wrongLength }
     try charge(chunk.byteCount, at: sequence)
-    partial?.payload.write(chunk)
+    if isAssembling { partial?.payload.write(chunk) }
     partial?.chunks += 1
     if bug == .changesBytes { partial?.payload[position * ChunkLimits.bytes] &+= 1 }
-    guard position + 1 == ChunkLimits.count(of: total), let whole = partial else { return .partial }
+    guard position + 1 == ChunkLimits.count(of: total), let whole = partial else {
+      return isAssembling ? .partial : .dropped
+    }
     partial = nil
-    return .whole(Message(whole.head, payload: whole.payload))
+    return .whole(Message(whole.head, payload: whole.payload), assembled: whole.isDropped ? 0 : total - chunk.byteCount)
   }
 
   /// Counts the bytes of a message that was handed to the application, until `release` frees their space.

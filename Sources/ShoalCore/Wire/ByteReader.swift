@@ -95,18 +95,24 @@ package struct ByteReader: ~Escapable {
     return unsafe text.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) }
   }
 
+  /// Reads a string of at most `limit` bytes. Returns nil for invalid UTF-8 or control characters; the next field can
+  /// still be read.
+  @_lifetime(self: copy self)
+  mutating func readStringIfValid(limit: Int) throws(WireError) -> String? {
+    let length = try readLength()
+    guard length <= limit else { throw .malformed }
+    let text = try readSpan(length)
+    // Safe: the buffer is valid during the call, and the string copies its bytes.
+    return text.isWireText ? unsafe text.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) } : nil
+  }
+
   /// Reads the bytes of a string, with the same checks as `readString(limit:)`.
   @_lifetime(copy self)
   package mutating func readText(limit: Int) throws(WireError) -> RawSpan {
     let length = try readLength()
     guard length <= limit else { throw .malformed }
     let text = try readSpan(length)
-    for position in 0..<length {
-      // Safe: the position is below the span's count, and every bit pattern is a UInt8.
-      let byte = unsafe text.unsafeLoad(fromByteOffset: position, as: UInt8.self)
-      if byte < 0x20 || byte == 0x7F { throw .malformed }
-    }
-    guard text.isValidUTF8 else { throw .malformed }
+    guard text.isWireText else { throw .malformed }
     return text
   }
 
@@ -132,6 +138,11 @@ extension RawSpan {
       if unsafe bytes.allSatisfy({ $0 < 0x80 }) { return true }
       return unsafe String(validating: bytes, as: UTF8.self) != nil
     }
+  }
+
+  fileprivate var isWireText: Bool {
+    for position in 0..<byteCount where !WireText.isAllowed(unsafeLoad(at: position)) { return false }
+    return isValidUTF8
   }
 
   fileprivate func unsafeLoad(at position: Int) -> UInt8 {

@@ -31,7 +31,7 @@ package enum RecordLimits {
     for (key, value) in tags.sorted(by: { $0.key < $1.key }) {
       try ConfigurationError.require(!key.isEmpty, "tags", "\"\" = \(value.debugDescription)", "named")
       try ConfigurationError.require(
-        !(key + value).unicodeScalars.contains { $0.value < 0x20 || $0.value == 0x7F }, "tags",
+        WireText.isValid(key + value), "tags",
         "\(key.debugDescription) = \(value.debugDescription)", "without control characters")
     }
   }

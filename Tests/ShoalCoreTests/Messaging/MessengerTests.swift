@@ -313,7 +313,6 @@ import Testing
       ("a further chunk of nothing", [0x05, 1, 1, 0], .malformed),
       ("a context that is too long", chunk(sequence: 1, context: [UInt8](repeating: 0, count: 513)), .malformed),
       ("a context that ends in the middle", chunk(sequence: 1, context: [3, 0x61]), .malformed),
-      ("a context with a line's end in it", chunk(sequence: 1, context: [1, 0x61, 1, 0x0A]), .malformed),
     ] as [(String, [UInt8], ChannelFault)])
   func badInput(name: String, frame: [UInt8], fault: ChannelFault) {
     let (world, sender, receiver) = Self.pair()
@@ -345,6 +344,19 @@ import Testing
     bytes += [0x81, 1] + [UInt8](repeating: 0, count: 17)
     bytes.writeVarint(UInt64(context.count))
     return bytes + context + [1, 1, 7]
+  }
+
+  @Test("a name or a context with a control character, as earlier releases send it, is taken in on the same connection")
+  func unreadableText() {
+    let badName: [UInt8] = [0x04, 1, 1, 1] + [UInt8](repeating: 0, count: 16) + [2, 0x61, 0x0A, 1, 1, 7]
+    for frame in [badName, Self.chunk(sequence: 1, context: [1, 0x61, 1, 0x0A])] {
+      let (world, sender, receiver) = Self.pair()
+      world.send(from: sender, to: receiver, bytes: 10)
+      world.run(for: .seconds(1))
+      world.inject(frame, into: receiver)
+      let counters = receiver.messenger.counters
+      #expect(counters[.malformed] == 0 && counters.messagesReceived == 2)
+    }
   }
 
   @Test("nothing is allocated for a length that was only claimed")

@@ -13,6 +13,10 @@ extension Broadcaster {
       case .publication:
         let envelope = try PublicationEnvelope(of: message)
         let publisher = envelope.publication.key.publisher
+        guard message.name != Message.tooLongName else {
+          if publisher != identity, isMember(publisher) { drop(envelope, from: origin.peer, into: &outbox) }
+          break
+        }
         if publisher == identity || isMember(publisher) {
           take(envelope, cost: cost, from: origin, now: now, into: &outbox)
         } else {
@@ -59,6 +63,19 @@ extension Broadcaster {
     } else {
       sort(arrival, now: now, into: &outbox)
     }
+  }
+
+  /// Gives up a publication that is too long for this member, so that the publisher's later ones do not wait for it.
+  private mutating func drop(_ envelope: PublicationEnvelope, from parent: NodeID, into outbox: inout BroadcastOutbox) {
+    let key = envelope.publication.key
+    if !envelope.targets.isEmpty, spreadOf[key] == nil {
+      let id = begin(Spread(envelope.publication, parent: parent))
+      spreads[id]?.failed = envelope.targets.map { ($0.id, .refused(.tooLong)) }
+      settleIfDone(id, into: &outbox)
+    }
+    guard envelope.publication.stamp == nil, key.number < .max else { return }
+    open(key.publisher, first: envelope.first)
+    skip(key.publisher, past: key.number, into: &outbox)
   }
 
   /// Frees the memory of publications that the application has handled, and delivers those that waited for free memory.
