@@ -72,6 +72,7 @@ let package = Package(
   dependencies: [
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
+    .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
     .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
@@ -192,17 +193,19 @@ let package = Package(
       name: "ShoalGRPC",
       dependencies: [
         "Shoal", "ShoalCore", .target(name: "ShoalAdmin", condition: tools),
+        .target(name: "ShoalRecipes", condition: tools),
         .product(name: "SwiftProtobuf", package: "swift-protobuf", condition: protobuf),
         .product(name: "GRPCCore", package: "grpc-swift-2", condition: tools),
         // Has the core of HTTP/2 that all systems share. The product for Linux would bring a second BoringSSL.
         .product(name: "GRPCNIOTransportHTTP2TransportServices", package: "grpc-swift-nio-transport", condition: tools),
         .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf", condition: tools),
         .product(name: "NIOCore", package: "swift-nio", condition: tools),
+        .product(name: "NIOHTTP2", package: "swift-nio-http2", condition: tools),
         .product(name: "NIOPosix", package: "swift-nio", condition: tools),
         .product(name: "NIOSSL", package: "swift-nio-ssl", condition: tools),
         .product(name: "ServiceLifecycle", package: "swift-service-lifecycle", condition: tools),
       ],
-      exclude: ["generate", "shoal"],
+      exclude: ["generate", "grpc", "shoal"],
       swiftSettings: settings
     ),
     .target(
@@ -377,13 +380,15 @@ let package = Package(
       ],
       swiftSettings: testSettings),
     .testTarget(
-      name: "ShoalGRPCTests", dependencies: ["Programs", "ShoalAdmin"], exclude: ["calls.py", "confirmation.py"],
+      name: "ShoalGRPCTests", dependencies: ["Programs", "ShoalAdmin"],
+      exclude: ["calls.py", "confirmation.py", "fuzz.py", "load.py"],
       swiftSettings: testSettings
     ),
     .testTarget(
       name: "ShoalAdminTests",
       dependencies: [
-        "ShoalActors", "ShoalAdmin", "Shoal", "ShoalConfiguration", "ShoalCore", "ShoalDisk", "PlayedFaults",
+        "ShoalActors", "ShoalAdmin", "Shoal", "ShoalConfiguration", "ShoalCore", "ShoalDisk", "ShoalRecipes",
+        "ShoalTesting", "PlayedFaults",
         "Programs",
         .product(name: "Configuration", package: "swift-configuration", condition: configuration),
         .product(name: "Logging", package: "swift-log"),

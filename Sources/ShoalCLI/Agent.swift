@@ -38,6 +38,8 @@ struct Agent {
     // Whether SIGHUP came while the agent was joining. It then reads its settings again once it has joined.
     let isReloadDue = Mutex(false)
     if settings.file != nil { signals.onHangUp { isReloadDue.withLock { $0 = true } } }
+    // Each client that waits for a lock or a job keeps a connection open.
+    OpenFiles.raiseLimit(to: 65_536)
     // The control API starts before the mesh. If it cannot start, other members do not see the agent join and leave
     // again.
     let server = try await AdminServer.start(admin)

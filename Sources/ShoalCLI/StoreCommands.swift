@@ -21,18 +21,55 @@ struct EntriesCommand: AsyncParsableCommand {
   @Option(help: "What the keys begin with; default: all.")
   var under = ""
 
+  @Option(help: "Print one page of at most this many entries, in no particular order; default: all, sorted by key.")
+  var pageSize: Int?
+
+  @Option(help: "The token that the page before has named.")
+  var pageToken: String?
+
   @Flag(help: "Print the agent's answer as JSON.")
   var json = false
 
-  func run() async throws {
-    let report = try await agent.ask("for the entries of a store", timeout: .seconds(15)) { client in
-      try await client.entries(of: store, under: under)
+  /// Number of entries that are fetched at a time, unless the user names a size.
+  private static let standardPageSize = 10_000
+
+  func validate() throws {
+    if pageSize ?? 1 < 1 { throw ValidationError("--page-size must be 1 or more.") }
+  }
+
+  private func page(size: Int?, token: String?) async throws -> EntriesReport {
+    try await agent.ask("for the entries of a store", timeout: .seconds(15)) { client in
+      try await client.entries(of: store, under: under, pageSize: size, pageToken: token)
     }
+  }
+
+  private func allEntries() async throws -> EntriesReport {
+    var report: EntriesReport
+    do { report = try await page(size: Self.standardPageSize, token: nil) } catch let error as AdminError
+      where error.message.contains("\"pageSize\" is no parameter")
+    {
+      // Agents before 0.4 have no pages.
+      return try await page(size: nil, token: nil)
+    }
+    while let token = report.nextPageToken {
+      let next = try await page(size: Self.standardPageSize, token: token)
+      report.entries += next.entries
+      report.nextPageToken = next.nextPageToken
+    }
+    report.entries.sort { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
+    return report
+  }
+
+  func run() async throws {
+    let isWhole = pageSize == nil && pageToken == nil
+    let report =
+      isWhole ? try await allEntries() : try await page(size: pageSize ?? Self.standardPageSize, token: pageToken)
     guard !json else { return try StandardOutput.say(jsonText(report)) }
     let rows = report.entries.map { entry in
       [entry.key, "\(entry.version)", "\(entry.bytes)", entry.timeLeft.map { "\(Int($0.rounded(.up))) s" } ?? "-"]
     }
     try StandardOutput.say(MemberTable.aligned([["KEY", "VERSION", "BYTES", "TIME LEFT"]] + rows))
+    if let token = report.nextPageToken { StandardError.say("There are more entries; add --page-token \(token)") }
   }
 }
 

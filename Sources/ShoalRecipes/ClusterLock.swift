@@ -35,7 +35,7 @@ public struct ClusterLock: Sendable {
   private let name: String
   private let lease: Duration
   private let entry: LockEntry
-  private let queue: LockQueue
+  private let queue: WaitQueue
   private var clock: MeshClock { entry.clock }
 
   /// Describes a lock, without taking it.
@@ -48,7 +48,7 @@ public struct ClusterLock: Sendable {
     self.name = name
     self.lease = max(.seconds(1), lease)
     entry = LockEntry(name, on: mesh)
-    queue = LockQueue(name, on: mesh)
+    queue = WaitQueue(name, on: mesh)
   }
 
   /// Waits for the lock, runs `body`, and releases the lock.
@@ -111,7 +111,7 @@ public struct ClusterLock: Sendable {
   }
 
   /// Releases the lock. If the store cannot be reached, this returns soon and goes on in the background.
-  private func giveBack(from holder: LockHolder, _ turn: LockQueue.Turn) async {
+  private func giveBack(from holder: LockHolder, _ turn: WaitQueue.Turn) async {
     let begun = clock.now
     let isDone = (try? await entry.remove(for: holder, within: .milliseconds(500))) != nil
     // Other members need time to hear that the lock is free, and to ask for it: about twice as long as it took to

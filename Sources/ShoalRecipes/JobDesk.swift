@@ -47,13 +47,24 @@ package final class JobDesk<Job: Codable & Sendable>: Sendable {
   package func take(for lease: Duration, waiting wait: Duration) async throws -> TakenJob<Job>? {
     scheduler.plans.bytes.warnWithoutQuorum(of: .jobs)
     let begun = clock.now
+    while let name = try await nextDue(since: begun, waiting: wait) {
+      guard let taken = try await take(name, for: lease) else { continue }
+      guard Task.isCancelled else { return taken }
+      // The worker has gone, so the job is due again at once.
+      _ = try await scheduler.finish(name, taken.token, dueAgainAfter: .zero)
+      throw CancellationError()
+    }
+    return nil
+  }
+
+  /// Waits for the name of a job that is due; nil when there was none in time. Of all waiting workers, only the first
+  /// looks for one.
+  private func nextDue(since begun: MeshClock.Instant, waiting wait: Duration) async throws -> String? {
+    if let name = times.takeDue() { return name }
+    let turn = try await WaitQueue("", on: self).waitForTurn(atMost: (max(.zero, begun + wait - clock.now), clock))
+    defer { turn.end() }
     while true {
-      if let name = times.takeDue() {
-        guard let taken = try await take(name, for: lease) else { continue }
-        guard Task.isCancelled else { return taken }
-        // The worker has gone, so the job is due again at once.
-        _ = try await scheduler.finish(name, taken.token, dueAgainAfter: .zero)
-      }
+      if let name = times.takeDue() { return name }
       guard clock.now - begun < (times.isComplete ? wait : max(wait, Self.patience)) else { return nil }
       try await clock.sleep(for: .milliseconds(50))
     }
@@ -118,11 +129,12 @@ extension JobScheduler {
 /// When the jobs of a list are due.
 private final class DueTimes: Sendable {
   private struct State {
-    var times: [String: MeshClock.Instant] = [:]
+    /// By the bytes of the job's name: Swift would take two Unicode forms of a name for one job.
+    var times: [[UInt8]: MeshClock.Instant] = [:]
     /// No job is due before this time.
     var next: MeshClock.Instant
     /// The jobs that were due at the latest search and have not been offered since, the earliest last.
-    var found: [String] = []
+    var found: [[UInt8]] = []
     var isComplete = false
   }
 
@@ -144,12 +156,12 @@ private final class DueTimes: Sendable {
   func set(_ name: String, dueAfter span: Duration) {
     let due = clock.now + span
     state.withLock { state in
-      state.times[name] = due
+      state.times[Array(name.utf8)] = due
       state.next = min(state.next, due)
     }
   }
 
-  func remove(_ name: String) { state.withLock { $0.times[name] = nil } }
+  func remove(_ name: String) { state.withLock { $0.times[Array(name.utf8)] = nil } }
 
   /// Returns a job that is due, mostly the earliest. Other callers do not get this job for a second.
   func takeDue() -> String? {
@@ -158,14 +170,16 @@ private final class DueTimes: Sendable {
       guard now >= state.next else { return nil }
       while let name = state.found.last, state.times[name].map({ $0 > now }) ?? true { state.found.removeLast() }
       if state.found.isEmpty {
-        state.found = state.times.filter { $1 <= now }.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.map(\.key)
+        state.found = state.times.filter { $1 <= now }.sorted {
+          $0.value == $1.value ? $1.key.lexicographicallyPrecedes($0.key) : $0.value > $1.value
+        }.map(\.key)
       }
       guard let name = state.found.popLast() else {
         state.next = state.times.values.min() ?? now + Self.pause
         return nil
       }
       state.times[name] = now + Self.pause
-      return name
+      return String(decoding: name, as: UTF8.self)
     }
   }
 }

@@ -131,10 +131,13 @@ public struct JobScheduler<Job: Codable & Sendable>: Sendable {
 
   /// Whether an entry has this plan. Jobs need not be `Equatable`, so their JSON is compared.
   private func isEqual(_ plan: Plan, to entry: StoredValue<[UInt8]>) -> Bool {
+    guard let planned = try? serializer.decode(Plan.self, from: entry.value) else { return false }
+    if let job = plan.job as? any RawJob, serializer is JSONMessageSerializer {
+      return job.bytes == (planned.job as? any RawJob)?.bytes && plan.interval == planned.interval
+    }
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
-    guard let planned = try? serializer.decode(Plan.self, from: entry.value), let text = try? encoder.encode(planned)
-    else { return false }
+    guard let text = try? encoder.encode(planned) else { return false }
     return text == (try? encoder.encode(plan))
   }
 

@@ -23,12 +23,12 @@ package struct LeasedLock: Sendable {
   }
 
   private let entry: LockEntry
-  private let queue: LockQueue
+  private let queue: WaitQueue
   private var clock: MeshClock { entry.clock }
 
   package init(_ name: String, on mesh: Mesh) {
     entry = LockEntry(name, on: mesh)
-    queue = LockQueue(name, on: mesh)
+    queue = WaitQueue(name, on: mesh)
   }
 
   /// Takes the lock, or waits until it is free. When the calling task is cancelled, the lock is not kept.

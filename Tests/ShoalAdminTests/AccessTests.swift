@@ -19,16 +19,16 @@ struct AccessTests {
   @Test(
     "a role opens what it is for and what the roles before it open; what nobody has listed needs admin",
     arguments: [
-      (false, "/v1/keys", AccessRole.read), (true, "/v1/drain", .operate),
-      (true, "/v1/members/{name}/messages", .operate),
-      (true, "/v1/members/{name}/evict", .admin), (false, "/v1/stores/{store}/entries/{key}", .operate),
-      (true, "/v1/locks/{name}", .operate), (true, "/v1/limits/{name}/take", .operate),
-      (true, "/v1/jobs/{scheduler}/{id}", .operate), (false, "/v1/stores/{store}/changes", .operate),
-      (true, "/v1/keys", .admin), (true, "/v1/leave", .admin),
-      (true, "/v1/news", .admin), (true, "NotFound", .admin),
+      ("GET", "/v1/keys", AccessRole.read), ("POST", "/v1/drain", .operate),
+      ("POST", "/v1/members/{name}/messages", .operate),
+      ("POST", "/v1/members/{name}/evict", .admin), ("GET", "/v1/stores/{store}/entries/{key}", .operate),
+      ("PUT", "/v1/locks/{name}", .operate), ("POST", "/v1/limits/{name}/take", .operate),
+      ("PUT", "/v1/jobs/{scheduler}/{id}", .operate), ("GET", "/v1/stores/{store}/changes", .operate),
+      ("POST", "/v1/keys", .admin), ("POST", "/v1/leave", .admin),
+      ("POST", "/v1/news", .admin), ("POST", "NotFound", .admin),
     ])
-  func needed(isChanging: Bool, route: String, role: AccessRole) {
-    #expect(AccessRole.needed(isChanging: isChanging, route: route) == role)
+  func needed(method: String, route: String, role: AccessRole) {
+    #expect(ClientOperation(method: method, route: route).rule.role == role)
   }
 
   @Test("tokens are good for their roles, and a changed file counts at once; a broken one changes nothing")

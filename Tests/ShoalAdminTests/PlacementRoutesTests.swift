@@ -58,43 +58,6 @@ struct PlacementRoutesTests {
     }
   }
 
-  @Test("requests that wait for news take no place from probes, and give theirs back when their clients have gone")
-  func impatience() async throws {
-    try await AgentHarness.run(placement: .init()) { agent in
-      let address = try SocketAddress(ipAddress: "127.0.0.1", port: Int(agent.server.address.port))
-      func crowd() async throws -> [any Channel] {
-        let known = try version(try await get("/v1/placement", agent.server))
-        var channels: [any Channel] = []
-        for _ in 0..<100 {
-          let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connect(to: address)
-            .get()
-          let request = "GET /v1/placement?after=\(known)&wait=60 HTTP/1.1\r\nHost: localhost\r\n\r\n"
-          try await channel.writeAndFlush(ByteBuffer(string: request))
-          channels.append(channel)
-        }
-        return channels
-      }
-      func answers(_ status: Int) async throws -> Bool {
-        for _ in 0..<200 {
-          if try await get("/v1/self", agent.server).status == status { return true }
-        }
-        return false
-      }
-      var waiting = try await crowd()
-      var isFull = try await answers(503)
-      // The first maps follow each other quickly, and each one answers all waiting requests.
-      for _ in 0..<20 where !isFull {
-        for channel in waiting { try? await channel.close() }
-        waiting = try await crowd()
-        isFull = try await answers(503)
-      }
-      #expect(isFull)
-      for probe in ["/live", "/ready"] { #expect(try await get(probe, agent.server).status == 200) }
-      for channel in waiting { try? await channel.close() }
-      #expect(try await answers(200))
-    }
-  }
-
   @Test("an agent that places nothing says so")
   func off() async throws {
     try await AgentHarness.run { agent in

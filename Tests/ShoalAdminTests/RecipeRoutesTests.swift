@@ -51,7 +51,11 @@ import Testing
       var answers: [Bool] = []
       for key in ["a", "a", "a", "b"] { answers.append(try await isAllowed(key)) }
       #expect(answers == [true, true, false, true])
-      for query in ["", "?limit=2", "?limit=0&per=1", "?limit=2&per=0"] {
+      let window = "/v1/limits/sms/take?limit=1&per=100000&algorithm=sliding-window"
+      #expect(try await ask("POST", window, agent).body == Data("{\"allowed\":true}\n".utf8))
+      let refusal = try ReportCoding.decode(LimitReport.self, from: try await ask("POST", window, agent).body)
+      #expect(!refusal.allowed && (99_000...102_000).contains(refusal.retryAfter ?? 0))
+      for query in ["", "?limit=2&per=1&algorithm=window", "?limit=2", "?limit=0&per=1", "?limit=2&per=0"] {
         #expect(try await ask("POST", "/v1/limits/mail/take\(query)", agent).status == 400, "\(query)")
       }
     }
@@ -68,9 +72,7 @@ import Testing
       #expect(try await ask("PUT", "/v1/jobs/mails/42?every=5000", agent, body: job).status == 204)
       let taken = try ReportCoding.decode(JobReport.self, from: try await waiting.body)
       #expect(taken.id == "42")
-      #expect(try ReportCoding.decode(JSONValue.self, from: Data(job.utf8)) == taken.job)
-      let text = String(decoding: try ReportCoding.encode(taken.job), as: UTF8.self)
-      #expect(text.contains("12345678901234567890") && text.contains(":0.1,"))
+      #expect(String(decoding: try await waiting.body, as: UTF8.self).contains(job))
       #expect(try await ask("POST", "/v1/jobs/mails/take", agent).status == 204)
       #expect(try await ask("POST", "/v1/jobs/mails/42/done?token=\(taken.token)", agent).status == 204)
       #expect(try await ask("POST", "/v1/jobs/mails/42/done?token=\(taken.token)", agent).status == 409)

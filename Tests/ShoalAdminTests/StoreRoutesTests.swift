@@ -75,4 +75,23 @@ struct StoreRoutesTests {
       await client.close()
     }
   }
+
+  @Test("a long list is whole and sorted, and its pages have the same entries")
+  func pages() async throws {
+    var placement = PlacementConfiguration()
+    (placement.storeMemoryLimit, placement.copies, placement.partitions) = (1 << 26, 1, 4)
+    try await AgentHarness.run(placement: placement) { agent in
+      let keys = (0..<9_000).map { String(repeating: "k", count: 480) + "\($0)" }
+      for key in keys { try await agent.mesh.store("long").set(key, [1]) }
+      #expect(try await agent.client.entries(of: "long", under: "").entries.map(\.key) == keys.sorted())
+      var (listed, token) = ([String](), String?.none)
+      repeat {
+        let page = try await agent.client.entries(of: "long", under: "", pageSize: 4_000, pageToken: token)
+        #expect(page.entries.count <= 4_000)
+        listed += page.entries.map(\.key)
+        token = page.nextPageToken
+      } while token != nil
+      #expect(listed.sorted() == keys.sorted())
+    }
+  }
 }

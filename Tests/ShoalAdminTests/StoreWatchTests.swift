@@ -2,6 +2,7 @@ import Foundation
 import Programs
 import Shoal
 import ShoalAdmin
+import ShoalTesting
 import Testing
 
 /// The entries of a store and their changes, as a stream for programs in any language.
@@ -99,17 +100,28 @@ import Testing
     }
   }
 
-  @Test("a client that takes nothing for eight heartbeats gets what was sent, and then the end")
+  @Test("a slow reader gets all entries, and a reader that takes nothing for 40 s gets the end")
   func slow() async throws {
-    try await run { agent in
-      let store = agent.mesh.store("things")
-      try await store.set("a", [1])
-      let watch = StoreWatch(store, under: "", heartbeat: .milliseconds(1))
-      var items = 0
-      // The watch is over when it is ready with more heartbeats than it holds.
-      while !watch.isOver { _ = try await agent.client.members() }
-      while await watch.next() != nil { items += 1 }
-      #expect(items == 8)
+    try await TestCluster.run(members: 1) { cluster in
+      let (store, clock) = (cluster[0].store("things"), cluster[0].clock)
+      for number in 0..<12 { try await store.set("\(number)", [1]) }
+      let watch = StoreWatch(store, under: "")
+      var entries = 0
+      reading: while let item = await watch.next() {
+        switch item {
+        case .change(.set): entries += 1
+        case .heartbeat: continue
+        case .change(.caughtUp): break reading
+        case .change(.removed), .stale: Issue.record("\(item) after \(entries) entries")
+        }
+        try await clock.sleep(for: .seconds(30))
+      }
+      #expect(entries == 12 && !watch.isOver)
+      for _ in 0..<20 {
+        guard case .heartbeat? = await watch.next() else { throw Enough() }
+      }
+      try await clock.sleep(for: .seconds(41))
+      #expect(await watch.next() == nil)
     }
   }
 

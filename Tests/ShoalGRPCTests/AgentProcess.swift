@@ -38,7 +38,9 @@ struct AgentProcess {
     let log = StartedProgram.makePipe()
     let program = try StartedProgram(
       [
-        BuiltPrograms.shoal, "agent", "--insecure", "--name", name, "--bind", "127.0.0.1:0", "--admin", "127.0.0.1:0",
+        // Services often start with this limit of open files.
+        "/bin/sh", "-c", #"ulimit -S -n 1024; exec "$0" "$@""#, BuiltPrograms.shoal, "agent", "--insecure", "--name",
+        name, "--bind", "127.0.0.1:0", "--admin", "127.0.0.1:0",
         "--grpc", "127.0.0.1:0", "--copies", "2", "--store-limit", "64", "--tag", "role=test", "--tag",
         "service=\(name):80",
       ] + options, environment: ["HOME": folder, "XDG_STATE_HOME": folder], output: .null,

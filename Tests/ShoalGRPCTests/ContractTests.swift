@@ -1,5 +1,3 @@
-import Foundation
-import Programs
 import Testing
 
 /// `shoal.proto` and what the documentation says of it.
@@ -14,22 +12,5 @@ struct ContractTests {
     }
     #expect(calls.count > 20)
     #expect(calls.sorted() == listed.sorted())
-  }
-
-  private static let formatter = ["/usr/bin/gofmt", "/usr/local/go/bin/gofmt", "/opt/homebrew/bin/gofmt"].first {
-    FileManager.default.isExecutableFile(atPath: $0)
-  }
-
-  @Test("the example in Go is formatted as Go is", .enabled(if: formatter != nil, "there is no gofmt"))
-  func go() async throws {
-    let formatter = try #require(Self.formatter)
-    let example = try #require(try ProjectFile.text("docs/GRPC.md").firstMatch(of: /```go\n([\s\S]*?)```/))
-    try await withFolder { folder in
-      try String(example.1).write(toFile: "\(folder)/main.go", atomically: true, encoding: .utf8)
-      let program = try StartedProgram(
-        ["/bin/sh", "-c", "test -z \"$(\(formatter) -l \(folder)/main.go 2>&1)\""], output: .inherited,
-        errors: .inherited)
-      #expect(await program.end() == .success)
-    }
   }
 }

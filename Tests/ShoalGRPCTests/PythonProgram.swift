@@ -4,7 +4,7 @@ import Testing
 
 /// Programs in Python that use gRPC, with code generated from `shoal.proto`.
 enum PythonProgram {
-  private static let python = "\(ProjectFile.root)/.build/field/python/bin/python"
+  static let python = "\(ProjectFile.root)/.build/field/python/bin/python"
 
   /// Generates the code and runs a program to its end.
   ///

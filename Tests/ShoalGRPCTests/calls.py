@@ -1,11 +1,13 @@
 """What programs in Python get from agents over gRPC. GRPCFieldTests.swift starts the agents a and b, and this file."""
-import json
 import os
 import queue
 import threading
 import unittest
 
 import grpc
+from google.protobuf import descriptor_pool
+from grpc_health.v1 import health_pb2, health_pb2_grpc
+from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
 from shoal.v1 import shoal_pb2 as pb
 from shoal.v1.shoal_pb2_grpc import ShoalStub
 
@@ -14,6 +16,13 @@ READER = [("authorization", "Bearer " + os.environ["SHOAL_TEST_READER"])]
 LARGE = [("grpc.max_receive_message_length", -1)]
 a = ShoalStub(grpc.insecure_channel(os.environ["SHOAL_TEST_A"], LARGE))
 b = ShoalStub(grpc.insecure_channel(os.environ["SHOAL_TEST_B"], LARGE))
+PLAIN = ShoalStub(grpc.insecure_channel(os.environ["SHOAL_TEST_A"]))
+
+
+def shape(file):
+    """The calls and fields of a .proto file."""
+    calls = [method.full_name for service in file.services_by_name.values() for method in service.methods]
+    return calls, [(field.full_name, field.number) for message in file.message_types_by_name.values() for field in message.fields]
 
 
 def until(condition):
@@ -83,6 +92,57 @@ class Calls(unittest.TestCase):
             self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.SetEntry, pb.SetEntryRequest(**wrong))
         self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.SetEntry, pb.SetEntryRequest(**place, confirmation=9))
 
+    def test_pages(self):
+        """A client with default settings lists a store whose keys take more than 4 MiB, with and without a page size."""
+        keys = sorted("k" * 500 + str(number) for number in range(8500))
+        for start in range(0, len(keys), 100):
+            calls = [a.SetEntry.future(pb.SetEntryRequest(store="long", key=key), metadata=TOKEN) for key in keys[start:start + 100]]
+            for call in calls:
+                call.result()
+        for size, count in (0, 2), (3000, 3):
+            pages = [PLAIN.ListEntries(pb.ListEntriesRequest(store="long", page_size=size), metadata=TOKEN)]
+            while token := pages[-1].next_page_token:
+                pages.append(b.ListEntries(pb.ListEntriesRequest(store="long", page_size=size, page_token=token), metadata=TOKEN))
+            listed = [entry.key for page in pages for entry in page.entries]
+            self.assertEqual((len(pages), sorted(listed) if size else listed), (count, keys))
+        self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.ListEntries, pb.ListEntriesRequest(store="long", page_token="?"))
+
+    def test_sizes(self):
+        """What is too long is refused with a sentence, and the longest publication reaches a client with default settings."""
+        for size in 4 << 20, (4 << 20) - 1000:
+            request = pb.PublishRequest(topic="long", payload=bytes(size))
+            self.assertIn("bytes, but may have", self.fails(grpc.StatusCode.RESOURCE_EXHAUSTED, b.Publish, request).details())
+        publications = PLAIN.Subscribe(pb.SubscribeRequest(topics=["t" * 255]), metadata=TOKEN)
+        publications.initial_metadata()
+        b.Publish(pb.PublishRequest(topic="t" * 255, payload=bytes((4 << 20) - 1024)), metadata=TOKEN)
+        self.assertEqual(len(next(publications).payload), (4 << 20) - 1024)
+        publications.cancel()
+        error = self.fails(grpc.StatusCode.NOT_FOUND, a.Send, pb.SendRequest(member="é" * 100000))
+        self.assertIn("knows no living member", error.details())
+
+    def test_targets(self):
+        """A target with several loopback addresses is accepted, and one that also names another machine is not."""
+        both = ShoalStub(grpc.insecure_channel(f"ipv4:{os.environ['SHOAL_TEST_A']},{os.environ['SHOAL_TEST_B']}"))
+        self.assertEqual(len(both.ListMembers(pb.ListMembersRequest()).members), 2)
+        other = grpc.insecure_channel(os.environ["SHOAL_TEST_A"], [("grpc.default_authority", "127.0.0.1:1,example.com")])
+        self.fails(grpc.StatusCode.PERMISSION_DENIED, ShoalStub(other).ListMembers, pb.ListMembersRequest())
+
+    def test_health(self):
+        """gRPC's own clients read the health without a token, and the contract by reflection."""
+        channel = grpc.insecure_channel(os.environ["SHOAL_TEST_A"])
+        health, serving = health_pb2_grpc.HealthStub(channel), health_pb2.HealthCheckResponse.SERVING
+        for service in "", "shoal.v1.Shoal", "live":
+            self.assertEqual(health.Check(health_pb2.HealthCheckRequest(service=service)).status, serving)
+        self.fails(grpc.StatusCode.NOT_FOUND, health.Check, health_pb2.HealthCheckRequest(service="other"), [])
+        watch = health.Watch(health_pb2.HealthCheckRequest())
+        self.assertEqual(next(watch).status, serving)
+        watch.cancel()
+        database = ProtoReflectionDescriptorDatabase(channel)
+        self.assertIn("shoal.v1.Shoal", database.get_services())
+        contract = descriptor_pool.DescriptorPool(database).FindServiceByName("shoal.v1.Shoal").file
+        self.assertEqual(shape(contract), shape(pb.DESCRIPTOR), "run Sources/ShoalGRPC/generate")
+        self.assertRaises(KeyError, database.FindFileContainingSymbol, "shoal.v1.Nothing")
+
     def test_watch(self):
         """A watch tells what is there, then that this was all, and then each change."""
         def set_entry(value):
@@ -129,6 +189,9 @@ class Calls(unittest.TestCase):
             return stub.TakeLimit(request, metadata=TOKEN).allowed
 
         self.assertEqual([allows(a, "x"), allows(b, "x"), allows(a, "x"), allows(a, "y")], [True, True, False, True])
+        window = pb.TakeLimitRequest(name="sms", limit=1, per_seconds=100000, algorithm=pb.LIMIT_ALGORITHM_SLIDING_WINDOW)
+        first, second = (stub.TakeLimit(window, metadata=TOKEN) for stub in (a, b))
+        self.assertTrue(first.allowed and not second.allowed and 99000 < second.retry_after_seconds < 102000)
         self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.TakeLimit, pb.TakeLimitRequest(name="mail", per_seconds=1))
 
     def test_jobs(self):
@@ -136,10 +199,10 @@ class Calls(unittest.TestCase):
         take = pb.TakeJobRequest(scheduler="mails")
         self.assertFalse(a.TakeJob(take, metadata=TOKEN).HasField("job"))
         waiting = b.TakeJob.future(pb.TakeJobRequest(scheduler="mails", wait_seconds=60), metadata=TOKEN)
-        job = {"to": ["a@example.org", None], "share": 0.1}
-        a.PlanJob(pb.PlanJobRequest(scheduler="mails", id="7", json=json.dumps(job)), metadata=TOKEN)
+        job = f' {{"to": ["a@example.org", null], "price": 10.0, "id": {2**160}}}\n'
+        a.PlanJob(pb.PlanJobRequest(scheduler="mails", id="7", json=job), metadata=TOKEN)
         taken = waiting.result().job
-        self.assertEqual((taken.id, json.loads(taken.json)), ("7", job))
+        self.assertEqual((taken.id, taken.json), ("7", job))
         self.assertFalse(a.TakeJob(take, metadata=TOKEN).HasField("job"))
         done = pb.FinishJobRequest(scheduler="mails", id="7", token=taken.token)
         a.FinishJob(done, metadata=TOKEN)
@@ -162,6 +225,7 @@ class Calls(unittest.TestCase):
         self.assertEqual(next(heard).payload, b"all")
         heard.cancel()
         self.fails(grpc.StatusCode.NOT_FOUND, a.Send, pb.SendRequest(member="nobody"))
+        self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.Send, pb.SendRequest(member="b", name="Order\n"))
 
     def test_requests(self):
         """A program answers what another one asks. The end of either is an error for the other."""
@@ -191,10 +255,11 @@ class Calls(unittest.TestCase):
         self.assertEqual(asked.code(), grpc.StatusCode.UNKNOWN)
         self.assertIn("out of greetings", asked.details())
         self.fails(grpc.StatusCode.DEADLINE_EXCEEDED, a.Ask, ask, timeout=0.2)
-        asked = a.Ask.future(ask, metadata=TOKEN)
-        next(questions)
+        asked = a.Ask.future(pb.AskRequest(member="b", name="greet", payload=b"last"), metadata=TOKEN, timeout=40)
+        self.assertTrue(20 < next(one for one in questions if one.payload == b"last").timeout_seconds < 41)
         answers.put(None)
         self.assertEqual(asked.code(), grpc.StatusCode.UNKNOWN)
+        self.fails(grpc.StatusCode.UNAVAILABLE, a.Ask, ask)
         nothing = pb.AskRequest(member="b", name="nothing")
         self.fails(grpc.StatusCode.UNIMPLEMENTED, a.Ask, nothing)
 

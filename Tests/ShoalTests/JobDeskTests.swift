@@ -31,6 +31,18 @@ import Testing
     }
   }
 
+  @Test("two Unicode forms of a name are two jobs")
+  func twins() async throws {
+    try await withStores(1) { cluster in
+      let jobs = JobScheduler("mails", on: cluster[0], of: Int.self)
+      for (number, name) in ["\u{E9}", "e\u{301}"].enumerated() { try await jobs.schedule(name, number) }
+      let desk = JobDesk(jobs)
+      var taken: Set<Int?> = []
+      for _ in 0..<2 { taken.insert(try await desk.take(for: .seconds(600), waiting: .seconds(5))?.job) }
+      #expect(taken == [0, 1])
+    }
+  }
+
   @Test("a job whose worker vanishes goes to another one with a higher token, and the first cannot end it any more")
   func vanished() async throws {
     try await withStores(2) { cluster in

@@ -69,7 +69,7 @@ extension Store {
   /// All entries whose keys begin with a prefix, as they are now.
   ///
   /// Entries that cannot be read as `Value` are left out and logged, once for each key. `bytes.keys` has their keys as
-  /// well.
+  /// well. Of two Unicode forms of one key, a Swift dictionary keeps only one; `page` has both, and suits large stores.
   ///
   /// - Throws: `StoreError` when not all owners can be reached.
   public func entries(under prefix: String = "") async throws(StoreError) -> [String: StoredValue<Value>] {
@@ -79,7 +79,7 @@ extension Store {
   }
 
   /// Decodes the value of an entry. If that fails, logs the reason and returns nil.
-  fileprivate func decodeOrNote(_ entry: StoredValue<[UInt8]>, of key: String) -> StoredValue<Value>? {
+  func decodeOrNote(_ entry: StoredValue<[UInt8]>, of key: String) -> StoredValue<Value>? {
     do throws(StoreError) { return try decode(entry, of: key) } catch {
       bytes.noteUnreadable(key, error.message)
       return nil
@@ -113,7 +113,7 @@ extension ByteStore {
   /// All entries whose keys begin with a prefix, as they are now.
   ///
   /// A store compares keys by their bytes, but for a Swift dictionary "é" as one character equals "é" as two. The
-  /// dictionary then has only one of the two entries; `keys` and `changes` have both.
+  /// dictionary then has only one of the two entries; `page`, `keys` and `changes` have both.
   ///
   /// - Throws: `StoreError` when not all owners can be reached.
   public func entries(under prefix: String = "") async throws(StoreError) -> [String: StoredValue<[UInt8]>] {
@@ -129,15 +129,13 @@ extension ByteStore {
 
   /// Returns the results of `digest` for all entries whose keys begin with a prefix, in no order. The values themselves
   /// are loaded page by page.
-  ///
-  /// - Parameter limit: how many partitions are listed at once, with a page each.
-  package func digests<Digest: Sendable>(
-    under prefix: String, atOnce limit: Int = .max,
+  private func digests<Digest: Sendable>(
+    under prefix: String,
     _ digest: @escaping @Sendable (_ key: String, StoredValue<[UInt8]>) -> Digest
   ) async throws(StoreError) -> [Digest] {
     try await driver.learnPartitions()
     let count = driver.placements.map.partitions.count
-    let lanes = min(limit, driver.listLimit, count)
+    let lanes = min(driver.listLimit, count)
     let parts = await withTaskGroup { group in
       for lane in 0..<lanes {
         group.addTask { await digests(of: stride(from: lane, to: count, by: lanes), under: prefix, digest) }
@@ -166,16 +164,10 @@ extension ByteStore {
     _ partition: Int, under prefix: String, _ digest: @Sendable (String, StoredValue<[UInt8]>) -> Digest
   ) async throws(StoreError) -> [EntryKey: Digest] {
     var found: [EntryKey: Digest] = [:]
-    var position: StorePosition?
-    while case .listed(let page) = try await call(
-      .list(after: position, waits: false), on: prefix, partition: partition)
-    {
-      // An entry that was removed since the first page has no value.
-      for item in page.items {
+    try await read(partition, under: prefix) { items in
+      for item in items {
         found[item.key] = item.entry.value == nil ? nil : digest(item.key.name, StoredValue(item.entry))
       }
-      guard !page.isWhole else { break }
-      position = page.position
     }
     return found
   }

@@ -204,10 +204,15 @@ package struct AdminClient: Sendable {
 
   /// Returns the entries of a store, without their values.
   ///
-  /// - Parameter prefix: what the keys begin with.
-  package func entries(of store: String, under prefix: String) async throws(AdminError) -> EntriesReport {
-    try await ask(
-      "GET", "/v1/stores/\(Self.encoded(store))/entries?under=\(Self.encoded(prefix))", for: EntriesReport.self)
+  /// - Parameters:
+  ///   - prefix: what the keys begin with.
+  ///   - pageSize: maximum number of entries; nil for all. Agents before 0.4 refuse a size.
+  package func entries(
+    of store: String, under prefix: String, pageSize: Int? = nil, pageToken: String? = nil
+  ) async throws(AdminError) -> EntriesReport {
+    let page = (pageSize.map { "&pageSize=\($0)" } ?? "") + (pageToken.map { "&pageToken=\(Self.encoded($0))" } ?? "")
+    return try await ask(
+      "GET", "/v1/stores/\(Self.encoded(store))/entries?under=\(Self.encoded(prefix))\(page)", for: EntriesReport.self)
   }
 
   /// Returns the value of an entry.

@@ -1,7 +1,7 @@
-package import Foundation
+import Foundation
 
-/// Any JSON value, for jobs of programs in other languages. Numbers keep up to 38 digits.
-package enum JSONValue: Codable, Sendable, Hashable {
+/// Any JSON value, for members whose serializer is not the default. Numbers keep up to 38 digits.
+enum JSONValue: Codable, Sendable, Hashable {
   case null
   case flag(Bool)
   case number(Decimal)
@@ -11,7 +11,7 @@ package enum JSONValue: Codable, Sendable, Hashable {
   case list([JSONValue])
   case object([String: JSONValue])
 
-  package init(from decoder: any Decoder) throws {
+  init(from decoder: any Decoder) throws {
     let value = try decoder.singleValueContainer()
     if value.decodeNil() {
       self = .null
@@ -30,7 +30,7 @@ package enum JSONValue: Codable, Sendable, Hashable {
     }
   }
 
-  package func encode(to encoder: any Encoder) throws {
+  func encode(to encoder: any Encoder) throws {
     var value = encoder.singleValueContainer()
     switch self {
     case .null: try value.encodeNil()

@@ -1,3 +1,4 @@
+import Foundation
 import ShoalRecipes
 
 /// `PUT /v1/locks/{name}`: the client has the lock.
@@ -19,14 +20,24 @@ package struct LockReport: Codable, Sendable, Hashable {
 package struct LimitReport: Codable, Sendable, Hashable {
   /// Whether the limit allows the use, which is then counted.
   package var allowed: Bool
+  /// After a refusal: seconds until the limit allows the next use. Absent in JSON otherwise.
+  package var retryAfter: Double?
 }
 
 /// `POST /v1/jobs/{scheduler}/take`: a job that the client has to itself until its lease ends.
 package struct JobReport: Codable, Sendable, Hashable {
   /// The job's name in its list.
   package var id: String
-  package var job: JSONValue
+  package var job: JobText
   /// The run's fencing token: a number that is higher than those of all earlier runs of this job. The request that
   /// reports the job as done must name it.
   package var token: UInt64
+
+  /// The report as JSON, with the bytes of the job unchanged.
+  var json: Data {
+    get throws {
+      try Data(#"{"id":"#.utf8) + ReportCoding.encode(id) + Data(#","job":"#.utf8) + job.bytes
+        + Data(#","token":\#(token)}"#.utf8)
+    }
+  }
 }

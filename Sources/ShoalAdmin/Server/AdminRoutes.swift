@@ -1,7 +1,7 @@
 import Foundation
 import HTTPTypes
 import Hummingbird
-package import Shoal
+import Shoal
 import Synchronization
 
 /// The routes of the control API. Bodies are JSON, except for metadata, entries, metrics, streams, the page, and texts
@@ -9,21 +9,22 @@ import Synchronization
 enum AdminRoutes {
   static func router(
     for calls: ClientCalls, tls: WatchedFiles<AdminTLS.Served>?, guard makeGuard: @escaping @Sendable () -> AdminGuard,
+    budgets: CallBudgets,
     reload: (@Sendable () async throws -> ReloadReport)?
   ) -> Router<BasicRequestContext> {
     let mesh = calls.mesh
     let router = Router(options: .autoGenerateHeadEndpoints)
     let errors = AdminErrors()
     router.add(middleware: errors)
-    router.add(middleware: AdminGuardMiddleware(makeGuard: makeGuard))
+    router.add(middleware: RequestGate(makeGuard: makeGuard, budgets: budgets))
     router.get("v1/members") { request, _ in
       try QueryParameters(of: request)
-      try requireJoined(mesh)
+      try mesh.requireJoined()
       return try answer(MembersReport(mesh))
     }
     router.get("v1/members/:name") { request, context in
       try QueryParameters(of: request)
-      try requireJoined(mesh)
+      try mesh.requireJoined()
       return try answer(await explanation(of: try name(in: context), in: mesh))
     }
     router.get("v1/members/:name/metadata") { request, context in
@@ -39,7 +40,7 @@ enum AdminRoutes {
     }
     router.get("v1/coordinator") { request, _ in
       try QueryParameters(of: request)
-      try requireJoined(mesh)
+      try mesh.requireJoined()
       return try answer(CoordinatorReport(mesh))
     }
     router.get("v1/coordinator/history") { request, _ in
@@ -55,18 +56,17 @@ enum AdminRoutes {
     router.get("v1/access") { request, _ in
       try QueryParameters(of: request)
       guard let role = makeGuard().role(of: request.headers[.authorization]) else {
-        throw AdminFailure(.unauthorized, AdminGuard.Refusal.wrongToken.message)
+        throw AdminFailure(AdminGuard.Refusal.wrongToken)
       }
       return try answer(["role": role.rawValue])
     }
     MonitoringRoutes.add(to: router, for: mesh, tls: tls)
-    calls.feed.add(to: router)
+    EventRoutes(feed: calls.feed).add(to: router)
     DetailRoutes(mesh: mesh).add(to: router)
     OperationRoutes(mesh: mesh, reload: reload).add(to: router)
     KeyRoutes(mesh: mesh).add(to: router)
     PlacementRoutes(calls: calls).add(to: router)
-    StoreRoutes(mesh: mesh).add(to: router)
-    calls.watches.add(to: router)
+    StoreRoutes(calls: calls).add(to: router)
     LockRoutes(locks: calls.locks).add(to: router)
     LimitRoutes(limits: calls.limits).add(to: router)
     JobRoutes(jobs: calls.jobs).add(to: router)
@@ -76,43 +76,22 @@ enum AdminRoutes {
     return router
   }
 
-  /// Throws while the process has not joined its cluster: without this, the cluster would look empty.
-  static func requireJoined(_ mesh: Mesh) throws(AdminFailure) {
-    guard mesh.phase == .idle || mesh.phase == .joining else { return }
-    let reason = mesh.joinFailure ?? "no seed has answered so far"
-    throw AdminFailure(
-      .serviceUnavailable, "\(mesh.myself.name) has not joined its cluster yet: \(reason). It goes on trying.",
-      isNotJoined: true)
-  }
-
   static func name(in context: BasicRequestContext) throws -> String { try text("name", in: context) }
 
   /// Reads a parameter, such as a member's name, from the path of a request.
   static func text(_ part: String, in context: BasicRequestContext) throws -> String {
     let encoded = try context.parameters.require(part)
     guard let text = encoded.removingPercentEncoding else {
-      throw AdminFailure(.badRequest, "\"\(encoded)\" is no text: its percent-encoding is broken.")
+      throw AdminFailure(.invalid, "\"\(encoded)\" is no text: its percent-encoding is broken.")
     }
     return text
   }
 
-  /// The living member with this name, or with a NodeID that begins with it: eight digits at least.
-  static func livingMember(_ name: String, in mesh: Mesh) throws -> Member {
-    try requireJoined(mesh)
-    let found =
-      mesh.member(named: name)
-      ?? mesh.members.first { name.utf8.count >= 8 && $0.id.description.hasPrefix(name.lowercased()) }
-    guard let member = found else {
-      throw AdminFailure(.notFound, "\(mesh.myself.name) knows no living member \"\(name)\".")
-    }
-    return member
-  }
-
   private static func metadata(of name: String, in mesh: Mesh) async throws -> [UInt8] {
-    let member = try livingMember(name, in: mesh)
+    let member = try mesh.livingMember(name)
     guard let bytes = await mesh.metadata(of: member.id) else {
       throw AdminFailure(
-        .serviceUnavailable, "The metadata of \(member.name) has not come to \(mesh.myself.name) yet; ask again.")
+        .unavailable, "The metadata of \(member.name) has not come to \(mesh.myself.name) yet; ask again.")
     }
     return bytes
   }
@@ -129,111 +108,46 @@ enum AdminRoutes {
       myself: mesh.myself.id, now: UInt64(max(0, now)))
   }
 
+  // MARK: Answers
+
+  /// The headers of an answer in JSON.
+  static let json: HTTPFields = [.contentType: "application/json", .cacheControl: "no-store"]
+
   static func answer(_ report: some Encodable, status: HTTPResponse.Status = .ok) throws -> Response {
-    let body = try ReportCoding.encode(report) + Data("\n".utf8)
-    return Response(
-      status: status, headers: [.contentType: "application/json", .cacheControl: "no-store"],
-      body: ResponseBody(byteBuffer: ByteBuffer(bytes: body)))
-  }
-}
-
-/// An error answer to a request, with a sentence that says why.
-package struct AdminFailure: Error {
-  let status: HTTPResponse.Status
-  package let message: String
-  /// Whether the process has not joined its cluster yet.
-  let isNotJoined: Bool
-  /// Whether the request may have changed a store although it has failed; nil for requests without a store.
-  package let mayBeApplied: Bool?
-  /// Why a message was not sent or not answered; nil for other failures.
-  package private(set) var messageCode: MessageError.Code?
-
-  /// The status of the answer over HTTP.
-  package var statusCode: Int { status.code }
-
-  init(
-    _ status: HTTPResponse.Status, _ message: String, isNotJoined: Bool = false, mayBeApplied: Bool? = nil
-  ) {
-    self.mayBeApplied = mayBeApplied
-    self.status = status
-    self.message = message
-    self.isNotJoined = isNotJoined
+    answer(json: try ReportCoding.encode(report), status: status)
   }
 
-  static let notJoined = AdminFailure(
-    .serviceUnavailable, "The agent has not joined its cluster yet; ask again.", isNotJoined: true)
+  static func answer(json text: Data, status: HTTPResponse.Status = .ok) -> Response {
+    Response(status: status, headers: json, body: ResponseBody(byteBuffer: ByteBuffer(bytes: text + Data("\n".utf8))))
+  }
 
-  /// Tells a client why a message was not sent, or a request not answered.
+  /// Answers with server-sent events, until `next` returns nil.
   ///
-  /// - Parameter effect: what has failed, as the beginning of the sentence.
-  package init(_ error: MessageError, _ effect: String) {
-    self.init(.conflict, "\(effect): \(error)")
-    messageCode = error.code
-  }
-}
-
-extension ErrorReport {
-  init(_ failure: AdminFailure) {
-    self.init(
-      error: failure.message, notJoined: failure.isNotJoined ? true : nil, mayBeApplied: failure.mayBeApplied)
-  }
-}
-
-/// Turns every error into `{"error": "…"}`.
-private final class AdminErrors: RouterMiddleware {
-  /// All routes as text, for the answer to an unknown route.
-  let routes = Mutex("")
-
-  func handle(
-    _ request: Request, context: BasicRequestContext,
-    next: @concurrent (Request, BasicRequestContext) async throws -> Response
-  ) async throws -> Response {
-    do {
-      return try await next(request, context)
-    } catch let failure as AdminFailure {
-      return try answer(failure)
-    } catch let error as StoreError {
-      return try answer(AdminFailure(error))
-    } catch let error as HTTPError where error.status == .notFound {
-      let message = "There is no \(request.method) \(request.uri.path) here, but \(routes.withLock { $0 })."
-      return try AdminRoutes.answer(ErrorReport(error: message), status: .notFound)
-    }
+  /// - Parameter end: called when the answer ends, or when the client closes its connection.
+  static func events(
+    next: @escaping @Sendable () async throws -> ByteBuffer?, end: @escaping @Sendable () -> Void = {}
+  ) -> Response {
+    // These headers make proxies pass each event on at once. nginx delays answers that it compresses, and compresses only
+    // those without an encoding.
+    var headers: HTTPFields = [
+      .contentType: "text/event-stream", .cacheControl: "no-store", .contentEncoding: "identity",
+    ]
+    if let name = HTTPField.Name("X-Accel-Buffering") { headers[name] = "no" }
+    return Response(
+      status: .ok, headers: headers,
+      body: ResponseBody { writer in
+        ClientConnection.current?.onClose(end)
+        defer {
+          ClientConnection.current?.onClose(nil)
+          end()
+        }
+        while let text = try await next() { try await writer.write(text) }
+        try await writer.finish(nil)
+      })
   }
 
-  private func answer(_ failure: AdminFailure) throws -> Response {
-    var answer = try AdminRoutes.answer(ErrorReport(failure), status: failure.status)
-    if failure.status == .unauthorized { answer.headers[.wwwAuthenticate] = "Bearer" }
-    return answer
-  }
-}
-
-private struct AdminGuardMiddleware: RouterMiddleware {
-  /// Makes the guard that decides whether a request is allowed, with the tokens that are accepted now.
-  let makeGuard: @Sendable () -> AdminGuard
-
-  func handle(
-    _ request: Request, context: BasicRequestContext,
-    next: @concurrent (Request, BasicRequestContext) async throws -> Response
-  ) async throws -> Response {
-    // The needed role depends on the route, not on how the path was written.
-    let route = context.endpointPath ?? "NotFound"
-    if MonitoringRoutes.open.contains(route) { return try await next(request, context) }
-    let facts = AdminGuard.Request(
-      role: .needed(isChanging: request.method != .get && request.method != .head, route: route),
-      host: host(of: request),
-      origin: request.headers[.origin],
-      forwardedHost: HTTPField.Name("X-Forwarded-Host").flatMap { request.headers[$0] },
-      authorization: request.headers[.authorization])
-    if let refusal = makeGuard().refusal(for: facts) {
-      let isToken = refusal == .missingToken || refusal == .wrongToken
-      throw AdminFailure(isToken ? .unauthorized : .forbidden, refusal.message)
-    }
-    return try await next(request, context)
-  }
-
-  /// The only `Host` of a request. Nil when there is none, and when there is a second one, which another server might
-  /// use instead.
-  private func host(of request: Request) -> String? {
-    request.headers.contains { $0.name.canonicalName == "host" } ? nil : request.head.authority
+  /// A report as a server-sent event.
+  static func event(_ report: some Encodable) throws -> ByteBuffer {
+    ByteBuffer(bytes: Data("data: ".utf8) + (try ReportCoding.encode(report)) + Data("\n\n".utf8))
   }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 public import Logging
@@ -47,7 +48,7 @@ import Synchronization
 /// POST /v1/tags              change tags: ?set=KEY=VALUE, or ?set=KEY= to remove one
 /// POST /v1/reload            read the agent's settings again; tells what has changed, and what waits for a restart
 /// GET  /v1/placement         which members have each partition; /{key} for one key
-/// GET  /v1/stores/{store}/entries    the keys of a store; GET, PUT and DELETE /{key} for one entry
+/// GET  /v1/stores/{store}/entries    the keys of a store, whole or in pages; GET, PUT and DELETE /{key} for one entry
 /// GET  /v1/stores/{store}/changes    the entries, and then each change, as server-sent events
 /// PUT  /v1/locks/{name}      take a cluster lock, or prolong it with ?token=; DELETE releases it
 /// POST /v1/limits/{name}/take        count one use if the limit allows it
@@ -83,9 +84,7 @@ public final class AdminServer: Service {
     }
   }
 
-  /// Maximum number of open connections. Further ones wait in the kernel's queue.
-  static let connectionLimit = 256
-  /// Maximum number of requests at a time, not counting health probes. Further ones are refused with 503.
+  /// Maximum number of requests at a time that have the ordinary budget. Further ones are refused with 503.
   static let requestLimit = 64
   /// Time without a request after which a connection is closed.
   static let idleTimeout = TimeAmount.seconds(30)
@@ -120,9 +119,13 @@ public final class AdminServer: Service {
     private let tls: WatchedFiles<AdminTLS.Served>?
     private let served = Mutex<Served?>(nil)
     private let closing = Mutex(false)
-    private let requests = Mutex(0)
+    private let budgets: CallBudgets
 
-    init(tls: WatchedFiles<AdminTLS.Served>?, makeGuard: @escaping @Sendable () -> AdminGuard) {
+    /// Maximum number of open connections. Further ones wait in the kernel's queue.
+    let connectionLimit = CallBudgets.connectionLimit
+
+    init(tls: WatchedFiles<AdminTLS.Served>?, logger: Logger, makeGuard: @escaping @Sendable () -> AdminGuard) {
+      budgets = CallBudgets(ordinary: requestLimit, connections: connectionLimit, logger: logger)
       self.tls = tls
       self.makeGuard = makeGuard
     }
@@ -132,23 +135,10 @@ public final class AdminServer: Service {
     var isClosing: Bool { closing.withLock { $0 } }
     func close() { closing.withLock { $0 = true } }
 
-    /// Counts a request that begins. Returns false when the server is busy with too many requests, but never for a
-    /// health probe. After true, call `end` when the request is done.
-    func begins(_ request: Request) -> Bool {
-      requests.withLock { count in
-        guard isProbe(request) || count < requestLimit else { return false }
-        count += isProbe(request) ? 0 : 1
-        return true
-      }
-    }
-
-    func end(_ request: Request) { if !isProbe(request) { requests.withLock { $0 -= 1 } } }
-
-    private func isProbe(_ request: Request) -> Bool { MonitoringRoutes.probes.contains(request.uri.path) }
-
     func open(for mesh: Mesh, reload: (@Sendable () async throws -> ReloadReport)?) {
       let calls = ClientCalls(for: mesh)
-      let responder = AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, reload: reload).buildResponder()
+      let responder = AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, reload: reload)
+        .buildResponder()
       served.withLock {
         $0 = Served(responder: responder, calls: calls, telling: Task { await calls.feed.follow() })
       }
@@ -159,7 +149,7 @@ public final class AdminServer: Service {
       if let present { return try await present.responder.respond(to: request, context: context) }
       // The process counts as alive while it looks for its cluster.
       if request.uri.path == "/live" { return try AdminRoutes.answer(["status": "ok"]) }
-      return try AdminRoutes.answer(ErrorReport(.notJoined), status: .serviceUnavailable)
+      return try AdminErrors.answer(.notJoined)
     }
   }
 
@@ -217,7 +207,8 @@ public final class AdminServer: Service {
     configuration.address = AdminAddress(
       host: ListeningHost.found(for: configuration.address.host), port: configuration.address.port)
     let access = try AdminAccess(configuration)
-    let desk = Desk(tls: access.tls, makeGuard: access.makeGuard(at: configuration.address))
+    let desk = Desk(
+      tls: access.tls, logger: configuration.logger, makeGuard: access.makeGuard(at: configuration.address))
     var logger = configuration.logger
     logger.logLevel = max(logger.logLevel, .warning)
 
@@ -267,13 +258,16 @@ public final class AdminServer: Service {
     self.running = running
   }
 
+  /// The mesh that is served; nil until it has started.
+  package var mesh: Mesh? { desk.present?.calls.mesh }
+
   /// What clients may ask of the mesh.
   ///
   /// - Throws: `AdminFailure` until the mesh has joined its cluster.
   package var calls: ClientCalls {
     get throws(AdminFailure) {
       guard let calls = desk.present?.calls else { throw .notJoined }
-      try AdminRoutes.requireJoined(calls.mesh)
+      try calls.mesh.requireJoined()
       return calls
     }
   }
@@ -333,15 +327,10 @@ public final class AdminServer: Service {
     let http = HTTP1Channel(
       responder: { request, writer, channel in
         let context = BasicRequestContext(source: ApplicationRequestContextSource(channel: channel, logger: logger))
-        guard desk.begins(request) else {
-          let report = ErrorReport(error: "\(requestLimit) requests are under way, and no more are taken; ask again.")
-          let refusal = try AdminRoutes.answer(report, status: .serviceUnavailable)
-          return try await writer.write(response: refusal.head, body: refusal.body)
-        }
-        defer { desk.end(request) }
         let response = try await desk.respond(to: request, context: context)
         if desk.isClosing { try? await channel.parent?.closeFuture.get() }
         try await writer.write(response: response.head, body: response.body)
+        if response.headers[.connection] == "close" { channel.close(mode: .output, promise: nil) }
       },
       configuration: HTTP1Channel.Configuration(
         idleTimeout: idleTimeout,
@@ -351,7 +340,8 @@ public final class AdminServer: Service {
       childChannelSetup: AdminChannel(http: http, tls: tls),
       configuration: ServerConfiguration(
         address: .hostname(configuration.address.host, port: Int(configuration.address.port)),
-        availableConnectionsDelegate: .maximum(connectionLimit, logger: logger)),
+        backlog: desk.connectionLimit,
+        availableConnectionsDelegate: .maximum(desk.connectionLimit, logger: logger)),
       onServerRunning: { onBound(UInt16(clamping: $0.localAddress?.port ?? 0)) },
       eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
       logger: logger)

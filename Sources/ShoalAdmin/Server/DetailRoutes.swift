@@ -13,7 +13,7 @@ struct DetailRoutes: Sendable {
   func add(to router: Router<BasicRequestContext>) {
     router.get("v1/details") { request, _ in
       try QueryParameters(of: request)
-      try AdminRoutes.requireJoined(mesh)
+      try mesh.requireJoined()
       return try AdminRoutes.answer(DetailsReport(members: await details()))
     }
   }

@@ -13,7 +13,7 @@ struct JobRoutes: Sendable {
       let interval = try parameters.seconds("every", in: 1...JobCalls.longestDelay)
       let (list, id) = try place(in: context)
       guard let body = try? await request.body.collect(upTo: ByteStore.valueLimit) else {
-        throw AdminFailure(.contentTooLarge, "The job \(id) is longer than \(ByteStore.valueLimit) bytes.")
+        throw AdminFailure(.tooLong, "The job \(id) is longer than \(ByteStore.valueLimit) bytes.")
       }
       try await jobs.plan(id, of: list, Array(body.readableBytesView), after: delay, every: interval)
       return Response(status: .noContent)
@@ -29,15 +29,14 @@ struct JobRoutes: Sendable {
       let lease = try parameters.seconds("lease", in: JobCalls.leases)
       let wait = try parameters.seconds("wait", in: 0...ClientCalls.longestWait) ?? .zero
       let list = try AdminRoutes.text("scheduler", in: context)
-      // The wait ends early when the client closes the connection.
-      let taken = try await request.body.consumeWithCancellationOnInboundClose { _ in
+      let taken = try await ClientConnection.whileOpen {
         try await jobs.take(of: list, for: lease, waiting: wait)
       }
-      return try taken.map { try AdminRoutes.answer($0) } ?? Response(status: .noContent)
+      return try taken.map { AdminRoutes.answer(json: try $0.json) } ?? Response(status: .noContent)
     }
     router.post("v1/jobs/:scheduler/:id/done") { request, context in
       guard let token = try QueryParameters(of: request, texts: ["token"]).token else {
-        throw AdminFailure(.badRequest, "Give the token that came with the job, as in token=7.")
+        throw AdminFailure(.invalid, "Give the token that came with the job, as in token=7.")
       }
       let (list, id) = try place(in: context)
       try await jobs.finish(id, of: list, token)

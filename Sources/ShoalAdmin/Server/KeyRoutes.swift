@@ -20,9 +20,9 @@ struct KeyRoutes: Sendable {
       do {
         key = try ClusterKey(base64: String(buffer: try await request.body.collect(upTo: Self.bodyLimit)))
       } catch let error as KeyError {
-        throw AdminFailure(.badRequest, "This is no cluster key: \(error).")
+        throw AdminFailure(.invalid, "This is no cluster key: \(error).")
       } catch {
-        throw AdminFailure(.badRequest, "This is no cluster key: it did not come whole, or is too long.")
+        throw AdminFailure(.invalid, "This is no cluster key: it did not come whole, or is too long.")
       }
       return try await answer { () async throws(MeshError) in try await mesh.installKey(key) }
     }
@@ -40,17 +40,17 @@ struct KeyRoutes: Sendable {
     try QueryParameters(of: request)
     let text = try context.parameters.require("id")
     guard let id = ClusterKey.ID(text) else {
-      throw AdminFailure(.badRequest, "\(text.debugDescription) is no id of a key; \"shoal keys list\" shows them.")
+      throw AdminFailure(.invalid, "\(text.debugDescription) is no id of a key; \"shoal keys list\" shows them.")
     }
     return id
   }
 
   private func answer(_ body: () async throws(MeshError) -> KeyStatus) async throws -> Response {
-    try AdminRoutes.requireJoined(mesh)
+    try mesh.requireJoined()
     do {
       return try AdminRoutes.answer(KeysReport(try await body(), mesh))
     } catch let error as MeshError {
-      throw AdminFailure(.conflict, "\(error).")
+      throw AdminFailure(.refused, "\(error).")
     }
   }
 }

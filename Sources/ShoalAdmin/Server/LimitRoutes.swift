@@ -1,4 +1,6 @@
+import HTTPTypes
 import Hummingbird
+import ShoalRecipes
 
 /// The route for limits of the whole cluster.
 struct LimitRoutes: Sendable {
@@ -6,16 +8,24 @@ struct LimitRoutes: Sendable {
 
   func add(to router: Router<BasicRequestContext>) {
     router.post("v1/limits/:name/take") { request, context in
-      let parameters = try QueryParameters(of: request, texts: ["limit", "per", "key"])
+      let parameters = try QueryParameters(of: request, texts: ["limit", "per", "key", "algorithm"])
       guard let limit = parameters.text("limit").flatMap(Int.init), limit > 0,
         let span = try parameters.seconds("per", in: LimitCalls.spans)
       else {
         throw AdminFailure(
-          .badRequest, "Give limit, a whole number above 0, and per, in seconds, as in limit=100&per=60.")
+          .invalid, "Give limit, a whole number above 0, and per, in seconds, as in limit=100&per=60.")
       }
-      let isAllowed = try await limits.take(
-        try AdminRoutes.name(in: context), key: parameters.text("key") ?? "", limit: limit, per: span)
-      return try AdminRoutes.answer(LimitReport(allowed: isAllowed))
+      let name = parameters.text("algorithm") ?? RateLimiter.Algorithm.tokenBucket.rawValue
+      guard let algorithm = RateLimiter.Algorithm(rawValue: name) else {
+        throw AdminFailure(
+          .invalid, "algorithm is \(name.debugDescription), but must be token-bucket or sliding-window.")
+      }
+      let report = try await limits.take(
+        try AdminRoutes.name(in: context), key: parameters.text("key") ?? "", limit: limit, per: span,
+        algorithm: algorithm)
+      var answer = try AdminRoutes.answer(report)
+      answer.headers[.retryAfter] = report.retryAfter.map { "\(Int($0.rounded(.up)))" }
+      return answer
     }
   }
 }

@@ -16,9 +16,8 @@ struct LockRoutes: Sendable {
         return try AdminRoutes.answer(try await locks.prolong(name, token, by: lease))
       }
       guard wait > .zero else { return try AdminRoutes.answer(try await locks.take(name, for: lease, waiting: wait)) }
-      // The wait ends early when the client closes the connection.
       return try AdminRoutes.answer(
-        try await request.body.consumeWithCancellationOnInboundClose { _ in
+        try await ClientConnection.whileOpen {
           try await locks.take(name, for: lease, waiting: wait)
         })
     }
@@ -26,7 +25,7 @@ struct LockRoutes: Sendable {
       let parameters = try QueryParameters(of: request, texts: ["token"])
       let name = try AdminRoutes.name(in: context)
       guard let token = try parameters.token else {
-        throw AdminFailure(.badRequest, "Give the token that came with the lock, as in token=7.")
+        throw AdminFailure(.invalid, "Give the token that came with the lock, as in token=7.")
       }
       try await locks.release(name, token)
       return Response(status: .noContent)

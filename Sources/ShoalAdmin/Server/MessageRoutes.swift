@@ -32,7 +32,7 @@ struct MessageRoutes: Sendable {
     }
     router.post("v1/broadcast") { request, _ in
       let topics = try Self.topics(of: request)
-      guard topics.count < 2 else { throw AdminFailure(.badRequest, "A text is published to one topic; name one.") }
+      guard topics.count < 2 else { throw AdminFailure(.invalid, "A text is published to one topic; name one.") }
       let text = try await text(of: request)
       return try AdminRoutes.answer(
         try await calls.mesh.continuingTrace(of: Self.trace(of: request)) {
@@ -57,13 +57,13 @@ struct MessageRoutes: Sendable {
     let orders = names.compactMap { name in TopicOrder.allCases.first { "\($0)" == name } }
     guard names.count <= 1, orders.count == names.count else {
       throw AdminFailure(
-        .badRequest,
+        .invalid,
         "Topics have one order; give order= once, as one of \(TopicOrder.allCases.map { "\($0)" }.joined(separator: ", "))."
       )
     }
     let topics = try MessageCalls.topics(parameters.list("topic"), order: orders.first ?? .fifo)
     if topics.isEmpty, !orders.isEmpty {
-      throw AdminFailure(.badRequest, "order is about topics; give one with topic=.")
+      throw AdminFailure(.invalid, "order is about topics; give one with topic=.")
     }
     return topics
   }
@@ -72,9 +72,9 @@ struct MessageRoutes: Sendable {
     do {
       return Array(try await request.body.collect(upTo: Self.textLimit).readableBytesView)
     } catch is NIOTooManyBytesError {
-      throw AdminFailure(.contentTooLarge, "The text is too long: it may have \(Self.textLimit) bytes at most.")
+      throw AdminFailure(.tooLong, "The text is too long: it may have \(Self.textLimit) bytes at most.")
     } catch {
-      throw AdminFailure(.badRequest, "The text did not come whole; send it again.")
+      throw AdminFailure(.invalid, "The text did not come whole; send it again.")
     }
   }
 

@@ -6,9 +6,7 @@ import Shoal
 package enum MonitoringRoutes {
   /// Routes that never need a token, not even beyond loopback. Probes say only yes, or no with a reason, and the page
   /// asks for the token itself.
-  static let open = ["/"] + probes
-  /// Paths that are answered however busy the server is.
-  static let probes = ["/live", "/ready", "/safe"]
+  static let open = ["/", "/live", "/ready", "/safe"]
 
   static func add(to router: Router<BasicRequestContext>, for mesh: Mesh, tls: WatchedFiles<AdminTLS.Served>?) {
     router.get("metrics") { _, _ in
@@ -20,18 +18,13 @@ package enum MonitoringRoutes {
       try QueryParameters(of: request)
       return try AdminRoutes.answer(HealthReport(mesh.health))
     }
-    router.get("live") { _, _ in
-      // The answer waits until the member's event loop has run once. If the loop hangs, the client's timeout ends the
-      // wait.
-      await mesh.turn()
-      return try answer(mesh.phase == .stopped ? "the node has stopped" : nil)
-    }
-    router.get("ready") { _, _ in try answer(unreadiness(of: mesh)) }
+    router.get("live") { _, _ in try answer(await mesh.deadness()) }
+    router.get("ready") { _, _ in try answer(mesh.unreadiness) }
     router.get("safe") { request, _ in
       guard let name = try QueryParameters(of: request, texts: ["member"]).text("member") else {
         return try answer(risk(in: mesh))
       }
-      return try answer(RestartRisks(in: mesh).risk(of: try AdminRoutes.livingMember(name, in: mesh).name))
+      return try answer(RestartRisks(in: mesh).risk(of: try mesh.livingMember(name).name))
     }
   }
 
@@ -51,15 +44,9 @@ package enum MonitoringRoutes {
     return try AdminRoutes.answer(ErrorReport(error: reason), status: .serviceUnavailable)
   }
 
-  /// Why this process should get no work; nil while it is a member that neither drains nor leaves.
-  private static func unreadiness(of mesh: Mesh) -> String? {
-    if mesh.phase != .admitted { return "the node is \(mesh.phase)" }
-    return mesh.drainProgress.isDraining ? "the node is draining" : nil
-  }
-
   /// Why the next member should not be restarted yet; nil when a restart is safe.
   private static func risk(in mesh: Mesh) -> String? {
-    if let reason = unreadiness(of: mesh) { return reason }
+    if let reason = mesh.unreadiness { return reason }
     if mesh.isHeldDead { return "the other members hold it for dead, because it was cut off" }
     if let failure = mesh.stateFailure { return "its state cannot be written to disk: \(failure)" }
     if let suspect = mesh.members.first(where: \.isSilent) {

@@ -30,7 +30,7 @@ struct OperationRoutes: Sendable {
       router.post("v1/members/:name/\(isDrain ? "drain" : "undrain")") { request, context in
         let timeout = isDrain ? try Self.timeout(of: request) : .zero
         if !isDrain { try QueryParameters(of: request) }
-        let member = try AdminRoutes.livingMember(try AdminRoutes.name(in: context), in: mesh)
+        let member = try mesh.livingMember(try AdminRoutes.name(in: context))
         try await orRefuse { () async throws(MeshError) in
           switch (isDrain, member.id == mesh.id) {
           case (true, true): try await mesh.drain(timeout: timeout)
@@ -44,7 +44,7 @@ struct OperationRoutes: Sendable {
     }
     router.get("v1/members/:name/drain") { request, context in
       try QueryParameters(of: request)
-      let member = try AdminRoutes.livingMember(try AdminRoutes.name(in: context), in: mesh)
+      let member = try mesh.livingMember(try AdminRoutes.name(in: context))
       return try AdminRoutes.answer(report(on: member, isDraining: member.flags.contains(.draining)))
     }
     router.post("v1/abdicate") { request, _ in
@@ -62,7 +62,7 @@ struct OperationRoutes: Sendable {
       let text = query.text("sample") ?? "\(TraceReport.standardSample)"
       guard let sample = Int(text), TraceReport.samples.contains(sample) else {
         throw AdminFailure(
-          .badRequest, "sample is \(text.debugDescription), but must be 1 to \(TraceReport.samples.upperBound).")
+          .invalid, "sample is \(text.debugDescription), but must be 1 to \(TraceReport.samples.upperBound).")
       }
       let others = mesh.members.count { $0.id != mesh.id }
       let members = try await orRefuse { () async throws(MeshError) in
@@ -75,18 +75,18 @@ struct OperationRoutes: Sendable {
       try QueryParameters(of: request)
       guard let reload else {
         throw AdminFailure(
-          .conflict, "\(mesh.myself.name) was not started by \"shoal agent\": it has no settings to read.")
+          .refused, "\(mesh.myself.name) was not started by \"shoal agent\": it has no settings to read.")
       }
-      do { return try AdminRoutes.answer(await reload()) } catch { throw AdminFailure(.conflict, "\(error)") }
+      do { return try AdminRoutes.answer(await reload()) } catch { throw AdminFailure(.refused, "\(error)") }
     }
     router.post("v1/tags") { request, _ in
       var tags = mesh.myself.tags
       let changes = try QueryParameters(of: request, lists: ["set"]).list("set")
-      guard !changes.isEmpty else { throw AdminFailure(.badRequest, "There is no change; write ?set=KEY=VALUE.") }
+      guard !changes.isEmpty else { throw AdminFailure(.invalid, "There is no change; write ?set=KEY=VALUE.") }
       for change in changes {
         // Refuses changes that were not UTF-8, whose bytes arrive as U+FFFD.
         guard let equals = change.firstIndex(of: "="), equals != change.startIndex, !change.contains("\u{FFFD}") else {
-          throw AdminFailure(.badRequest, "\(change.debugDescription) is no change of a tag; write set=KEY=VALUE.")
+          throw AdminFailure(.invalid, "\(change.debugDescription) is no change of a tag; write set=KEY=VALUE.")
         }
         let value = String(change[change.index(after: equals)...])
         tags[String(change[..<equals])] = value.isEmpty ? nil : value
@@ -133,7 +133,7 @@ struct OperationRoutes: Sendable {
   private func orRefuse<Result: Sendable>(
     _ body: () async throws(MeshError) -> Result
   ) async throws(AdminFailure) -> Result {
-    try AdminRoutes.requireJoined(mesh)
-    do { return try await body() } catch { throw AdminFailure(.conflict, "\(error).") }
+    try mesh.requireJoined()
+    do { return try await body() } catch { throw AdminFailure(.refused, "\(error).") }
   }
 }

@@ -16,8 +16,7 @@ struct PlacementRoutes: Sendable {
       let known = parameters.text("after") ?? (isKnown ? map.version.description : nil)
       let wait = try parameters.seconds("wait", in: 0...ClientCalls.longestWait) ?? .zero
       if wait > .zero {
-        // The wait ends early when the client closes the connection.
-        map = try await request.body.consumeWithCancellationOnInboundClose { _ in
+        map = try await ClientConnection.whileOpen {
           await newerMap(than: known, within: wait)
         }
       }
@@ -44,7 +43,7 @@ struct PlacementRoutes: Sendable {
   private func recover(_ request: Request, _ body: () async throws(MeshError) -> Void) async throws -> Response {
     try QueryParameters(of: request)
     try calls.requirePlacement()
-    do { try await body() } catch { throw AdminFailure(.conflict, "\(error).") }
+    do { try await body() } catch { throw AdminFailure(.refused, "\(error).") }
     return try AdminRoutes.answer(await RecoveryReport(mesh))
   }
 

@@ -23,14 +23,14 @@ struct QueryParameters {
         let known = flags + texts + lists
         let taken = known.isEmpty ? "no parameters" : known.joined(separator: " and ")
         throw AdminFailure(
-          .badRequest, "\(name.debugDescription) is no parameter of \(request.uri.path), which takes \(taken).")
+          .invalid, "\(name.debugDescription) is no parameter of \(request.uri.path), which takes \(taken).")
       }
       guard !lists.contains(name) else { continue }
       guard !flags.contains(name) || value == "true" || value == "false" else {
-        throw AdminFailure(.badRequest, "\(name) is \(value.debugDescription), but must be true or false.")
+        throw AdminFailure(.invalid, "\(name) is \(value.debugDescription), but must be true or false.")
       }
       guard parameters.count(where: { $0.name == name }) == 1 else {
-        throw AdminFailure(.badRequest, "\(name) is given several times; give it once.")
+        throw AdminFailure(.invalid, "\(name) is given several times; give it once.")
       }
     }
   }
@@ -38,7 +38,7 @@ struct QueryParameters {
   /// Decodes percent-encoding, and `+`, which forms write for a space.
   private static func decoded(_ text: Substring) throws -> String {
     guard let decoded = text.replacing("+", with: " ").removingPercentEncoding else {
-      throw AdminFailure(.badRequest, "\(String(text).debugDescription) is no text: its percent-encoding is broken.")
+      throw AdminFailure(.invalid, "\(String(text).debugDescription) is no text: its percent-encoding is broken.")
     }
     return decoded
   }
@@ -54,12 +54,23 @@ struct QueryParameters {
     try text(name).map { try ClientCalls.seconds(Double($0), in: range, name, shown: $0.debugDescription) }
   }
 
+  /// A whole number above 0; nil when the parameter is missing.
+  ///
+  /// - Throws: `AdminFailure` with status 400 for anything else.
+  func count(_ name: String) throws -> Int? {
+    guard let text = text(name) else { return nil }
+    guard let count = Int(text), count > 0 else {
+      throw AdminFailure(.invalid, "\(name) is \(text.debugDescription), but must be a whole number above 0.")
+    }
+    return count
+  }
+
   /// The parameter `token`, by which the holder of a lock or a job is known; nil when it is missing.
   var token: UInt64? {
     get throws {
       guard let text = text("token") else { return nil }
       guard let token = UInt64(text) else {
-        throw AdminFailure(.badRequest, "token is \(text.debugDescription), but must be a number as the agent gave it.")
+        throw AdminFailure(.invalid, "token is \(text.debugDescription), but must be a number as the agent gave it.")
       }
       return token
     }
@@ -70,7 +81,7 @@ struct QueryParameters {
     get throws {
       guard let text = text("confirmation") else { return .all }
       guard let name = ConfirmationName(rawValue: text) else {
-        throw AdminFailure(.badRequest, "confirmation is \(text.debugDescription), but must be all, majority or owner.")
+        throw AdminFailure(.invalid, "confirmation is \(text.debugDescription), but must be all, majority or owner.")
       }
       return name
     }

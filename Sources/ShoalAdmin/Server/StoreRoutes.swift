@@ -1,18 +1,33 @@
+import Foundation
 import HTTPTypes
 import Hummingbird
-package import Shoal
+import NIOCore
+import Shoal
 
 /// Routes for the entries of stores, for programs in any language. The body is the value, and the `ETag` its version.
 struct StoreRoutes: Sendable {
-  let mesh: Mesh
+  let calls: ClientCalls
+
+  /// Size of the pieces in which a long list is written, in bytes.
+  private static let pieceBytes = 65_536
 
   func add(to router: Router<BasicRequestContext>) {
     router.get("v1/stores/:store/entries") { request, context in
+      let parameters = try QueryParameters(of: request, texts: ["under", "pageSize", "pageToken"])
+      let store = try calls.stores.store(try AdminRoutes.text("store", in: context))
+      let (prefix, size) = (parameters.text("under") ?? "", try parameters.count("pageSize"))
+      let token = parameters.text("pageToken").flatMap { $0.isEmpty ? nil : $0 }
+      if size == nil, token == nil { return try await list(store, under: prefix) }
+      return try AdminRoutes.answer(try await calls.stores.page(of: store, under: prefix, size: size, token: token))
+    }
+    router.get("v1/stores/:store/changes") { request, context in
       let prefix = try QueryParameters(of: request, texts: ["under"]).text("under") ?? ""
-      try AdminRoutes.requireJoined(mesh)
-      let store = mesh.store(try AdminRoutes.text("store", in: context))
-      return try AdminRoutes.answer(
-        try await carryOut { () throws(StoreError) in try await EntriesReport(of: store, under: prefix) })
+      let watch = try await calls.watches.open(try AdminRoutes.text("store", in: context), under: prefix)
+      return AdminRoutes.events {
+        try await watch.next().map(Self.text)
+      } end: {
+        watch.finish()
+      }
     }
     let path: RouterPath = "v1/stores/:store/entries/:key"
     router.get(path) { request, context in
@@ -35,7 +50,7 @@ struct StoreRoutes: Sendable {
       let (store, key) = try place(in: context, confirmedBy: parameters.confirmation)
       guard let value = try? await request.body.collect(upTo: ByteStore.valueLimit) else {
         throw AdminFailure(
-          .contentTooLarge, "The value for \(key) is longer than \(ByteStore.valueLimit) bytes.", mayBeApplied: false)
+          .tooLong, "The value for \(key) is longer than \(ByteStore.valueLimit) bytes.", mayBeApplied: false)
       }
       let version = try await change(key, in: store, by: request) { condition throws(StoreError) in
         try await store.set(key, Array(value.readableBytesView), expiresAfter: life, if: condition)
@@ -58,10 +73,44 @@ struct StoreRoutes: Sendable {
   private func place(
     in context: BasicRequestContext, confirmedBy members: ConfirmationName = .all
   ) throws -> (ByteStore, key: String) {
-    try AdminRoutes.requireJoined(mesh)
-    var store = mesh.store(try AdminRoutes.text("store", in: context))
-    store.confirmation = members.confirmation
-    return (store, try AdminRoutes.text("key", in: context))
+    (
+      try calls.stores.store(try AdminRoutes.text("store", in: context), confirmedBy: members),
+      try AdminRoutes.text("key", in: context)
+    )
+  }
+
+  /// Answers with all entries, as an `EntriesReport` that is written piece by piece. If an owner is lost on the way, the
+  /// connection is closed before the end of the answer.
+  private func list(_ store: ByteStore, under prefix: String) async throws -> Response {
+    let first = try await calls.stores.firstBatch(of: store, under: prefix)
+    return Response(
+      status: .ok, headers: AdminRoutes.json,
+      body: ResponseBody { writer in
+        var (piece, separator) = (ByteBuffer(string: #"{"entries":["#), "")
+        var next: EntryBatch? = first
+        while let batch = next.take() {
+          for entry in batch.entries {
+            piece.writeString(separator)
+            piece.writeBytes(try ReportCoding.encode(entry))
+            separator = ","
+            guard piece.readableBytes >= Self.pieceBytes else { continue }
+            try await writer.write(piece)
+            piece.clear()
+          }
+          next = try await batch.following?()
+        }
+        piece.writeString("]}\n")
+        try await writer.write(piece)
+        try await writer.finish(nil)
+      })
+  }
+
+  private static func text(of item: StoreWatch.Item) throws -> ByteBuffer {
+    switch item {
+    case .change(let change): try AdminRoutes.event(ChangeReport(change))
+    case .stale(let isStale): try AdminRoutes.event(ChangeReport(isStale: isStale))
+    case .heartbeat: ByteBuffer(string: ":\n\n")
+    }
   }
 
   /// How often a conditional change is tried while other clients change the entry. Then the request fails with 503.
@@ -89,7 +138,7 @@ struct StoreRoutes: Sendable {
         unwanted.map { unwanted in version.map { unwanted.contains($0, weakly: true) } ?? false } ?? false
       guard isWanted, !isUnwanted else {
         throw AdminFailure(
-          .preconditionFailed, "\(key) is not as If-Match or If-None-Match want it; nothing was changed.",
+          .conditionFailed, "\(key) is not as If-Match or If-None-Match want it; nothing was changed.",
           mayBeApplied: false)
       }
       do throws(AdminFailure) {
@@ -98,11 +147,11 @@ struct StoreRoutes: Sendable {
         }
       } catch {
         // Tries again when another client changed the entry first.
-        guard error.status == .preconditionFailed else { throw error }
+        guard error.kind == .conditionFailed else { throw error }
       }
     }
     throw AdminFailure(
-      .serviceUnavailable, "Others change \(key) all the time, and nothing was changed; ask again.", mayBeApplied: false
+      .unavailable, "Others change \(key) all the time, and nothing was changed; ask again.", mayBeApplied: false
     )
   }
 
@@ -110,21 +159,5 @@ struct StoreRoutes: Sendable {
     _ body: () async throws(StoreError) -> Result
   ) async throws(AdminFailure) -> Result {
     do throws(StoreError) { return try await body() } catch { throw AdminFailure(error) }
-  }
-}
-
-extension AdminFailure {
-  /// Tells a client why a store could not be read or changed.
-  package init(_ error: StoreError) {
-    let status: HTTPResponse.Status =
-      switch error.code {
-      case .conditionFailed: .preconditionFailed
-      case .noStores, .notUnderstood: .notImplemented
-      case .invalidInput, .notCodable: .badRequest
-      case .full: .init(code: 507, reasonPhrase: "Insufficient Storage")
-      case .noOwner, .tooFewCopies, .stopped: .serviceUnavailable
-      case .unknown: .gatewayTimeout
-      }
-    self.init(status, "\(error)", mayBeApplied: error.mayBeApplied)
   }
 }

@@ -593,7 +593,7 @@ extension Shoal_V1_Shoal {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Lists entries without their values, sorted by key.
+        /// > Lists entries without their values, in pages. Call again with `next_page_token` until that is empty.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Shoal_V1_ListEntriesRequest` messages.
@@ -1019,7 +1019,7 @@ extension Shoal_V1_Shoal {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Lists entries without their values, sorted by key.
+        /// > Lists entries without their values, in pages. Call again with `next_page_token` until that is empty.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Shoal_V1_ListEntriesRequest` message.
@@ -1447,7 +1447,7 @@ extension Shoal_V1_Shoal {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Lists entries without their values, sorted by key.
+        /// > Lists entries without their values, in pages. Call again with `next_page_token` until that is empty.
         ///
         /// - Parameters:
         ///   - request: A `Shoal_V1_ListEntriesRequest` message.

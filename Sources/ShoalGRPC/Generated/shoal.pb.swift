@@ -185,6 +185,50 @@ nonisolated enum Shoal_V1_Confirmation: SwiftProtobuf.Enum, Swift.CaseIterable {
 
 }
 
+nonisolated enum Shoal_V1_LimitAlgorithm: SwiftProtobuf.Enum, Swift.CaseIterable {
+  typealias RawValue = Int
+
+  /// As LIMIT_ALGORITHM_TOKEN_BUCKET.
+  case unspecified // = 0
+
+  /// A budget of `limit` uses that refills evenly in `per_seconds`. After a pause, up to twice the limit passes in one span.
+  case tokenBucket // = 1
+
+  /// At most `limit` uses in any span of `per_seconds`.
+  case slidingWindow // = 2
+  case UNRECOGNIZED(Int)
+
+  init() {
+    self = .unspecified
+  }
+
+  init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .tokenBucket
+    case 2: self = .slidingWindow
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .tokenBucket: return 1
+    case .slidingWindow: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  static let allCases: [Shoal_V1_LimitAlgorithm] = [
+    .unspecified,
+    .tokenBucket,
+    .slidingWindow,
+  ]
+
+}
+
 nonisolated struct Shoal_V1_Member: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -302,6 +346,7 @@ nonisolated struct Shoal_V1_SendRequest: Sendable {
   var payload: Data = Data()
 
   /// By which the receiver finds its handler. Swift programs send and expect the name of the message's type here.
+  /// Up to 255 bytes, without control characters.
   var name: String = String()
 
   /// Whether to wait until the receiver's process has the message, for 5 s at most. Otherwise the agent sends it, again
@@ -387,7 +432,7 @@ nonisolated struct Shoal_V1_Message: Sendable {
 
   var correlation: String = String()
 
-  /// How many messages were dropped before this one, because the client read too slowly.
+  /// How many messages were dropped before this one, because the client read too slowly or they were too long.
   var lost: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -560,7 +605,7 @@ nonisolated struct Shoal_V1_Publication: Sendable {
 
   var correlation: String = String()
 
-  /// How many publications were dropped before this one, because the client read too slowly.
+  /// How many publications were dropped before this one, because the client read too slowly or they were too long.
   var lost: UInt64 = 0
 
   /// How many publications of this publisher the agent has missed just before this one.
@@ -754,6 +799,13 @@ nonisolated struct Shoal_V1_ListEntriesRequest: Sendable {
   /// Lists only keys that begin so.
   var under: String = String()
 
+  /// Maximum number of entries in the answer, which are then in no particular order. 0: as many as fit into 4 MiB, sorted
+  /// by key; each such call reads the whole store.
+  var pageSize: UInt32 = 0
+
+  /// `next_page_token` of the answer before, from any agent. Empty for the first page.
+  var pageToken: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -765,6 +817,9 @@ nonisolated struct Shoal_V1_ListEntriesResponse: Sendable {
   // methods supported on all messages.
 
   var entries: [Shoal_V1_EntrySummary] = []
+
+  /// Empty on the last page. An entry that exists during the whole listing is on exactly one page.
+  var nextPageToken: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -999,10 +1054,12 @@ nonisolated struct Shoal_V1_TakeLimitRequest: Sendable {
   /// What is limited, such as a user. Each key has a budget of its own.
   var key: String = String()
 
-  /// How many uses are allowed in `per_seconds`.
+  /// How many uses are allowed in `per_seconds`, as `algorithm` counts them.
   var limit: UInt64 = 0
 
   var perSeconds: Double = 0
+
+  var algorithm: Shoal_V1_LimitAlgorithm = .unspecified
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1015,6 +1072,9 @@ nonisolated struct Shoal_V1_TakeLimitResponse: Sendable {
   // methods supported on all messages.
 
   var allowed: Bool = false
+
+  /// After a refusal: the time until the limit allows the next use.
+  var retryAfterSeconds: Double = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1031,7 +1091,7 @@ nonisolated struct Shoal_V1_PlanJobRequest: Sendable {
 
   var id: String = String()
 
-  /// The job as JSON: workers get it as it is.
+  /// The job as JSON, nested at most 128 levels deep: workers get it as it is.
   var json: String = String()
 
   /// When the job is due, from now.
@@ -1177,6 +1237,10 @@ nonisolated extension Shoal_V1_TopicOrder: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Shoal_V1_Confirmation: SwiftProtobuf._ProtoNameProviding {
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CONFIRMATION_UNSPECIFIED\0\u{1}CONFIRMATION_ALL\0\u{1}CONFIRMATION_MAJORITY\0\u{1}CONFIRMATION_OWNER\0")
+}
+
+nonisolated extension Shoal_V1_LimitAlgorithm: SwiftProtobuf._ProtoNameProviding {
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0LIMIT_ALGORITHM_UNSPECIFIED\0\u{1}LIMIT_ALGORITHM_TOKEN_BUCKET\0\u{1}LIMIT_ALGORITHM_SLIDING_WINDOW\0")
 }
 
 nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -2298,7 +2362,7 @@ nonisolated extension Shoal_V1_RemoveEntryResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Shoal_V1_ListEntriesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListEntriesRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}store\0\u{1}under\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}store\0\u{1}under\0\u{3}page_size\0\u{3}page_token\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2308,6 +2372,8 @@ nonisolated extension Shoal_V1_ListEntriesRequest: SwiftProtobuf.Message, SwiftP
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.store) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.under) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.pageSize) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.pageToken) }()
       default: break
       }
     }
@@ -2320,12 +2386,20 @@ nonisolated extension Shoal_V1_ListEntriesRequest: SwiftProtobuf.Message, SwiftP
     if !self.under.isEmpty {
       try visitor.visitSingularStringField(value: self.under, fieldNumber: 2)
     }
+    if self.pageSize != 0 {
+      try visitor.visitSingularUInt32Field(value: self.pageSize, fieldNumber: 3)
+    }
+    if !self.pageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.pageToken, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: Shoal_V1_ListEntriesRequest, rhs: Shoal_V1_ListEntriesRequest) -> Bool {
     if lhs.store != rhs.store {return false}
     if lhs.under != rhs.under {return false}
+    if lhs.pageSize != rhs.pageSize {return false}
+    if lhs.pageToken != rhs.pageToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2333,7 +2407,7 @@ nonisolated extension Shoal_V1_ListEntriesRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Shoal_V1_ListEntriesResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListEntriesResponse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entries\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entries\0\u{3}next_page_token\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2342,6 +2416,7 @@ nonisolated extension Shoal_V1_ListEntriesResponse: SwiftProtobuf.Message, Swift
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.entries) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
       default: break
       }
     }
@@ -2351,11 +2426,15 @@ nonisolated extension Shoal_V1_ListEntriesResponse: SwiftProtobuf.Message, Swift
     if !self.entries.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.entries, fieldNumber: 1)
     }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: Shoal_V1_ListEntriesResponse, rhs: Shoal_V1_ListEntriesResponse) -> Bool {
     if lhs.entries != rhs.entries {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2810,7 +2889,7 @@ nonisolated extension Shoal_V1_ReleaseLockResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Shoal_V1_TakeLimitRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".TakeLimitRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}key\0\u{1}limit\0\u{3}per_seconds\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}key\0\u{1}limit\0\u{3}per_seconds\0\u{1}algorithm\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2822,6 +2901,7 @@ nonisolated extension Shoal_V1_TakeLimitRequest: SwiftProtobuf.Message, SwiftPro
       case 2: try { try decoder.decodeSingularStringField(value: &self.key) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.limit) }()
       case 4: try { try decoder.decodeSingularDoubleField(value: &self.perSeconds) }()
+      case 5: try { try decoder.decodeSingularEnumField(value: &self.algorithm) }()
       default: break
       }
     }
@@ -2840,6 +2920,9 @@ nonisolated extension Shoal_V1_TakeLimitRequest: SwiftProtobuf.Message, SwiftPro
     if self.perSeconds.bitPattern != 0 {
       try visitor.visitSingularDoubleField(value: self.perSeconds, fieldNumber: 4)
     }
+    if self.algorithm != .unspecified {
+      try visitor.visitSingularEnumField(value: self.algorithm, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2848,6 +2931,7 @@ nonisolated extension Shoal_V1_TakeLimitRequest: SwiftProtobuf.Message, SwiftPro
     if lhs.key != rhs.key {return false}
     if lhs.limit != rhs.limit {return false}
     if lhs.perSeconds != rhs.perSeconds {return false}
+    if lhs.algorithm != rhs.algorithm {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2855,7 +2939,7 @@ nonisolated extension Shoal_V1_TakeLimitRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Shoal_V1_TakeLimitResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".TakeLimitResponse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}allowed\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}allowed\0\u{3}retry_after_seconds\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2864,6 +2948,7 @@ nonisolated extension Shoal_V1_TakeLimitResponse: SwiftProtobuf.Message, SwiftPr
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBoolField(value: &self.allowed) }()
+      case 2: try { try decoder.decodeSingularDoubleField(value: &self.retryAfterSeconds) }()
       default: break
       }
     }
@@ -2873,11 +2958,15 @@ nonisolated extension Shoal_V1_TakeLimitResponse: SwiftProtobuf.Message, SwiftPr
     if self.allowed != false {
       try visitor.visitSingularBoolField(value: self.allowed, fieldNumber: 1)
     }
+    if self.retryAfterSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.retryAfterSeconds, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: Shoal_V1_TakeLimitResponse, rhs: Shoal_V1_TakeLimitResponse) -> Bool {
     if lhs.allowed != rhs.allowed {return false}
+    if lhs.retryAfterSeconds != rhs.retryAfterSeconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

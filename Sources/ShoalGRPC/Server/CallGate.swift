@@ -1,18 +1,26 @@
 #if Tools
+  import Foundation
   import GRPCCore
   import Shoal
   import ShoalAdmin
+  import Synchronization
 
-  /// Admits calls by their token, and tells clients why a call has failed.
-  struct CallGate: ServerInterceptor {
-    /// Calls that change nothing and show no entries. On loopback, they need no token.
-    private static let reads: Set = ["ListMembers", "WatchEvents", "FindKey"]
-
+  /// Admits calls by their token and within the budget of their operation, and tells clients why a call has failed.
+  final class CallGate: ServerInterceptor {
     /// Makes the guard that decides whether a call is allowed, with the tokens that are accepted now.
-    let makeGuard: @Sendable () -> AdminGuard
-    let admin: AdminServer
-    /// Counts the calls under way, and refuses calls beyond its limit.
-    let calls: Crowd
+    private let makeGuard: @Sendable () -> AdminGuard
+    private let admin: AdminServer
+    private let budgets: CallBudgets
+    private let isClosed = Atomic(false)
+
+    init(makeGuard: @escaping @Sendable () -> AdminGuard, admin: AdminServer, budgets: CallBudgets) {
+      self.makeGuard = makeGuard
+      self.admin = admin
+      self.budgets = budgets
+    }
+
+    /// Notes that the server is about to stop, so that cancelled calls are told to call another agent.
+    func close() { isClosed.store(true, ordering: .relaxed) }
 
     func intercept<Input: Sendable, Output: Sendable>(
       request: StreamingServerRequest<Input>, context: ServerContext,
@@ -22,18 +30,17 @@
         ) async throws -> StreamingServerResponse<Output>
     ) async throws -> StreamingServerResponse<Output> {
       do {
-        try admit(request.metadata, to: context.descriptor.method)
-        guard let place = calls.enter() else {
-          throw RPCError(
-            code: .unavailable, message: "\(calls.limit) calls are under way, and no more are taken; call again.")
-        }
-        let response = try await admin.calls.mesh.continuingTrace(of: Self.trace(of: request.metadata)) {
-          try await next(request, context)
-        }
+        let place = try budgets.admit(try operation(of: context.descriptor, request.metadata))
+        let response =
+          if context.descriptor.service == Shoal_V1_Shoal.descriptor {
+            try await admin.calls.mesh.continuingTrace(of: request.metadata.trace) { try await next(request, context) }
+          } else {
+            try await next(request, context)
+          }
         let contents = try response.accepted.get()
         return StreamingServerResponse(metadata: contents.metadata) { writer in
           defer { withExtendedLifetime(place) {} }
-          do { return try await contents.producer(writer) } catch { throw explained(error) }
+          do { return try await contents.producer(writer) } catch { throw self.explained(error) }
         }
       } catch { throw explained(error) }
     }
@@ -43,78 +50,51 @@
       guard error is CancellationError else { return RPCError(explaining: error) }
       // The call was cancelled because the server is about to stop, or because the deadline is over. A client that has
       // cancelled the call itself does not get this answer.
-      return calls.isClosed
+      return isClosed.load(ordering: .relaxed)
         ? RPCError(code: .unavailable, message: "The agent is about to stop; call another one.")
         : RPCError(code: .deadlineExceeded, message: "The deadline of the call is over.")
     }
 
-    /// Throws an error unless the token of a call allows it.
-    private func admit(_ metadata: Metadata, to method: String) throws(RPCError) {
-      func value(_ key: String) -> String? { metadata[stringValues: key].first { _ in true } }
-      let facts = AdminGuard.Request(
-        role: Self.reads.contains(method) ? .read : .operate, host: value(":authority"), origin: value("origin"),
-        authorization: value("authorization"))
-      guard let refusal = makeGuard().refusal(for: facts) else { return }
-      let isToken = refusal == .missingToken || refusal == .wrongToken
-      throw RPCError(code: isToken ? .unauthenticated : .permissionDenied, message: refusal.message)
+    /// The operation of a call. Throws unless the call's token allows it.
+    private func operation(of call: MethodDescriptor, _ metadata: Metadata) throws(AdminFailure) -> ClientOperation {
+      // Probes have no token, and learn only yes or no.
+      if call.service.fullyQualifiedService == StandardServices.health {
+        return call.method == "Check" ? .inspect : .awaitChange
+      }
+      // Reflection is a stream that its client may leave open.
+      let operation =
+        call.service == Shoal_V1_Shoal.descriptor ? ClientOperation(rawValue: call.method) ?? .administer : .awaitChange
+      // The authority of a target with several addresses, as in `ipv4:127.0.0.1:7948,127.0.0.1:7958`, names them all.
+      let hosts = metadata.text(":authority")?.removingPercentEncoding?.split(separator: ",").map(String.init) ?? []
+      let guardian = makeGuard()
+      for host in hosts.isEmpty ? [""] : hosts {
+        let facts = AdminGuard.Request(
+          role: operation.rule.role, host: host, origin: metadata.text("origin"),
+          authorization: metadata.text("authorization"))
+        if let refusal = guardian.refusal(for: facts) { throw AdminFailure(refusal) }
+      }
+      return operation
     }
+  }
+
+  extension Metadata {
+    fileprivate func text(_ key: String) -> String? { self[stringValues: key].first { _ in true } }
 
     /// The context of the client's trace, from the fields of W3C's Trace Context.
-    private static func trace(of metadata: Metadata) -> [String: String] {
-      ["traceparent", "tracestate"].reduce(into: [:]) { fields, name in
-        fields[name] = metadata[stringValues: name].first { _ in true }
-      }
-    }
-  }
-
-  extension RPCError {
-    /// Translates an error of this program into an error for clients.
-    init(explaining error: any Error) {
-      switch error {
-      case let error as RPCError: self = error
-      case let error as AdminFailure:
-        self.init(
-          code: error.messageCode.map { Code($0) } ?? Code(ofStatus: error.statusCode), message: error.message,
-          metadata: error.mayBeApplied.map { ["shoal-may-be-applied": "\($0)"] } ?? [:])
-      case let error as StoreError: self.init(explaining: AdminFailure(error))
-      default: self.init(code: .unknown, message: "\(error)")
-      }
-    }
-  }
-
-  extension RPCError.Code {
-    /// The gRPC code that corresponds to a status of the HTTP API.
-    fileprivate init(ofStatus status: Int) {
-      self =
-        switch status {
-        case 400: .invalidArgument
-        case 401: .unauthenticated
-        case 403: .permissionDenied
-        case 404: .notFound
-        case 409: .failedPrecondition
-        case 412, 423: .aborted
-        case 413, 429, 507: .resourceExhausted
-        case 501: .unimplemented
-        case 503: .unavailable
-        case 504: .deadlineExceeded
-        default: .unknown
-        }
+    fileprivate var trace: [String: String] {
+      ["traceparent", "tracestate"].reduce(into: [:]) { $0[$1] = text($1) }
     }
 
-    /// The gRPC code for a message that was not sent, or a request that was not answered.
-    fileprivate init(_ code: MessageError.Code) {
-      self =
-        switch code {
-        case .notMember: .notFound
-        case .tooLong, .badTopic, .notEncodable, .notDecodable: .invalidArgument
-        case .refused: .permissionDenied
-        case .outboxFull: .resourceExhausted
-        case .stopped, .leaving, .notDelivered, .noCoordinator: .unavailable
-        case .unknown, .timedOut: .deadlineExceeded
-        case .cancelled: .cancelled
-        case .noHandler: .unimplemented
-        case .remoteFailure: .unknown
-        }
+    /// A time limit for the work of a call: the time that its client waits, or `limit` if that is shorter.
+    func timeout(atMost limit: Duration) -> Duration {
+      let units: [Character: Duration] = [
+        "H": .seconds(3_600), "M": .seconds(60), "S": .seconds(1), "m": .milliseconds(1), "u": .microseconds(1),
+        "n": .nanoseconds(1),
+      ]
+      guard let text = text("grpc-timeout"), let unit = text.last.flatMap({ units[$0] }),
+        let count = UInt32(text.dropLast())
+      else { return limit }
+      return Swift.min(Swift.max(unit * count, .milliseconds(1)), limit)
     }
   }
 #endif

@@ -7,22 +7,15 @@
 
   /// Accepts connections for gRPC, over TLS where the control API has a certificate.
   struct CallListener: HTTP2ServerTransport.ListenerFactory {
-    /// Maximum number of open connections. Further ones are closed at once.
-    private static let connectionLimit = 256
-    /// Maximum number of calls on one connection at a time. Further calls wait at the client.
-    private static let streamLimit = 100
-    /// Longest request, in bytes. The stream of a longer one is reset.
-    private static let requestLimit = 4 << 20
+    /// Maximum number of calls on one connection at a time. It is above all budgets together, so that calls that wait
+    /// never keep a renewal on their connection from being sent.
+    private static let streamLimit = 4_096
 
     let address: AdminAddress
     /// Returns a context with the present certificate; nil without TLS.
     let makeContext: (@Sendable () -> NIOSSLContext)?
-    private let connections = Crowd(limit: Self.connectionLimit)
-
-    init(address: AdminAddress, makeContext: (@Sendable () -> NIOSSLContext)?) {
-      self.address = address
-      self.makeContext = makeContext
-    }
+    /// Counts open connections. Those beyond its limit are closed at once.
+    let connections: Crowd
 
     var eventLoopGroup: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
 
@@ -31,7 +24,12 @@
     static var configuration: HTTP2ServerTransport.Custom<CallListener>.Config {
       var configuration = HTTP2ServerTransport.Custom<CallListener>.Config.defaults
       configuration.http2.maxConcurrentStreams = streamLimit
-      configuration.rpc.maxRequestPayloadSize = requestLimit
+      configuration.rpc.maxRequestPayloadSize = RequestLimit.bytes
+      configuration.channelDebuggingCallbacks.onAcceptHTTP2Stream = { stream in
+        stream.eventLoop.makeCompletedFuture {
+          try stream.pipeline.syncOperations.addHandler(RequestLimit(), position: .first)
+        }
+      }
       configuration.connection.maxIdleTime = .seconds(300)
       configuration.connection.keepalive.time = .seconds(30)
       configuration.connection.keepalive.clientBehavior = .init(
@@ -45,6 +43,7 @@
     ) async throws -> NIOAsyncChannel<HTTP2ServerTransport.ConnectionConfigurator.ConnectionChannel, Never> {
       try await ServerBootstrap(group: eventLoopGroup)
         .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+        .serverChannelOption(.backlog, value: Int32(connections.limit))
         .serverChannelInitializer { listenerConfigurator.configure(channel: $0) }
         .bind(host: address.host, port: Int(address.port)) { [connections, makeContext] channel in
           let configured = channel.eventLoop.makeCompletedFuture { () -> Void in

@@ -9,12 +9,20 @@
     /// Longest time for which a client waits for an answer, whatever its deadline is.
     private static let patience = Duration.seconds(ClientCalls.longestWait)
 
+    /// The bytes of a message. Throws if a client with default settings could not receive them.
+    private func payload(_ data: Data) throws(AdminFailure) -> [UInt8] {
+      guard data.count <= HeardMessage.payloadLimit else {
+        throw AdminFailure(.tooLong, "The payload has \(data.count) bytes, but may have \(HeardMessage.payloadLimit).")
+      }
+      return Array(data)
+    }
+
     func send(
       request: ServerRequest<Calls.Send.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.Send.Output> {
       let (calls, message) = (try admin.calls, request.message)
       let report = try await calls.messages.send(
-        Array(message.payload), named: message.name, to: try calls.member(message.member),
+        try payload(message.payload), named: message.name, to: try calls.member(message.member),
         awaitingReceipt: message.acknowledged)
       return ServerResponse(message: .with { $0.correlation = report.correlation })
     }
@@ -26,11 +34,15 @@
       let member = try admin.calls.member(question.member)
       var options = SendOptions()
       options.name = question.name
+      let (bytes, timeout) = (try payload(question.payload), request.metadata.timeout(atMost: Self.patience))
       let answer = try await obeyingClient { [options] in
         do throws(MessageError) {
           return try await mesh.request(
-            Array(question.payload), to: member.id, timeout: Self.patience, options: options)
+            bytes, to: member.id, timeout: timeout, options: options)
         } catch {
+          if let unattended = error.remoteError(as: Unattended.self) {
+            throw AdminFailure(.unavailable, "\(member.name) did not take the request: \(unattended); call again.")
+          }
           let hasFailed = error.code == .remoteFailure
           throw AdminFailure(error, "\(member.name) \(hasFailed ? "has answered with an error" : "has not answered")")
         }
@@ -66,7 +78,8 @@
     func broadcast(
       request: ServerRequest<Calls.Broadcast.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.Broadcast.Output> {
-      let report = try await admin.calls.messages.broadcast(Array(request.message.payload), named: request.message.name)
+      let report = try await admin.calls.messages.broadcast(
+        try payload(request.message.payload), named: request.message.name)
       return ServerResponse(message: Shoal_V1_Delivery(report))
     }
 
@@ -74,7 +87,7 @@
       request: ServerRequest<Calls.Publish.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.Publish.Output> {
       let topics = try MessageCalls.topics([request.message.topic], order: try TopicOrder(request.message.order))
-      let report = try await admin.calls.messages.broadcast(Array(request.message.payload), topic: topics.first)
+      let report = try await admin.calls.messages.broadcast(try payload(request.message.payload), topic: topics.first)
       return ServerResponse(message: Shoal_V1_Delivery(report))
     }
 

@@ -1,6 +1,7 @@
 #if Tools
   import GRPCCore
   import ShoalAdmin
+  import ShoalRecipes
   import SwiftProtobuf
 
   /// Calls for locks, limits and jobs.
@@ -39,9 +40,17 @@
       guard use.limit > 0, let span = try seconds(use.perSeconds, in: LimitCalls.spans, "per_seconds") else {
         throw RPCError(code: .invalidArgument, message: "Give limit and per_seconds, each above 0.")
       }
-      let isAllowed = try await admin.calls.limits.take(
-        use.name, key: use.key, limit: Int(clamping: use.limit), per: span)
-      return ServerResponse(message: .with { $0.allowed = isAllowed })
+      let algorithm: RateLimiter.Algorithm =
+        switch use.algorithm {
+        case .unspecified, .tokenBucket: .tokenBucket
+        case .slidingWindow: .slidingWindow
+        case .UNRECOGNIZED(let number):
+          throw RPCError(code: .invalidArgument, message: "algorithm is \(number), which this agent does not know.")
+        }
+      let report = try await admin.calls.limits.take(
+        use.name, key: use.key, limit: Int(clamping: use.limit), per: span, algorithm: algorithm)
+      return ServerResponse(
+        message: .with { ($0.allowed, $0.retryAfterSeconds) = (report.allowed, report.retryAfter ?? 0) })
     }
 
     func planJob(
@@ -70,7 +79,7 @@
       var answer = Calls.TakeJob.Output()
       if let taken = try await obeyingClient({ try await jobs.take(of: list, for: lease, waiting: wait) }) {
         answer.job.id = taken.id
-        answer.job.json = String(decoding: try ReportCoding.encode(taken.job), as: UTF8.self)
+        answer.job.json = String(decoding: taken.job.bytes, as: UTF8.self)
         answer.job.token = taken.token
       }
       return ServerResponse(message: answer)

@@ -11,7 +11,7 @@
     ) async throws -> ServerResponse<Calls.GetEntry.Output> {
       let key = request.message.key
       var answer = Calls.GetEntry.Output()
-      if let entry = try await admin.calls.mesh.store(request.message.store).get(key) {
+      if let entry = try await store(request.message.store, for: request.metadata).get(key) {
         answer.entry = Shoal_V1_Entry(key, entry)
       }
       return ServerResponse(message: answer)
@@ -21,7 +21,7 @@
       request: ServerRequest<Calls.SetEntry.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.SetEntry.Output> {
       let entry = request.message
-      let store = try store(entry.store, confirmedBy: entry.confirmation)
+      let store = try store(entry.store, confirmedBy: entry.confirmation, for: request.metadata)
       let life =
         entry.ttlSeconds == 0
         ? nil : try ClientCalls.life(entry.ttlSeconds, "ttl_seconds", shown: "\(entry.ttlSeconds)")
@@ -39,7 +39,7 @@
       request: ServerRequest<Calls.RemoveEntry.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.RemoveEntry.Output> {
       let entry = request.message
-      try await store(entry.store, confirmedBy: entry.confirmation).remove(
+      try await store(entry.store, confirmedBy: entry.confirmation, for: request.metadata).remove(
         entry.key, if: entry.hasIfVersion ? .hasVersion(entry.ifVersion) : .always)
       return ServerResponse(message: .init())
     }
@@ -47,15 +47,18 @@
     func listEntries(
       request: ServerRequest<Calls.ListEntries.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.ListEntries.Output> {
-      let report = try await EntriesReport(
-        of: admin.calls.mesh.store(request.message.store), under: request.message.under)
+      let list = request.message
+      let report = try await admin.calls.stores.page(
+        of: try store(list.store, for: request.metadata), under: list.under,
+        size: list.pageSize == 0 ? nil : Int(list.pageSize),
+        token: list.pageToken.isEmpty ? nil : list.pageToken)
       let entries = report.entries.map { entry in
         Shoal_V1_EntrySummary.with {
           ($0.key, $0.version, $0.bytes) = (entry.key, entry.version, UInt64(entry.bytes))
           if let timeLeft = entry.timeLeft { $0.secondsLeft = timeLeft }
         }
       }
-      return ServerResponse(message: .with { $0.entries = entries })
+      return ServerResponse(message: .with { ($0.entries, $0.nextPageToken) = (entries, report.nextPageToken ?? "") })
     }
 
     func watchEntries(
@@ -77,16 +80,20 @@
       }
     }
 
-    private func store(_ name: String, confirmedBy members: Shoal_V1_Confirmation) throws -> ByteStore {
-      var store = try admin.calls.mesh.store(name)
-      store.confirmation =
+    /// The store of a call. Its calls end at the client's deadline.
+    private func store(
+      _ name: String, confirmedBy members: Shoal_V1_Confirmation = .all, for metadata: Metadata
+    ) throws -> ByteStore {
+      let members: ConfirmationName =
         switch members {
-        case .unspecified, .all: .allCopies
+        case .unspecified, .all: .all
         case .majority: .majority
         case .owner: .owner
         case .UNRECOGNIZED(let number):
           throw RPCError(code: .invalidArgument, message: "confirmation is \(number), which this agent does not know.")
         }
+      var store = try admin.calls.stores.store(name, confirmedBy: members)
+      store.timeout = metadata.timeout(atMost: store.timeout)
       return store
     }
   }

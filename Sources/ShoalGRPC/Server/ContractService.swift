@@ -69,24 +69,24 @@
       }
     }
 
-    /// Runs the work of a call that may wait for long. The work is cancelled when the client has gone, or when the
-    /// deadline of the call is over.
-    func obeyingClient<Result: Sendable>(_ work: @escaping @Sendable () async throws -> Result) async throws -> Result {
-      let task = Task { try await work() }
-      return try await withTaskCancellationHandler {
-        try await withRPCCancellationHandler {
-          do { return try await task.value } catch { throw task.isCancelled ? CancellationError() : error }
-        } onCancelRPC: {
-          task.cancel()
-        }
-      } onCancel: {
-        task.cancel()
-      }
-    }
-
     /// Reads a number of seconds; nil for 0, which clients send when they set none.
     func seconds(_ number: Double, in range: ClosedRange<Int>, _ name: String) throws -> Duration? {
       number == 0 ? nil : try ClientCalls.seconds(number, in: range, name, shown: "\(number)")
+    }
+  }
+
+  /// Runs the work of a call that may wait for long. The work is cancelled when the client has gone, or when the
+  /// deadline of the call is over.
+  func obeyingClient<Result: Sendable>(_ work: @escaping @Sendable () async throws -> Result) async throws -> Result {
+    let task = Task { try await work() }
+    return try await withTaskCancellationHandler {
+      try await withRPCCancellationHandler {
+        do { return try await task.value } catch { throw task.isCancelled ? CancellationError() : error }
+      } onCancelRPC: {
+        task.cancel()
+      }
+    } onCancel: {
+      task.cancel()
     }
   }
 

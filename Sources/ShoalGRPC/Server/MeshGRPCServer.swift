@@ -2,6 +2,7 @@
   import GRPCCore
   import GRPCNIOTransportHTTP2TransportServices
   public import ServiceLifecycle
+  import Logging
   import Shoal
   public import ShoalAdmin
 
@@ -11,9 +12,10 @@
   /// let admin = try await AdminServer.start(for: mesh, on: "127.0.0.1:7947")
   /// let grpc = try await MeshGRPCServer.start(beside: admin, on: "127.0.0.1:7948")
   /// ```
-  /// The server accepts the tokens of the control API, with the same roles, and has the same certificate.
+  /// The server accepts the tokens of the control API, with the same roles, and has the same certificate. It also
+  /// serves gRPC's health service and reflection.
   public final class MeshGRPCServer: Service {
-    /// Maximum number of calls at a time, streams included. Further ones are refused.
+    /// Maximum number of calls at a time that have the ordinary budget. Further ones are refused.
     private static let callLimit = 256
     /// How long `shutdown` waits for calls under way before it cuts them off.
     private static let shutdownGrace = Duration.seconds(2)
@@ -22,7 +24,7 @@
     package let address: AdminAddress
     private let server: GRPCServer<HTTP2ServerTransport.Custom<CallListener>>
     private let running: Task<(any Error)?, Never>
-    private let calls: Crowd
+    private let gate: CallGate
 
     /// Serves the mesh of a control API.
     ///
@@ -44,13 +46,19 @@
     ) async throws(AdminError) -> MeshGRPCServer {
       let address = AdminAddress(host: ListeningHost.found(for: address.host), port: address.port)
       try admin.access.configuration.requireTokens(for: "gRPC", at: address)
+      let connections = Crowd(limit: CallBudgets.connectionLimit)
       let transport = HTTP2ServerTransport.Custom(
-        listenerFactory: CallListener(address: address, makeContext: try admin.access.makeContexts(for: ["h2"])),
+        listenerFactory: CallListener(
+          address: address, makeContext: try admin.access.makeContexts(for: ["h2"]), connections: connections),
         config: CallListener.configuration)
-      let calls = Crowd(limit: callLimit)
+      let gate = CallGate(
+        makeGuard: admin.access.makeGuard(at: address), admin: admin,
+        budgets: CallBudgets(
+          ordinary: callLimit, connections: connections.limit, logger: admin.access.configuration.logger))
       let server = GRPCServer(
-        transport: transport, services: [ContractService(admin: admin, answersRequests: answersRequests)],
-        interceptors: [CallGate(makeGuard: admin.access.makeGuard(at: address), admin: admin, calls: calls)])
+        transport: transport,
+        services: [ContractService(admin: admin, answersRequests: answersRequests), StandardServices(admin: admin)],
+        interceptors: [gate])
       let running = Task { () -> (any Error)? in
         do {
           try await server.serve()
@@ -62,15 +70,15 @@
           await running.value ?? CancellationError(), of: "gRPC", at: address, option: "--grpc")
       }
       return MeshGRPCServer(
-        address: address.with(port: UInt16(clamping: port)), calls: calls, server: server, running: running)
+        address: address.with(port: UInt16(clamping: port)), gate: gate, server: server, running: running)
     }
 
     private init(
-      address: AdminAddress, calls: Crowd, server: GRPCServer<HTTP2ServerTransport.Custom<CallListener>>,
+      address: AdminAddress, gate: CallGate, server: GRPCServer<HTTP2ServerTransport.Custom<CallListener>>,
       running: Task<(any Error)?, Never>
     ) {
       self.address = address
-      self.calls = calls
+      self.gate = gate
       self.server = server
       self.running = running
     }
@@ -87,7 +95,7 @@
 
     /// Ends all streams, lets other calls finish for 2 s at most, and closes all sockets.
     public func shutdown() async {
-      calls.close()
+      gate.close()
       server.beginGracefulShutdown()
       let limit = Task { [running] in
         if (try? await Task.sleep(for: Self.shutdownGrace)) != nil { running.cancel() }

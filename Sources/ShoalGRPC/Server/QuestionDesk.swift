@@ -1,6 +1,7 @@
 #if Tools
   import GRPCCore
   import Shoal
+  import ShoalAdmin
   import Synchronization
 
   /// Passes requests of other members to clients that answer them.
@@ -10,8 +11,6 @@
     /// Maximum number of different names of requests that clients answer, counted until this process ends. Further
     /// names are refused, because a member keeps the handler of each name.
     private static let nameLimit = 1_000
-    /// Longest name, in bytes.
-    private static let longestName = 255
 
     private struct State {
       var respondents: [(respondent: Respondent, names: Set<String>)] = []
@@ -23,11 +22,9 @@
 
     /// Lets a client answer requests that are sent under some names. If `names` is empty, the client answers the
     /// requests that have no name.
-    func add(_ respondent: Respondent, for names: [String], on mesh: Mesh) throws(RPCError) {
+    func add(_ respondent: Respondent, for names: [String], on mesh: Mesh) throws {
       let names: Set = names.isEmpty ? [""] : Set(names)
-      guard names.allSatisfy({ $0.utf8.count <= Self.longestName }) else {
-        throw RPCError(code: .invalidArgument, message: "A request's name has at most \(Self.longestName) bytes.")
-      }
+      for name in names { try MessageCalls.check(name: name) }
       let new = try state.withLock { state throws(RPCError) in
         guard state.respondents.count < Self.limit, state.handled.union(names).count <= Self.nameLimit else {
           throw RPCError(
@@ -50,12 +47,21 @@
 
     /// Passes a request to the client that has the fewest open ones, and waits for the answer.
     private func answer(_ message: ReceivedMessage) async throws -> [UInt8] {
+      guard message.bytes.count <= HeardMessage.payloadLimit else {
+        throw Respondent.NoAnswer(description: "gRPC clients get at most \(HeardMessage.payloadLimit) bytes")
+      }
       let respondents = state.withLock { $0.respondents.filter { $0.names.contains(message.name) }.map(\.respondent) }
       guard let respondent = respondents.min(by: { $0.openQuestions < $1.openQuestions }) else {
-        throw Respondent.NoAnswer(description: "no program answers \"\(message.name)\" there at the moment")
+        throw Unattended(description: "no program answers \"\(message.name)\" there at the moment")
       }
       return try await respondent.ask(message)
     }
+  }
+
+  /// Says that no program has seen a request, so that it is safe to send it again.
+  struct Unattended: Error, Codable, NamedMessage, CustomStringConvertible {
+    static let messageName = "shoal.Unattended"
+    let description: String
   }
 
   /// A client that answers requests.
@@ -105,9 +111,9 @@
         try await withCheckedThrowingContinuation { answer in
           let refusal = state.withLock { state -> (any Error)? in
             if Task.isCancelled { return CancellationError() }
-            if state.isClosed { return NoAnswer(description: "the program that answers has gone") }
+            if state.isClosed { return Unattended(description: "the program that answers has gone") }
             if state.open.count >= Self.limit {
-              return NoAnswer(description: "the program that answers has \(Self.limit) open requests already")
+              return Unattended(description: "the program that answers has \(Self.limit) open requests already")
             }
             state.open[number] = Open(message: message, answer: answer)
             return nil
@@ -147,7 +153,9 @@
         return state.open.values
       }
       for question in open {
-        question.answer.resume(throwing: NoAnswer(description: "the program that answers has gone"))
+        let reason = "the program that answers has gone"
+        question.answer.resume(
+          throwing: question.isSent ? NoAnswer(description: reason) : Unattended(description: reason))
       }
       noteNews.finish()
     }

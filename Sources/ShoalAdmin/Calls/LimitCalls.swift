@@ -1,6 +1,5 @@
-import HTTPTypes
 import Shoal
-import ShoalRecipes
+package import ShoalRecipes
 
 /// Limits of the whole cluster, for programs in any language.
 package struct LimitCalls: Sendable {
@@ -19,11 +18,14 @@ package struct LimitCalls: Sendable {
   /// Counts one use if the limit allows it, and returns whether it does.
   ///
   /// - Throws: `AdminFailure` for a wrong name; `StoreError`.
-  package func take(_ name: String, key: String, limit: Int, per span: Duration) async throws -> Bool {
-    try AdminRoutes.requireJoined(mesh)
+  package func take(_ name: String, key: String, limit: Int, per span: Duration, algorithm: RateLimiter.Algorithm)
+    async throws -> LimitReport
+  {
+    try mesh.requireJoined()
     guard !name.contains("/") else {
-      throw AdminFailure(.badRequest, "A limit's name has no \"/\", but \(name) has.")
+      throw AdminFailure(.invalid, "A limit's name has no \"/\", but \(name) has.")
     }
-    return try await RateLimiter(name, on: mesh, limit: limit, per: span).allows(key)
+    let decision = try await RateLimiter(name, on: mesh, limit: limit, per: span, algorithm: algorithm).take(key)
+    return LimitReport(allowed: decision.isAllowed, retryAfter: decision.retryAfter.map { $0 / .seconds(1) })
   }
 }

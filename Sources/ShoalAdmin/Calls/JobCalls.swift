@@ -1,5 +1,3 @@
-import Foundation
-import HTTPTypes
 import Shoal
 import ShoalRecipes
 import Synchronization
@@ -19,27 +17,29 @@ package final class JobCalls: Sendable {
   private static let deskLimit = 16
 
   private struct Desk: Sendable {
-    weak var desk: JobDesk<JSONValue>?
+    weak var desk: JobDesk<JobText>?
     /// Keeps `desk` in memory for a while after its last use.
     let keeper: Task<Void, Never>
   }
 
   private let mesh: Mesh
-  private let desks = Mutex<[String: Desk]>([:])
+  /// The desks, by the bytes of their list's name.
+  private let desks = Mutex<[[UInt8]: Desk]>([:])
 
   init(mesh: Mesh) { self.mesh = mesh }
 
   /// Plans a job, and replaces one of the same name. A repeated job that is planned already keeps its time.
   ///
-  /// - Parameter job: any JSON.
+  /// - Parameter job: any JSON, which workers get byte for byte.
   /// - Throws: `AdminFailure` for a job that is no JSON; `StoreError`.
   package func plan(
     _ id: String, of list: String, _ job: [UInt8], after delay: Duration, every interval: Duration?
   ) async throws {
-    guard let job = try? ReportCoding.decode(JSONValue.self, from: Data(job)) else {
-      throw AdminFailure(.badRequest, "A job is JSON, but \(id) is not; a text has quotation marks around it.")
+    let text: JobText
+    do { text = try JobText(job) } catch {
+      throw AdminFailure(.invalid, "A job is JSON, but \(id) is not: \(error). A text has quotation marks around it.")
     }
-    try await scheduler(list).schedule(id, job, after: delay, every: interval)
+    try await scheduler(list).schedule(id, text, after: delay, every: interval)
   }
 
   /// Forgets a job. A run that has begun goes on.
@@ -61,37 +61,38 @@ package final class JobCalls: Sendable {
   package func finish(_ id: String, of list: String, _ token: UInt64) async throws {
     guard try await scheduler(list).finish(id, token) else {
       throw AdminFailure(
-        .conflict,
+        .refused,
         "The worker with token \(token) does not have the job \(id) any more: its lease is over, or the job was changed."
       )
     }
   }
 
-  private func scheduler(_ list: String) throws(AdminFailure) -> JobScheduler<JSONValue> {
-    try AdminRoutes.requireJoined(mesh)
-    return JobScheduler(list, on: mesh, of: JSONValue.self)
+  private func scheduler(_ list: String) throws(AdminFailure) -> JobScheduler<JobText> {
+    try mesh.requireJoined()
+    return JobScheduler(list, on: mesh, of: JobText.self)
   }
 
   /// Returns the desk, which hands out the due jobs of a list. Makes a desk for a list from which no client has taken
   /// jobs lately.
-  private func desk(of list: String) async throws -> JobDesk<JSONValue> {
+  private func desk(of list: String) async throws -> JobDesk<JobText> {
     let scheduler = try scheduler(list)
     // Changes nothing. Throws if the cluster has no stores, or if the list's name is invalid.
     _ = try await scheduler.finish("", 0)
+    let key = Array(list.utf8)
     return try desks.withLock { desks in
       desks = desks.filter { $1.desk != nil }
-      guard desks[list] != nil || desks.count < Self.deskLimit else {
+      guard desks[key] != nil || desks.count < Self.deskLimit else {
         throw AdminFailure(
-          .tooManyRequests, "Jobs of \(Self.deskLimit) lists are taken here already; ask another agent for \(list).")
+          .tooMany, "Jobs of \(Self.deskLimit) lists are taken here already; ask another agent for \(list).")
       }
-      let former = desks[list]
+      let former = desks[key]
       let desk = former?.desk ?? JobDesk(scheduler)
       former?.keeper.cancel()
       let keeper = Task {
         try? await Task.sleep(for: Self.memory + .seconds(ClientCalls.longestWait))
         withExtendedLifetime(desk) {}
       }
-      desks[list] = Desk(desk: desk, keeper: keeper)
+      desks[key] = Desk(desk: desk, keeper: keeper)
       return desk
     }
   }

@@ -1,6 +1,4 @@
 import Foundation
-import HTTPTypes
-import Hummingbird
 import Shoal
 import ShoalCore
 import Synchronization
@@ -80,10 +78,16 @@ package final class EventFeed: Sendable {
       return state.nextReader - 1
     }
     guard let number else {
-      throw AdminFailure(.tooManyRequests, "\(Self.readerLimit) watch already, or the agent is about to stop.")
+      throw AdminFailure(.tooMany, "\(Self.readerLimit) watch already, or the agent is about to stop.")
     }
     reader.onTermination = { [weak self] _ in self?.state.withLock { _ = $0.readers.removeValue(forKey: number) } }
     return stream
+  }
+
+  /// The events of the last 24 hours that are later than a time, in milliseconds since 1970.
+  func history(after time: UInt64) -> HistoryReport {
+    let day = state.withLock { $0.day }
+    return HistoryReport(since: day.since, events: day.after(time))
   }
 
   private func put(_ report: EventReport) {
@@ -175,126 +179,5 @@ package final class EventFeed: Sendable {
     let record = ExplanationReport(explanations, names: names, myself: mesh.id, now: report.time).records.first
     report.why = record?.evidence.map { "\($0.sentence) \($0.pathSentence)" }
     return report
-  }
-}
-
-/// One event of `GET /v1/events`.
-package struct EventReport: Codable, Sendable, Hashable {
-  /// Milliseconds since 1970, by the reporting member's clock.
-  package var time: UInt64
-  /// The kind of the event: `members` comes first and `status` every second; all others tell what has happened.
-  package var kind: String
-  package var member: MemberReport?
-  /// The evidence for a suspicion or a death, why an attempt to join has failed, or how many partitions move and why.
-  package var why: String?
-  package var coordinator: ReignReport?
-  package var rebalancing: RebalancingReport?
-
-  /// All known members. Comes with the event `members`, together with the latest events in `history`.
-  package var members: [MemberReport]?
-  package var history: [EventReport]?
-
-  /// A hash of the living members. Comes with the event `status`, like all fields below.
-  package var fingerprint: String?
-  package var converged: Bool?
-  package var isolated: Bool?
-  package var health: HealthReport?
-  package var packetsPerSecond: UInt64?
-  package var bytesPerSecond: UInt64?
-  /// The names of the reporting member and of its cluster.
-  package var node: String?
-  package var cluster: String?
-  package var seats: [SeatReport]?
-  package var partitions: PartitionsReport?
-  package var stores: StoresReport?
-  package var risks: RestartRisks?
-
-  /// A seat of the quorum, which belongs to one voter, and whether that voter is present.
-  package struct SeatReport: Codable, Sendable, Hashable {
-    /// The voter's name; nil while no known member holds the seat.
-    package var name: String?
-    package var present: Bool
-  }
-
-  /// The number of partitions in the cluster, by their copies on living members.
-  package struct PartitionsReport: Codable, Sendable, Hashable {
-    package var count: Int
-    package var copies: Int
-    /// Partitions with too few copies, including those without any.
-    package var incomplete: Int
-    /// Partitions without any copy.
-    package var lost: Int
-  }
-
-  /// Memory of the reporting member's entries of stores, in bytes.
-  package struct StoresReport: Codable, Sendable, Hashable {
-    package var bytes: Int
-    package var limit: Int
-  }
-
-  init(_ kind: String) {
-    self.kind = kind
-    time = UInt64(max(0, Date().timeIntervalSince1970 * 1_000))
-  }
-}
-
-extension EventReport {
-  /// Adds the health of the cluster, and the risk of restarting each member.
-  fileprivate mutating func judge(_ mesh: Mesh) {
-    health = HealthReport(mesh.health)
-    (node, cluster, risks) = (mesh.myself.name, mesh.clusterID, RestartRisks(in: mesh))
-    let seats = mesh.seats.map { SeatReport(name: $0.name, present: $0.isPresent) }
-    if !seats.isEmpty { self.seats = seats }
-    guard let keys = mesh.placement.keyFacts else { return }
-    partitions = PartitionsReport(
-      count: keys.partitions, copies: keys.copies, incomplete: keys.incomplete + keys.lost, lost: keys.lost)
-    if keys.byteLimit > 0 { stores = StoresReport(bytes: keys.usedBytes, limit: keys.byteLimit) }
-  }
-}
-
-extension EventFeed {
-  /// Headers that make proxies pass each event on at once. nginx delays answers that it compresses, and compresses only
-  /// those without an encoding.
-  static let streaming: HTTPFields = {
-    var fields: HTTPFields = [
-      .contentType: "text/event-stream", .cacheControl: "no-store", .contentEncoding: "identity",
-    ]
-    if let name = HTTPField.Name("X-Accel-Buffering") { fields[name] = "no" }
-    return fields
-  }()
-
-  /// Adds `GET /v1/events`, and the page that shows the events.
-  func add(to router: Router<BasicRequestContext>) {
-    router.get("/") { _, _ in
-      Response(
-        status: .ok,
-        headers: [
-          .contentType: "text/html; charset=utf-8", .cacheControl: "no-store",
-          .contentSecurityPolicy:
-            "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; connect-src 'self'; frame-ancestors 'none'",
-        ], body: ResponseBody(byteBuffer: ByteBuffer(string: MonitorPage.html)))
-    }
-    router.get("v1/history") { request, _ in
-      let text = try QueryParameters(of: request, texts: ["after"]).text("after")
-      guard let time = text.map({ UInt64($0) }) ?? 0 else {
-        throw AdminFailure(
-          .badRequest, "after is \((text ?? "").debugDescription), but must be milliseconds since 1970.")
-      }
-      let day = self.state.withLock { $0.day }
-      return try AdminRoutes.answer(HistoryReport(since: day.since, events: day.after(time)))
-    }
-    router.get("v1/events") { request, _ in
-      try QueryParameters(of: request)
-      let events = try self.open()
-      return Response(
-        status: .ok, headers: Self.streaming,
-        body: ResponseBody { writer in
-          for await event in events {
-            let json = String(decoding: try ReportCoding.encode(event), as: UTF8.self)
-            try await writer.write(ByteBuffer(string: "data: \(json)\n\n"))
-          }
-          try await writer.finish(nil)
-        })
-    }
   }
 }

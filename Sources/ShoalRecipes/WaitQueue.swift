@@ -1,19 +1,19 @@
 import Shoal
 import Synchronization
 
-/// The callers at one member that want one lock, in the order in which they asked.
+/// The callers at one member that wait for one lock or for the jobs of one list, in the order in which they asked.
 ///
-/// Only the first caller asks the store, so renewals and hand-overs cost the same with any number of waiters.
-struct LockQueue: Hashable, Sendable {
-  /// The place of a caller in the queue for a lock.
+/// Only the first caller is active, so renewals and hand-overs cost the same with any number of waiters.
+struct WaitQueue: Hashable, Sendable {
+  /// The place of a caller in the queue.
   struct Turn: Sendable {
-    fileprivate let queue: LockQueue
+    fileprivate let queue: WaitQueue
     fileprivate let number: UInt64
     fileprivate let call: AsyncStream<Void>.Continuation
 
     /// Leaves the queue. If this caller was first, the next one goes on.
     func end() {
-      let next: Turn? = LockQueue.turns.withLock { turns in
+      let next: Turn? = WaitQueue.turns.withLock { turns in
         guard let place = turns[queue]?.firstIndex(where: { $0.number == number }) else { return nil }
         turns[queue]?.remove(at: place)
         if turns[queue]?.isEmpty == true { turns[queue] = nil }
@@ -23,15 +23,15 @@ struct LockQueue: Hashable, Sendable {
     }
   }
 
-  private static let turns = Mutex<[LockQueue: [Turn]]>([:])
+  private static let turns = Mutex<[WaitQueue: [Turn]]>([:])
   private static let count = Atomic<UInt64>(0)
 
-  /// Not the NodeID, which is equal in tests that run side by side with the same seed.
-  private let member: ObjectIdentifier
+  /// The member of a lock, or the desk of a list. Not the NodeID, which is equal in tests that run side by side with the same seed.
+  private let owner: ObjectIdentifier
   private let name: [UInt8]
 
-  init(_ name: String, on mesh: Mesh) {
-    member = ObjectIdentifier(mesh)
+  init(_ name: String, on owner: AnyObject) {
+    self.owner = ObjectIdentifier(owner)
     self.name = Array(name.utf8)
   }
 

@@ -43,7 +43,11 @@ package struct HeardMessage: Sendable, Equatable {
 }
 
 extension HeardMessage: ListenedMessage {
+  /// Longest payload for gRPC clients, in bytes. With its other fields, a message stays within their limit of 4 MiB.
+  package static let payloadLimit = (4 << 20) - 1_024
+
   package static var byteLimit: Int { 8 << 20 }
+  package var fits: Bool { bytes.count <= Self.payloadLimit }
   package var size: Int { bytes.count }
 
   package init(_ message: HeardMessage) { self = message }
@@ -51,6 +55,7 @@ extension HeardMessage: ListenedMessage {
 
 extension HeardReport: ListenedMessage {
   package static var byteLimit: Int { 1 << 20 }
+  package var fits: Bool { true }
   package var size: Int { text.utf8.count }
 
   package init(_ message: HeardMessage) {

@@ -1,4 +1,3 @@
-import HTTPTypes
 package import Shoal
 
 /// What programs in any language may ask of a member. `AdminServer` serves it over HTTP, and ShoalGRPC over gRPC.
@@ -10,6 +9,7 @@ package struct ClientCalls: Sendable {
   package let feed: EventFeed
   package let messages: MessageCalls
   package let listeners: MessageListeners
+  package let stores: StoreCalls
   package let watches: StoreWatches
   package let locks: LockCalls
   package let limits: LimitCalls
@@ -20,6 +20,7 @@ package struct ClientCalls: Sendable {
     feed = EventFeed(mesh)
     messages = MessageCalls(mesh: mesh)
     listeners = MessageListeners(mesh)
+    stores = StoreCalls(mesh: mesh)
     watches = StoreWatches(mesh)
     locks = LockCalls(mesh: mesh)
     limits = LimitCalls(mesh: mesh)
@@ -32,11 +33,8 @@ package struct ClientCalls: Sendable {
     watches.close()
   }
 
-  /// Throws while the process has not joined its cluster: without this, the cluster would look empty.
-  package func requireJoined() throws(AdminFailure) { try AdminRoutes.requireJoined(mesh) }
-
   /// The living member with this name, or with a NodeID that begins with it: eight digits at least.
-  package func member(_ name: String) throws -> Member { try AdminRoutes.livingMember(name, in: mesh) }
+  package func member(_ name: String) throws -> Member { try mesh.livingMember(name) }
 
   /// Tells where a key is placed.
   ///
@@ -58,7 +56,7 @@ package struct ClientCalls: Sendable {
   ) throws(AdminFailure) -> Duration {
     guard let seconds, (Double(range.lowerBound)...Double(range.upperBound)).contains(seconds) else {
       throw AdminFailure(
-        .badRequest, "\(name) is \(text), but must be \(range.lowerBound) to \(range.upperBound) seconds.")
+        .invalid, "\(name) is \(text), but must be \(range.lowerBound) to \(range.upperBound) seconds.")
     }
     return .seconds(seconds)
   }
@@ -67,13 +65,13 @@ package struct ClientCalls: Sendable {
   package static func life(_ seconds: Double?, _ name: String, shown text: String) throws(AdminFailure) -> Duration {
     guard let seconds, seconds > 0, seconds < 1e9 else {
       throw AdminFailure(
-        .badRequest, "\(name) is \(text), but must be a number of seconds above 0 and below 1000000000.")
+        .invalid, "\(name) is \(text), but must be a number of seconds above 0 and below 1000000000.")
     }
     return .seconds(seconds)
   }
 
   func requirePlacement() throws {
-    try requireJoined()
+    try mesh.requireJoined()
     guard mesh.placement.isEnabled else {
       throw AdminFailure(.notFound, "Keys are not placed in this cluster; start its agents with --copies.")
     }

@@ -1,4 +1,3 @@
-import HTTPTypes
 package import Shoal
 import ShoalCore
 
@@ -28,7 +27,7 @@ package struct MessageCalls: Sendable {
         group.addTask {
           try await Task.sleep(for: Self.patience)
           throw AdminFailure(
-            .gatewayTimeout,
+            .timedOut,
             "\(member.name) has not said within \(Self.patience) that it has the message; it may get it yet.")
         }
         try await group.next()
@@ -70,18 +69,27 @@ package struct MessageCalls: Sendable {
   package static func topics(_ names: [String], order: TopicOrder) throws(AdminFailure) -> Set<Topic> {
     let topics = Set(names.map { Topic($0, order: order) })
     guard topics.count <= MessageListeners.topicLimit else {
-      throw AdminFailure(.badRequest, "These are \(topics.count) topics; name at most \(MessageListeners.topicLimit).")
+      throw AdminFailure(.invalid, "These are \(topics.count) topics; name at most \(MessageListeners.topicLimit).")
     }
     for topic in topics where topic.name.isEmpty || !topic.isValid {
       throw AdminFailure(
-        .badRequest, "\(topic.name.debugDescription) is no topic; give 1 to 255 bytes without control characters.")
+        .invalid, "\(topic.name.debugDescription) is no topic; give 1 to 255 bytes without control characters.")
     }
     return topics
   }
 
+  /// Throws unless other members can read a message of this name.
+  package static func check(name: String) throws(AdminFailure) {
+    guard !Message.isValid(name: name) else { return }
+    throw AdminFailure(
+      .invalid,
+      "A message's name has at most \(Message.nameLimit) bytes and no control characters, unlike \(name.debugDescription)."
+    )
+  }
+
   func refuseMyself(_ member: Member) throws(AdminFailure) {
     guard member.id == mesh.myself.id else { return }
-    throw AdminFailure(.conflict, "\(member.name) is the agent that was asked; name another member.")
+    throw AdminFailure(.refused, "\(member.name) is the agent that was asked; name another member.")
   }
 
   static func node(_ member: Member) -> RecordReport.Node {

@@ -1,4 +1,3 @@
-import HTTPTypes
 import Shoal
 import ShoalRecipes
 
@@ -18,7 +17,7 @@ package struct LockCalls: Sendable {
   /// - Throws: `AdminFailure` when others had the lock all the time; `StoreError`; `CancellationError`.
   package func take(_ name: String, for lease: Duration?, waiting wait: Duration) async throws -> LockReport {
     guard let grant = try await lock(name).take(for: lease ?? Self.standardLease, waiting: wait) else {
-      throw AdminFailure(.init(code: 423, reasonPhrase: "Locked"), "Another holder has the lock \(name).")
+      throw AdminFailure(.locked, "Another holder has the lock \(name).")
     }
     return LockReport(grant)
   }
@@ -41,13 +40,13 @@ package struct LockCalls: Sendable {
   }
 
   private func lock(_ name: String) throws(AdminFailure) -> LeasedLock {
-    try AdminRoutes.requireJoined(mesh)
+    try mesh.requireJoined()
     return LeasedLock(name, on: mesh)
   }
 
   private func lost(_ name: String, _ token: UInt64) -> AdminFailure {
     AdminFailure(
-      .conflict, "The holder with token \(token) does not have the lock \(name) any more; others may have had it since."
+      .refused, "The holder with token \(token) does not have the lock \(name) any more; others may have had it since."
     )
   }
 }

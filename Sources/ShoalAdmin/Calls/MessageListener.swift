@@ -10,6 +10,8 @@ package protocol ListenedMessage: Sendable, Equatable {
   /// Maximum size of the messages that wait for one client, in bytes. Beyond it, the oldest messages are dropped, but
   /// never the latest one.
   static var byteLimit: Int { get }
+  /// Whether the client can receive the message. A message that is too long for it counts as lost.
+  var fits: Bool { get }
   /// Memory that the message takes up while it waits, in bytes.
   var size: Int { get }
   /// The publication's place in a topic with total order, as `epoch/number`; nil for other messages.
@@ -17,7 +19,7 @@ package protocol ListenedMessage: Sendable, Equatable {
   /// If the member has missed totally ordered publications just before this message: the position of the latest
   /// publication before the gap. Otherwise nil.
   var orderBroken: String? { get set }
-  /// How many messages were dropped before this one, because the client read too slowly.
+  /// How many messages were dropped before this one, because the client read too slowly or they were too long.
   var lost: UInt64 { get set }
 
   init(_ message: HeardMessage)
@@ -58,12 +60,16 @@ package final class ListenerQueue<Message: ListenedMessage>: Sendable {
     var report = news
     let waiter = state.withLock { state -> CheckedContinuation<Item?, Never>? in
       guard !state.isFinished else { return nil }
+      guard report.fits else {
+        state.lost += 1
+        return nil
+      }
       if report.position != nil {
         report.orderBroken = state.orderBroken?.description
         state.orderBroken = nil
       }
       if let waiter = state.waiter {
-        state.waiter = nil
+        (report.lost, state.lost, state.waiter) = (state.lost, 0, nil)
         return waiter
       }
       state.waiting.append(report)

@@ -1,6 +1,4 @@
-import HTTPTypes
 package import Shoal
-import ShoalCore
 import Synchronization
 
 /// All clients that listen to the messages of one member. A listener ends when its queue is deallocated.
@@ -63,15 +61,13 @@ package final class MessageListeners: Sendable {
       prune(&state)
       guard !state.isClosed, state.listeners.count < Self.limit else {
         throw AdminFailure(
-          .tooManyRequests, "\(Self.limit) listen already, or the agent is about to stop; end one of them.")
+          .tooMany, "\(Self.limit) listen already, or the agent is about to stop; end one of them.")
       }
-      for case .messages(let name) in interests where name.utf8.count > ShoalCore.Message.nameLimit {
-        throw AdminFailure(.badRequest, "A message's name has at most \(ShoalCore.Message.nameLimit) bytes.")
-      }
+      for case .messages(let name) in interests { try MessageCalls.check(name: name) }
       let new = interests.subtracting(state.observed)
       guard state.observed.count + new.count <= Self.nameLimit else {
         throw AdminFailure(
-          .tooManyRequests,
+          .tooMany,
           "Clients have listened to \(Self.nameLimit) names of messages here, and no more are taken until a restart; use fewer names."
         )
       }

@@ -1,0 +1,34 @@
+package import Shoal
+
+/// What clients ask about members and about this process.
+extension Mesh {
+  /// Throws while the process has not joined its cluster: without this, the cluster would look empty.
+  func requireJoined() throws(AdminFailure) {
+    guard phase == .idle || phase == .joining else { return }
+    let reason = joinFailure ?? "no seed has answered so far"
+    throw AdminFailure(
+      .unavailable, "\(myself.name) has not joined its cluster yet: \(reason). It goes on trying.", isNotJoined: true)
+  }
+
+  /// The living member with this name, or with a NodeID that begins with it: eight digits at least.
+  func livingMember(_ name: String) throws(AdminFailure) -> Member {
+    try requireJoined()
+    let found =
+      member(named: name) ?? members.first { name.utf8.count >= 8 && $0.id.description.hasPrefix(name.lowercased()) }
+    guard let found else { throw AdminFailure(.notFound, "\(myself.name) knows no living member \"\(name)\".") }
+    return found
+  }
+
+  /// Why this process should be restarted; nil while it works. Waits until the member's event loop has run once, so a
+  /// loop that hangs gives no answer.
+  package func deadness() async -> String? {
+    await turn()
+    return phase == .stopped ? "the node has stopped" : nil
+  }
+
+  /// Why this process should get no work; nil while it is a member that neither drains nor leaves.
+  package var unreadiness: String? {
+    if phase != .admitted { return "the node is \(phase)" }
+    return drainProgress.isDraining ? "the node is draining" : nil
+  }
+}

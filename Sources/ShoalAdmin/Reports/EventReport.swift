@@ -1,0 +1,77 @@
+import Foundation
+import Shoal
+import ShoalCore
+
+/// One event of `GET /v1/events`.
+package struct EventReport: Codable, Sendable, Hashable {
+  /// Milliseconds since 1970, by the reporting member's clock.
+  package var time: UInt64
+  /// The kind of the event: `members` comes first and `status` every second; all others tell what has happened.
+  package var kind: String
+  package var member: MemberReport?
+  /// The evidence for a suspicion or a death, why an attempt to join has failed, or how many partitions move and why.
+  package var why: String?
+  package var coordinator: ReignReport?
+  package var rebalancing: RebalancingReport?
+
+  /// All known members. Comes with the event `members`, together with the latest events in `history`.
+  package var members: [MemberReport]?
+  package var history: [EventReport]?
+
+  /// A hash of the living members. Comes with the event `status`, like all fields below.
+  package var fingerprint: String?
+  package var converged: Bool?
+  package var isolated: Bool?
+  package var health: HealthReport?
+  package var packetsPerSecond: UInt64?
+  package var bytesPerSecond: UInt64?
+  /// The names of the reporting member and of its cluster.
+  package var node: String?
+  package var cluster: String?
+  package var seats: [SeatReport]?
+  package var partitions: PartitionsReport?
+  package var stores: StoresReport?
+  package var risks: RestartRisks?
+
+  /// A seat of the quorum, which belongs to one voter, and whether that voter is present.
+  package struct SeatReport: Codable, Sendable, Hashable {
+    /// The voter's name; nil while no known member holds the seat.
+    package var name: String?
+    package var present: Bool
+  }
+
+  /// The number of partitions in the cluster, by their copies on living members.
+  package struct PartitionsReport: Codable, Sendable, Hashable {
+    package var count: Int
+    package var copies: Int
+    /// Partitions with too few copies, including those without any.
+    package var incomplete: Int
+    /// Partitions without any copy.
+    package var lost: Int
+  }
+
+  /// Memory of the reporting member's entries of stores, in bytes.
+  package struct StoresReport: Codable, Sendable, Hashable {
+    package var bytes: Int
+    package var limit: Int
+  }
+
+  init(_ kind: String) {
+    self.kind = kind
+    time = UInt64(max(0, Date().timeIntervalSince1970 * 1_000))
+  }
+}
+
+extension EventReport {
+  /// Adds the health of the cluster, and the risk of restarting each member.
+  mutating func judge(_ mesh: Mesh) {
+    health = HealthReport(mesh.health)
+    (node, cluster, risks) = (mesh.myself.name, mesh.clusterID, RestartRisks(in: mesh))
+    let seats = mesh.seats.map { SeatReport(name: $0.name, present: $0.isPresent) }
+    if !seats.isEmpty { self.seats = seats }
+    guard let keys = mesh.placement.keyFacts else { return }
+    partitions = PartitionsReport(
+      count: keys.partitions, copies: keys.copies, incomplete: keys.incomplete + keys.lost, lost: keys.lost)
+    if keys.byteLimit > 0 { stores = StoresReport(bytes: keys.usedBytes, limit: keys.byteLimit) }
+  }
+}

@@ -1,0 +1,52 @@
+import HTTPTypes
+import Hummingbird
+import Shoal
+import Synchronization
+
+/// Turns every error into `{"error": "…"}`, with the status for its kind.
+final class AdminErrors: RouterMiddleware {
+  /// All routes as text, for the answer to an unknown route.
+  let routes = Mutex("")
+
+  func handle(
+    _ request: Request, context: BasicRequestContext,
+    next: @concurrent (Request, BasicRequestContext) async throws -> Response
+  ) async throws -> Response {
+    do {
+      return try await next(request, context)
+    } catch let failure as AdminFailure {
+      return try Self.answer(failure)
+    } catch let error as StoreError {
+      return try Self.answer(AdminFailure(error))
+    } catch let error as HTTPError where error.status == .notFound {
+      let message = "There is no \(request.method) \(request.uri.path) here, but \(routes.withLock { $0 })."
+      return try Self.answer(AdminFailure(.notFound, message))
+    }
+  }
+
+  static func answer(_ failure: AdminFailure) throws -> Response {
+    let report = ErrorReport(
+      error: failure.message, notJoined: failure.isNotJoined ? true : nil, mayBeApplied: failure.mayBeApplied)
+    var answer = try AdminRoutes.answer(report, status: status(of: failure.kind))
+    if failure.kind == .unauthenticated { answer.headers[.wwwAuthenticate] = "Bearer" }
+    return answer
+  }
+
+  private static func status(of kind: AdminFailure.Kind) -> HTTPResponse.Status {
+    switch kind {
+    case .invalid: .badRequest
+    case .unauthenticated: .unauthorized
+    case .forbidden: .forbidden
+    case .notFound: .notFound
+    case .refused, .message: .conflict
+    case .conditionFailed: .preconditionFailed
+    case .locked: .init(code: 423, reasonPhrase: "Locked")
+    case .tooLong: .contentTooLarge
+    case .tooMany: .tooManyRequests
+    case .full: .init(code: 507, reasonPhrase: "Insufficient Storage")
+    case .unsupported: .notImplemented
+    case .unavailable: .serviceUnavailable
+    case .timedOut: .gatewayTimeout
+    }
+  }
+}

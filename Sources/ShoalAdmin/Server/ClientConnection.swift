@@ -1,0 +1,78 @@
+import NIOCore
+import NIOHTTP1
+import Synchronization
+
+/// Follows a client's connection to the control API, so that a request stops waiting when its client has gone.
+///
+/// It does not read the request's body for that, so the connection can be used for further requests.
+final class ClientConnection: ChannelInboundHandler, Sendable {
+  typealias InboundIn = HTTPServerRequestPart
+  typealias InboundOut = HTTPServerRequestPart
+
+  /// The connection of the request that the present task answers.
+  @TaskLocal static var current: ClientConnection?
+
+  private struct State {
+    var isClosed = false
+    /// Cancels the work of the request that is being answered.
+    var cancel: (@Sendable () -> Void)?
+  }
+
+  private let state = Mutex(State())
+
+  /// Adds a handler to a new connection, behind the HTTP decoder.
+  init(of channel: any Channel) throws {
+    let pipeline = channel.pipeline.syncOperations
+    let decoder = try pipeline.handler(type: ByteToMessageHandler<HTTPRequestDecoder>.self)
+    try pipeline.addHandler(self, position: .after(decoder))
+  }
+
+  /// Runs `body`, and cancels it when the client of the present request closes its connection.
+  static func whileOpen<Result: Sendable>(_ body: @escaping @Sendable () async throws -> Result) async throws -> Result
+  {
+    let work = Task { try await body() }
+    current?.onClose { work.cancel() }
+    defer { current?.onClose(nil) }
+    return try await withTaskCancellationHandler {
+      try await work.value
+    } onCancel: {
+      work.cancel()
+    }
+  }
+
+  /// Sets the function that is called when the client closes its connection, or at once if it has done so.
+  func onClose(_ cancel: (@Sendable () -> Void)?) {
+    let isClosed = state.withLock { state in
+      state.cancel = cancel
+      return state.isClosed
+    }
+    if isClosed { cancel?() }
+  }
+
+  private func close() {
+    state.withLock { state in
+      state.isClosed = true
+      return state.cancel
+    }?()
+  }
+
+  // MARK: Events of the channel
+
+  /// Adds `Connection: close` to requests after which the client wants its connection closed. Clients can ask for that
+  /// in other ways too, but the server looks only for this header.
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    guard case .head(var head) = unwrapInboundIn(data), !head.isKeepAlive else { return context.fireChannelRead(data) }
+    head.headers.replaceOrAdd(name: "Connection", value: "close")
+    context.fireChannelRead(wrapInboundOut(.head(head)))
+  }
+
+  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    if event as? ChannelEvent == .inputClosed { close() }
+    context.fireUserInboundEventTriggered(event)
+  }
+
+  func channelInactive(context: ChannelHandlerContext) {
+    close()
+    context.fireChannelInactive()
+  }
+}

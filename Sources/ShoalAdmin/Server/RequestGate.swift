@@ -1,0 +1,84 @@
+import HTTPTypes
+import Hummingbird
+
+/// Admits requests by their token, and within the budget of their operation.
+struct RequestGate: RouterMiddleware {
+  /// Makes the guard that decides whether a request is allowed, with the tokens that are accepted now.
+  let makeGuard: @Sendable () -> AdminGuard
+  let budgets: CallBudgets
+
+  func handle(
+    _ request: Request, context: BasicRequestContext,
+    next: @concurrent (Request, BasicRequestContext) async throws -> Response
+  ) async throws -> Response {
+    // The operation depends on the route, not on how the path was written.
+    let route = context.endpointPath ?? "NotFound"
+    if MonitoringRoutes.open.contains(route) { return try await next(request, context) }
+    let names = (request.uri.query ?? "").split(separator: "&").map { String($0.prefix { $0 != "=" }) }
+    let operation = ClientOperation(method: request.method.rawValue, route: route, parameters: names)
+    let facts = AdminGuard.Request(
+      role: operation.rule.role, host: host(of: request), origin: request.headers[.origin],
+      forwardedHost: HTTPField.Name("X-Forwarded-Host").flatMap { request.headers[$0] },
+      authorization: request.headers[.authorization])
+    if let refusal = makeGuard().refusal(for: facts) { throw AdminFailure(refusal) }
+    let place: Crowd.Place?
+    do { place = try budgets.admit(operation) } catch {
+      // Refused clients give their connections back, so that these are free for renewals and for operators.
+      var refusal = try AdminErrors.answer(error)
+      refusal.headers[.retryAfter] = "1"
+      refusal.headers[.connection] = "close"
+      return refusal
+    }
+    var response = try await next(request, context)
+    // The request keeps its place until its answer is written.
+    response.body = ResponseBody(contentLength: response.body.contentLength) { [body = response.body] writer in
+      defer { withExtendedLifetime(place) {} }
+      try await body.write(writer)
+    }
+    return response
+  }
+
+  /// The only `Host` of a request. Nil when there is none, and when there is a second one, which another server might
+  /// use instead.
+  private func host(of request: Request) -> String? {
+    request.headers.contains { $0.name.canonicalName == "host" } ? nil : request.head.authority
+  }
+}
+
+extension ClientOperation {
+  /// The operation of a request. A route that is not listed here inspects, or administers if it changes something.
+  ///
+  /// - Parameters:
+  ///   - route: the route that serves the request, as in `/v1/members/{name}`. One route may have many paths.
+  ///   - parameters: the names of the request's query parameters.
+  package init(method: String, route: String, parameters: [String] = []) {
+    self =
+      switch (method == "HEAD" ? "GET" : method, route) {
+      case ("GET", "/v1/stores/{store}/entries"): .listEntries
+      case ("GET", "/v1/stores/{store}/changes"): .watchEntries
+      case ("GET", "/v1/stores/{store}/entries/{key}"): .getEntry
+      case ("PUT", "/v1/stores/{store}/entries/{key}"): .setEntry
+      case ("DELETE", "/v1/stores/{store}/entries/{key}"): .removeEntry
+      case ("PUT", "/v1/locks/{name}"): parameters.contains("token") ? .renewLock : .acquireLock
+      case ("DELETE", "/v1/locks/{name}"): .releaseLock
+      case ("POST", "/v1/limits/{name}/take"): .takeLimit
+      case ("PUT", "/v1/jobs/{scheduler}/{id}"): .planJob
+      case ("DELETE", "/v1/jobs/{scheduler}/{id}"): .forgetJob
+      case ("POST", "/v1/jobs/{scheduler}/take"): .takeJob
+      case ("POST", "/v1/jobs/{scheduler}/{id}/done"): .finishJob
+      case ("POST", "/v1/members/{name}/messages"): .send
+      case ("POST", "/v1/broadcast"): .broadcast
+      case ("POST", "/v1/listen"): .receive
+      case ("POST", "/v1/drain"), ("POST", "/v1/undrain"), ("POST", "/v1/abdicate"), ("POST", "/v1/elect"),
+        ("POST", "/v1/tags"), ("POST", "/v1/reload"), ("POST", "/v1/trace"), ("POST", "/v1/members/{name}/ping"),
+        ("POST", "/v1/members/{name}/drain"), ("POST", "/v1/members/{name}/undrain"):
+        .maintain
+      case ("GET", "/v1/placement/{key}"): .findKey
+      // A query may be percent-encoded, so any parameter counts as a wait.
+      case ("GET", "/v1/placement") where !parameters.isEmpty: .awaitChange
+      case ("GET", _) where route.hasPrefix("/v1/stores/"): .getEntry
+      case ("GET", _): .inspect
+      default: .administer
+      }
+  }
+}

@@ -1,0 +1,115 @@
+"""Many clients wait at one agent, over HTTP and gRPC. GRPCFieldTests.swift starts the agent, and this file."""
+import http.client
+import json
+import os
+import queue
+import resource
+import selectors
+import unittest
+
+import grpc
+from shoal.v1 import shoal_pb2 as pb
+from shoal.v1.shoal_pb2_grpc import ShoalStub
+
+WAITERS = 1000
+BEARER = "Bearer " + open(os.environ["SHOAL_TEST_TOKEN_FILE"], encoding="ascii").read().split()[-1]
+TOKEN = [("authorization", BEARER)]
+resource.setrlimit(resource.RLIMIT_NOFILE, (min(8192, resource.getrlimit(resource.RLIMIT_NOFILE)[1]),) * 2)
+
+
+class Client:
+    """One connection to the HTTP API, which is never opened again."""
+
+    def __init__(self):
+        self.connection = http.client.HTTPConnection(os.environ["SHOAL_TEST_ADMIN"], timeout=90)
+        self.connection.connect()
+        self.connection.auto_open = False
+
+    def send(self, method, path, body=None):
+        self.connection.request(method, path, body, {"Authorization": BEARER})
+        return self
+
+    def answer(self):
+        answer = self.connection.getresponse()
+        body = answer.read()
+        return answer.status, json.loads(body) if body.startswith(b"{") else body
+
+    def ask(self, method, path, body=None):
+        return self.send(method, path, body).answer()
+
+
+def setUpModule():
+    while Client().ask("PUT", "/v1/stores/s/entries/k")[0] != 204:
+        pass
+
+
+def answered(clients):
+    """Yields each client when its answer has come."""
+    with selectors.DefaultSelector() as waiting:
+        for client in clients:
+            waiting.register(client.connection.sock, selectors.EVENT_READ, client)
+        while waiting.get_map():
+            for key, _ in waiting.select():
+                waiting.unregister(key.fileobj)
+                yield key.data
+                key.data.connection.close()
+
+
+class Load(unittest.TestCase):
+    def test_http_locks(self):
+        """The holder renews and releases beside its waiters, operators are answered, and then each waiter gets the lock."""
+        holder = Client()
+        token = holder.ask("PUT", "/v1/locks/a?lease=600")[1]["token"]
+        waiters = [Client().send("PUT", "/v1/locks/a?lease=600&wait=60") for _ in range(WAITERS)]
+        for path in "/live", "/metrics", "/v1/members", "/v1/health", "/v1/stores/s/entries/k":
+            self.assertEqual(Client().ask("GET", path)[0], 200, path)
+        self.assertEqual(Client().ask("PUT", f"/v1/locks/a?lease=600&token={token}")[0], 200)
+        self.assertEqual(holder.ask("DELETE", f"/v1/locks/a?token={token}")[0], 204)
+        for waiter in answered(waiters):
+            status, lock = waiter.answer()
+            self.assertEqual(status, 200, lock)
+            self.assertGreater(lock["token"], token)
+            token = lock["token"]
+            self.assertEqual(waiter.ask("DELETE", f"/v1/locks/a?token={token}")[0], 204)
+
+    def test_http_jobs(self):
+        """Each waiting worker gets one job, and reports it as done on the same connection."""
+        workers = [Client().send("POST", "/v1/jobs/list/take?wait=60") for _ in range(WAITERS)]
+        planner, done = Client(), []
+        for number in range(WAITERS):
+            self.assertEqual(planner.ask("PUT", f"/v1/jobs/list/{number}", str(number))[0], 204)
+        for worker in answered(workers):
+            job = worker.answer()[1]
+            self.assertEqual(worker.ask("POST", f"/v1/jobs/list/{job['id']}/done?token={job['token']}")[0], 204)
+            done.append(job["job"])
+        self.assertEqual(sorted(done), list(range(WAITERS)))
+
+    def test_gone(self):
+        """Clients that have closed their connections give their places back, and get no lock."""
+        holder = Client()
+        token = holder.ask("PUT", "/v1/locks/b?lease=600")[1]["token"]
+        for _ in range(5):
+            for waiter in [Client().send("PUT", "/v1/locks/b?lease=600&wait=60") for _ in range(WAITERS // 2)]:
+                waiter.connection.close()
+        last = Client().send("PUT", "/v1/locks/b?lease=600&wait=60")
+        self.assertEqual(holder.ask("DELETE", f"/v1/locks/b?token={token}")[0], 204)
+        self.assertEqual(last.answer()[0], 200)
+
+    def test_grpc_locks(self):
+        """On one channel, the holder renews beside its waiters, and then each waiter gets the lock."""
+        shoal = ShoalStub(grpc.insecure_channel(os.environ["SHOAL_TEST_A"]))
+        request = pb.AcquireLockRequest(name="c", lease_seconds=600, wait_seconds=60)
+        token = shoal.AcquireLock(request, metadata=TOKEN).token
+        ended = queue.Queue()
+        waiters = [shoal.AcquireLock.future(request, metadata=TOKEN) for _ in range(WAITERS)]
+        for waiter in waiters:
+            waiter.add_done_callback(ended.put)
+        shoal.RenewLock(pb.RenewLockRequest(name="c", token=token, lease_seconds=600), metadata=TOKEN, timeout=30)
+        for _ in waiters:
+            shoal.ReleaseLock(pb.ReleaseLockRequest(name="c", token=token), metadata=TOKEN)
+            former, token = token, ended.get().result().token
+            self.assertGreater(token, former)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
