@@ -56,6 +56,7 @@ final class HeldLock: Sendable {
         if wait.isOver { return nil }
         continue
       }
+      if let warning = report.warning { StandardError.say("Warning: \(warning)") }
       let held = HeldLock(name, lease: lease, token: report.token, at: agent)
       do {
         // It is not known when the lease began. A renewal begins a whole lease at a known time.

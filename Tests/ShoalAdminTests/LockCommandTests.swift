@@ -181,7 +181,8 @@ import Testing
       }
       #expect(outputs.map(\.status) == [0, 0, 0, 0])
       #expect(outputs.map(\.text).sorted() == ["", "", "", "run\n"])
-      #expect(outputs.allSatisfy { $0.errors.isEmpty })
+      // The agent has no quorum, which only the first holder is told.
+      #expect(outputs.filter { !$0.errors.isEmpty }.map { $0.errors.contains("no quorum") } == [true])
       // Another command has periods of its own, and a shorter period is a new one.
       #expect(try await machine.shoal("once cleanup --every 1000d", "echo run").text == "run\n")
       while machine.lines("runs").count < 3 {

@@ -1,5 +1,6 @@
 """Many clients wait at one agent, over HTTP and gRPC. GRPCFieldTests.swift starts the agent, and this file."""
 import http.client
+import itertools
 import json
 import os
 import queue
@@ -12,6 +13,8 @@ from shoal.v1 import shoal_pb2 as pb
 from shoal.v1.shoal_pb2_grpc import ShoalStub
 
 WAITERS = 1000
+# How many of the waiters get the lock before the test ends. Each hand-over takes some milliseconds.
+HAND_OVERS = 200
 BEARER = "Bearer " + open(os.environ["SHOAL_TEST_TOKEN_FILE"], encoding="ascii").read().split()[-1]
 TOKEN = [("authorization", BEARER)]
 resource.setrlimit(resource.RLIMIT_NOFILE, (min(8192, resource.getrlimit(resource.RLIMIT_NOFILE)[1]),) * 2)
@@ -57,7 +60,7 @@ def answered(clients):
 
 class Load(unittest.TestCase):
     def test_http_locks(self):
-        """The holder renews and releases beside its waiters, operators are answered, and then each waiter gets the lock."""
+        """The holder renews and releases beside its waiters, operators are answered, and then waiters get the lock in turn."""
         holder = Client()
         token = holder.ask("PUT", "/v1/locks/a?lease=600")[1]["token"]
         waiters = [Client().send("PUT", "/v1/locks/a?lease=600&wait=60") for _ in range(WAITERS)]
@@ -65,12 +68,19 @@ class Load(unittest.TestCase):
             self.assertEqual(Client().ask("GET", path)[0], 200, path)
         self.assertEqual(Client().ask("PUT", f"/v1/locks/a?lease=600&token={token}")[0], 200)
         self.assertEqual(holder.ask("DELETE", f"/v1/locks/a?token={token}")[0], 204)
-        for waiter in answered(waiters):
+        for waiter in itertools.islice(answered(waiters), HAND_OVERS):
             status, lock = waiter.answer()
             self.assertEqual(status, 200, lock)
             self.assertGreater(lock["token"], token)
             token = lock["token"]
             self.assertEqual(waiter.ask("DELETE", f"/v1/locks/a?token={token}")[0], 204)
+        with selectors.DefaultSelector() as waiting:
+            # Only the last holder and the next one may be readable, so no waiter was refused.
+            for waiter in (one for one in waiters if one.connection.sock):
+                waiting.register(waiter.connection.sock, selectors.EVENT_READ)
+            self.assertLessEqual(len(waiting.select(0)), 2)
+        for waiter in waiters:
+            waiter.connection.close()
 
     def test_http_jobs(self):
         """Each waiting worker gets one job, and reports it as done on the same connection."""
@@ -96,7 +106,7 @@ class Load(unittest.TestCase):
         self.assertEqual(last.answer()[0], 200)
 
     def test_grpc_locks(self):
-        """On one channel, the holder renews beside its waiters, and then each waiter gets the lock."""
+        """On one channel, the holder renews beside its waiters, and then waiters get the lock in turn."""
         shoal = ShoalStub(grpc.insecure_channel(os.environ["SHOAL_TEST_A"]))
         request = pb.AcquireLockRequest(name="c", lease_seconds=600, wait_seconds=60)
         token = shoal.AcquireLock(request, metadata=TOKEN).token
@@ -105,10 +115,11 @@ class Load(unittest.TestCase):
         for waiter in waiters:
             waiter.add_done_callback(ended.put)
         shoal.RenewLock(pb.RenewLockRequest(name="c", token=token, lease_seconds=600), metadata=TOKEN, timeout=30)
-        for _ in waiters:
+        for _ in range(HAND_OVERS):
             shoal.ReleaseLock(pb.ReleaseLockRequest(name="c", token=token), metadata=TOKEN)
             former, token = token, ended.get().result().token
             self.assertGreater(token, former)
+        self.assertEqual(sum(waiter.cancel() for waiter in waiters), WAITERS - HAND_OVERS)
 
 
 if __name__ == "__main__":

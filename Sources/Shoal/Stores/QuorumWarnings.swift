@@ -13,10 +13,14 @@ package final class QuorumWarnings: Sendable {
 }
 
 extension ByteStore {
+  /// Whether the member has stores but no quorum. False for a client.
+  package var lacksQuorum: Bool {
+    (driver as? StoreDriver).map { $0.hasStores && $0.member.configuration.coordination.quorum == .none } ?? false
+  }
+
   /// Logs a warning if the member has stores but no quorum, once for each member and kind of work.
   package func warnWithoutQuorum(of work: QuorumWarnings.Work) {
-    guard let stores = driver as? StoreDriver, stores.hasStores,
-      stores.member.configuration.coordination.quorum == .none,
+    guard lacksQuorum, let stores = driver as? StoreDriver,
       stores.quorumWarnings.given.withLock({ $0.insert(work).inserted })
     else { return }
     let logger = driver.reporter.logger

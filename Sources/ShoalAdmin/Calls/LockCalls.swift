@@ -1,16 +1,21 @@
 import Shoal
 import ShoalRecipes
+import Synchronization
 
 /// Cluster locks, for programs in any language.
 ///
 /// The agent keeps nothing about a lock. A client that knows the token can go on at any agent of the cluster.
-package struct LockCalls: Sendable {
+package final class LockCalls: Sendable {
   /// Lease of a lock when the client names none.
   private static let standardLease = Duration.seconds(10)
   /// Shortest and longest lease of a lock, in seconds. Others are refused.
   package static let leases = 1...86_400
 
-  let mesh: Mesh
+  private let mesh: Mesh
+  /// Whether a holder was told that the cluster has no quorum. Only the first is told, so that cron sends one mail.
+  private let hasWarned = Atomic(false)
+
+  init(mesh: Mesh) { self.mesh = mesh }
 
   /// Takes a lock, or waits until it is free. When the calling task is cancelled, the lock is not kept.
   ///
@@ -19,7 +24,13 @@ package struct LockCalls: Sendable {
     guard let grant = try await lock(name).take(for: lease ?? Self.standardLease, waiting: wait) else {
       throw AdminFailure(.locked, "Another holder has the lock \(name).")
     }
-    return LockReport(grant)
+    var report = LockReport(grant)
+    if mesh.store("locks").lacksQuorum, !hasWarned.exchange(true, ordering: .relaxed) {
+      report.warning =
+        "This cluster has no quorum, so both sides of a network partition can hold a lock. "
+        + "Start all agents with --expected-size or --voter."
+    }
+    return report
   }
 
   /// Prolongs a lock: the holder's lease begins anew.

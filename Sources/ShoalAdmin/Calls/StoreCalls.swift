@@ -5,7 +5,7 @@ package struct StoreCalls: Sendable {
   /// Size at which a page of a list ends, in bytes. It leaves room below the 4 MiB that gRPC clients accept.
   private static let pageBytes = 4_000_000
   /// Size of the first batch of a whole list, and the smallest size of later batches, in bytes.
-  private static let batchBytes = 2_000_000
+  private static let batchBytes = 500_000
   /// Number of batches into which a long list is divided. Each batch reads the whole store once.
   private static let batchCount = 8
 

@@ -9,6 +9,8 @@ package struct LockReport: Codable, Sendable, Hashable {
   /// How long the client may work unless it prolongs the lock, in seconds. A tenth of the lease later, others can take
   /// the lock.
   package var timeLeft: Double
+  /// Why the lock may have two holders. Only in the first lock that an agent without a quorum gives out.
+  package var warning: String?
 
   init(_ grant: LeasedLock.Grant) {
     token = grant.token

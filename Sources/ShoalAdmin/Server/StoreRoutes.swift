@@ -97,7 +97,9 @@ struct StoreRoutes: Sendable {
             try await writer.write(piece)
             piece.clear()
           }
-          next = try await batch.following?()
+          // The entries of this batch are freed before the next batch is read.
+          let following = (consume batch).following
+          next = try await following?()
         }
         piece.writeString("]}\n")
         try await writer.write(piece)

@@ -20,12 +20,15 @@
     /// Bytes of the present message that have not come yet.
     private var rest = 0
     private var hasHeaders = false
-    private var isOver = false
+    private var isAnswered = false
+    /// Whether the call was refused. Frames in both directions are dropped from then on.
+    private var isRefused = false
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
       guard case .data(let frame) = unwrapInboundIn(data), case .byteBuffer(var buffer) = frame.data else {
         return context.fireChannelRead(data)
       }
+      guard !isRefused else { return }
       while buffer.readableBytes > rest {
         buffer.moveReaderIndex(forwardBy: rest)
         rest = 0
@@ -40,18 +43,19 @@
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-      if case .headers(let frame) = unwrapOutboundIn(data) { (hasHeaders, isOver) = (true, frame.endStream) }
+      guard !isRefused else { return promise?.fail(ChannelError.outputClosed) ?? () }
+      if case .headers(let frame) = unwrapOutboundIn(data) { (hasHeaders, isAnswered) = (true, frame.endStream) }
       context.write(data, promise: promise)
     }
 
     private func refuse(in context: ChannelHandlerContext) {
-      guard !isOver else { return context.close(promise: nil) }
+      isRefused = true
+      guard !isAnswered else { return }
       var trailers: HPACKHeaders = hasHeaders ? [:] : [":status": "200", "content-type": "application/grpc"]
       trailers.add(name: "grpc-status", value: "\(RPCError.Code.resourceExhausted.rawValue)")
       trailers.add(name: "grpc-message", value: "The request has \(rest) bytes, but may have \(Self.bytes).")
-      isOver = true
+      // The client ends the stream when it has the status. A reset from this side could overtake the status.
       context.writeAndFlush(wrapOutboundOut(.headers(.init(headers: trailers, endStream: true))), promise: nil)
-      context.close(promise: nil)
     }
   }
 #endif
