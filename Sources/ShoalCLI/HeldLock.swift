@@ -18,6 +18,8 @@ final class HeldLock: Sendable {
     var end: ContinuousClock.Instant
     /// Whether the lock was lost, or the command was told to end because of the lease. Never becomes false again.
     var isLost = false
+    /// The command, once it has started.
+    var command: StartedCommand?
   }
 
   /// The variable by which the command learns its fencing token.
@@ -78,6 +80,7 @@ final class HeldLock: Sendable {
   func run(_ command: [String]) async throws -> CommandEnding {
     guard !isLost, timeLeft > lease / 5 else { throw Lost() }
     let started = try StartedCommand(command, variable: "\(Self.variable)=\(token)") { self.timeLeft > .zero }
+    state.withLock { $0.command = started }
     let stopping = Task { await stop(started) }
     var ending = await started.end()
     stopping.cancel()
@@ -93,13 +96,19 @@ final class HeldLock: Sendable {
     return ending
   }
 
-  /// Makes a request that is valid only under the lock. Repeats it for up to a minute after passing errors.
+  /// Makes a request that is valid only under the lock. Repeats it for up to a minute after passing errors, or
+  /// until a signal tells this program to end.
   ///
   /// - Throws: `Lost` when the lock is lost before a request has succeeded; the request's last error.
   func ask<Answer>(_ deed: String, _ request: (AdminClient) async throws -> Answer) async throws -> Answer {
     var wait = LockWait(.seconds(60), forAgent: .seconds(60), status: .failure)
+    var attempts = 0
     let answer: Answer? = try await wait.ask { _ in
-      isLost ? nil : try await agent.ask(deed, timeout: min(timeLeft, .seconds(15)), request)
+      attempts += 1
+      if attempts > 1, let signal = state.withLock({ $0.command })?.interruption {
+        throw CommandFailure("Signal \(signal) has ended the attempts \(deed).")
+      }
+      return isLost ? nil : try await agent.ask(deed, timeout: min(timeLeft, .seconds(15)), request)
     }
     guard let answer else { throw Lost() }
     return answer
@@ -139,7 +148,7 @@ final class HeldLock: Sendable {
     state.withLock { state in
       guard report == nil else { return state.end = max(state.end, asked + lease * 9 / 10) }
       // Other holders may have the lock already, so the command gets the shortest time to stop.
-      state = State(end: min(state.end, .now + min(lease / 5, .seconds(6))), isLost: true)
+      (state.end, state.isLost) = (min(state.end, .now + min(lease / 5, .seconds(6))), true)
     }
     return report != nil
   }

@@ -18,9 +18,9 @@ struct JobControl {
   /// The process group in the foreground.
   var foreground: pid_t { tcgetpgrp(terminal) }
 
-  /// Whether a command should have the foreground from its start. In a pipeline, or in the background of a script,
-  /// other programs of this group may need the terminal more.
-  var isForCommand: Bool { isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1 }
+  /// Whether a command should have the foreground from its start: when this program is a shell's whole job. In a pipeline
+  /// or a script, other programs of this group may need the terminal, so the command gets it only when it uses it.
+  var isForCommand: Bool { getpgrp() == getpid() && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1 }
 
   /// Gives the foreground to a group, if this program's group has it.
   func give(to group: pid_t) {

@@ -17,6 +17,8 @@ struct OnceCommand: AsyncParsableCommand {
   private static let store = "once"
   /// Longest wait for the agent's first answer, since cron may start the command while the agent restarts.
   private static let restartTime = Duration.seconds(8)
+  /// Longest TTL that agents accept, in seconds.
+  private static let longestTTL = 999_999_999.0
 
   @OptionGroup var agent: AdminOptions
 
@@ -112,7 +114,8 @@ struct OnceCommand: AsyncParsableCommand {
   private func writeNote(for start: Period.Moment, under held: HeldLock) async throws {
     try await held.ask("to note that a command has run") { client in
       try await client.setEntry(
-        lock.name, of: Self.store, to: Array(every.note(for: start).utf8), life: every.length * 2 / .seconds(1))
+        lock.name, of: Self.store, to: Array(every.note(for: start).utf8),
+        life: min(every.length * 2 / .seconds(1), Self.longestTTL))
     }
   }
 }

@@ -13,6 +13,8 @@ final class StartedCommand: Sendable {
     /// The command's process ID, which also names its group. Nil before the start, and after the end.
     var group: pid_t?
     var interruption: Int32?
+    /// Whether the command has ended, and the user was told that other programs of its group still run.
+    var hasLeftovers = false
     /// Ends the group if this program dies.
     var killer: GroupWatcher?
     /// Reports the terminal's signals.
@@ -79,6 +81,8 @@ final class StartedCommand: Sendable {
   // MARK: Signals and the terminal
 
   private func received(_ number: Int32) {
+    // Programs that a script has started in the background ignore Ctrl-C.
+    if number == SIGINT, state.withLock({ $0.hasLeftovers }) { return send(SIGKILL) }
     guard [SIGTSTP, SIGTTIN, SIGTTOU].contains(number) else { return send(number) }
     // Without a terminal these signals are dropped: no shell would continue the job, and its lock would expire.
     guard let jobControl, let group = state.withLock({ $0.group }) else { return }
@@ -154,7 +158,11 @@ final class StartedCommand: Sendable {
       }
       guard kill(-group, 0) == 0 || errno == EPERM else { return }
       rounds += 1
-      if rounds == 100 { StandardError.hint("The lock is kept until process group \(group) has ended.") }
+      if rounds == 100 {
+        state.withLock { $0.hasLeftovers = true }
+        jobControl?.take(from: group)
+        StandardError.hint("The lock is kept until process group \(group) has ended; Ctrl-C kills it.")
+      }
       usleep(20_000)
     }
   }

@@ -184,7 +184,8 @@ import Testing
       // The agent has no quorum, which only the first holder is told.
       #expect(outputs.filter { !$0.errors.isEmpty }.map { $0.errors.contains("no quorum") } == [true])
       // Another command has periods of its own, and a shorter period is a new one.
-      #expect(try await machine.shoal("once cleanup --every 1000d", "echo run").text == "run\n")
+      #expect(try await machine.shoal("once cleanup --every 10000d", "echo run").text == "run\n")
+      #expect(try await machine.shoal("once cleanup --every 10000d", "echo run").text == "")
       while machine.lines("runs").count < 3 {
         _ = try await machine.shoal("once backup --every 1s", "echo run >> $0/runs")
       }

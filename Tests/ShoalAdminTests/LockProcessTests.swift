@@ -99,6 +99,36 @@
       }
     }
 
+    @Test(
+      "a script keeps the terminal while its command does not use it, and goes on when the command interrupts itself")
+    func script() async throws {
+      try await type(
+        #"bash -c 'shoal lock deploy -- sh -c "$JOB" $D < /dev/tty & read word; echo "script has $word"; touch $D/go; wait; shoal lock other -- sh -c "kill -INT \$\$"; echo "after $?"'"#,
+        job: "echo begun >> $0/steps; \(LockMachine.waiting(for: "go"))"
+      ) { machine, terminal in
+        try await machine.waits(for: "steps")
+        try terminal.press("one\n")
+        #expect(await terminal.shows("script has one"))
+        #expect(await terminal.shows("after 130"))
+      }
+    }
+
+    @Test("a second Ctrl-C kills programs that have ignored the first")
+    func leftovers() async throws {
+      try await type(
+        #"shoal lock deploy -- sh -c "$JOB" $D"#,
+        job: "sleep 1000 & echo $! > $0/child; \(LockMachine.waiting(for: "nothing"))"
+      ) { machine, terminal in
+        try await machine.waits(for: "child")
+        #expect(try await machine.shoal("lock other", "true").status == 0)
+        try terminal.press("\u{3}")
+        #expect(await terminal.shows("Ctrl-C kills it"))
+        try terminal.press("\u{3}")
+        #expect(try await machine.shoal("lock deploy", "true").status == 0)
+        #expect(processState(try #require(machine.lines("child").first)) == nil)
+      }
+    }
+
     @Test("both sides of a pipeline can read the terminal while the command runs")
     func pipeline() async throws {
       try await type(

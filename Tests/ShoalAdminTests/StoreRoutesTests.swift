@@ -84,6 +84,12 @@ struct StoreRoutesTests {
       let keys = (0..<9_000).map { String(repeating: "k", count: 480) + "\($0)" }
       for key in keys { try await agent.mesh.store("long").set(key, [1]) }
       #expect(try await agent.client.entries(of: "long", under: "").entries.map(\.key) == keys.sorted())
+      let old = try await FinishedProgram.run([
+        "/bin/sh", "-c", #"curl -s --http1.0 --raw -H "Authorization: $1" "$0" | wc -l"#,
+        "http://\(agent.server.address)/v1/stores/long/entries", agent.token.bearer,
+      ])
+      // Chunks, which HTTP/1.0 does not have, would add lines.
+      #expect(old.text.filter(\.isNumber) == "1")
       var (listed, token) = ([String](), String?.none)
       repeat {
         let page = try await agent.client.entries(of: "long", under: "", pageSize: 4_000, pageToken: token)

@@ -37,7 +37,7 @@ package final class JobCalls: Sendable {
   ) async throws {
     let text: JobText
     do { text = try JobText(job) } catch {
-      throw AdminFailure(.invalid, "A job is JSON, but \(id) is not: \(error). A text has quotation marks around it.")
+      throw AdminFailure(.invalid, "The job \(id) cannot be read as JSON: \(error).")
     }
     try await scheduler(list).schedule(id, text, after: delay, every: interval)
   }
@@ -83,7 +83,8 @@ package final class JobCalls: Sendable {
       desks = desks.filter { $1.desk != nil }
       guard desks[key] != nil || desks.count < Self.deskLimit else {
         throw AdminFailure(
-          .tooMany, "Jobs of \(Self.deskLimit) lists are taken here already; ask another agent for \(list).")
+          .tooMany,
+          "Jobs of \(Self.deskLimit) lists were taken here in the last two minutes; ask another agent for \(list).")
       }
       let former = desks[key]
       let desk = former?.desk ?? JobDesk(scheduler)

@@ -55,8 +55,10 @@ private struct Checker {
           open.append(end)
           continue
         }
+      } else if take("\"") {
+        try require(takeString(), "an escape, the second half of a surrogate pair, or the end of a string")
       } else {
-        try require(take("\"") ? takeString() : takeWord() || takeNumber(), "a value")
+        try require(takeWord() || takeNumber(), "a value, such as a text in quotation marks,")
       }
       while let end = open.last, !takeToken(",") {
         try require(take(end), "a comma or \(end)")

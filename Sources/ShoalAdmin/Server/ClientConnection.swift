@@ -5,9 +5,11 @@ import Synchronization
 /// Follows a client's connection to the control API, so that a request stops waiting when its client has gone.
 ///
 /// It does not read the request's body for that, so the connection can be used for further requests.
-final class ClientConnection: ChannelInboundHandler, Sendable {
+final class ClientConnection: ChannelDuplexHandler, Sendable {
   typealias InboundIn = HTTPServerRequestPart
   typealias InboundOut = HTTPServerRequestPart
+  typealias OutboundIn = HTTPServerResponsePart
+  typealias OutboundOut = HTTPServerResponsePart
 
   /// The connection of the request that the present task answers.
   @TaskLocal static var current: ClientConnection?
@@ -19,6 +21,8 @@ final class ClientConnection: ChannelInboundHandler, Sendable {
   }
 
   private let state = Mutex(State())
+  /// Whether the client speaks HTTP/1.0, which has no chunks.
+  private let isOld = Atomic(false)
 
   /// Adds a handler to a new connection, behind the HTTP decoder.
   init(of channel: any Channel) throws {
@@ -61,9 +65,22 @@ final class ClientConnection: ChannelInboundHandler, Sendable {
   /// Adds `Connection: close` to requests after which the client wants its connection closed. Clients can ask for that
   /// in other ways too, but the server looks only for this header.
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    guard case .head(var head) = unwrapInboundIn(data), !head.isKeepAlive else { return context.fireChannelRead(data) }
+    guard case .head(var head) = unwrapInboundIn(data), !head.isKeepAlive || head.version == .http1_0 else {
+      return context.fireChannelRead(data)
+    }
+    isOld.store(head.version == .http1_0, ordering: .relaxed)
     head.headers.replaceOrAdd(name: "Connection", value: "close")
     context.fireChannelRead(wrapInboundOut(.head(head)))
+  }
+
+  /// Sends an answer of unknown length to a client of HTTP/1.0 without chunks. It ends with the connection.
+  func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+    guard isOld.load(ordering: .relaxed), case .head(var head) = unwrapOutboundIn(data),
+      !head.headers.contains(name: "Content-Length")
+    else { return context.write(data, promise: promise) }
+    head.version = .http1_0
+    head.headers.remove(name: "Transfer-Encoding")
+    context.write(wrapOutboundOut(.head(head)), promise: promise)
   }
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {

@@ -79,10 +79,11 @@ struct StoreRoutes: Sendable {
     )
   }
 
-  /// Answers with all entries, as an `EntriesReport` that is written piece by piece. If an owner is lost on the way, the
+  /// Answers with all entries, as an `EntriesReport`. A long one is written piece by piece. If an owner is lost on the way, the
   /// connection is closed before the end of the answer.
   private func list(_ store: ByteStore, under prefix: String) async throws -> Response {
     let first = try await calls.stores.firstBatch(of: store, under: prefix)
+    if first.following == nil { return try AdminRoutes.answer(EntriesReport(entries: Array(first.entries))) }
     return Response(
       status: .ok, headers: AdminRoutes.json,
       body: ResponseBody { writer in
