@@ -157,6 +157,20 @@ import Testing
     }
   }
 
+  @Test("without a quorum, the first holder in a cluster of several members is warned")
+  func quorum() async throws {
+    try await LockMachine.run { machine in
+      #expect(try await machine.shoal("lock deploy", "true").errors.isEmpty)
+      var placement = PlacementConfiguration()
+      placement.storeMemoryLimit = 1 << 20
+      let other = try await AgentHarness.mesh(named: "b", seeds: [machine.agent.mesh.endpoint], placement: placement)
+      #expect(try await machine.agent.waits { machine.agent.mesh.members.count == 2 })
+      #expect(try await machine.shoal("lock deploy", "true").errors.contains("no quorum"))
+      #expect(try await machine.shoal("lock deploy", "true").errors.isEmpty)
+      await other.shutdown()
+    }
+  }
+
   @Test("a note from a clock that is far ahead is reported, and skips no period silently")
   func noteAhead() async throws {
     try await LockMachine.run { machine in
@@ -181,8 +195,7 @@ import Testing
       }
       #expect(outputs.map(\.status) == [0, 0, 0, 0])
       #expect(outputs.map(\.text).sorted() == ["", "", "", "run\n"])
-      // The agent has no quorum, which only the first holder is told.
-      #expect(outputs.filter { !$0.errors.isEmpty }.map { $0.errors.contains("no quorum") } == [true])
+      #expect(outputs.allSatisfy { $0.errors.isEmpty })
       // Another command has periods of its own, and a shorter period is a new one.
       #expect(try await machine.shoal("once cleanup --every 10000d", "echo run").text == "run\n")
       #expect(try await machine.shoal("once cleanup --every 10000d", "echo run").text == "")

@@ -200,7 +200,7 @@ private struct Room {
     self.bytes = bytes
   }
 
-  /// The same room for a new list, whose first entry always fits.
+  /// A copy of this room for a new list, whose first entry always fits.
   var fresh: Room { Room(count: count, bytes: bytes) }
 
   /// Takes the room for an entry, or returns false. The first entry always fits, so that every page makes progress.

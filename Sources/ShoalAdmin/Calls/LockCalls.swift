@@ -25,7 +25,10 @@ package final class LockCalls: Sendable {
       throw AdminFailure(.locked, "Another holder has the lock \(name).")
     }
     var report = LockReport(grant)
-    if mesh.store("locks").lacksQuorum, !hasWarned.exchange(true, ordering: .relaxed) {
+    // A cluster of one member cannot be partitioned.
+    if mesh.store("locks").lacksQuorum, !hasWarned.load(ordering: .relaxed), mesh.members.count > 1,
+      !hasWarned.exchange(true, ordering: .relaxed)
+    {
       report.warning =
         "This cluster has no quorum, so both sides of a network partition can hold a lock. "
         + "Start all agents with --expected-size or --voter."

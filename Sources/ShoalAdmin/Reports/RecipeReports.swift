@@ -9,7 +9,7 @@ package struct LockReport: Codable, Sendable, Hashable {
   /// How long the client may work unless it prolongs the lock, in seconds. A tenth of the lease later, others can take
   /// the lock.
   package var timeLeft: Double
-  /// Why the lock may have two holders. Only in the first lock that an agent without a quorum gives out.
+  /// Why the lock may have two holders. An agent without a quorum gives this once, when it has other members.
   package var warning: String?
 
   init(_ grant: LeasedLock.Grant) {
