@@ -151,6 +151,8 @@ extension FieldTests {
           }
           // A founder that is alone places partitions a little later. A write waits for that and needs no retry.
           try network.on(name, "HOME=\(network.folder)/\(name) \(program) set box key value")
+          // An agent without pages refuses the first request of this command.
+          try network.on(name, "HOME=\(network.folder)/\(name) \(BuiltPrograms.shoal) entries box | grep -q '^key '")
           let token = "\(network.folder)/\(name)/.local/state/shoal/admin-7947.token"
           func ask(_ path: String) throws -> Data {
             try read("curl --silent --header \"Authorization: Bearer $(cat \(token))\" http://127.0.0.1:7947/\(path)")

@@ -54,6 +54,19 @@ import Testing
     }
   }
 
+  @Test("entries prints a page, and names the token for the next one")
+  func pages() async throws {
+    try await LockMachine.run { machine in
+      for key in ["a", "b", "c"] { try await machine.agent.client.setEntry(key, of: "files", to: [], life: nil) }
+      let first = try await shoal(["entries", "files", "--page-size", "2"], on: machine)
+      let token = try #require(first.errors.firstMatch(of: /--page-token (\S+)/)).1
+      let second = try await shoal(
+        ["entries", "files", "--page-size", "2", "--page-token", String(token)], on: machine)
+      let keys = [first, second].map { $0.text.split(separator: "\n").dropFirst().map { $0.prefix(1) } }
+      #expect(keys.map(\.count) == [2, 1] && keys.joined().sorted() == ["a", "b", "c"] && second.errors.isEmpty)
+    }
+  }
+
   @Test(
     "an input without end is refused",
     arguments: ["yes | shoal set files endless", "shoal members --tls-ca /dev/zero"])

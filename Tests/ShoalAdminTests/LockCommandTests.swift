@@ -145,7 +145,7 @@ import Testing
     }
   }
 
-  @Test("a day is the one that date shows, however TZ is written", arguments: ["EAST-14", "UTC+12"])
+  @Test("once and date agree on the day, however TZ is written", arguments: ["EAST-14", "UTC+12"])
   func zone(zone: String) async throws {
     try await LockMachine.run { machine in
       // The day is shown before and after, because midnight may come in between.

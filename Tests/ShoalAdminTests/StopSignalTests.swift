@@ -32,7 +32,7 @@
             + ["--nodes", "2", "--pairs", "1", "--scenario", "converge"], output: .null, errors: .inherited)
         #expect(await end(of: bench) == .signal(SIGTERM))
         let child = try String(contentsOfFile: folder + "/child", encoding: .utf8).trimmingCharacters(in: .newlines)
-        while ![nil, "Z"].contains(processState(child)) { try await Task.sleep(for: .milliseconds(10)) }
+        while !Task.isCancelled, ![nil, "Z"].contains(processState(child)) { await Task.yield() }
       }
     }
 

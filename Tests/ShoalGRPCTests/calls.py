@@ -121,7 +121,7 @@ class Calls(unittest.TestCase):
         self.assertIn("knows no living member", error.details())
 
     def test_targets(self):
-        """A target with several loopback addresses is accepted, and one that also names another machine is not."""
+        """A target with several loopback addresses is accepted, unless it also names another machine."""
         both = ShoalStub(grpc.insecure_channel(f"ipv4:{os.environ['SHOAL_TEST_A']},{os.environ['SHOAL_TEST_B']}"))
         self.assertEqual(len(both.ListMembers(pb.ListMembersRequest()).members), 2)
         other = grpc.insecure_channel(os.environ["SHOAL_TEST_A"], [("grpc.default_authority", "127.0.0.1:1,example.com")])

@@ -106,6 +106,21 @@ class Load(unittest.TestCase):
         self.assertEqual(holder.ask("DELETE", f"/v1/locks/b?token={token}")[0], 204)
         self.assertEqual(last.answer()[0], 200)
 
+    def test_full(self):
+        """A request beyond its budget is told to retry and gives its connection back, while other requests pass."""
+        def wait():
+            return Client().send("GET", f"/v1/placement?wait=60&after={Client().ask('GET', '/v1/placement')[1]['version']}")
+
+        waiters = [wait() for _ in range(600)]
+        for waiter in answered(waiters):
+            if (answer := waiter.connection.getresponse()).status != 200:
+                break
+        self.assertEqual((answer.status, answer.getheader("Retry-After"), answer.will_close), (503, "1", True))
+        for method, path in ("GET", "/v1/members"), ("GET", "/v1/stores/s/entries/k"), ("PUT", "/v1/locks/d?wait=5"):
+            self.assertEqual(Client().ask(method, path)[0], 200, path)
+        for waiter in waiters:
+            waiter.connection.close()
+
     def test_grpc_locks(self):
         """On one channel, the holder renews beside its waiters, and then waiters get the lock in turn."""
         channel = grpc.insecure_channel(os.environ["SHOAL_TEST_A"])
