@@ -134,6 +134,7 @@ let package = Package(
       name: "ShoalActors",
       dependencies: [
         "Shoal",
+        .product(name: "DequeModule", package: "swift-collections"),
         .product(name: "Tracing", package: "swift-distributed-tracing"),
         .product(name: "CoreMetrics", package: "swift-metrics"),
       ],

@@ -1,4 +1,5 @@
 public import Distributed
+import Shoal
 
 /// The reason why a call to an actor has no result: a code for programs, and a sentence for people.
 ///
@@ -11,7 +12,7 @@ public struct ActorCallError: DistributedActorSystemError, Hashable, CustomStrin
   #endif
   public enum Code: String, Sendable, Hashable, CaseIterable {
     /// No member took the call in time: the actor's key has no owner, its owner has died or is leaving, or the call
-    /// went to the wrong member.
+    /// went to the wrong member. Also the code of a call that a full mailbox has refused; see `isOverloaded`.
     case unavailable
     /// The key's owner does not host actors of this type.
     case notHosted
@@ -42,7 +43,12 @@ public struct ActorCallError: DistributedActorSystemError, Hashable, CustomStrin
   /// What was wrong and what to do, in a sentence for people.
   public let message: String
   /// Whether the method may have run, at least in part. When false, it is safe to make the call again.
-  public let mayHaveRun: Bool
+  public internal(set) var mayHaveRun: Bool
+  /// Whether the actor has refused the call because its mailbox is full. The code is `.unavailable`, and the call was
+  /// not repeated.
+  public private(set) var isOverloaded: Bool = false
+  /// The member at which a former instance of the actor still runs calls, and may take this one.
+  var formerOwner: NodeID?
 
   /// Creates an error, for instance for a fake actor in a unit test.
   public init(_ code: Code, _ message: String, mayHaveRun: Bool = false) {
@@ -53,6 +59,12 @@ public struct ActorCallError: DistributedActorSystemError, Hashable, CustomStrin
 
   public var description: String { message }
 
+  static func overloaded(_ message: String) -> ActorCallError {
+    var error = ActorCallError(.unavailable, message)
+    error.isOverloaded = true
+    return error
+  }
+
   /// Whether another attempt can succeed within moments, because keys move or members start.
-  var mayPass: Bool { !mayHaveRun && (code == .unavailable || code == .notHosted) }
+  var mayPass: Bool { !mayHaveRun && !isOverloaded && (code == .unavailable || code == .notHosted) }
 }

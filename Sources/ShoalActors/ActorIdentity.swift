@@ -70,8 +70,8 @@ extension ActorIdentity: Codable {
 /// }
 /// ```
 /// Without this protocol, the name is the type's, with enclosing types and without the module: `Cart`, `Shop.Cart`. A
-/// type that states its name can be renamed while programs of both releases run, and finds the state that it has kept
-/// under its name.
+/// type that states its name can be renamed, and finds the state that it has kept under its name. On Linux, programs
+/// with the old and the new name call each other's methods, if these keep their names, labels and names of types.
 public protocol NamedActor {
   /// The type's name on the wire: up to 64 bytes of UTF-8 without "/" and "@", equal in all programs.
   static var actorName: String { get }
@@ -98,26 +98,5 @@ enum ActorName {
   static func method(_ identifier: String) -> String {
     let whole = RemoteCallTarget(identifier).description.prefix { $0 != "(" }
     return String(whole.split(separator: ".").last ?? whole)
-  }
-
-  /// By type, the text with which the mangled names of the type's methods begin; empty when it is not known.
-  private static let beginnings = Mutex<[ObjectIdentifier: String]>([:])
-
-  /// Whether the method that a call names belongs to this type. Running the method of another type would damage memory.
-  ///
-  /// - Parameter substitutions: the types for the method's type parameters. If the method comes from a protocol, the
-  ///   first of them is the actor's type or a stub.
-  static func canFind(_ method: String, _ substitutions: [any Any.Type], in type: any Any.Type) -> Bool {
-    let beginning = beginnings.withLock { beginnings in
-      if let known = beginnings[ObjectIdentifier(type)] { return known }
-      // The mangled names of a type's methods begin with that of the type, unless the type is private or generic. The
-      // methods of such types cannot be checked by name.
-      let name = WireType.name(of: type).flatMap { $0.hasSuffix("G") ? nil : $0 }
-      let beginning = name.map { "$s" + $0 } ?? ""
-      beginnings[ObjectIdentifier(type)] = beginning
-      return beginning
-    }
-    return method.hasPrefix(beginning)
-      || substitutions.first.map { $0 == type || $0 is any _DistributedActorStub.Type } ?? false
   }
 }

@@ -101,7 +101,7 @@ public struct ActorArguments: DistributedTargetInvocationDecoder, Sendable {
 
 extension Encodable {
   /// Does what `as?` does, but faster if the value's type is exactly `type`, as in nearly all calls.
-  fileprivate func cast<Target>(to type: Target.Type) -> Target? {
+  func cast<Target>(to type: Target.Type) -> Target? {
     Self.self == type ? unsafe unsafeBitCast(self, to: type) : self as? Target
   }
 }

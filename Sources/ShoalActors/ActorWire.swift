@@ -8,7 +8,7 @@ import Shoal
 #endif
 
 /// Encodes and decodes the arguments and results of calls, and the values that actors keep in stores.
-struct ActorCoder: Sendable {
+struct ActorCoder: MessageSerializer {
   let serializer: any MessageSerializer
   /// The actor system to which decoded references to actors belong.
   let system: MeshActorSystem
@@ -39,8 +39,16 @@ struct ActorCoder: Sendable {
 /// ```
 /// The answer has one of three forms, which begin with 0, 1 and 2. Each part is preceded by its length: four bytes, the
 /// lowest first.
+///
+/// A call that an actor makes has its chain among the substitutions, in a form that Shoal 0.3 skips. Only the answer to
+/// a call with a chain can have a fifth part: the member at which a former instance of the actor runs.
 struct WireCall {
+  /// The text with which the chain begins.
+  private static let chainPrefix = WireType.mark + "chain="
+
   let identity: ActorIdentity
+  /// See `IncomingCall.chain`.
+  let chain: MapNumber?
   let method: String
   /// The types that the call of a generic method uses for its type parameters. A type that this program lacks is left
   /// out, and the method then refuses the call.
@@ -53,24 +61,27 @@ struct WireCall {
     else { return nil }
     self.identity = identity
     method = String(decoding: parts[1], as: UTF8.self)
-    substitutions = String(decoding: parts[2], as: UTF8.self).split(separator: " ").compactMap {
-      WireType.find(String($0))
+    let words = String(decoding: parts[2], as: UTF8.self).split(separator: " ")
+    substitutions = words.compactMap { WireType.find(String($0)) }
+    chain = words.last.flatMap {
+      $0.hasPrefix(Self.chainPrefix) ? MapNumber($0.dropFirst(Self.chainPrefix.count)) : nil
     }
     arguments = Array(parts[3...])
   }
 
   /// Encodes a call. Throws an error when an argument cannot be encoded.
   static func bytes(
-    _ invocation: ActorInvocation, of method: String, on identity: ActorIdentity, by coder: ActorCoder
+    _ invocation: ActorInvocation, of method: String, as call: IncomingCall, by coder: ActorCoder
   ) throws -> [UInt8] {
-    let types = try invocation.substitutions.map { type in
+    var types = try invocation.substitutions.map { type in
       guard let name = WireType.name(of: type) else {
         throw ActorArguments.Unreadable(description: "\(type) is private, so that other processes cannot find it")
       }
       return name
     }
+    if let chain = call.chain { types.append("\(chainPrefix)\(chain)") }
     return Parts.join(
-      [Array(identity.description.utf8), Array(method.utf8), Array(types.joined(separator: " ").utf8)]
+      [Array(call.identity.description.utf8), Array(method.utf8), Array(types.joined(separator: " ").utf8)]
         + (try invocation.arguments.map { try coder.encode($0) }))
   }
 }
@@ -78,7 +89,7 @@ struct WireCall {
 /// Converts between types and the names under which they are sent, so that another process finds the same type.
 enum WireType {
   /// This text in a mangled name shows that the name contains a memory address, as the names of private types do.
-  private static let mark = "yXZ"
+  fileprivate static let mark = "yXZ"
 
   /// Returns the name by which other processes find a type; nil for a private type.
   static func name(of type: any Any.Type) -> String? {
@@ -90,8 +101,14 @@ enum WireType {
 }
 
 extension CallOutcome {
+  /// The code under which `ActorCallError.isOverloaded` travels. Shoal 0.3 reads it as `.failed`, and so does not repeat
+  /// the call.
+  private static let overloaded = "overloaded"
+
   /// Encodes the outcome of a call, as the answer to the process that made the call.
-  func bytes(by coder: ActorCoder) -> [UInt8] {
+  ///
+  /// - Parameter errorName: returns the name by which the caller finds the type of an error.
+  func bytes(by coder: ActorCoder, errorName: (any Any.Type) -> String? = WireType.name(of:)) -> [UInt8] {
     switch self {
     case .answered(let bytes): return Parts.join([[0], bytes])
     case .returned(nil): return Parts.join([[0], []])
@@ -104,11 +121,13 @@ extension CallOutcome {
     case .threw(let error):
       let text = Array("\(error)".utf8)
       guard let value = error as? any Encodable, let encoded = try? coder.encode(value),
-        let name = WireType.name(of: type(of: error))
+        let name = errorName(type(of: error))
       else { return Self.failed(ActorCallError(.failed, "\(error)", mayHaveRun: true)).bytes(by: coder) }
       return Parts.join([[1], Array(name.utf8), encoded, text])
     case .failed(let error):
-      return Parts.join([[2], Array(error.code.rawValue.utf8), [error.mayHaveRun ? 1 : 0], Array(error.message.utf8)])
+      let code = error.isOverloaded ? Self.overloaded : error.code.rawValue
+      let former = error.formerOwner.map { [Array($0.description.utf8)] } ?? []
+      return Parts.join([[2], Array(code.utf8), [error.mayHaveRun ? 1 : 0], Array(error.message.utf8)] + former)
     }
   }
 
@@ -122,8 +141,11 @@ extension CallOutcome {
       let type = WireType.find(text(1)) as? any (Error & Decodable).Type
       let error = type.flatMap { try? coder.decode($0, from: parts[2]) as any Error }
       self = error.map { .threw($0) } ?? .failed(ActorCallError(.failed, text(3), mayHaveRun: true))
-    case ([2], 4):
-      self = .failed(ActorCallError(.init(rawValue: text(1)) ?? .failed, text(3), mayHaveRun: parts[2] != [0]))
+    case ([2], 4) where text(1) == Self.overloaded: self = .failed(.overloaded(text(3)))
+    case ([2], 4...):
+      var error = ActorCallError(.init(rawValue: text(1)) ?? .failed, text(3), mayHaveRun: parts[2] != [0])
+      if parts.count > 4, !error.mayHaveRun { error.formerOwner = NodeID(text(4)) }
+      self = .failed(error)
     default:
       self = .failed(ActorCallError(.notCodable, "the answer cannot be understood", mayHaveRun: true))
     }

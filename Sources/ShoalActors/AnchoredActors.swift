@@ -6,6 +6,7 @@ import Synchronization
 final class AnchoredActors: Sendable {
   private struct Reference {
     weak var actor: (any DistributedActor)?
+    let mailbox = ActorMailbox(limit: ActorOptions().mailboxLimit)
   }
 
   private struct State {
@@ -33,7 +34,9 @@ final class AnchoredActors: Sendable {
 
   func remove(_ identity: ActorIdentity) { state.withLock { _ = $0.references.removeValue(forKey: identity) } }
 
-  func find(_ identity: ActorIdentity) -> (any DistributedActor)? { state.withLock { $0.references[identity]?.actor } }
+  func find(_ identity: ActorIdentity) -> (actor: any DistributedActor, mailbox: ActorMailbox)? {
+    state.withLock { $0.references[identity].flatMap { reference in reference.actor.map { ($0, reference.mailbox) } } }
+  }
 
   /// The number of actors without a key that run in this process, by type.
   var counts: [String: Int] {

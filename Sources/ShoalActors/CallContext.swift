@@ -9,17 +9,128 @@ struct CallLimits: Sendable {
   var mayRunTwice: Bool
 }
 
-/// What the present call of an actor has done, which decides whether the call can be made again on another member.
+/// One call of an actor's method: whether its caller still waits, and what it has changed. The changes decide whether
+/// the call can be dropped, or made again on another member.
 final class CallContext: Sendable {
   @TaskLocal static var current: CallContext?
 
-  private let state = Mutex<(hasEffects: Bool, obstacle: String?)>((false, nil))
+  private struct State {
+    var caller: CheckedContinuation<CallOutcome, Never>?
+    var task: Task<Void, Never>?
+    /// Why the caller no longer waits; nil while it does.
+    var abandonment: ActorCallError.Code?
+    /// Streams that end when the caller gives up.
+    var watchers: [AsyncStream<Never>.Continuation] = []
+    var (hasBegun, hasEnded, isCancelled) = (false, false, false)
+    /// Whether the method has begun a change in a store or a call, which may still fail.
+    var hasBegunChange = false
+    var hasEffects = false
+    var obstacle: String?
+  }
+
+  /// The number of the oldest partition map under which this method, or a method that waits for it, has begun.
+  ///
+  /// An instance that has stopped under a later map still takes calls of this chain, since its running methods may
+  /// depend on them. Calls of newer chains wait for the new instance. So waits cannot form a cycle, and the former
+  /// instance runs out of calls.
+  let chain: MapNumber
+  private let identity: ActorIdentity
+  private let deadline: MeshClock.Instant?
+  private let clock: MeshClock
+  private let state = Mutex(State())
+
+  init(_ identity: ActorIdentity, chain: MapNumber, deadline: MeshClock.Instant? = nil, clock: MeshClock) {
+    (self.identity, self.chain, self.deadline, self.clock) = (identity, chain, deadline, clock)
+  }
+
+  // MARK: The caller
+
+  /// Calls `start`, and waits until `finish` is called, the caller gives up, or its task is cancelled.
+  func outcome(of start: () -> Void) async -> CallOutcome {
+    await withTaskCancellationHandler {
+      await withCheckedContinuation { caller in
+        state.withLock { $0.caller = caller }
+        if Task.isCancelled { abandon(.cancelled) }
+        start()
+      }
+    } onCancel: {
+      abandon(.cancelled)
+    }
+  }
+
+  /// Ends the wait of the caller. A method that has begun goes on.
+  func abandon(_ code: ActorCallError.Code) {
+    let (caller, hasBegun, watchers) = state.withLock { state in
+      state.abandonment = code
+      return (state.caller.take(), state.hasBegun, state.watchers)
+    }
+    let reason = code == .timedOut ? "has not answered in time" : "was called by a task that is cancelled"
+    caller?.resume(returning: .failed(ActorCallError(code, "\(identity) \(reason)", mayHaveRun: hasBegun)))
+    for watcher in watchers { watcher.finish() }
+  }
+
+  /// Whether the caller has given up. The deadline counts too, because the message of a remote caller can be lost.
+  var isAbandoned: Bool { state.withLock { $0.abandonment != nil } || deadline.map { clock.now >= $0 } ?? false }
+
+  /// Waits until the caller has given up, or the present task is cancelled.
+  func waitUntilAbandoned() async {
+    let (end, watcher) = AsyncStream.makeStream(of: Never.self)
+    state.withLock { $0.watchers.append(watcher) }
+    guard !isAbandoned else { return }
+    guard let deadline else {
+      for await _ in end {}
+      return
+    }
+    await clock.limit(to: deadline - clock.now) { for await _ in end {} }
+  }
+
+  // MARK: The method's task
+
+  func attach(_ task: Task<Void, Never>) {
+    let isCancelled = state.withLock { state in
+      if !state.hasEnded { state.task = task }
+      return state.isCancelled
+    }
+    if isCancelled { task.cancel() }
+  }
+
+  func cancelTask() {
+    let task = state.withLock { state in
+      state.isCancelled = true
+      return state.task
+    }
+    task?.cancel()
+  }
+
+  /// Notes that the method begins. Returns false when it must not, because the caller has given up.
+  func begin() -> Bool {
+    guard deadline.map({ clock.now < $0 }) ?? true else { return false }
+    return state.withLock { state in
+      state.hasBegun = state.abandonment == nil
+      return state.hasBegun
+    }
+  }
+
+  func finish(_ outcome: CallOutcome) {
+    let caller = state.withLock { state in
+      (state.hasEnded, state.task) = (true, nil)
+      return state.caller.take()
+    }
+    caller?.resume(returning: outcome)
+  }
+
+  /// The context of the method that runs in the present task; nil in a task that has outlived its method.
+  static var running: CallContext? { current.flatMap { $0.state.withLock(\.hasEnded) ? nil : $0 } }
+
+  // MARK: Changes
+
+  /// Notes that the method begins a change in a store, or a call. It is never dropped after that.
+  func beginChange() { state.withLock { $0.hasBegunChange = true } }
+  var hasBegunChange: Bool { state.withLock(\.hasBegunChange) }
 
   /// Notes that the call has changed something, or may have. It is then not made again on another member.
   func noteEffect() { state.withLock { $0.hasEffects = true } }
-
-  /// Notes why the call could not make a change in a store that another member may be able to make.
-  private func noteObstacle(_ reason: String) { state.withLock { $0.obstacle = reason } }
+  var hasEffects: Bool { state.withLock(\.hasEffects) }
 
   /// Why a change in a store has failed, so that the call must be made again on another member. Nil when all changes
   /// have succeeded, and when one has: the call would then take effect twice.
@@ -30,6 +141,7 @@ final class CallContext: Sendable {
   static func noting<Answer>(
     _ change: () async throws(StoreError) -> Answer
   ) async throws(StoreError) -> Answer {
+    current?.beginChange()
     do throws(StoreError) {
       let answer = try await change()
       current?.noteEffect()
@@ -38,7 +150,7 @@ final class CallContext: Sendable {
       if error.mayBeApplied {
         current?.noteEffect()
       } else if error.mayPass {
-        current?.noteObstacle(error.message)
+        current?.state.withLock { $0.obstacle = error.message }
       }
       throw error
     }

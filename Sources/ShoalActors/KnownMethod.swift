@@ -70,9 +70,6 @@ import Synchronization
     }
   }
 
-  /// Whether the method's result has this type. Methods without a result have the type `Void`.
-  func returns(_ type: any Any.Type) -> Bool { result.map { $0 == type } ?? (type == Void.self) }
-
   /// Runs the method. Throws the method's error, or an error about an argument that is missing or has the wrong type.
   ///
   /// - Returns: nil for a method without a result.
@@ -96,7 +93,7 @@ import Synchronization
   }
 
   /// Runs the method, and stores its result at `value`, where there must be room for a value of the result's type.
-  func run(
+  private func run(
     on actor: any AnyObject & Sendable, _ arguments: inout ActorArguments, into value: UnsafeMutableRawPointer
   ) async throws {
     nonisolated(unsafe) let value = unsafe value

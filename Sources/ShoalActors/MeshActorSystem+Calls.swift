@@ -18,6 +18,33 @@ extension MeshActorSystem {
     try await CallLimits.$current.withValue(CallLimits(timeout: timeout, mayRunTwice: mayRunTwice), operation: body)
   }
 
+  /// Runs `body` in a method of an actor, and cancels it when the method's caller gives up.
+  ///
+  /// Methods are not cancelled otherwise. Use this for waits that only serve the caller, such as a long poll.
+  ///
+  /// ```swift
+  /// distributed func next() async throws -> Event {
+  ///   try await actorSystem.whileCallerWaits { [feed] in try await feed.next() }
+  /// }
+  /// ```
+  public func whileCallerWaits<Result: Sendable>(
+    _ body: @escaping @Sendable () async throws -> Result
+  ) async throws -> Result {
+    guard let context = CallContext.running else { return try await body() }
+    return try await withThrowingTaskGroup(of: Result?.self) { group in
+      group.addTask { try await body() }
+      group.addTask {
+        await context.waitUntilAbandoned()
+        return nil
+      }
+      for try await result in group {
+        group.cancelAll()
+        if let result { return result }
+      }
+      throw CancellationError()
+    }
+  }
+
   /// Calls a method of an actor, and returns the outcome.
   func call(_ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation) async -> CallOutcome {
     guard let observer else { return await repeating(identity, method, invocation) }
@@ -28,87 +55,90 @@ extension MeshActorSystem {
   private func repeating(
     _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation
   ) async -> CallOutcome {
-    let limits = CallLimits.current
+    let (limits, context) = (CallLimits.current, CallContext.running)
     var attempts = Attempts(timeout: limits?.timeout ?? Self.defaultTimeout, clock: clock)
+    let call = IncomingCall(identity: identity, chain: context?.chain, deadline: limits == nil ? nil : attempts.end)
     var mayHaveRun = false
+    context?.beginChange()
     while true {
-      let outcome = await attempt(identity, method, invocation, until: attempts.end)
-      guard case .failed(let error) = outcome else {
-        CallContext.current?.noteEffect()
+      let outcome = await attempt(call, method, invocation, until: attempts.end)
+      guard case .failed(var error) = outcome else {
+        context?.noteEffect()
         return outcome
       }
-      if case .client(let client) = reach { client.placement.forget() }
+      if case .client(let client) = reach, !error.isOverloaded { client.placement.forget() }
       mayHaveRun = mayHaveRun || error.mayHaveRun
-      let isRepeated = error.mayPass || error.code == .lost && limits?.mayRunTwice == true
+      // A method that has changed something waits for room in a mailbox, so that it does not end halfway.
+      let isRepeated =
+        error.mayPass || error.code == .lost && limits?.mayRunTwice == true
+        || error.isOverloaded && context?.hasEffects == true
       guard isRepeated, outage.withLock({ $0 }) == nil, await attempts.next() else {
-        if mayHaveRun { CallContext.current?.noteEffect() }
-        return .failed(ActorCallError(error.code, error.message, mayHaveRun: mayHaveRun))
+        if mayHaveRun { context?.noteEffect() }
+        (error.mayHaveRun, error.formerOwner) = (mayHaveRun, nil)
+        return .failed(error)
       }
     }
   }
 
   private func attempt(
-    _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation, until end: MeshClock.Instant
+    _ call: IncomingCall, _ method: String, _ invocation: ActorInvocation, until end: MeshClock.Instant
   ) async -> CallOutcome {
     let process: NodeID
-    if let node = identity.node {
+    if let node = call.identity.node {
       process = node
     } else if let outage = outage.withLock({ $0 }) {
       return .failed(outage)
-    } else if let owner = await owner(of: identity.key) {
+    } else if let owner = await owner(of: call.identity.key) {
       process = owner
     } else {
-      return .failed(ActorCallError(.unavailable, "no member owns the key of \(identity) now"))
+      return .failed(ActorCallError(.unavailable, "no member owns the key of \(call.identity) now"))
     }
-    guard process == id else { return await send(identity, method, invocation, to: process, until: end) }
-    let arguments = ActorArguments(.values(invocation.arguments), substitutions: invocation.substitutions)
-    guard CallLimits.current != nil else { return await run(method, arguments, on: identity) }
-    return await waiting(until: end, for: identity) { [self] in
-      await CallLimits.$current.withValue(nil) { await run(method, arguments, on: identity) }
-    }
+    let outcome = await deliver(call, method, invocation, to: process, until: end)
+    guard case .failed(let error) = outcome, let former = error.formerOwner else { return outcome }
+    return await deliver(call, method, invocation, to: former, until: end)
   }
-
-  /// Runs a call to an actor of this process in a task of its own, so that the caller can stop waiting at the timeout.
-  private func waiting(
-    until end: MeshClock.Instant, for identity: ActorIdentity,
-    _ body: @escaping @Sendable () async -> CallOutcome
-  ) async -> CallOutcome {
-    let (outcomes, source) = AsyncStream.makeStream(of: CallOutcome.self)
-    let work = clock.runtime.task { _ = source.yield(await body()) }
-    let timer = clock.runtime.task { [clock] in
-      guard (try? await clock.sleep(until: end)) != nil else { return }
-      source.yield(.failed(ActorCallError(.timedOut, "\(identity) has not answered in time", mayHaveRun: true)))
-    }
-    defer {
-      work.cancel()
-      timer.cancel()
-    }
-    for await outcome in outcomes { return outcome }
-    return .failed(ActorCallError(.cancelled, "the task that waited for \(identity) was cancelled", mayHaveRun: true))
-  }
-
-  // MARK: Calls between processes
 
   /// The name of the messages in which calls to actors of a type travel.
   static func messageName(of type: String) -> String { "actor \(type)" }
 
-  private func send(
-    _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation, to process: NodeID,
+  private func deliver(
+    _ call: IncomingCall, _ method: String, _ invocation: ActorInvocation, to process: NodeID,
     until end: MeshClock.Instant
   ) async -> CallOutcome {
-    let call: [UInt8]
-    do { call = try WireCall.bytes(invocation, of: method, on: identity, by: coder) } catch {
-      return .failed(ActorCallError(.notCodable, "an argument for \(identity) cannot be encoded: \(error)"))
+    if process == id, !encodesLocalCalls {
+      return await run(
+        method, ActorArguments(.values(invocation.arguments), substitutions: invocation.substitutions), as: call)
+    }
+    let bytes: [UInt8]
+    do { bytes = try WireCall.bytes(invocation, of: method, as: call, by: coder) } catch {
+      return .failed(ActorCallError(.notCodable, "an argument for \(call.identity) cannot be encoded: \(error)"))
+    }
+    if process == id, let wire = WireCall(bytes) { return await runEncoded(wire, bytes.count, as: call) }
+    sentCalls.add(1, ordering: .relaxed)
+    defer { sentCalls.subtract(1, ordering: .relaxed) }
+    guard call.chain != nil || leavePhase.withLock({ $0 }) != .refusingAllCalls else {
+      return .failed(ActorCallError(.stopped, "this member leaves; call \(call.identity) from another one"))
     }
     var options = SendOptions()
-    options.name = Self.messageName(of: identity.type)
-    guard let node else {
-      return .failed(ActorCallError(.ended, "\(identity) is in another process, but this system has no network"))
-    }
+    options.name = Self.messageName(of: call.identity.type)
     do throws(MessageError) {
-      let answer = try await node.request(call, to: process, timeout: end - clock.now, options: options)
-      return CallOutcome(answer, by: coder)
-    } catch { return .failed(ActorCallError(error, of: identity)) }
+      return CallOutcome(
+        try await node.request(bytes, to: process, timeout: end - clock.now, options: options), by: coder)
+    } catch { return .failed(ActorCallError(error, of: call.identity)) }
+  }
+
+  /// Runs a call of this process with the encoding and the size limit of calls between processes.
+  private func runEncoded(_ wire: WireCall, _ size: Int, as call: IncomingCall) async -> CallOutcome {
+    let limit = MessagingConfiguration().messageLimit
+    guard size <= limit else {
+      return .failed(ActorCallError(.notCodable, "the arguments for \(call.identity) have more than \(limit) bytes"))
+    }
+    let answer = await run(wire, as: call).bytes(by: coder)
+    guard answer.count <= limit else {
+      return .failed(
+        ActorCallError(.failed, "the result of \(call.identity) has more than \(limit) bytes", mayHaveRun: true))
+    }
+    return CallOutcome(answer, by: coder)
   }
 }
 

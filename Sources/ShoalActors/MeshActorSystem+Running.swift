@@ -1,77 +1,152 @@
 import Distributed
 import Shoal
+import Synchronization
 
 /// Runs calls on the actors of this process.
 extension MeshActorSystem {
+  /// The actor that has taken a call into its mailbox.
+  private enum Receiver {
+    case keyed(ActorInstance)
+    case anchored(any DistributedActor, ActorMailbox)
+
+    var mailbox: ActorMailbox {
+      switch self {
+      case .keyed(let instance): instance.mailbox
+      case .anchored(_, let mailbox): mailbox
+      }
+    }
+
+    func actor() async throws(ActorCallError) -> any DistributedActor {
+      switch self {
+      case .keyed(let instance): try await instance.actor()
+      case .anchored(let actor, _): actor
+      }
+    }
+
+    func endCall() { if case .keyed(let instance) = self { instance.endCall() } }
+  }
+
   /// Answers the calls that other processes make to actors of a type.
-  func answerCalls(to type: String) {
-    node?.handlers.onRequest(named: Self.messageName(of: type)) { [self] message in
-      guard let call = WireCall(message.bytes) else {
+  func answerCalls(to type: any Any.Type) {
+    node.handlers.onRequestUntilStopped(named: Self.messageName(of: ActorName.of(type))) { [self] message in
+      guard let wire = WireCall(message.bytes) else {
         return CallOutcome.failed(ActorCallError(.notCodable, "the call cannot be understood")).bytes(by: coder)
       }
-      let arguments = ActorArguments(.encoded(call.arguments, coder), substitutions: call.substitutions)
-      return await run(call.method, arguments, on: call.identity).bytes(by: coder)
+      // The timeout arrives in whole milliseconds, rounded down. The deadline must not come before the caller's.
+      let call = IncomingCall(
+        identity: wire.identity, chain: wire.chain, cost: ReceivedMessage.runningCost(of: message.bytes.count),
+        deadline: message.timeout.map { clock.now + $0 + .milliseconds(1) })
+      return await run(wire, as: call).bytes(by: coder) { RenamedTypes.name(of: $0, thrownBy: type, for: wire.method) }
     }
   }
 
+  /// Runs a call whose arguments are encoded.
+  func run(_ wire: WireCall, as call: IncomingCall) async -> CallOutcome {
+    await run(wire.method, ActorArguments(.encoded(wire.arguments, coder), substitutions: wire.substitutions), as: call)
+  }
+
   /// Runs a method of an actor of this process, and starts the actor if necessary.
-  func run(_ method: String, _ arguments: ActorArguments, on identity: ActorIdentity) async -> CallOutcome {
-    await visit(identity) { actor in
+  func run(_ method: String, _ arguments: ActorArguments, as call: IncomingCall) async -> CallOutcome {
+    await visit(call) { [self] actor in
       let begin = clock.runtime.stopwatch(isExact: false)
-      defer { slowCalls.note(identity.type, method, since: begin) }
+      defer { slowCalls.note(call.identity.type, method, since: begin) }
       return await execute(method, arguments, on: actor)
     }
   }
 
   /// Runs `body` with an actor of this process, and starts the actor if necessary.
-  func visit(_ identity: ActorIdentity, _ body: (any DistributedActor) async -> CallOutcome) async -> CallOutcome {
-    if identity.node != nil {
-      guard let actor = anchored.find(identity) else {
-        return .failed(ActorCallError(.ended, "\(identity) has ended: nothing in its process refers to it any more"))
+  ///
+  /// This returns early when the present task is cancelled, or at the deadline of a call from this process. `body` then
+  /// runs to its end if it has begun, and not at all otherwise.
+  func visit(
+    _ call: IncomingCall, _ body: @escaping @Sendable (any DistributedActor) async -> CallOutcome
+  ) async -> CallOutcome {
+    // The map's number is read before the actor is found, so that it is lower than that of a map that stops the actor.
+    let chain = min(call.chain ?? .max, formerOwners.mapNumber)
+    let receiver: Receiver
+    do throws(ActorCallError) { receiver = try admit(call) } catch { return .failed(error) }
+    let context = CallContext(call.identity, chain: chain, deadline: call.deadline, clock: clock)
+    // A caller in another process has a timer of its own.
+    let timer = (call.cost == 0 ? call.deadline : nil).map { deadline in
+      clock.runtime.task { [clock] in if (try? await clock.sleep(until: deadline)) != nil { context.abandon(.timedOut) }
       }
-      return await body(actor)
     }
-    guard owns(identity.key) else {
-      return .failed(ActorCallError(.unavailable, "\(identity) has moved to another member"))
-    }
-    guard let (instance, stage) = running.begin(identity, in: self) else {
-      return .failed(
-        ActorCallError(
-          .notHosted, "the owner of \(identity) does not host its type; call host(\(identity.type).self) there"))
-    }
-    defer { instance.endCall() }
-    // The key may have moved just before the actor was started. `stopActors` may then have missed the actor, so it is
-    // stopped here.
-    guard owns(identity.key) else {
-      running.stop(instance)
-      return .failed(ActorCallError(.unavailable, "\(identity) has moved to another member"))
-    }
-    let actor: any DistributedActor
-    switch stage {
-    case .running(let running): actor = running
-    case .failed(let error, _): return .failed(.cannotStart(identity, error))
-    case .starting(let start):
-      do { actor = try await start.value } catch {
-        guard let error = error as? StoreError, error.mayPass else {
-          running.note(.failed(error, clock.now), of: instance)
-          return .failed(.cannotStart(identity, error))
+    defer { timer?.cancel() }
+    return await context.outcome {
+      methods.start(context, cost: call.cost) {
+        defer {
+          receiver.mailbox.remove(call)
+          receiver.endCall()
         }
-        running.stop(instance)
-        return .failed(ActorCallError(.unavailable, "the state of \(identity) cannot be read now: \(error)"))
+        return await Self.serve(call, at: receiver, context, body)
       }
-      running.note(.running(actor), of: instance)
     }
-    // A caller that no longer waits may have made its next call already. The earlier call must not run after that one.
-    guard !Task.isCancelled else { return .failed(ActorCallError(.cancelled, "the caller no longer waits")) }
-    let context = CallContext()
-    let outcome = await CallContext.$current.withValue(context) { await body(actor) }
-    guard let obstacle = context.obstacle, outcome.hasThrown else { return outcome }
-    return .failed(ActorCallError(.unavailable, obstacle))
   }
-}
 
-extension ActorCallError {
-  fileprivate static func cannotStart(_ identity: ActorIdentity, _ error: any Error) -> ActorCallError {
-    ActorCallError(.cannotStart, "\(identity) cannot start: \(error)")
+  /// Runs a hook or a timer callback of an actor, which has no caller.
+  ///
+  /// - Parameter chain: see `CallContext.chain`. Default: the oldest, so that the calls of a hook never wait for a
+  ///   handover that waits for the hook.
+  @discardableResult
+  func runInBackground(
+    _ identity: ActorIdentity, chain: MapNumber = 0, _ body: @escaping @Sendable () async -> Void
+  ) -> Task<Void, Never> {
+    let context = CallContext(identity, chain: chain, clock: clock)
+    return methods.start(context, isDetached: true) {
+      await body()
+      return .returned(nil)
+    }
+  }
+
+  /// Puts a call into the mailbox of its actor.
+  private func admit(_ call: IncomingCall) throws(ActorCallError) -> Receiver {
+    if call.chain == nil, leavePhase.withLock({ $0 }) >= (call.cost > 0 ? .refusingRemoteCalls : .refusingAllCalls) {
+      throw ActorCallError(call.identity.node == nil ? .unavailable : .ended, "the member of \(call.identity) leaves")
+    }
+    let receiver = try receiver(of: call)
+    guard receiver.mailbox.add(call, load: methods.load) else {
+      receiver.endCall()
+      throw .overloaded("\(call.identity) has too many calls under way; make fewer at once, and try again later")
+    }
+    return receiver
+  }
+
+  private func receiver(of call: IncomingCall) throws(ActorCallError) -> Receiver {
+    let identity = call.identity
+    if identity.node != nil {
+      guard let (actor, mailbox) = anchored.find(identity) else {
+        throw ActorCallError(.ended, "\(identity) has ended: nothing in its process refers to it any more")
+      }
+      return .anchored(actor, mailbox)
+    }
+    if let chain = call.chain, let instance = running.beginAtStopped(identity, chain: chain) { return .keyed(instance) }
+    guard owns(identity.key) else { throw .moved(identity) }
+    guard let instance = running.begin(identity, in: self) else {
+      throw ActorCallError(
+        .notHosted, "the owner of \(identity) does not host its type; call host(\(identity.type).self) there")
+    }
+    return .keyed(instance)
+  }
+
+  /// Waits until the actor has started and is free, and runs `body`.
+  private static func serve(
+    _ call: IncomingCall, at receiver: Receiver, _ context: CallContext,
+    _ body: @Sendable (any DistributedActor) async -> CallOutcome
+  ) async -> CallOutcome {
+    let actor: any DistributedActor
+    do throws(ActorCallError) { actor = try await receiver.actor() } catch {
+      var error = error
+      // Only calls that actors make may go to a former instance.
+      if call.chain == nil { error.formerOwner = nil }
+      return .failed(error)
+    }
+    guard await receiver.mailbox.waitForTurn(of: actor, context) else {
+      return .failed(ActorCallError(.timedOut, "\(call.identity) has not begun the call in time"))
+    }
+    // The limits that the caller has set do not apply to the calls of the method.
+    let outcome =
+      CallLimits.current == nil ? await body(actor) : await CallLimits.$current.withValue(nil) { await body(actor) }
+    guard outcome.hasThrown, let obstacle = context.obstacle else { return outcome }
+    return .failed(ActorCallError(.unavailable, obstacle))
   }
 }

@@ -26,8 +26,8 @@ public import Tracing
 ///   them. `checkIn(_:as:)` lets other members find them.
 ///
 /// Errors of a method arrive with their type, if they are `Codable`. All other failures are an `ActorCallError`, which
-/// says whether the method may have run. Calls that have certainly not run are repeated until the timeout, so a restart
-/// of members causes no failed call.
+/// says whether the method may have run. Calls that have certainly not run are repeated until the timeout, unless the
+/// actor's mailbox is full. A method that has begun runs to its end, also when its caller gives up or its key moves.
 public final class MeshActorSystem: DistributedActorSystem {
   /// Identity of an actor.
   public typealias ActorID = ActorIdentity
@@ -48,10 +48,12 @@ public final class MeshActorSystem: DistributedActorSystem {
   /// The NodeID of the process in which this actor system runs.
   let id: NodeID
   let reach: Reach
-  /// The owners of keys, as this member knows them; nil in a client or a unit test.
+  /// The owners of keys, as this member knows them; nil in a client.
   let placement: Placement?
   let clock: MeshClock
   let running = RunningActors()
+  let methods: RunningMethods
+  let formerOwners = FormerOwners()
   let slowCalls: SlowCalls
   let anchored = AnchoredActors()
   let receptionist: Receptionist
@@ -59,30 +61,31 @@ public final class MeshActorSystem: DistributedActorSystem {
   /// are present; nil when they can.
   let outage = Mutex<ActorCallError?>(nil)
   let observer: CallObserver?
-  private let makers = Mutex<[String: Maker]>([:])
-  /// For each partition of keys that this member owns, the time at which it became the owner.
-  private let arrivals = Mutex<[Int: MeshClock.Instant]>([:])
-
-  typealias Maker = @Sendable (String, MeshActorSystem) throws -> any DistributedActor
+  /// The number of calls of this process that wait for the answer of another one.
+  let sentCalls = Atomic(0)
+  let leavePhase = Mutex(LeavePhase.staying)
+  /// Whether calls within this process are encoded like calls from other processes, as unit tests need it.
+  let encodesLocalCalls: Bool
+  private let hosted = Mutex<[String: HostedType]>([:])
 
   /// The member or client through which an actor system reaches actors in other processes.
   enum Reach: Sendable {
     case member(Mesh)
     case client(MeshClient)
-    /// No connection to other processes, for unit tests. The state of actors is kept in memory.
-    case nothing(MemoryStore)
   }
 
-  private init(id: NodeID, reach: Reach, tracer: (any Tracer)? = nil, metrics: (any MetricsFactory)? = nil) {
-    self.id = id
-    self.reach = reach
-    placement = if case .member(let mesh) = reach { mesh.placement } else { nil }
-    clock =
-      switch reach {
-      case .member(let mesh): mesh.clock
-      case .client(let client): client.clock
-      case .nothing(let memory): memory.clock
-      }
+  private init(
+    _ reach: Reach, tracer: (any Tracer)? = nil, metrics: (any MetricsFactory)? = nil, encodesLocalCalls: Bool = false
+  ) {
+    (self.reach, self.encodesLocalCalls) = (reach, encodesLocalCalls)
+    let messaging: MessagingConfiguration
+    switch reach {
+    case .member(let mesh):
+      (id, placement, clock, messaging) = (mesh.id, mesh.placement, mesh.clock, mesh.configuration.messaging)
+    case .client(let client):
+      (id, placement, clock, messaging) = (client.id, nil, client.clock, MessagingConfiguration())
+    }
+    methods = RunningMethods(costLimit: messaging.receiveLimitInAll, runtime: clock.runtime)
     slowCalls = SlowCalls(clock.runtime)
     observer = CallObserver(tracer, metrics, runtime: clock.runtime)
     receptionist = Receptionist(of: id)
@@ -104,93 +107,31 @@ public final class MeshActorSystem: DistributedActorSystem {
     guard mesh.placement.isEnabled else {
       throw MeshError(.invalidConfiguration, "actors need owners of keys: set configuration.placement on all members")
     }
-    self.init(id: mesh.id, reach: .member(mesh), tracer: tracer, metrics: metrics)
-    receptionist.join(mesh)
-    mesh.shareActors { [weak self] in self?.facts ?? [] }
-    // Detached tasks go on when the service that creates this actor system shuts down gracefully. They end with the
-    // member.
-    clock.runtime.detachedTask { [self] in await followMembers(of: mesh) }
-    clock.runtime.detachedTask { [self] in await stopActors(of: mesh, after: idleTime) }
+    self.init(.member(mesh), tracer: tracer, metrics: metrics)
+    follow(mesh, idleTime: idleTime)
   }
 
   /// Creates an actor system that calls the actors of a cluster without being a member.
-  public convenience init(_ client: MeshClient) {
-    self.init(id: client.id, reach: .client(client))
-  }
+  public convenience init(_ client: MeshClient) { self.init(.client(client)) }
 
-  /// Creates an actor system without a network, for unit tests. All actors run in it, and state is kept in memory.
+  /// Creates the actor system of a new cluster with one member and no network, for unit tests.
   ///
   /// ```swift
   /// let actors = MeshActorSystem.local()
   /// actors.host(Cart.self) { _, actors in Cart(actorSystem: actors) }
   /// #expect(try await actors.actor(Cart.self, "user:7").add(item) == 1)
   /// ```
+  /// Stores, reminders and limits are those of production, and calls are encoded as between two members. The cluster
+  /// runs in real time, until the process ends. For virtual time and faults, give a member of a `TestCluster` to
+  /// `init(_:idleTime:tracer:metrics:)`.
   public static func local() -> MeshActorSystem {
-    let memory = MemoryStore()
-    return MeshActorSystem(id: NodeID(high: 1, low: memory.clock.runtime.randomNumber()), reach: .nothing(memory))
-  }
-
-  /// Interval at which this member checks whether others have declared it dead, since no event reports that.
-  private static let outageInterval = Duration.milliseconds(500)
-
-  private func followMembers(of mesh: Mesh) async {
-    let watch = clock.runtime.task { [self] in
-      while (try? await clock.sleep(for: Self.outageInterval)) != nil { noteOutage(mesh.outage) }
+    let mesh: Mesh
+    do { mesh = try Mesh.standalone() } catch {
+      preconditionFailure("a member without a network cannot start: \(error)")
     }
-    for await _ in mesh.events {
-      receptionist.note(living: Set(mesh.members.map(\.id)), departed: Set(mesh.departed.map(\.id)))
-      noteOutage(mesh.outage)
-    }
-    watch.cancel()
-    noteOutage(ActorCallError(.stopped, "this member has stopped"))
-    receptionist.finish()
-  }
-
-  /// Records why keyed actors cannot be called from this process now, or nil when they can. If there is a reason, this
-  /// also stops all keyed actors of this member, since other members may have started them.
-  private func noteOutage(_ reason: ActorCallError?) {
-    let isOver = outage.withLock { outage in
-      // The code `.stopped` is final. A last periodic check may still report an earlier state, which is ignored.
-      if outage?.code != .stopped { outage = reason }
-      return outage == nil
-    }
-    if !isOver { running.stopAll() }
-  }
-
-  /// Stops keyed actors that are idle or whose keys other members own.
-  private func stopActors(of mesh: Mesh, after idleTime: Duration) async {
-    let search = clock.runtime.task { [self] in
-      while (try? await clock.sleep(for: idleTime)) != nil { running.stopIdle() }
-    }
-    for await map in mesh.placement.maps {
-      arrivals.withLock { arrivals in
-        for (number, partition) in map.partitions.enumerated() {
-          arrivals[number] = partition.owner == id ? arrivals[number] ?? clock.now : nil
-        }
-      }
-      running.stopAll { map.partitions[map.partition(of: $0.key)].owner != id }
-    }
-    search.cancel()
-  }
-
-  /// Pause between taking over a key and starting its actor, so that calls at the key's former owner can end. Longer
-  /// calls may fail to change the actor's state.
-  private static let handOverTime = Duration.milliseconds(100)
-
-  /// Waits until the calls that still run at a key's former owner have had time to end.
-  func waitForHandOver(of key: String) async {
-    guard case .member(let mesh) = reach else { return }
-    let arrival = arrivals.withLock { $0[mesh.placement.partition(of: key)] }
-    let rest = Self.handOverTime - (arrival.map { clock.now - $0 } ?? .zero)
-    if rest > .zero { try? await clock.sleep(for: rest) }
-  }
-
-  /// Throws an error when another member owns an actor's key. Call this method after the actor has loaded its state: a
-  /// member that does not know the key's new owner yet learns it when it calls the store.
-  func confirmOwner(of identity: ActorIdentity) async throws {
-    guard await owner(of: identity.key) == id else {
-      throw StoreError(.noOwner, "\(identity) has moved to another member")
-    }
+    let system = MeshActorSystem(.member(mesh), encodesLocalCalls: true)
+    system.follow(mesh, idleTime: .seconds(60))
+    return system
   }
 
   // MARK: Actors with a key
@@ -203,18 +144,27 @@ public final class MeshActorSystem: DistributedActorSystem {
   public func host<Act: DistributedActor>(
     _ type: Act.Type, _ make: @escaping @Sendable (_ key: String, _ actors: MeshActorSystem) throws -> Act
   ) where Act.ActorSystem == MeshActorSystem {
-    let name = ActorName.of(type)
-    makers.withLock { makers in
-      makers[name] = { key, actors in
-        if let outage = actors.outage.withLock({ $0 }) { throw StoreError(.noOwner, outage.message) }
-        return try make(key, actors)
-      }
-    }
-    answerCalls(to: name)
-    if type is any RemindedActor.Type, case .member(let mesh) = reach { takeReminders(of: name, in: mesh) }
+    host(type, options: ActorOptions(), make)
   }
 
-  func maker(of type: String) -> Maker? { makers.withLock { $0[type] } }
+  /// Lets this member run actors of a type, as `host(_:_:)` does, with other limits.
+  ///
+  /// ```swift
+  /// actors.host(Cart.self, options: ActorOptions(mailboxLimit: 100)) { _, actors in Cart(actorSystem: actors) }
+  /// ```
+  public func host<Act: DistributedActor>(
+    _ type: Act.Type, options: ActorOptions,
+    _ make: @escaping @Sendable (_ key: String, _ actors: MeshActorSystem) throws -> Act
+  ) where Act.ActorSystem == MeshActorSystem {
+    let name = ActorName.of(type)
+    hosted.withLock { $0[name] = HostedType(options: options) { try make($0, $1) } }
+    answerCalls(to: type)
+    if type is any RemindedActor.Type, let mesh {
+      takeReminders(of: name, in: mesh, limit: options.maxConcurrentReminders)
+    }
+  }
+
+  func hostedType(named name: String) -> HostedType? { hosted.withLock { $0[name] } }
 
   /// Returns a reference to the actor with this key. It needs no network: the actor starts with its first call.
   ///
@@ -240,23 +190,5 @@ public final class MeshActorSystem: DistributedActorSystem {
   func reference<Act: DistributedActor>(to identity: ActorIdentity) throws -> Act
   where Act.ActorSystem == MeshActorSystem {
     try Act.resolve(id: identity, using: self)
-  }
-}
-
-extension Mesh {
-  /// Why other members may have taken over keys that this member still counts as its own; nil if nothing suggests that.
-  fileprivate var outage: ActorCallError? {
-    if coordinationState == .isolated, !isIsolated {
-      return ActorCallError(
-        .unavailable, "others hold this member for dead, until its connection has been stable for a while")
-    }
-    return lacksQuorum ? ActorCallError(.unavailable, "too few voters are here; see mesh.health") : nil
-  }
-
-  /// Whether a quorum is configured, and this member sees too few of its voters. False before the voters are known for
-  /// the first time.
-  private var lacksQuorum: Bool {
-    let seats = seats
-    return !seats.isEmpty && (isIsolated || seats.count { $0.isPresent } < quorum.majority)
   }
 }

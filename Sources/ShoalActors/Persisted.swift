@@ -1,4 +1,4 @@
-public import Shoal
+import Shoal
 import Synchronization
 
 /// A value that an actor with a key keeps in a store of the mesh, so that it outlives the actor.
@@ -17,10 +17,12 @@ import Synchronization
 /// ```
 /// The value is loaded before the actor's first call. An update returns when the value is on several members.
 ///
-/// While a key moves, two instances of its actor may run for a moment. Only the later instance can change the value. An
-/// update by the earlier instance fails, and the call is made again at the key's owner, unless the call has already
-/// changed something. So let a method update its value first, and then do what cannot be undone, such as sending a
-/// mail.
+/// Only the latest instance of an actor can change the value. When a member was paused or cut off, its instance may be
+/// outdated. Its update then fails, and the call is made again at the key's owner, unless the call has already changed
+/// something. So let a method update its value first, and then do what cannot be undone, such as sending a mail.
+///
+/// Members of neighbouring releases share the value by the rules of `Store`. Properties that the stored value lacks come
+/// from the default, and an update keeps fields that only another release knows.
 ///
 /// The value of `Cart` "user:7" above is also in `mesh.store("Cart.items", of: [Item].self)`, under the key "user:7".
 /// Only the actor should change it.
@@ -31,25 +33,33 @@ public final class Persisted<Value: Codable & Sendable>: Sendable {
     var version: UInt64?
     /// Whether the entry has the default value, and may expire or be evicted.
     var isDefault = false
+    /// The stored bytes, if they may have fields that `Value` does not know; nil otherwise.
+    var foreign: [UInt8]?
+    /// The number of properties that are stored in a form that `Value` cannot read.
+    var unreadable = 0
   }
 
+  /// Lifetime of the entry of an actor that still has the default value.
+  private static var emptyLife: Duration { .seconds(3_600) }
+
+  private let name: String
   private let initial: Value
   private let state: Mutex<State>
   private let turns = Turns()
-  /// The place in a store where the value is kept; nil in an actor without a key.
-  private let place: StatePlace?
+  /// The instance of the actor that keeps the value; nil in an actor without a key.
+  private let instance = ActorInstance.starting
 
   /// Declares a value that the actor keeps in a store.
   ///
   /// - Parameters:
   ///   - name: distinguishes the values of one actor. This name and the name of the actor's type have up to 127 bytes
   ///     together, without "/".
-  ///   - value: the value until the first update, and after `remove()`.
+  ///   - value: the value until the first update, and after `remove()`. It also has the properties that a value of
+  ///     another release lacks.
   public init(_ name: String, default value: Value) {
-    initial = value
+    (self.name, initial) = (name, value)
     state = Mutex(State(value: value))
-    place = ActorInstance.starting?.place(named: name)
-    ActorInstance.starting?.add { [self] in try await load() }
+    instance?.add { [self] in try await load() }
   }
 
   /// The value after the last update.
@@ -60,159 +70,129 @@ public final class Persisted<Value: Codable & Sendable>: Sendable {
   /// - Parameter change: changes the value. When it throws, nothing changes.
   /// - Returns: what `change` returns.
   /// - Throws: `StoreError`, after which the value is as before. Do not catch this error in the actor's method, so that
-  ///   the call can be made again on another member.
+  ///   the call can be made again on another member. `CancellationError` when the caller gives up while this update
+  ///   waits for others, and the method has neither changed a value nor called an actor before.
   public func update<Result>(_ change: (inout Value) throws -> Result) async throws -> Result {
-    await turns.begin()
+    try await waitForTurn()
     defer { turns.end() }
-    var (next, version, isDefault) = state.withLock { ($0.value, $0.version, $0.isDefault) }
+    let before = state.withLock { $0 }
+    var next = before.value
     let result = try change(&next)
-    let place = try home
-    let bytes = try place.coder.encode(next)
-    version = try await place.changing { store, key throws(StoreError) in
+    let (store, key) = try home
+    let bytes = try store.encode(next, for: key, inPlaceOf: before.foreign, before.value)
+    if before.unreadable > 0, try store.read(bytes, of: key).replaced < before.unreadable {
+      throw StoreError(
+        .notCodable,
+        "the update would overwrite a part of \(store.bytes.name)/\(key) that this release cannot read; give a property "
+          + "that changes its type another name")
+    }
+    let version = try await changing { () throws(StoreError) in
       do throws(StoreError) {
-        return try await store.set(key, bytes, expiresAfter: nil, if: version.map { .hasVersion($0) } ?? .isAbsent)
+        return try await store.bytes.set(key, bytes, if: before.version.map { .hasVersion($0) } ?? .isAbsent)
       } catch {
         // The condition may have failed because the entry, which held the default value, has expired. The entry is then
         // set anew.
-        guard isDefault, error.code == .conditionFailed else { throw error }
-        return try await store.set(key, bytes, expiresAfter: nil, if: .isAbsent)
+        guard before.isDefault, error.code == .conditionFailed else { throw error }
+        return try await store.bytes.set(key, bytes, if: .isAbsent)
       }
     }
-    state.withLock { [next, version] in $0 = State(value: next, version: version) }
+    state.withLock { [next] in
+      $0 = State(
+        value: next, version: version, foreign: before.foreign.map { _ in bytes }, unreadable: before.unreadable)
+    }
     return result
   }
 
   /// Removes the value from the store. The actor goes on with the default.
   ///
-  /// - Throws: `StoreError`, as `update` does.
+  /// - Throws: as `update` does.
   public func remove() async throws {
-    await turns.begin()
+    try await waitForTurn()
     defer { turns.end() }
     if let version = state.withLock({ $0.isDefault ? nil : $0.version }) {
-      try await home.changing { store, key throws(StoreError) in
-        try await store.remove(key, if: .hasVersion(version))
-      }
+      let (store, key) = try home
+      try await changing { () throws(StoreError) in try await store.remove(key, if: .hasVersion(version)) }
     }
     state.withLock { state in
       if !state.isDefault { state = State(value: initial) }
     }
   }
 
-  private var home: StatePlace {
+  /// Waits for earlier updates. The caller must end its turn, unless this throws.
+  private func waitForTurn() async throws {
+    // A method whose caller gave up earlier has done work of its own since it began, so it goes on.
+    let call = CallContext.running.flatMap { $0.isAbandoned ? nil : $0 }
+    await turns.begin()
+    guard let call, call.isAbandoned, !call.hasBegunChange else { return }
+    turns.end()
+    throw CancellationError()
+  }
+
+  /// The store and the key under which the value is kept.
+  private var home: (store: Store<Value>, key: String) {
     get throws(StoreError) {
-      guard let place else {
+      guard let instance, let store = instance.store(named: name, default: initial) else {
         throw StoreError(
           .invalidInput, "only actors that are started by a key keep values; get the actor from `actor(_:_:)`")
       }
-      return place
-    }
-  }
-
-  private func load() async throws {
-    let place = try home
-    let (bytes, version, isDefault) = try await place.take(default: try place.coder.encode(initial))
-    let value = try place.coder.decode(Value.self, from: bytes)
-    state.withLock { $0 = State(value: value, version: version, isDefault: isDefault) }
-  }
-}
-
-/// The place in a store where an actor keeps one of its values.
-struct StatePlace: Sendable {
-  let store: any StateStore
-  let key: String
-  let coder: ActorCoder
-  /// Stops this instance of the actor, so that it gets no further calls.
-  let stop: @Sendable () -> Void
-
-  /// Lifetime of the entry of an actor that still has the default value.
-  private static let emptyLife = Duration.seconds(3_600)
-
-  /// Loads the value, and writes it back to give its entry a new version. Later updates by earlier instances of the
-  /// actor fail, because they require the old version.
-  func take(
-    default initial: [UInt8]
-  ) async throws(StoreError) -> (value: [UInt8], version: UInt64?, isDefault: Bool) {
-    while true {
-      let entry = try await store.get(key)
-      let value = entry?.value ?? initial
-      // Only entries with the default value have a limited lifetime, so `timeLeft` tells them from others.
-      let isDefault = entry == nil || entry?.timeLeft != nil
-      do throws(StoreError) {
-        let version = try await store.quick(isEvictable: isDefault).set(
-          key, value, expiresAfter: isDefault ? Self.emptyLife : nil,
-          if: entry.map { .hasVersion($0.version) } ?? .isAbsent)
-        return (value, version, isDefault)
-      } catch {
-        switch error.code {
-        // An earlier instance of the actor has just changed the value, so it is read again.
-        case .conditionFailed: continue
-        // The store has no room for an entry of this actor. The actor starts all the same, because calls that change
-        // nothing still work.
-        case .full: return (value, entry?.version, isDefault)
-        default: throw error
-        }
-      }
+      return (store, instance.identity.key)
     }
   }
 
   /// Makes a change in the store. If its failure may mean that this instance of the actor is outdated, the instance
   /// gets no more calls.
-  @discardableResult
-  func changing<Answer>(
-    _ change: (any StateStore, String) async throws(StoreError) -> Answer
-  ) async throws(StoreError) -> Answer {
-    do throws(StoreError) {
-      return try await CallContext.noting { () throws(StoreError) in try await change(store, key) }
-    } catch {
-      if error.mayBeApplied || error.mayPass { stop() }
+  private func changing<Answer>(_ change: () async throws(StoreError) -> Answer) async throws(StoreError) -> Answer {
+    do throws(StoreError) { return try await CallContext.noting(change) } catch {
+      if error.mayBeApplied || error.mayPass { instance?.noteOutdated() }
       throw error
     }
   }
-}
 
-/// The functions of a store that actors use to keep their state.
-protocol StateStore: Sendable {
-  func get(_ key: String) async throws(StoreError) -> StoredValue<[UInt8]>?
-  func set(
-    _ key: String, _ value: [UInt8], expiresAfter life: Duration?, if condition: StoreCondition
-  ) async throws(StoreError) -> UInt64
-  func remove(_ key: String, if condition: StoreCondition) async throws(StoreError)
-  /// Returns this store in a form whose changes do not wait for copies on other members.
-  ///
-  /// - Parameter isEvictable: whether entries that are set may be evicted when other entries need the room.
-  func quick(isEvictable: Bool) -> any StateStore
-}
+  // MARK: Loading
 
-extension ByteStore: StateStore {
-  func quick(isEvictable: Bool) -> any StateStore {
-    var store = self
-    store.awaitsCopies = false
-    store.isEvictable = isEvictable
-    return store
-  }
-}
-
-/// Lets tasks work one after the other, in the order in which they call `begin`.
-private final class Turns: Sendable {
-  private let state = Mutex<(isTaken: Bool, waiting: [CheckedContinuation<Void, Never>])>((false, []))
-
-  func begin() async {
-    await withCheckedContinuation { continuation in
-      let isFirst = state.withLock { state in
-        defer { state.isTaken = true }
-        if state.isTaken { state.waiting.append(continuation) }
-        return !state.isTaken
+  /// Loads the value, and writes it back to give its entry a new version. Later updates by earlier instances of the
+  /// actor fail, because they require the old version.
+  private func load() async throws {
+    let (store, key) = try home
+    while true {
+      let entry = try await store.bytes.get(key)
+      var (loaded, bytes) = try read(entry, from: store, key)
+      var quick = store.bytes
+      (quick.confirmation, quick.isEvictable) = (.owner, loaded.isDefault)
+      do throws(StoreError) {
+        loaded.version = try await quick.set(
+          key, bytes, expiresAfter: loaded.isDefault ? Self.emptyLife : nil,
+          if: entry.map { .hasVersion($0.version) } ?? .isAbsent)
+      } catch {
+        // An earlier instance of the actor has just changed the value, so it is read again.
+        if error.code == .conditionFailed { continue }
+        // An actor starts also when the store has no room for its entry, because calls that change nothing still work.
+        guard error.code == .full else { throw error }
       }
-      if isFirst { continuation.resume() }
+      return state.withLock { [loaded] in $0 = loaded }
     }
   }
 
-  func end() {
-    let next = state.withLock { state -> CheckedContinuation<Void, Never>? in
-      guard state.waiting.isEmpty else { return state.waiting.removeFirst() }
-      state.isTaken = false
-      return nil
+  /// Returns the state that an entry stands for, and the bytes to write back.
+  private func read(_ entry: StoredValue<[UInt8]>?, from store: Store<Value>, _ key: String) throws -> (State, [UInt8])
+  {
+    // Only entries with the default value have a limited lifetime, so `timeLeft` tells them from others.
+    let isDefault = entry == nil || entry?.timeLeft != nil
+    if let entry {
+      do {
+        let (value, unreadable) = try store.read(entry.value, of: key)
+        // The default of another release has nothing that is worth keeping unread.
+        if !isDefault || unreadable == 0 {
+          let isOwn = try unreadable == 0 && JSONFields.mayBeEqual(entry.value[...], store.encode(value, for: key)[...])
+          let foreign = isOwn || isDefault ? nil : entry.value
+          return (
+            State(value: value, version: entry.version, isDefault: isDefault, foreign: foreign, unreadable: unreadable),
+            entry.value
+          )
+        }
+      } catch { if !isDefault { throw error } }
     }
-    next?.resume()
+    let bytes = try store.encode(initial, for: key)
+    return (State(value: try store.read(bytes, of: key).value, version: entry?.version, isDefault: true), bytes)
   }
 }

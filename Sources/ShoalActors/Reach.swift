@@ -9,39 +9,25 @@ extension Mesh: ActorNode {}
 extension MeshClient: ActorNode {}
 
 extension MeshActorSystem {
-  /// The member or client that sends and receives calls; nil in a unit test.
-  var node: (any ActorNode)? {
+  /// The member or client that sends and receives calls.
+  var node: any ActorNode {
     switch reach {
     case .member(let mesh): mesh
     case .client(let client): client
-    case .nothing: nil
     }
   }
+
+  /// The member of this actor system; nil in a client.
+  var mesh: Mesh? { if case .member(let mesh) = reach { mesh } else { nil } }
 
   /// The member that owns a key; nil while no member owns it, or when a client cannot learn the owner.
   func owner(of key: String) async -> NodeID? {
-    switch reach {
-    case .member(let mesh): mesh.placement.owner(of: key)
-    case .client(let client): try? await client.placement.owner(of: key)
-    case .nothing: id
-    }
+    if case .client(let client) = reach { return try? await client.placement.owner(of: key) }
+    return placement?.owner(of: key)
   }
 
   /// Whether this process owns a key, and so runs the actors with this key. A client owns no keys.
-  func owns(_ key: String) -> Bool {
-    if let placement { return placement.isOwner(of: key) }
-    if case .nothing = reach { return true }
-    return false
-  }
+  func owns(_ key: String) -> Bool { placement?.isOwner(of: key) ?? false }
 
-  /// The store with this name, for the state of actors; nil in a client.
-  func stateStore(named name: String) -> (any StateStore)? {
-    switch reach {
-    case .member(let mesh): mesh.store(name)
-    case .client: nil
-    case .nothing(let memory): memory.part(named: name)
-    }
-  }
-
-  var coder: ActorCoder { ActorCoder(serializer: node?.serializer ?? JSONMessageSerializer(), system: self) }
+  var coder: ActorCoder { ActorCoder(serializer: node.serializer, system: self) }
 }

@@ -1,7 +1,7 @@
 import Distributed
 import Shoal
 
-/// A keyed actor that can be started again at a time, also after a restart of the whole cluster.
+/// A keyed actor that can be started again at a time. With `entryStorage`, that holds across a restart of all members.
 ///
 /// ```swift
 /// distributed actor Cart: RemindedActor {
@@ -37,28 +37,31 @@ extension MeshActorSystem {
   ///
   /// - Parameter span: nil removes the reminder.
   fileprivate func remind(_ identity: ActorIdentity, after span: Duration?) async throws(StoreError) {
-    switch reach {
-    case .member(let mesh) where identity.node == nil:
-      let reminders = Self.reminders(of: identity.type, in: mesh)
-      try await CallContext.noting { () throws(StoreError) in
-        guard let span else { return try await reminders.remove(identity.key) }
-        try await reminders.set(identity.key, true, dueAfter: span)
-      }
-    case .nothing(let memory) where identity.node == nil:
-      memory.remind(identity, after: span) { [self] in _ = await wake(identity) }
-    default: throw StoreError(.invalidInput, "only keyed actors have reminders, and \(identity) is none")
+    guard let mesh, identity.node == nil else {
+      throw StoreError(.invalidInput, "only keyed actors have reminders, and \(identity) is none")
+    }
+    let reminders = Self.reminders(of: identity.type, in: mesh)
+    try await CallContext.noting { () throws(StoreError) in
+      guard let span else { return try await reminders.remove(identity.key) }
+      try await reminders.set(identity.key, true, dueAfter: span)
     }
   }
 
+  /// Time after which a reminder is due again when its actor is being handed over, or has a full mailbox.
+  private static let reminderPause = Duration.milliseconds(200)
+
   /// Wakes the actors of a type whose reminders are due, while this member owns their keys.
-  func takeReminders(of type: String, in mesh: Mesh) {
+  ///
+  /// - Parameter limit: how many reminders run at once.
+  func takeReminders(of type: String, in mesh: Mesh, limit: Int) {
     clock.runtime.detachedTask {
-      await Self.reminders(of: type, in: mesh).handleDue { reminder in
-        switch await self.wake(ActorIdentity(type: type, key: reminder.key)) {
-        case .threw(let error): throw error
-        case .failed(let error): throw error
-        case .returned, .answered: return nil
+      await Self.reminders(of: type, in: mesh).handleDue(maxConcurrent: limit) { reminder in
+        let outcome = await self.wake(ActorIdentity(type: type, key: reminder.key))
+        if case .failed(let error) = outcome, error.code == .unavailable, !error.mayHaveRun {
+          return Self.reminderPause
         }
+        if let error = outcome.error { throw error }
+        return nil
       }
     }
   }
@@ -68,7 +71,7 @@ extension MeshActorSystem {
   }
 
   private func wake(_ identity: ActorIdentity) async -> CallOutcome {
-    await visit(identity) { actor in
+    await visit(IncomingCall(identity: identity)) { [self] actor in
       guard let actor = actor as? any RemindedActor else { return .returned(nil) }
       return await remind(actor)
     }

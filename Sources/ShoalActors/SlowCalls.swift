@@ -1,4 +1,4 @@
-import Shoal
+package import Shoal
 import Synchronization
 
 /// Calls that took long on the actors of this process, by type and method. Quick calls are not recorded, and cost only
@@ -53,7 +53,7 @@ final class SlowCalls: Sendable {
 
 extension MeshActorSystem {
   /// What operators see of the actors of this process, by type.
-  var facts: [ActorFacts] {
+  package var facts: [ActorFacts] {
     var facts: [String: ActorFacts] = [:]
     func change(_ type: String, _ body: (inout ActorFacts) -> Void) {
       body(&facts[type, default: ActorFacts(type: type)])

@@ -34,9 +34,16 @@ public struct JobScheduler<Job: Codable & Sendable>: Sendable {
     var interval: JobInterval?
   }
 
-  let plans: Store<Plan>
+  private(set) var plans: Store<Plan>
   private let serializer: any MessageSerializer
   var clock: MeshClock { plans.bytes.clock }
+
+  /// Source of properties that a planned job lacks or has in an unreadable form, as `Store.defaults`. Set it before `run`
+  /// when `Job` gains a property that is not optional. Default nil: a job of the former release then does not run.
+  public var defaults: Job? {
+    get { plans.defaults?.job }
+    set { plans.defaults = newValue.map { Plan(job: $0) } }
+  }
 
   /// Describes a list of jobs.
   ///
@@ -108,7 +115,10 @@ public struct JobScheduler<Job: Codable & Sendable>: Sendable {
         let timeLeft = max(.zero, (entry.timeLeft ?? .zero) - (clock.now - asked))
         let rhythm = try? serializer.decode(Rhythm.self, from: entry.value)
         let next = rhythm.map { interval.timeLeft(replacing: $0.interval, in: timeLeft, first: first) }
-        try await plans.set(name, plan, dueAfter: next ?? timeLeft, if: .hasVersion(entry.version))
+        // Fields that only another release knows are kept. A job of an agent has no type, so it is replaced whole.
+        let former = job is any RawJob ? nil : try? serializer.decode(Plan.self, from: entry.value)
+        let value = try plans.encode(plan, for: name, inPlaceOf: entry.value, former)
+        try await plans.set(name, encoded: value, dueAfter: next ?? timeLeft, if: .hasVersion(entry.version))
         return
       } catch {
         // Another member has changed the plan, or the job has just run, so the plan is read again.

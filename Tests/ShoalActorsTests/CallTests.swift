@@ -97,18 +97,18 @@ import Testing
   distributed actor Impostor: NamedActor {
     typealias ActorSystem = MeshActorSystem
     static let actorName = "CallTests.Cart"
-    distributed func add(_ item: Cart.Item) -> Int { -1 }
-    distributed func first<Value: Codable & Sendable>(of values: [Value]) -> Value? { nil }
+    distributed func add(_ item: Cart.Item) -> String { "" }
+    distributed func first<Value: Codable & Sendable>(in values: [Value]) -> Value? { nil }
   }
 
-  @Test("a method of another type with the same name does not run")
+  @Test("a method with another result or other labels does not run")
   func impostor() async throws {
     try await run(2) { cluster, systems in
       for place in 0..<2 {
         let cart = try systems[0].actor(Impostor.self, try cluster.key(at: place))
         let error = await #expect(throws: ActorCallError.self) { try await cart.add(Cart.Item(name: "a")) }
         #expect(error?.code == .noSuchMethod && error?.mayHaveRun == false)
-        let other = await #expect(throws: ActorCallError.self) { try await cart.first(of: [1]) }
+        let other = await #expect(throws: ActorCallError.self) { try await cart.first(in: [1]) }
         #expect(other?.code == .noSuchMethod && other?.mayHaveRun == false)
       }
     }

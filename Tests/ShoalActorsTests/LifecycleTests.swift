@@ -120,45 +120,6 @@ import Testing
     }
   }
 
-  /// Waits until its task is cancelled.
-  distributed actor Sleeper {
-    typealias ActorSystem = MeshActorSystem
-    private let begun: Shared<Int>
-    private let ended: Shared<Int>
-
-    init(_ begun: Shared<Int>, _ ended: Shared<Int>, actorSystem: MeshActorSystem) {
-      self.actorSystem = actorSystem
-      self.begun = begun
-      self.ended = ended
-    }
-
-    distributed func sleep() async {
-      begun.change { $0 += 1 }
-      let (nothing, source) = AsyncStream.makeStream(of: Void.self)
-      for await _ in nothing {}
-      source.finish()  // Until here, the source keeps the stream open.
-      ended.change { $0 += 1 }
-    }
-  }
-
-  @Test("the caller's timeout ends its wait for a method that does not return, and cancels the method")
-  func timeout() async throws {
-    let (begun, ended) = (Shared(0), Shared(0))
-    try await withActors(2) { system in
-      system.host(Sleeper.self) { _, actors in Sleeper(begun, ended, actorSystem: actors) }
-    } test: { cluster, systems in
-      for place in 0..<2 {
-        let sleeper = try systems[0].actor(Sleeper.self, try cluster.key(at: place))
-        let error = await #expect(throws: ActorCallError.self) {
-          try await systems[0].withCalls(timeout: .seconds(1)) { try await sleeper.sleep() }
-        }
-        #expect(error?.code == .timedOut && error?.mayHaveRun == true)
-        #expect(begun.value == place + 1)
-        try await cluster.wait { ended.value == place + 1 }
-      }
-    }
-  }
-
   @Test("with a quorum, a member that sees too few voters refuses calls at once, and none of them runs")
   func minority() async throws {
     let living = Shared(0)

@@ -167,6 +167,28 @@ import Testing
     await cluster.shutdown()
   }
 
+  distributed actor Archive {
+    typealias ActorSystem = MeshActorSystem
+    private let text = Persisted("text", default: "")
+
+    distributed func keep(bytes: Int) async throws {
+      try await text.update { $0 = String(repeating: "x", count: bytes) }
+    }
+    distributed func echo(_ number: Double) -> Double { number }
+  }
+
+  @Test("the system for unit tests refuses the states and arguments that a cluster refuses")
+  func localLimits() async throws {
+    let actors = MeshActorSystem.local()
+    actors.host(Archive.self) { _, actors in Archive(actorSystem: actors) }
+    let archive = try actors.actor(Archive.self, "a")
+    try await archive.keep(bytes: 1_000)
+    let long = await #expect(throws: ActorCallError.self) { try await archive.keep(bytes: 2_000_000) }
+    #expect(long?.message.contains("may have 1048576") == true)
+    let infinite = await #expect(throws: ActorCallError.self) { try await archive.echo(.infinity) }
+    #expect(infinite?.code == .notCodable && infinite?.mayHaveRun == false)
+  }
+
   @Test("an actor that was not started by a key keeps no value, and says so")
   func anchored() async throws {
     let actors = MeshActorSystem.local()

@@ -45,14 +45,49 @@ import Testing
     }
   }
 
-  @Test("a system without a network has reminders too")
+  /// Takes ten seconds for its reminder.
+  distributed actor Report: RemindedActor {
+    typealias ActorSystem = MeshActorSystem
+    private let begun: Shared<Int>
+    private let clock: MeshClock
+
+    init(_ begun: Shared<Int>, _ clock: MeshClock, actorSystem: MeshActorSystem) {
+      self.actorSystem = actorSystem
+      self.begun = begun
+      self.clock = clock
+    }
+
+    distributed func set() async throws { try await remind(after: .zero) }
+
+    func reminded() async throws {
+      begun.change { $0 += 1 }
+      try await clock.sleep(for: .seconds(10))
+    }
+  }
+
+  @Test("a member runs maxConcurrentReminders at once", arguments: [3, 40])
+  func concurrency(limit: Int) async throws {
+    try await withActors(1) { cluster, systems in
+      let begun = Shared(0)
+      systems[0].host(Report.self, options: ActorOptions(maxConcurrentReminders: limit)) { _, actors in
+        Report(begun, cluster[0].clock, actorSystem: actors)
+      }
+      for number in 0...limit { try await systems[0].actor(Report.self, "\(number)").set() }
+      try await cluster.run(for: .seconds(5))
+      #expect(begun.value == limit)
+      try await cluster.run(for: .seconds(30))
+      #expect(begun.value == limit + 1)
+    }
+  }
+
+  @Test("the system for unit tests has reminders too, and repeats a reminder that has failed")
   func local() async throws {
-    let rings = Shared(["one that makes no error"])
+    let rings = Shared([String]())
     let actors = MeshActorSystem.local()
     actors.host(Alarm.self) { _, actors in Alarm(rings, actorSystem: actors) }
-    try await actors.actor(Alarm.self, "a").set(0)
     try await actors.actor(Alarm.self, "b").set(3_600)
-    try await actors.actor(Alarm.self, "b").set(0)
-    #expect(await waits { Set(rings.value.dropFirst()) == ["a", "b"] })
+    try await actors.actor(Alarm.self, "a").set(3_600)
+    try await actors.actor(Alarm.self, "a").set(0)
+    #expect(await waits { rings.value == ["a", "a"] })
   }
 }

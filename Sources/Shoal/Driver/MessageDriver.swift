@@ -59,7 +59,9 @@ final class MessageDriver: @unchecked Sendable {
     gate = MessageGate(configuration, runtime: reporter.runtime) { [link, eventLoop = reporter.eventLoop] in
       eventLoop.execute { link.driver?.takeIntake() }
     }
-    receiver = MessageReceiver(handlers: handlers, gate: gate, tracing: tracing, logger: reporter.logger)
+    receiver = MessageReceiver(
+      handlers: handlers, gate: gate, tracing: tracing, logger: reporter.logger,
+      runningLimit: configuration.receiveLimitInAll)
   }
 
   /// Makes this the driver of a member. Call it before `start`.

@@ -22,8 +22,8 @@ final class Publisher: Sendable {
     var mismatches: [NodeID: String] = [:]
     /// Returns the events that this member has recorded; nil without a control API.
     var history: (@Sendable () -> [UInt8])?
-    /// Describes the actors of this process; nil when it has no actor system.
-    var actors: (@Sendable () -> [ActorFacts])?
+    /// The actor system of this member; nil when it has none.
+    weak var actors: (any ActorHost)?
     var isStopped = false
     var stopReason: MeshStopReason?
     fileprivate var readers: [WeakMailbox] = []

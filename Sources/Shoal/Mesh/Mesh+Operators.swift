@@ -1,3 +1,5 @@
+import Logging
+import NIOCore
 #if canImport(FoundationEssentials)
   import FoundationEssentials
 #else
@@ -60,12 +62,19 @@ extension Mesh {
       started: driver.publisher.startedAt, clock: driver.runtime.now.wallMilliseconds,
       storeBytes: limit.map { _ in placement.board.usage }, storeLimit: limit,
       setAsideFiles: placement.setAsideFiles.count,
-      actors: driver.publisher.read { $0.actors }?(), fingerprint: driver.read { $0.fingerprint })
+      actors: driver.publisher.read { $0.actors }?.facts, fingerprint: driver.read { $0.fingerprint })
   }
 
-  /// Lets operators see the actors of this process.
-  package func shareActors(_ actors: @escaping @Sendable () -> [ActorFacts]) {
+  /// Lets operators see the actors of this process, and `leave` wait for their calls.
+  package func attach(_ actors: any ActorHost) {
     driver.publisher.publish([]) { $0.actors = actors }
+  }
+
+  /// Logs a problem of an actor as a warning, at most once a minute for each message and type of actor.
+  package func complain(_ message: String, actor type: String, reason: String) {
+    driver.eventLoop.execute { [driver] in
+      driver.reporter.complain("\(message)", ["type": "\(type)", "reason": "\(reason)"], cause: "\(message) \(type)")
+    }
   }
 
   /// Asks a member for facts that its record does not show, such as its use of memory. Members of releases before 0.3

@@ -229,8 +229,8 @@ public final class Mesh: MessageSender {
   /// Calls of this process to stores get their outcomes before the goodbye. Handlers can use stores until they have
   /// finished. Later calls are refused and change nothing (`mayBeApplied` is false).
   ///
-  /// - Parameter timeout: how long to wait for the handover, running handlers, and unfinished calls and messages.
-  ///   Default 10 s. The rest is cut off then: request handlers are cancelled, changes of stores end as `.unknown`,
+  /// - Parameter timeout: how long to wait for the handover, running handlers and actors, and unfinished calls and messages.
+  ///   Default 10 s. The rest is cut off then: request handlers and methods of actors are cancelled, changes of stores end as `.unknown`,
   ///   and messages as `.notDelivered` or `.unknown`.
   public func leave(timeout: Duration = .seconds(10)) async {
     guard phase != .stopped else { return }
@@ -247,7 +247,10 @@ public final class Mesh: MessageSender {
       try? await clock.sleep(for: min(timeLeft(), driver.configuration.gossip.interval))
       await handOver(within: timeLeft() * 9 / 10)
     }
+    let actors = publisher.read { $0.actors }
+    actors?.beginLeave()
     await driver.messages.receiver.finish(within: timeLeft())
+    if let actors { await clock.limit(to: timeLeft()) { await actors.finishCalls() } }
     // A process that is not a member cannot finish its calls to stores, so they are not waited for.
     await stores.finishCalls(within: phase == .admitted ? timeLeft() : .zero)
     await driver.gate.waitUntilEmpty(for: timeLeft())

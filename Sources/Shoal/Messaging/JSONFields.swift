@@ -60,7 +60,7 @@ package struct JSONFields {
 
   /// Whether two texts consist of the same characters. Their order may differ, because an encoder can write the fields
   /// within arrays in another order each time.
-  private static func mayBeEqual(_ one: ArraySlice<UInt8>, _ other: ArraySlice<UInt8>) -> Bool {
+  package static func mayBeEqual(_ one: ArraySlice<UInt8>, _ other: ArraySlice<UInt8>) -> Bool {
     guard one.count == other.count else { return false }
     var counts = Array(repeating: 0, count: 256)
     for byte in one { counts[Int(byte)] += 1 }

@@ -8,8 +8,9 @@ import Synchronization
 /// `Mesh.handlers` takes more at any time.
 ///
 /// One-way messages of one sender are handled one after the other, in order. Messages of different senders are handled
-/// concurrently, and so are all requests. A message takes up room in its sender's flow-control window until its handler
-/// returns, so a slow handler slows its senders down.
+/// concurrently, and so are all requests. A one-way message takes up room in its sender's flow-control window until its
+/// handler returns, so a slow handler slows its senders down. Requests do that only while those that are being answered
+/// fill `messaging.receiveLimitInAll`.
 ///
 /// This is a value type: a copy has handlers of its own. A later handler for the same messages replaces the earlier
 /// one.
@@ -24,6 +25,8 @@ public struct MessageHandlers: Sendable {
     let answer: @Sendable (ReceivedMessage) async throws -> [UInt8]
     /// The handler itself, if it is an inline handler, which answers on the event loop; nil for other handlers.
     var quick: (@Sendable (ReceivedMessage) throws -> [UInt8])?
+    /// Whether the handler also gets requests that arrive while this member leaves.
+    var answersWhileLeaving = false
   }
 
   /// One registered handler, or the note that a handler was removed.
@@ -88,6 +91,14 @@ public struct MessageHandlers: Sendable {
   ) {
     check(name)
     requests[name] = Entry(RequestHandler(answer: handler))
+  }
+
+  /// Answers requests also while this member leaves. The handler decides which of them to refuse then.
+  package mutating func onRequestUntilStopped(
+    named name: String, _ handler: @escaping @Sendable (ReceivedMessage) async -> [UInt8]
+  ) {
+    check(name)
+    requests[name] = Entry(RequestHandler(answer: handler, answersWhileLeaving: true))
   }
 
   /// Answers requests that are sent as bytes, on the event loop. This is faster than `onRequest`, because no thread has
@@ -211,7 +222,7 @@ public struct MessageHandlers: Sendable {
   /// ```
   /// - Parameter decide: returns the value to keep; nil removes the entry. Runs at the entry's owner, once for each
   ///   conflict unless a member fails meanwhile. It also runs for an entry that is new on one side, if the other side
-  ///   had no member that knew the entry.
+  ///   had no member that knew the entry. Fields of JSON objects that `Value` does not know are kept.
   public mutating func onConflict<Value: Codable & Sendable>(
     in store: String, of type: Value.Type, _ decide: @escaping @Sendable (EntryConflict<Value>) -> Value?
   ) {
@@ -225,7 +236,11 @@ public struct MessageHandlers: Sendable {
       let conflict =
         change.isLater ? EntryConflict(later: merged, earlier: stored) : EntryConflict(later: stored, earlier: merged)
       if bytes.value == nil { bytes.timeLeft = change.life }
-      bytes.value = try decide(conflict).map { try serializer.encode($0) }
+      // Fields that only another release knows are kept, from the later side where both sides have them.
+      let sides = [(bytes.value, stored), (change.value, merged)]
+      bytes.value = try decide(conflict).map {
+        try serializer.encode($0, inPlaceOf: change.isLater ? sides.reversed() : sides)
+      }
       return []
     }
   }

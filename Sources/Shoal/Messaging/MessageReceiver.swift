@@ -100,6 +100,8 @@ final class MessageReceiver: Sendable {
     /// its messages.
     var queues: [Flow: [Work]] = [:]
     var requests: [Asked: Answering] = [:]
+    /// Bytes of the requests that are answered outside of their senders' flow-control windows.
+    var runningCost = 0
     /// The member that handlers can send from; nil for a client, and after the stop.
     var node: (any ReceivingNode)?
     var isLeaving = false
@@ -123,18 +125,21 @@ final class MessageReceiver: Sendable {
   }
 
   private let state = Mutex(State())
-  private let handlers: HandlerRegistry
-  private let gate: MessageGate
-  private let tracing: MessageTracing
-  private let logger: Logger
+  let handlers: HandlerRegistry
+  let gate: MessageGate
+  let tracing: MessageTracing
+  let logger: Logger
+  /// Most bytes of requests that are answered outside of their senders' flow-control windows.
+  private let runningLimit: Int
 
   /// Bytes of messages that a flow (an ordered queue) handles before it reports them as handled. The report lets their
   /// senders send more.
   private static let reportBytes = 65_536
 
   init(
-    handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger
+    handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger, runningLimit: Int
   ) {
+    self.runningLimit = runningLimit
     self.handlers = handlers
     self.gate = gate
     self.tracing = tracing
@@ -155,8 +160,8 @@ final class MessageReceiver: Sendable {
         var works = works
         if hasRequests {
           if state.isLeaving {
-            refused += works.compactMap(\.request)
-            works.removeAll { $0.request != nil }
+            refused += works.filter(isRefusedWhileLeaving).compactMap(\.request)
+            works.removeAll(where: isRefusedWhileLeaving)
           }
           for item in works.lazy.compactMap(\.request) { state.requests[Asked(item)] = .waiting }
           if state.queues[flow] == nil {
@@ -179,6 +184,10 @@ final class MessageReceiver: Sendable {
       gate.runtime.task { await self.reply(to: item, .failure, RequestFailure(.leaving, "").bytes) }
     }
     for flow in idle { gate.runtime.task { await self.empty(flow) } }
+  }
+
+  private func isRefusedWhileLeaving(_ work: Work) -> Bool {
+    work.request.map { handlers.requestHandler($0.message.name)?.answersWhileLeaving != true } ?? false
   }
 
   /// Answers a request at once on the event loop, if it has an inline handler. Returns false when the request needs a
@@ -309,8 +318,9 @@ final class MessageReceiver: Sendable {
 
   var node: (any ReceivingNode)? { state.withLock(\.node) }
 
-  private func ended(_ asked: Asked) {
+  private func ended(_ asked: Asked, cost: Int = 0) {
     let waiters = state.withLock { state in
+      state.runningCost -= cost
       state.requests[asked] = nil
       return state.takeWaiters()
     }
@@ -371,7 +381,7 @@ final class MessageReceiver: Sendable {
   /// Logs a message that no handler could take, once a minute for each name.
   ///
   /// - Parameter detail: further details of this message.
-  private func noteUnhandled(_ message: ReceivedMessage, _ sentence: String, _ detail: String = "") {
+  func noteUnhandled(_ message: ReceivedMessage, _ sentence: String, _ detail: String = "") {
     gate.noteUnhandled()
     let now = gate.runtime.monotonic
     guard state.withLock({ $0.complaints.admit("\(sentence) \(message.name)", at: now) }) != nil else { return }
@@ -383,109 +393,25 @@ final class MessageReceiver: Sendable {
       ])
   }
 
-  private func log(_ message: ReceivedMessage, _ sentence: String) {
-    logger.debug(
-      "\(sentence)",
-      metadata: [
-        "message": "\(message.id)", "name": "\(message.name)", "correlation": "\(message.correlation)",
-      ])
-  }
-
   /// Answers a request in its own task, which the caller can cancel.
+  ///
+  /// The request leaves its sender's flow-control window now, so that a handler that waits holds up no later message,
+  /// not even a request on which it depends. Beyond `runningLimit`, the request stays in the window until its reply.
   private func answer(_ item: Item) {
     let asked = Asked(item)
-    let isWanted = state.withLock { state in
-      guard case .waiting = state.requests[asked] else { return false }
+    let cost = ReceivedMessage.runningCost(of: item.message.payload.count)
+    let (isWanted, isHeld) = state.withLock { state in
+      guard case .waiting = state.requests[asked] else { return (false, false) }
+      let isHeld = state.runningCost + cost > runningLimit
+      if !isHeld { state.runningCost += cost }
       state.requests[asked] = .running(
         gate.runtime.task {
-          await self.respond(to: item)
-          self.ended(asked)
+          await self.respond(to: item, reporting: isHeld ? Self.handled(item) : MessageGate.Handled())
+          self.ended(asked, cost: isHeld ? 0 : cost)
         })
-      return true
+      return (true, isHeld)
     }
-    if !isWanted {
-      ended(asked)
-      gate.report(Self.handled(item))
-    }
-  }
-
-  static func handled(_ item: Item) -> MessageGate.Handled {
-    var handled = MessageGate.Handled()
-    handled.add(ChunkLimits.cost(of: item.message.payload.count), from: item.origin)
-    return handled
-  }
-
-  private func respond(to item: Item) async {
-    // The caller stopped waiting before this task began.
-    guard !Task.isCancelled else { return gate.report(Self.handled(item)) }
-    let message = ReceivedMessage(item.message, from: item.origin.peer, at: node)
-    guard let handler = handlers.requestHandler(message.name) else {
-      noteUnhandled(message, "no handler for a request")
-      await reply(to: item, .failure, RequestFailure(unhandled: message.name).bytes)
-      return
-    }
-    do {
-      let bytes = try await tracing.handling(message, under: item.message.context) {
-        try await ReceivedMessage.$currentCorrelation.withValue(message.correlation) {
-          try await handler.answer(message)
-        }
-      }
-      await reply(to: item, .reply, bytes)
-    } catch { await reply(to: item, .failure, failure(message, error).bytes) }
-  }
-
-  /// Describes an error that a handler has thrown, for the process that sent the request.
-  private func failure(_ message: ReceivedMessage, _ error: any Error) -> RequestFailure {
-    if let error = error as? MessageHandlers.NotDecodable { return RequestFailure(.notDecodable, error.text) }
-    log(message, "a request's handler has failed: \(error)")
-    return RequestFailure(thrown: error, serializer: handlers.serializer)
-  }
-
-  private static func draft(_ kind: MessageKind, to item: Item, _ bytes: [UInt8]) -> MessageGate.Draft {
-    MessageGate.Draft(
-      kind: kind, peer: item.origin.peer, lane: .replies, correlation: item.message.correlation,
-      request: item.message.number, payload: bytes)
-  }
-
-  /// Replies to a request that this member answers without a handler.
-  ///
-  /// - Parameters:
-  ///   - spare: a short reply that takes the place of `bytes` when there is no room for these; nil to wait for room.
-  ///   - handled: what to report as handled with the reply.
-  func reply(to item: Item, with bytes: [UInt8], or spare: [UInt8]?, reporting handled: MessageGate.Handled) {
-    guard (try? gate.submit(Self.draft(.reply, to: item, bytes), handled: handled)) == nil else { return }
-    gate.runtime.task { await self.reply(to: item, .reply, spare ?? bytes, reporting: handled) }
-  }
-
-  /// Sends the reply and reports the request as handled, in one step if possible.
-  private func reply(
-    to item: Item, _ kind: MessageKind, _ bytes: [UInt8], reporting work: MessageGate.Handled? = nil
-  ) async {
-    var handled = work ?? Self.handled(item)
-    let draft = Self.draft(kind, to: item, bytes)
-    while !Task.isCancelled {
-      do throws(MessageError) {
-        return try gate.submit(draft, handled: handled)
-      } catch {
-        switch error.code {
-        case .outboxFull:
-          if node?.id == draft.peer {
-            // A member that asks itself must free the request's room first, because the reply waits for that room.
-            gate.report(handled)
-            handled = MessageGate.Handled()
-          }
-          await gate.waitForRoom(draft)
-        case .tooLong:
-          // The caller gets an error at once, rather than a timeout.
-          let failure = RequestFailure(.handlerFailed, "the reply is too long: \(bytes.count) bytes")
-          try? gate.submit(Self.draft(.failure, to: item, failure.bytes))
-          return gate.report(handled)
-        case .notMember, .refused, .stopped, .leaving, .notDelivered, .unknown, .timedOut, .cancelled, .noHandler,
-          .remoteFailure, .badTopic, .noCoordinator, .notEncodable, .notDecodable:
-          return gate.report(handled)
-        }
-      }
-    }
-    gate.report(handled)
+    if !isWanted { ended(asked) }
+    if !isHeld { gate.report(Self.handled(item)) }
   }
 }

@@ -14,7 +14,19 @@ extension MessageSerializer {
   ///   - stored: the bytes to replace; nil when there are none.
   ///   - former: the value that was decoded from `stored`.
   func encode<Value: Codable>(_ value: Value, inPlaceOf stored: [UInt8]?, _ former: Value?) throws -> [UInt8] {
-    let next = try encode(value)
+    add(to: try encode(value), of: value, unknownFieldsOf: stored, former)
+  }
+
+  /// Encodes a value that replaces several stored ones, and keeps the unknown fields of each. Of a field that several
+  /// have, the first one is kept.
+  func encode<Value: Codable>(_ value: Value, inPlaceOf all: [(stored: [UInt8]?, former: Value?)]) throws -> [UInt8] {
+    all.reduce(try encode(value)) { add(to: $0, of: value, unknownFieldsOf: $1.stored, $1.former) }
+  }
+
+  /// Adds the stored fields that `Value` does not know to `next`, an encoding of `value`.
+  private func add<Value: Codable>(
+    to next: [UInt8], of value: Value, unknownFieldsOf stored: [UInt8]?, _ former: Value?
+  ) -> [UInt8] {
     guard let stored, stored.first == UInt8(ascii: "{"), !(Value.self is any ByteCodable.Type), let former,
       let known = try? encode(former)
     else { return next }
@@ -48,20 +60,20 @@ extension MessageSerializer {
   /// `defaults`.
   ///
   /// - Parameter error: the error of the first attempt.
-  /// - Returns: nil when the defaults do not help. `hasReplaced` tells whether an existing property was replaced.
+  /// - Returns: nil when the defaults do not help. `replaced` is the number of existing properties that were replaced.
   func decode<Value: Codable>(
     _ stored: [UInt8], mending error: any Error, from defaults: Value
-  ) -> (value: Value, hasReplaced: Bool)? {
+  ) -> (value: Value, replaced: Int)? {
     guard let standard = try? encode(defaults) else { return nil }
-    var (text, failure, hasReplaced) = (stored[...], error, false)
+    var (text, failure, replaced) = (stored[...], error, 0)
     // Each round puts the default in place of one property that cannot be read.
     for _ in 0..<100 {
       guard let path = (failure as? DecodingError)?.path,
         let mended = JSONFields.mend(text, at: path[...], from: standard[...])
       else { return nil }
       text = mended.text
-      hasReplaced = hasReplaced || mended.hasReplaced
-      do { return (try decode(Value.self, from: Array(text)), hasReplaced) } catch { failure = error }
+      if mended.hasReplaced { replaced += 1 }
+      do { return (try decode(Value.self, from: Array(text)), replaced) } catch { failure = error }
     }
     return nil
   }

@@ -61,6 +61,9 @@ public struct ReceivedMessage: Sendable {
       name: broadcast.name, correlation: broadcast.correlation, timeout: nil, node: node)
   }
 
+  /// The memory that is counted for a request while it is answered: its bytes, and 2 KiB for its task.
+  package static func runningCost(of bytes: Int) -> Int { bytes + 2_048 }
+
   /// The correlation of the message that the current task handles; nil in other tasks.
   @TaskLocal public static var currentCorrelation: CorrelationID?
 }

@@ -1,6 +1,6 @@
 import Logging
 import ServiceLifecycle
-import ShoalStore
+public import ShoalStore
 import Synchronization
 
 /// An entry of a store that has become due, while a member works on it.
@@ -26,7 +26,15 @@ extension Store {
   public func set(
     _ key: String, _ value: Value, dueAfter span: Duration, if condition: StoreCondition = .always
   ) async throws(StoreError) -> UInt64 {
-    try await bytes.set(key, try encode(value, for: key), span, traits: .wakesOwner, if: condition)
+    try await set(key, encoded: try encode(value, for: key), dueAfter: span, if: condition)
+  }
+
+  /// Sets a value that is encoded already, and becomes due later.
+  @discardableResult
+  package func set(
+    _ key: String, encoded value: [UInt8], dueAfter span: Duration, if condition: StoreCondition
+  ) async throws(StoreError) -> UInt64 {
+    try await bytes.set(key, value, span, traits: .wakesOwner, if: condition)
   }
 
   /// Works on the due entries of this store whose keys this member owns, until the task is cancelled. Run it on all
@@ -118,7 +126,7 @@ extension Store {
     _ due: StoredDueEntry, _ desk: DueWork, _ body: @Sendable @escaping (DueEntry<Value>) async throws -> Duration?
   ) async {
     let value: Value
-    do { value = try read(due.value, of: due.key) } catch {
+    do { value = try read(due.value, of: due.key).value } catch {
       bytes.noteUnreadable(due.key, "\(error)")
       return await offer(due, again: desk.noteFailure(of: due.key))
     }

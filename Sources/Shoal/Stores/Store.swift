@@ -27,6 +27,10 @@ public struct Store<Value: Codable & Sendable>: Sendable {
   public var defaults: Value?
   let serializer: any MessageSerializer
 
+  package init(bytes: ByteStore, serializer: any MessageSerializer, defaults: Value? = nil) {
+    (self.bytes, self.serializer, self.defaults) = (bytes, serializer, defaults)
+  }
+
   /// The value under a key; nil when there is none.
   public func get(_ key: String) async throws(StoreError) -> StoredValue<Value>? {
     guard let entry = try await bytes.get(key) else { return nil }
@@ -36,18 +40,20 @@ public struct Store<Value: Codable & Sendable>: Sendable {
   func decode(_ entry: StoredValue<[UInt8]>, of key: String) throws(StoreError) -> StoredValue<Value> {
     do {
       var decoded = StoredValue(
-        value: try read(entry.value, of: key), version: entry.version, timeLeft: entry.timeLeft)
+        value: try read(entry.value, of: key).value, version: entry.version, timeLeft: entry.timeLeft)
       decoded.wakesOwner = entry.wakesOwner
       return decoded
     } catch { throw StoreError(.notCodable, "\(key) has a value that is no \(Value.self): \(error)") }
   }
 
   /// Decodes a stored value. If that fails, properties that are missing or unreadable are taken from `defaults`.
-  func read(_ value: [UInt8], of key: String) throws -> Value {
-    do { return try serializer.decode(Value.self, from: value) } catch {
+  ///
+  /// - Returns: the value, and the number of its properties that are stored in an unreadable form.
+  package func read(_ value: [UInt8], of key: String) throws -> (value: Value, replaced: Int) {
+    do { return (try serializer.decode(Value.self, from: value), 0) } catch {
       guard let defaults, let mended = serializer.decode(value, mending: error, from: defaults) else { throw error }
-      if mended.hasReplaced { bytes.noteUnreadable(key, "a part of it, which is the default here: \(error)") }
-      return mended.value
+      if mended.replaced > 0 { bytes.noteUnreadable(key, "a part of it, which is the default here: \(error)") }
+      return mended
     }
   }
 
@@ -56,7 +62,7 @@ public struct Store<Value: Codable & Sendable>: Sendable {
   /// - Parameters:
   ///   - stored: the bytes that the value replaces; nil when there are none.
   ///   - former: the value that was read from `stored`.
-  func encode(
+  package func encode(
     _ value: Value, for key: String, inPlaceOf stored: [UInt8]? = nil, _ former: Value? = nil
   ) throws(StoreError) -> [UInt8] {
     do { return try serializer.encode(value, inPlaceOf: stored, former) } catch {

@@ -14,7 +14,8 @@ public struct MessagingConfiguration: Sendable, Hashable {
   /// Beyond it, the peer stops sending in that lane. Incomplete messages do not count.
   public var receiveLimit = 1 << 20
   /// Bytes from all peers together that have arrived and that the application has not taken yet. Each connection gets
-  /// an equal share. Default 64 MiB, not below `receiveLimit`.
+  /// an equal share. Requests that are being answered may take the same amount again, each with 2 KiB for its task.
+  /// Default 64 MiB, not below `receiveLimit`.
   public var receiveLimitInAll = 64 << 20
   /// Memory for all incomplete messages together, in bytes. Default 64 MiB, at least twice `messageLimit`. When less
   /// than `messageLimit` of it is free, only one message at a time is received to its end.

@@ -1,0 +1,58 @@
+import Logging
+import NIOCore
+import NIOPosix
+import ShoalCore
+import ShoalSecurity
+import ShoalStore
+
+extension Mesh {
+  /// Starts a cluster of one member with stores in memory and without a network, for unit tests.
+  ///
+  /// Unlike `start`, this does not wait. The member owns all keys a moment later.
+  package static func standalone() throws -> Mesh {
+    let endpoint = Endpoint(v4: 0x7F00_0001, port: 7_946)
+    var configuration = MeshConfiguration(name: "local", key: try ClusterKey.generate(), bind: "\(endpoint)")
+    configuration.logger.logLevel = .warning
+    // With a quorum, a founder does not wait for members of an earlier cluster.
+    configuration.coordination.quorum = .expectedSize(1)
+    configuration.placement = PlacementConfiguration()
+    configuration.placement?.partitions = 16
+    configuration.placement?.storeMemoryLimit = 1 << 30
+    let (runtime, loop) = (configuration.runtime, MultiThreadedEventLoopGroup.singleton.next())
+    let identity = LocalIdentity(
+      id: runtime.randomID(), name: configuration.name, endpoint: endpoint, salt: runtime.randomNumber())
+    let parts = StoreDriver.Parts(configuration)
+    let driver = try EngineDriver(
+      configuration, identity: identity, port: UnconnectedPort(eventLoop: loop),
+      reporter: Reporter(configuration.logger, runtime: runtime, on: loop), components: parts.components,
+      records: parts.files, observer: nil)
+    let mesh = Mesh(driver: driver, stores: StoreDriver(parts, on: driver), boundEndpoint: endpoint)
+    loop.execute { _ = driver.start(seeds: [], as: mesh, attaching: mesh.stores) }
+    return mesh
+  }
+}
+
+/// The port of a member that reaches no other process.
+private final class UnconnectedPort: TransportPort, TransportStream {
+  let eventLoop: any EventLoop
+  var endpoint: Endpoint? { nil }
+  var localEndpoint: Endpoint? { nil }
+  var remoteEndpoint: Endpoint? { nil }
+  var isWritable: Bool { false }
+
+  init(eventLoop: any EventLoop) { self.eventLoop = eventLoop }
+
+  func start(_ receiver: any TransportReceiver) {}
+  func send(_ datagram: RawSpan, to endpoint: Endpoint) -> Bool { false }
+  func close() -> EventLoopFuture<Void> { eventLoop.makeSucceededVoidFuture() }
+
+  func connect(to endpoint: Endpoint, timeout: TimeAmount, receiver: any StreamReceiver) -> any TransportStream {
+    eventLoop.execute { receiver.ended(.unreachable) }
+    return self
+  }
+
+  func write(_ bytes: ByteBuffer) {}
+  func flush() {}
+  func finish() {}
+  func close() {}
+}
