@@ -13,7 +13,7 @@ EVERYTHING := --disable-build-manifest-caching
 TEST := $(SWIFT) test -c release --disable-testable-imports --traits Tools $(EVERYTHING)
 # Tests on virtual time keep every thread busy for minutes. Tests with sockets and processes wait for real answers, so they run after them, and
 # have a second try where an answer came too late.
-VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.|NodeCampaignTests/guarantees'
+VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.|NodeCampaignTests/guarantees|BankCampaignTests'
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8

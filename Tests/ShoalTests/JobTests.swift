@@ -82,6 +82,25 @@ import Testing
     }
   }
 
+  @Test("a job gains a property from the defaults, and keeps it when the former release changes its interval")
+  func newProperty() async throws {
+    struct RegionalReport: Codable, Sendable { var kind: String, region = "eu" }
+    try await withStores(1) { cluster in
+      let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
+      var nextJobs = JobScheduler("reports", on: cluster[0], of: RegionalReport.self)
+      nextJobs.defaults = RegionalReport(kind: "")
+      try await jobs.schedule("old", Report(kind: "sales"))
+      try await nextJobs.schedule("new", RegionalReport(kind: "stock", region: "us"), every: .seconds(600))
+      try await jobs.schedule("new", Report(kind: "stock"), every: .seconds(500))
+      let done = Notes<Set<String>>([])
+      cluster.task(on: 0) { [nextJobs] _ in
+        await nextJobs.run { job, _ in done.change { $0.insert("\(job.kind) \(job.region)") } }
+      }
+      try await cluster.wait(within: .seconds(600)) { done.value.count == 2 }
+      #expect(done.value == ["sales eu", "stock us"])
+    }
+  }
+
   @Test("a job that throws runs again after growing pauses")
   func failing() async throws {
     try await withStores(1) { cluster in

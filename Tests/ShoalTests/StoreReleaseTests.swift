@@ -55,6 +55,28 @@ import Testing
     }
   }
 
+  @Test("a conflict rule of the former release keeps the fields that only the next one knows, from both sides")
+  func conflict() async throws {
+    try await withStores(2) { configuration in
+      configuration.handlers.onConflict(in: "users", of: User.self) { conflict in
+        var user = conflict.later
+        user?.visits += conflict.earlier?.visits ?? 0
+        return user
+      }
+    } test: { cluster in
+      let stores = cluster.members.map { $0.store("users", of: NextUser.self) }
+      try await stores[0].set("ann", NextUser(name: "Ann"))
+      cluster.partition([0], from: [1])
+      try await cluster.run(for: .seconds(40))
+      try await stores[0].set("ann", NextUser(name: "Ann", visits: 1, plan: "pro", balance: 1))
+      try await stores[1].set("ann", NextUser(name: "Ann", visits: 2, balance: 2))
+      cluster.heal()
+      try await cluster.settle()
+      try await cluster.wait { try await stores[0].get("ann")?.value.visits == 3 }
+      #expect(try await stores[0].get("ann")?.value == NextUser(name: "Ann", visits: 3, plan: "pro", balance: 2))
+    }
+  }
+
   /// Reads a field by its old name first, and then by its new one.
   private struct Renamed: Codable, Sendable, Equatable {
     var title: String
