@@ -7,8 +7,9 @@ import ShoalActors
 /// Runs shopping carts as actors in three processes. Each customer has one cart, whichever process asks for it. One
 /// process is killed, the others are restarted, and no item is lost or bought twice.
 ///
-///     swift run Carts         puts 20,000 items into carts
-///     swift run Carts 50000   puts 50,000 items into carts
+///     swift run Carts                   puts 20,000 items into carts
+///     swift run Carts 50000             puts 50,000 items into carts
+///     swift run Carts 50000 old/Carts   begins with servers of another build, so the restarts are a rolling update
 @main
 struct Carts {
   static func main() async throws {
@@ -16,7 +17,8 @@ struct Carts {
     if arguments.first == "serve" {
       try await serve(Array(arguments.dropFirst()))
     } else {
-      try await Market(itemCount: arguments.first.flatMap { Int($0) } ?? 20_000).play()
+      let former = arguments.dropFirst().first.map { URL(fileURLWithPath: $0) }
+      try await Market(itemCount: arguments.first.flatMap { Int($0) } ?? 20_000, formerProgram: former).play()
     }
   }
 }

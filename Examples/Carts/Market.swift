@@ -7,6 +7,8 @@ import Synchronization
 /// compares the carts with what the calls have returned.
 struct Market {
   let itemCount: Int
+  /// The program that the servers run until their restart; nil for this one.
+  let formerProgram: URL?
   private static let servers = ["a", "b", "c"]
   private static let customerCount = 500
 
@@ -18,7 +20,7 @@ struct Market {
     configuration.tags = ["weight": "0"]
     let mesh = try await Mesh.start(configuration)
     let actors = try MeshActorSystem(mesh)
-    var processes = try Self.servers.map { try start($0, seed: mesh.endpoint) }
+    var processes = try Self.servers.map { try start($0, seed: mesh.endpoint, program: formerProgram) }
     await waitForCopies(in: mesh)
     print("three servers run the carts of \(Self.customerCount) customers; putting \(itemCount) items into them")
 
@@ -86,9 +88,9 @@ struct Market {
     for await _ in mesh.placement.maps where mesh.members.count >= 4 && mesh.placement.isComplete { return }
   }
 
-  private func start(_ name: String, seed: Endpoint) throws -> Process {
+  private func start(_ name: String, seed: Endpoint, program: URL? = nil) throws -> Process {
     let process = Process()
-    process.executableURL = Bundle.main.executableURL
+    process.executableURL = program ?? Bundle.main.executableURL
     process.arguments = ["serve", name, "\(seed)"]
     process.standardInput = Pipe()  // closes when this process ends, which tells the server to end as well
     try process.run()

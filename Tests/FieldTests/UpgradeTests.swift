@@ -171,6 +171,15 @@ extension FieldTests {
       }
     }
 
+    @Test("actors of the last release take calls of this one, and hand over to it without losing an item")
+    func actors() async throws {
+      let folder = URL(fileURLWithPath: try #require(BuiltPrograms.lastRelease)).deletingLastPathComponent()
+      let market = try StartedProgram(
+        [BuiltPrograms.path(of: "Carts"), "20000", folder.appendingPathComponent("Carts").path], output: .null,
+        errors: .inherited)
+      #expect(await market.end() == .success)
+    }
+
     /// All options of a command and its subcommands, in the form `shoal agent --name`.
     private static func options(of command: [String: Any], behind path: String) -> Set<String> {
       let path = path + " \(command["commandName"] ?? "")"

@@ -84,7 +84,7 @@ import Testing
 
   @Test("a job gains a property from the defaults, and keeps it when the former release changes its interval")
   func newProperty() async throws {
-    struct RegionalReport: Codable, Sendable { var kind: String, region = "eu" }
+    struct RegionalReport: Codable, Sendable { var kind: String, options = Report(kind: "").options, region = "eu" }
     try await withStores(1) { cluster in
       let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
       var nextJobs = JobScheduler("reports", on: cluster[0], of: RegionalReport.self)

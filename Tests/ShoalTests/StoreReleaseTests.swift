@@ -68,6 +68,7 @@ import Testing
       try await stores[0].set("ann", NextUser(name: "Ann"))
       cluster.partition([0], from: [1])
       try await cluster.run(for: .seconds(40))
+      // Both writes fall into the same millisecond.
       try await stores[0].set("ann", NextUser(name: "Ann", visits: 1, plan: "pro", balance: 1))
       try await stores[1].set("ann", NextUser(name: "Ann", visits: 2, balance: 2))
       cluster.heal()

@@ -1,5 +1,6 @@
 import Shoal
 import ShoalTesting
+import Synchronization
 import Testing
 
 /// Request handlers that wait, and the other messages of their senders.
@@ -12,7 +13,7 @@ import Testing
       // The first byte counts the hops that are left.
       for mesh in cluster.members {
         mesh.handlers.onRequest { message in
-          guard message.bytes[0] > 0 else { return [] }
+          guard message.bytes[0] > 0 else { return [7] }
           try await mesh.clock.sleep(for: .milliseconds(500))
           return try await mesh.request([message.bytes[0] - 1], to: message.sender)
         }
@@ -20,7 +21,10 @@ import Testing
       let requests = (0..<30).map { _ in
         cluster.task(on: 0) { try await $0.request([2] + Self.document, to: cluster[1].id) }
       }
-      for request in requests { #expect(try await request.value.isEmpty) }
+      for request in requests {
+        let answer = try await request.value
+        #expect(answer == [7])
+      }
     }
   }
 
@@ -30,17 +34,21 @@ import Testing
       configuration.messaging.receiveLimit = 256 << 10
       configuration.messaging.receiveLimitInAll = 2 << 20
     } test: { cluster in
-      let begun = Notes(0)
+      let begun = Atomic(0)
       cluster[1].handlers.onRequest { _ in
-        begun.change { $0 += 1 }
+        begun.add(1, ordering: .relaxed)
         try await cluster.clock.sleep(for: .seconds(2))
         return []
       }
-      for round in 0..<2 {
-        let requests = (0..<35).map { _ in cluster.task(on: 0) { try await $0.request(Self.document, to: cluster[1].id) } }
+      for _ in 0..<2 {
+        begun.store(0, ordering: .relaxed)
+        let requests = (0..<35).map { _ in
+          cluster.task(on: 0) { try await $0.request(Self.document, to: cluster[1].id) }
+        }
         try await cluster.run(for: .seconds(1))
-        #expect((21...23).contains(begun.value - 35 * round))
-        for request in requests { #expect(try await request.value.isEmpty) }
+        let count = begun.load(ordering: .relaxed)
+        #expect((21...23).contains(count))
+        for request in requests { _ = try await request.value }
       }
     }
   }

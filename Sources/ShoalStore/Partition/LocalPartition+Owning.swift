@@ -102,7 +102,9 @@ extension LocalPartition {
     let isConflict = stored.map { $0.version > common && !$0.traits.contains(.hasExpired) } ?? false
     // The version in which the entry was last changed, here or on a third side.
     let changed = stored.map { replica.origins[$0.version] ?? $0.version } ?? 0
-    if isConflict, changed != entry.version, let rule = context.observer?.conflictRule(for: call.key) {
+    // Two sides that write at the same time by their clocks give equal versions to different values.
+    let isOther = changed != entry.version || stored?.version == changed && stored?.value != entry.value
+    if isConflict, isOther, let rule = context.observer?.conflictRule(for: call.key) {
       let change = MergedChange(
         value: entry.value, isLater: entry.version > changed, life: entry.value == nil ? nil : entry.end)
       let update = StoreUpdate(name: rule, argument: change.bytes)
