@@ -116,7 +116,7 @@ extension MeshActorSystem {
     if process == id, let wire = WireCall(bytes) { return await runEncoded(wire, bytes.count, as: call) }
     sentCalls.add(1, ordering: .relaxed)
     defer { sentCalls.subtract(1, ordering: .relaxed) }
-    guard call.chain != nil || leavePhase.withLock({ $0 }) != .refusingAllCalls else {
+    guard call.chain != nil || leavePhase.withLock({ $0 }) < .refusingLocalCalls else {
       return .failed(ActorCallError(.stopped, "this member leaves; call \(call.identity) from another one"))
     }
     var options = SendOptions()

@@ -3,12 +3,13 @@ import Synchronization
 
 /// Stops actors when they are idle, when their keys move, and when their member leaves, is cut off or stops.
 extension MeshActorSystem: ActorHost {
-  /// How far the graceful leave of the member has come. Calls that actors make are taken in each phase.
+  /// How far the graceful leave of the member has come. Calls that actors make are taken until the last phase.
   enum LeavePhase: Comparable {
     case staying
     /// The handlers of messages finish their work, for which they may call actors.
     case refusingRemoteCalls
-    case refusingAllCalls
+    case refusingLocalCalls
+    case finished
   }
 
   /// Interval at which this member checks whether others have declared it dead, since no event reports that.
@@ -66,7 +67,8 @@ extension MeshActorSystem: ActorHost {
   package func beginLeave() { leavePhase.withLock { $0 = max($0, .refusingRemoteCalls) } }
 
   package func finishCalls() async {
-    leavePhase.withLock { $0 = .refusingAllCalls }
+    leavePhase.withLock { $0 = max($0, .refusingLocalCalls) }
+    defer { leavePhase.withLock { $0 = .finished } }
     // Running methods may start further actors of this member.
     repeat {
       running.stopAll(.leaving)

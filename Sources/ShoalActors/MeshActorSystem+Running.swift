@@ -100,7 +100,8 @@ extension MeshActorSystem {
 
   /// Puts a call into the mailbox of its actor.
   private func admit(_ call: IncomingCall) throws(ActorCallError) -> Receiver {
-    if call.chain == nil, leavePhase.withLock({ $0 }) >= (call.cost > 0 ? .refusingRemoteCalls : .refusingAllCalls) {
+    let refusal: LeavePhase = call.chain != nil ? .finished : call.cost > 0 ? .refusingRemoteCalls : .refusingLocalCalls
+    if leavePhase.withLock({ $0 }) >= refusal {
       throw ActorCallError(call.identity.node == nil ? .unavailable : .ended, "the member of \(call.identity) leaves")
     }
     let receiver = try receiver(of: call)

@@ -29,7 +29,9 @@ import Testing
       try await bank.serve(mesh)
     } test: { cluster in
       let client = try await cluster.connectClient()
-      async let customers: Void = bank.transfer(through: MeshActorSystem(client), clock: client.clock) { false }
+      async let customers: Void = bank.transfer(as: "client", through: MeshActorSystem(client), clock: client.clock) {
+        false
+      }
       for (member, isNew) in [
         (0, true), (1, true), (2, true), (2, false), (1, false), (3, true), (4, true), (1, true), (2, true),
       ] {
@@ -88,11 +90,16 @@ private final class Bank: Sendable {
     } else {
       actors.host(Account.self) { _, actors in Account(mesh.clock, actorSystem: actors) }
     }
-    await transfer(through: actors, clock: mesh.clock, isNew: isNew) { mesh.myself.flags.contains(.leaving) }
+    await transfer(as: mesh.myself.name, through: actors, clock: mesh.clock, isNew: isNew) {
+      mesh.myself.flags.contains(.leaving)
+    }
   }
 
   /// Makes transfers that take up to two seconds. Half of the callers give up within a second.
-  func transfer(through actors: MeshActorSystem, clock: MeshClock, isNew: Bool = false, until isLeaving: () -> Bool)
+  func transfer(
+    as caller: String, through actors: MeshActorSystem, clock: MeshClock, isNew: Bool = false,
+    until isLeaving: () -> Bool
+  )
     async
   {
     while !books.value.isOver, !isLeaving(), (try? await clock.sleep(for: .milliseconds(draw(below: 300)))) != nil {
@@ -101,7 +108,7 @@ private final class Bank: Sendable {
       )
       let number = books.change { books in
         books.transfers.append(
-          Books.Transfer(begin: clock.now, error: ActorCallError(.lost, "under way", mayHaveRun: true)))
+          Books.Transfer(caller: caller, begin: clock.now, error: ActorCallError(.lost, "under way", mayHaveRun: true)))
         return books.transfers.count - 1
       }
       var failure: ActorCallError?
@@ -123,6 +130,7 @@ private final class Bank: Sendable {
 /// What the customers of the bank were told.
 private struct Books {
   struct Transfer {
+    let caller: String
     let begin: MeshClock.Instant
     var end: MeshClock.Instant?
     var error: ActorCallError?
@@ -164,7 +172,7 @@ private struct Books {
           || [nil, .timedOut, .unavailable, .notHosted, .cancelled, .stopped].contains(transfer.error?.code)
         return isRight && isTrueOutcome
           ? nil
-          : "transfer \(number) from \(transfer.begin) has \(debits[number] ?? 0) debits and \(credits[number] ?? 0) credits, "
+          : "transfer \(number) by \(transfer.caller) from \(transfer.begin) to \(transfer.end ?? transfer.begin) has \(debits[number] ?? 0) debits and \(credits[number] ?? 0) credits, "
             + "and its caller got: \(transfer.error.map { "\($0.code) \($0) \($0.mayHaveRun)" } ?? "success")"
       }
   }

@@ -69,6 +69,23 @@ struct ClientTests {
     }
   }
 
+  @Test("a client gets the whole list also from a member that has just started")
+  func newHome() async throws {
+    try await withCluster(4) { cluster in
+      // The newcomer is admitted long before it has the list of members.
+      await cluster.leave(3)
+      for other in 0..<3 { cluster.setLink(from: other, to: 3, delay: .milliseconds(40)) }
+      let newcomer = cluster.task { try await cluster.restart(3) }
+      var client: MeshClient?
+      for number in 0..<200 where client == nil {
+        client = try? await cluster.connectClient("client-\(number)", through: [3])
+        if client == nil { try await cluster.run(for: .milliseconds(10)) }
+      }
+      #expect(try await client?.members().count == 4)
+      _ = try await newcomer.value
+    }
+  }
+
   @Test("a member sends to a client by the sender of what it got, asks it, and is told when it has gone")
   func unasked() async throws {
     try await withCluster(1) { cluster in

@@ -80,6 +80,7 @@ extension EngineDriver: MemberServices {
     tellResponsiveness(of: responsiveness.noteSilence(of: peer, isSilent) ? [peer] : [])
   }
 
+  var isFetchingMembers: Bool { engine.isFetchingMembers }
   func rosterPage(for query: RosterQuery) -> [UInt8]? { engine.rosterPage(for: query) }
   func serve(_ request: MessageReceiver.Item) -> Bool { attachment?.serve(request) ?? false }
 }

@@ -18,6 +18,8 @@ protocol MessageLoop: AnyObject {
 protocol MemberServices: AnyObject {
   /// Records that a peer is silent although this process waits for it, or that it has answered again.
   func noteSilence(of peer: NodeID, _ isSilent: Bool)
+  /// Whether this member has just been admitted, and still fetches the list of members.
+  var isFetchingMembers: Bool { get }
   /// Returns the answer to a query for members; nil for a malformed query.
   func rosterPage(for query: RosterQuery) -> [UInt8]?
   /// Carries out a request of a client that is meant for this member itself, and replies later. Returns false for
@@ -269,7 +271,15 @@ final class MessageDriver: @unchecked Sendable {
         payload: payload))
   }
 
+  /// Interval at which a query for members checks whether this member has the whole list.
+  private static let membersInterval = TimeAmount.milliseconds(10)
+
   private func answerMembers(_ request: Message, to asker: NodeID) {
+    // A client ends its sessions with members that the list lacks, so it must not get a partial list.
+    guard member?.isFetchingMembers != true else {
+      reporter.eventLoop.scheduleTask(in: Self.membersInterval) { self.answerMembers(request, to: asker) }
+      return
+    }
     let question = request.payload
     var reader = ByteReader(question.rawSpan)
     // A malformed query for the list of members gets no answer. Neither does any query to a process that does not know

@@ -250,7 +250,11 @@ public final class Mesh: MessageSender {
     let actors = publisher.read { $0.actors }
     actors?.beginLeave()
     await driver.messages.receiver.finish(within: timeLeft())
-    if let actors { await clock.limit(to: timeLeft()) { await actors.finishCalls() } }
+    if let actors {
+      await clock.limit(to: timeLeft()) { await actors.finishCalls() }
+      // Actors have taken calls until now, and the last replies may not be in the outbox yet.
+      await driver.messages.receiver.finish(within: timeLeft())
+    }
     // A process that is not a member cannot finish its calls to stores, so they are not waited for.
     await stores.finishCalls(within: phase == .admitted ? timeLeft() : .zero)
     await driver.gate.waitUntilEmpty(for: timeLeft())

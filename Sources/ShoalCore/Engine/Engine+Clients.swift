@@ -53,6 +53,9 @@ extension Engine {
 
   package var clientCount: Int { clients.count }
 
+  /// Whether this member has just been admitted, and still fetches the list of members.
+  package var isFetchingMembers: Bool { context.pullingTable != nil }
+
   /// Returns one page of the list of living members for a client. Returns only the fingerprint of the list if the
   /// client's copy is up to date.
   package func rosterPage(for query: RosterQuery) -> [UInt8] {
