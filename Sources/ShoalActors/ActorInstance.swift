@@ -40,13 +40,18 @@ final class ActorInstance: Sendable {
     var calls = 0
     /// Timer callbacks that run now. Unlike calls, they do not keep the actor from being idle.
     var callbacks = 0
+    /// Calls to actors for which the methods of this instance wait; see `beginCall(of:)`.
+    var waits = 0
+    /// Calls that wait in `whileCallerWaits`.
+    var polls: [Int: CallContext] = [:]
     /// Whether a call has come since the last search for idle actors.
     var wasUsed = true
     var isNamed = false
     var actor: ObjectIdentifier?
     var loads: [@Sendable () async throws -> Void] = []
     var timers: [Int: Task<Void, Never>] = [:]
-    var lastTimer = 0
+    /// The number of the latest timer or poll.
+    var lastNumber = 0
   }
 
   let identity: ActorIdentity
@@ -59,7 +64,7 @@ final class ActorInstance: Sendable {
   init(_ identity: ActorIdentity, of type: HostedType, in system: MeshActorSystem) {
     (self.identity, self.type, self.system) = (identity, type, system)
     mailbox = ActorMailbox(limit: type.options.mailboxLimit)
-    state.withLock { $0.stage = .starting(system.runInBackground(identity) { [self] in await start() }) }
+    state.withLock { $0.stage = .starting(system.runInBackground(self) { [self] in await start() }) }
   }
 
   // MARK: Starting
@@ -162,10 +167,15 @@ final class ActorInstance: Sendable {
   func beginCall() { state.withLock { ($0.calls, $0.wasUsed) = ($0.calls + 1, true) } }
 
   /// Begins a call although this instance has stopped, if its running calls may depend on the call.
+  ///
+  /// They can do so only while they wait for other actors. Calls that were taken in this way count as waiting only after
+  /// a refusal, and newer chains are never taken. So the instance runs out of calls, even under a steady load.
   func beginCall(of chain: MapNumber) -> Bool {
     isHandingOver
       && state.withLock { state in
-        guard let stop = state.stop, chain < stop.map, state.calls + state.callbacks > 0 else { return false }
+        guard let stop = state.stop, chain < stop.map, state.waits > 0, state.calls + state.callbacks > 0 else {
+          return false
+        }
         state.calls += 1
         return true
       }
@@ -179,6 +189,21 @@ final class ActorInstance: Sendable {
     if hasStopped { endIfQuiet() }
   }
 
+  /// Changes the number of calls to actors for which this instance waits.
+  func changeWaits(by number: Int) { state.withLock { $0.waits += number } }
+
+  /// Notes a wait in `whileCallerWaits`, which ends when this instance stops. Returns its number for `removePoll`.
+  func addPoll(of context: CallContext) -> Int {
+    state.withLock { state in
+      state.lastNumber += 1
+      state.polls[state.lastNumber] = context
+      return state.lastNumber
+    }
+  }
+
+  func removePoll(_ number: Int) { state.withLock { $0.polls[number] = nil } }
+
+  var hasStopped: Bool { state.withLock { $0.stop != nil } }
   var isBusy: Bool { state.withLock { $0.calls > 0 } }
 
   /// Returns whether the actor has been without a call since this method was last used.
@@ -195,8 +220,8 @@ final class ActorInstance: Sendable {
   func addTimer(_ body: @escaping @Sendable () async -> Void) -> Task<Void, Never>? {
     state.withLock { state in
       guard state.stop == nil else { return nil }
-      state.lastTimer += 1
-      let number = state.lastTimer
+      state.lastNumber += 1
+      let number = state.lastNumber
       state.timers[number] = system.clock.runtime.detachedTask { [self] in
         await body()
         self.state.withLock { $0.timers[number] = nil }
@@ -214,7 +239,7 @@ final class ActorInstance: Sendable {
       return state.stop == nil
     }
     guard mayRun else { return }
-    await system.runInBackground(identity, chain: chain, callback).value
+    await system.runInBackground(self, chain: chain, callback).value
     state.withLock { $0.callbacks -= 1 }
     endIfQuiet()
   }
@@ -228,9 +253,10 @@ final class ActorInstance: Sendable {
     state.withLock { $0.stop = Stop(reason, time: system.clock.now, map: map) }
   }
 
-  /// Ends the timers, and the instance too once its calls have ended.
+  /// Ends the timers and the waits in `whileCallerWaits`, and the instance too once its calls have ended.
   func windDown() {
     cancelTimers()
+    for poll in state.withLock({ $0.polls.valuesInOrder }) { poll.endWaits() }
     endIfQuiet()
   }
 
@@ -253,7 +279,7 @@ final class ActorInstance: Sendable {
     }
     guard let (actor, reason) = end else { return }
     guard let actor = actor as? any ActorLifecycle else { return system.running.forget(self) }
-    system.runInBackground(identity) { [self] in
+    system.runInBackground(self) { [self] in
       await actor.runDeactivationHook(reason)
       system.running.forget(self)
     }

@@ -22,13 +22,14 @@ public protocol ActorLifecycle: DistributedActor where ActorSystem == MeshActorS
   /// Runs after the actor's `Persisted` values are loaded, and before its first call. Default: nothing.
   ///
   /// When it throws, calls fail with `.cannotStart` for a second, and `onDeactivate` does not run. Calls wait for this
-  /// hook, so it must not call its own actor through another one.
+  /// hook, so a call that leads back to its actor fails after 10 s.
   func onActivate() async throws
 
   /// Runs after the last call and timer callback of this instance have ended. Default: nothing.
   ///
   /// The next instance waits for this hook, so it can still update `Persisted` values, unless the reason is
-  /// `.outdated`. It does not run when the process is killed. Errors are logged.
+  /// `.outdated`. A call that leads back to its actor fails after 10 s. The hook does not run when the process is
+  /// killed. Errors are logged.
   func onDeactivate(_ reason: DeactivationReason) async throws
 }
 
@@ -89,7 +90,10 @@ extension ActorLifecycle {
     if let instance = actorSystem.running.instance(of: self, id) { actorSystem.running.stop(instance, .requested) }
   }
 
-  nonisolated func runActivationHook() async throws { try await whenLocal { try await $0.onActivate() } }
+  nonisolated func runActivationHook() async throws {
+    // Without a limit, hooks that wait for each other within one process would never end.
+    try await actorSystem.withCalls { _ = try await whenLocal { try await $0.onActivate() } }
+  }
 
   nonisolated func runDeactivationHook(_ reason: DeactivationReason) async {
     await logging("the deactivation hook of an actor has failed") { try await $0.onDeactivate(reason) }

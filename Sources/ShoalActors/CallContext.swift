@@ -19,8 +19,9 @@ final class CallContext: Sendable {
     var task: Task<Void, Never>?
     /// Why the caller no longer waits; nil while it does.
     var abandonment: ActorCallError.Code?
-    /// Streams that end when the caller gives up.
-    var watchers: [AsyncStream<Never>.Continuation] = []
+    /// Streams that end when the caller gives up or the actor stops, each under a number of its own.
+    var watchers: [Int: AsyncStream<Never>.Continuation] = [:]
+    var lastWatcher = 0
     var (hasBegun, hasEnded, isCancelled) = (false, false, false)
     /// Whether the method has begun a change in a store or a call, which may still fail.
     var hasBegunChange = false
@@ -30,17 +31,24 @@ final class CallContext: Sendable {
 
   /// The number of the oldest partition map under which this method, or a method that waits for it, has begun.
   ///
-  /// An instance that has stopped under a later map still takes calls of this chain, since its running methods may
-  /// depend on them. Calls of newer chains wait for the new instance. So waits cannot form a cycle, and the former
-  /// instance runs out of calls.
+  /// An instance that has stopped under a later map may still take calls of this chain; see
+  /// `ActorInstance.beginCall(of:)`. Calls of newer chains always wait for the new instance.
   let chain: MapNumber
+  /// The instance on which the method runs; nil for an actor without a key.
+  let instance: ActorInstance?
+  /// Whether the instance had stopped before it took this call.
+  let isLate: Bool
   private let identity: ActorIdentity
   private let deadline: MeshClock.Instant?
   private let clock: MeshClock
   private let state = Mutex(State())
 
-  init(_ identity: ActorIdentity, chain: MapNumber, deadline: MeshClock.Instant? = nil, clock: MeshClock) {
-    (self.identity, self.chain, self.deadline, self.clock) = (identity, chain, deadline, clock)
+  init(
+    _ identity: ActorIdentity, on instance: ActorInstance?, chain: MapNumber, isLate: Bool = false,
+    deadline: MeshClock.Instant? = nil, clock: MeshClock
+  ) {
+    (self.identity, self.instance, self.chain, self.isLate) = (identity, instance, chain, isLate)
+    (self.deadline, self.clock) = (deadline, clock)
   }
 
   // MARK: The caller
@@ -60,29 +68,38 @@ final class CallContext: Sendable {
 
   /// Ends the wait of the caller. A method that has begun goes on.
   func abandon(_ code: ActorCallError.Code) {
-    let (caller, hasBegun, watchers) = state.withLock { state in
+    let (caller, hasBegun) = state.withLock { state in
       state.abandonment = code
-      return (state.caller.take(), state.hasBegun, state.watchers)
+      return (state.caller.take(), state.hasBegun)
     }
     let reason = code == .timedOut ? "has not answered in time" : "was called by a task that is cancelled"
     caller?.resume(returning: .failed(ActorCallError(code, "\(identity) \(reason)", mayHaveRun: hasBegun)))
-    for watcher in watchers { watcher.finish() }
+    endWaits()
   }
 
   /// Whether the caller has given up. The deadline counts too, because the message of a remote caller can be lost.
   var isAbandoned: Bool { state.withLock { $0.abandonment != nil } || deadline.map { clock.now >= $0 } ?? false }
 
-  /// Waits until the caller has given up, or the present task is cancelled.
-  func waitUntilAbandoned() async {
+  /// Waits until the caller has given up, `endWaits` is called, or the present task is cancelled.
+  ///
+  /// - Parameter isOver: tells whether the reason for `endWaits` has come about already.
+  func waitUntilAbandoned(or isOver: () -> Bool) async {
     let (end, watcher) = AsyncStream.makeStream(of: Never.self)
-    state.withLock { $0.watchers.append(watcher) }
-    guard !isAbandoned else { return }
+    let number = state.withLock { state in
+      state.lastWatcher += 1
+      state.watchers[state.lastWatcher] = watcher
+      return state.lastWatcher
+    }
+    defer { state.withLock { $0.watchers[number] = nil } }
+    guard !isAbandoned, !isOver() else { return }
     guard let deadline else {
       for await _ in end {}
       return
     }
     await clock.limit(to: deadline - clock.now) { for await _ in end {} }
   }
+
+  func endWaits() { for watcher in state.withLock({ $0.watchers.valuesInOrder }) { watcher.finish() } }
 
   // MARK: The method's task
 
@@ -132,6 +149,9 @@ final class CallContext: Sendable {
   func noteEffect() { state.withLock { $0.hasEffects = true } }
   var hasEffects: Bool { state.withLock(\.hasEffects) }
 
+  /// Notes why the call cannot go on here, although another instance may be able to make it.
+  func noteObstacle(_ reason: String) { state.withLock { $0.obstacle = reason } }
+
   /// Why a change in a store has failed, so that the call must be made again on another member. Nil when all changes
   /// have succeeded, and when one has: the call would then take effect twice.
   var obstacle: String? { state.withLock { $0.hasEffects ? nil : $0.obstacle } }
@@ -150,7 +170,7 @@ final class CallContext: Sendable {
       if error.mayBeApplied {
         current?.noteEffect()
       } else if error.mayPass {
-        current?.state.withLock { $0.obstacle = error.message }
+        current?.noteObstacle(error.message)
       }
       throw error
     }

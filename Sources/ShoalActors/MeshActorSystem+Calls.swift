@@ -18,9 +18,10 @@ extension MeshActorSystem {
     try await CallLimits.$current.withValue(CallLimits(timeout: timeout, mayRunTwice: mayRunTwice), operation: body)
   }
 
-  /// Runs `body` in a method of an actor, and cancels it when the method's caller gives up.
+  /// Runs `body` in a method of an actor, and cancels it when the method's caller gives up or the actor stops.
   ///
-  /// Methods are not cancelled otherwise. Use this for waits that only serve the caller, such as a long poll.
+  /// Methods are not cancelled otherwise. Use this for waits that only serve the caller, such as a long poll. Let the error
+  /// leave the method: if the method has changed nothing, its call is then made again at the next instance.
   ///
   /// ```swift
   /// distributed func next() async throws -> Event {
@@ -31,13 +32,18 @@ extension MeshActorSystem {
     _ body: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {
     guard let context = CallContext.running else { return try await body() }
+    let poll = context.instance?.addPoll(of: context)
+    defer { if let poll { context.instance?.removePoll(poll) } }
     return try await withThrowingTaskGroup(of: Result?.self) { group in
       group.addTask { try await body() }
-      group.addTask {
-        await context.waitUntilAbandoned()
+      group.addTask { [self] in
+        await context.waitUntilAbandoned {
+          context.instance?.hasStopped == true || leavePhase.withLock { $0 != .staying }
+        }
         return nil
       }
       for try await result in group {
+        if result == nil { context.noteObstacle("the actor has stopped while the call waited") }
         group.cancelAll()
         if let result { return result }
       }
@@ -55,11 +61,18 @@ extension MeshActorSystem {
   private func repeating(
     _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation
   ) async -> CallOutcome {
+    // The start of a unit test's member does not count against the timeout.
+    if isStandalone, let placement, !owns(identity.key) {
+      _ = await placement.maps.contains { _ in owns(identity.key) }
+    }
     let (limits, context) = (CallLimits.current, CallContext.running)
     var attempts = Attempts(timeout: limits?.timeout ?? Self.defaultTimeout, clock: clock)
     let call = IncomingCall(identity: identity, chain: context?.chain, deadline: limits == nil ? nil : attempts.end)
     var mayHaveRun = false
     context?.beginChange()
+    var isWaiting = context?.isLate == false
+    if isWaiting { context?.instance?.changeWaits(by: 1) }
+    defer { if isWaiting { context?.instance?.changeWaits(by: -1) } }
     while true {
       let outcome = await attempt(call, method, invocation, until: attempts.end)
       guard case .failed(var error) = outcome else {
@@ -68,7 +81,17 @@ extension MeshActorSystem {
       }
       if case .client(let client) = reach, !error.isOverloaded { client.placement.forget() }
       mayHaveRun = mayHaveRun || error.mayHaveRun
-      // A method that has changed something waits for room in a mailbox, so that it does not end halfway.
+      if !isWaiting, let instance = context?.instance {
+        isWaiting = true
+        instance.changeWaits(by: 1)
+      }
+      // A method that has changed something waits for a whole handover, and for room in a mailbox, so that it does not
+      // end halfway.
+      if error.formerOwner != nil, limits == nil, context?.hasEffects == true,
+        attempts.timeLeft < Self.defaultTimeout / 2
+      {
+        attempts = Attempts(timeout: Self.defaultTimeout, clock: clock)
+      }
       let isRepeated =
         error.mayPass || error.code == .lost && limits?.mayRunTwice == true
         || error.isOverloaded && context?.hasEffects == true
@@ -95,7 +118,9 @@ extension MeshActorSystem {
     }
     let outcome = await deliver(call, method, invocation, to: process, until: end)
     guard case .failed(let error) = outcome, let former = error.formerOwner else { return outcome }
-    return await deliver(call, method, invocation, to: former, until: end)
+    let second = await deliver(call, method, invocation, to: former, until: end)
+    if case .failed(let refusal) = second, refusal.mayPass { return outcome }
+    return second
   }
 
   /// The name of the messages in which calls to actors of a type travel.
@@ -105,7 +130,7 @@ extension MeshActorSystem {
     _ call: IncomingCall, _ method: String, _ invocation: ActorInvocation, to process: NodeID,
     until end: MeshClock.Instant
   ) async -> CallOutcome {
-    if process == id, !encodesLocalCalls {
+    if process == id, !isStandalone {
       return await run(
         method, ActorArguments(.values(invocation.arguments), substitutions: invocation.substitutions), as: call)
     }

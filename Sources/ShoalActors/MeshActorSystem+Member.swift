@@ -37,7 +37,7 @@ extension MeshActorSystem: ActorHost {
 
   private func followMembers(of mesh: Mesh) async {
     let watch = clock.runtime.task { [self] in
-      while (try? await clock.sleep(for: Self.outageInterval)) != nil { noteOutage(mesh.outage) }
+      while !isStandalone, (try? await clock.sleep(for: Self.outageInterval)) != nil { noteOutage(mesh.outage) }
     }
     for await _ in mesh.events {
       receptionist.note(living: Set(mesh.members.map(\.id)), departed: Set(mesh.departed.map(\.id)))
@@ -64,7 +64,10 @@ extension MeshActorSystem: ActorHost {
 
   var isLeaving: Bool { leavePhase.withLock { $0 != .staying } || mesh?.myself.flags.contains(.leaving) == true }
 
-  package func beginLeave() { leavePhase.withLock { $0 = max($0, .refusingRemoteCalls) } }
+  package func beginLeave() {
+    leavePhase.withLock { $0 = max($0, .refusingRemoteCalls) }
+    methods.endWaits()
+  }
 
   package func finishCalls() async {
     leavePhase.withLock { $0 = max($0, .refusingLocalCalls) }

@@ -6,24 +6,26 @@ import Synchronization
 extension MeshActorSystem {
   /// The actor that has taken a call into its mailbox.
   private enum Receiver {
-    case keyed(ActorInstance)
+    /// `isLate` says whether the instance has stopped already.
+    case keyed(ActorInstance, isLate: Bool = false)
     case anchored(any DistributedActor, ActorMailbox)
 
     var mailbox: ActorMailbox {
       switch self {
-      case .keyed(let instance): instance.mailbox
+      case .keyed(let instance, _): instance.mailbox
       case .anchored(_, let mailbox): mailbox
       }
     }
 
     func actor() async throws(ActorCallError) -> any DistributedActor {
       switch self {
-      case .keyed(let instance): try await instance.actor()
+      case .keyed(let instance, _): try await instance.actor()
       case .anchored(let actor, _): actor
       }
     }
 
-    func endCall() { if case .keyed(let instance) = self { instance.endCall() } }
+    var instance: ActorInstance? { if case .keyed(let instance, _) = self { instance } else { nil } }
+    var isLate: Bool { if case .keyed(_, let isLate) = self { isLate } else { false } }
   }
 
   /// Answers the calls that other processes make to actors of a type.
@@ -65,7 +67,9 @@ extension MeshActorSystem {
     let chain = min(call.chain ?? .max, formerOwners.mapNumber)
     let receiver: Receiver
     do throws(ActorCallError) { receiver = try admit(call) } catch { return .failed(error) }
-    let context = CallContext(call.identity, chain: chain, deadline: call.deadline, clock: clock)
+    let context = CallContext(
+      call.identity, on: receiver.instance, chain: chain, isLate: receiver.isLate, deadline: call.deadline, clock: clock
+    )
     // A caller in another process has a timer of its own.
     let timer = (call.cost == 0 ? call.deadline : nil).map { deadline in
       clock.runtime.task { [clock] in if (try? await clock.sleep(until: deadline)) != nil { context.abandon(.timedOut) }
@@ -76,7 +80,7 @@ extension MeshActorSystem {
       methods.start(context, cost: call.cost) {
         defer {
           receiver.mailbox.remove(call)
-          receiver.endCall()
+          receiver.instance?.endCall()
         }
         return await Self.serve(call, at: receiver, context, body)
       }
@@ -85,13 +89,13 @@ extension MeshActorSystem {
 
   /// Runs a hook or a timer callback of an actor, which has no caller.
   ///
-  /// - Parameter chain: see `CallContext.chain`. Default: the oldest, so that the calls of a hook never wait for a
-  ///   handover that waits for the hook.
+  /// - Parameter chain: see `CallContext.chain`. Default: the oldest, since a hook may run long after its instance
+  ///   has stopped.
   @discardableResult
   func runInBackground(
-    _ identity: ActorIdentity, chain: MapNumber = 0, _ body: @escaping @Sendable () async -> Void
+    _ instance: ActorInstance, chain: MapNumber = 0, _ body: @escaping @Sendable () async -> Void
   ) -> Task<Void, Never> {
-    let context = CallContext(identity, chain: chain, clock: clock)
+    let context = CallContext(instance.identity, on: instance, chain: chain, clock: clock)
     return methods.start(context, isDetached: true) {
       await body()
       return .returned(nil)
@@ -106,7 +110,7 @@ extension MeshActorSystem {
     }
     let receiver = try receiver(of: call)
     guard receiver.mailbox.add(call, load: methods.load) else {
-      receiver.endCall()
+      receiver.instance?.endCall()
       throw .overloaded("\(call.identity) has too many calls under way; make fewer at once, and try again later")
     }
     return receiver
@@ -120,7 +124,9 @@ extension MeshActorSystem {
       }
       return .anchored(actor, mailbox)
     }
-    if let chain = call.chain, let instance = running.beginAtStopped(identity, chain: chain) { return .keyed(instance) }
+    if let chain = call.chain, let instance = running.beginAtStopped(identity, chain: chain) {
+      return .keyed(instance, isLate: true)
+    }
     guard owns(identity.key) else { throw .moved(identity) }
     guard let instance = running.begin(identity, in: self) else {
       throw ActorCallError(

@@ -64,8 +64,8 @@ public final class MeshActorSystem: DistributedActorSystem {
   /// The number of calls of this process that wait for the answer of another one.
   let sentCalls = Atomic(0)
   let leavePhase = Mutex(LeavePhase.staying)
-  /// Whether calls within this process are encoded like calls from other processes, as unit tests need it.
-  let encodesLocalCalls: Bool
+  /// Whether `local()` has made this system. Its calls are then encoded like calls between processes.
+  let isStandalone: Bool
   private let hosted = Mutex<[String: HostedType]>([:])
 
   /// The member or client through which an actor system reaches actors in other processes.
@@ -75,9 +75,9 @@ public final class MeshActorSystem: DistributedActorSystem {
   }
 
   private init(
-    _ reach: Reach, tracer: (any Tracer)? = nil, metrics: (any MetricsFactory)? = nil, encodesLocalCalls: Bool = false
+    _ reach: Reach, tracer: (any Tracer)? = nil, metrics: (any MetricsFactory)? = nil, isStandalone: Bool = false
   ) {
-    (self.reach, self.encodesLocalCalls) = (reach, encodesLocalCalls)
+    (self.reach, self.isStandalone) = (reach, isStandalone)
     let messaging: MessagingConfiguration
     switch reach {
     case .member(let mesh):
@@ -129,7 +129,7 @@ public final class MeshActorSystem: DistributedActorSystem {
     do { mesh = try Mesh.standalone() } catch {
       preconditionFailure("a member without a network cannot start: \(error)")
     }
-    let system = MeshActorSystem(.member(mesh), encodesLocalCalls: true)
+    let system = MeshActorSystem(.member(mesh), isStandalone: true)
     system.follow(mesh, idleTime: .seconds(60))
     return system
   }

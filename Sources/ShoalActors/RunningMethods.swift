@@ -48,6 +48,9 @@ final class RunningMethods: Sendable {
     return task
   }
 
+  /// Ends all waits in `whileCallerWaits`, because the member leaves.
+  func endWaits() { for context in state.withLock({ $0.contexts.valuesInOrder }) { context.endWaits() } }
+
   /// Cancels all tasks, because the member has stopped.
   func cancelAll() { for context in state.withLock({ $0.contexts.valuesInOrder }) { context.cancelTask() } }
 }

@@ -33,6 +33,14 @@ import Testing
       try await actorSystem.actor(Order.self, other).linger(at: nil)
     }
 
+    /// Returns as soon as the order has a history.
+    distributed func poll() async throws -> [String] {
+      try await actorSystem.whileCallerWaits { [steps, clock] in
+        while steps.value.isEmpty { try await clock.sleep(for: .milliseconds(100)) }
+        return steps.value
+      }
+    }
+
     distributed func payInBackground() async throws { try await remind(after: .zero) }
     func reminded() async throws { if steps.value.isEmpty { try await pay(seconds: 3) } }
     distributed var history: [String] { steps.value }
@@ -120,6 +128,29 @@ import Testing
       try await cluster.run(for: .seconds(2))
       let error = await #expect(throws: ActorCallError.self) { try await shop.order(key, from: 1).history }
       #expect(error?.code == .stopped && error?.mayHaveRun == false)
+      try await payment.value
+    }
+  }
+
+  @Test("a long poll moves with its actor, and does not hold up the leave")
+  func longPoll() async throws {
+    try await run { shop, cluster in
+      let order = try shop.order(try cluster.key(at: 1))
+      let poll = cluster.task { try await order.poll() }
+      try await cluster.run(for: .seconds(1))
+      #expect(await cluster.clock.measure { await cluster.leave(1) } < .seconds(1))
+      try await order.pay(seconds: 1)
+      #expect(try await poll.value == ["paying"])
+    }
+  }
+
+  @Test("a method that has changed something waits for a handover that takes longer than a call's timeout")
+  func longHandover() async throws {
+    try await run { shop, cluster in
+      let (moving, staying) = (try cluster.key(at: 1), try cluster.key(at: 2))
+      _ = try await shop.beginPayment(moving, seconds: 30)
+      let payment = try await shop.beginPayment(staying, seconds: 2, through: [moving])
+      await cluster.leave(1, timeout: .seconds(60))
       try await payment.value
     }
   }

@@ -113,6 +113,88 @@ distributed actor Game: ActorLifecycle {
     }
   }
 
+  /// Adds points in memory with calls that overlap, and saves them only when it stops.
+  distributed actor Counter: ActorLifecycle {
+    typealias ActorSystem = MeshActorSystem
+    private let saved = Persisted("points", default: 0)
+    private let clock: MeshClock
+    private var points = 0
+
+    init(_ clock: MeshClock, actorSystem: MeshActorSystem) {
+      self.actorSystem = actorSystem
+      self.clock = clock
+    }
+
+    func onActivate() async throws {
+      points = saved.value
+      if id.key.hasPrefix("loop") {
+        try await actorSystem.actor(Counter.self, id.key == "loop" ? "loop 2" : "loop").rest()
+      }
+    }
+    func onDeactivate(_ reason: DeactivationReason) async throws { try await saved.update { $0 = points } }
+
+    distributed func rest() async throws { try await clock.sleep(for: .milliseconds(100)) }
+
+    distributed func add(via helper: String) async throws {
+      try await actorSystem.actor(Counter.self, helper).rest()
+      points += 1
+    }
+
+    /// Adds 100 points to each of the counters, in calls that overlap for five seconds and more.
+    distributed func drive(_ keys: [String]) async throws {
+      try await withThrowingTaskGroup(of: Void.self) { [actorSystem, id] group in
+        for key in keys {
+          for part in 0..<2 {
+            group.addTask { [clock] in
+              try await clock.sleep(for: .milliseconds(50 * part))
+              for _ in 0..<50 { try await actorSystem.actor(Counter.self, key).add(via: id.key) }
+            }
+          }
+        }
+        try await group.waitForAll()
+      }
+    }
+
+    distributed func retire() { deactivate() }
+    distributed var value: Int { points }
+  }
+
+  @Test(
+    "one long method that keeps calling actors holds up neither their move nor their deactivation",
+    arguments: [false, true])
+  func steadyCaller(isRequested: Bool) async throws {
+    try await withActors(2) { cluster, systems in
+      let host = { (system: MeshActorSystem, mesh: Mesh) in
+        system.host(Counter.self, options: ActorOptions(handoverTimeout: .seconds(1))) { _, actors in
+          Counter(mesh.clock, actorSystem: actors)
+        }
+      }
+      for (system, mesh) in zip(systems, cluster.members) { host(system, mesh) }
+      let (actors, keys) = (systems[0], (0..<12).map { "\($0)" })
+      let work = cluster.task(on: 1) { _ in try await systems[1].actor(Counter.self, "driver").drive(keys) }
+      try await cluster.run(for: .seconds(1))
+      if isRequested {
+        for key in keys { try await actors.actor(Counter.self, key).retire() }
+      } else {
+        let mesh = try await cluster.addMember()
+        host(try MeshActorSystem(mesh), mesh)
+        try await cluster.wait { keys.contains(where: mesh.placement.isOwner) }
+      }
+      for key in keys { #expect(try await actors.actor(Counter.self, key).value < 100) }
+      try await work.value
+      for key in keys { #expect(try await actors.actor(Counter.self, key).value == 100) }
+    }
+  }
+
+  @Test("activation hooks that call each other fail, also within one process")
+  func hookCycle() async throws {
+    try await withActors(1) { cluster, systems in
+      systems[0].host(Counter.self) { _, actors in Counter(cluster[0].clock, actorSystem: actors) }
+      let error = await #expect(throws: ActorCallError.self) { try await systems[0].actor(Counter.self, "loop").value }
+      #expect(error?.code == .cannotStart)
+    }
+  }
+
   @Test("a timer does not keep its actor from being idle, and ends with it")
   func idle() async throws {
     try await run(idleTime: .seconds(5)) { cluster, actors, lines in

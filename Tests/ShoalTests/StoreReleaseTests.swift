@@ -78,6 +78,33 @@ import Testing
     }
   }
 
+  /// Is written in another order each time that it is read, as a `Set` may be.
+  private struct Bag: Codable, Sendable {
+    let words: [String]
+
+    init(from decoder: any Decoder) throws {
+      let words = try [String](from: decoder)
+      self.words = words.dropFirst() + words.prefix(1)
+    }
+
+    func encode(to encoder: any Encoder) throws { try words.encode(to: encoder) }
+  }
+
+  @Test("an update keeps unknown fields beside a set, and a new order of an array counts")
+  func order() async throws {
+    struct Old: Codable, Sendable { var tags: Bag, list: [Int], count: Int }
+    struct New: Codable, Sendable { var tags = ["a", "b", "c"], list = [1, 2], count = 12, coupon: String? = "x" }
+    try await withStores(1) { cluster in
+      let things = cluster[0].store("things", of: New.self)
+      try await things.set("a", New())
+      try await cluster[0].store("things", of: Old.self).update("a") {
+        $0.map { Old(tags: $0.tags, list: [2, 1], count: 21) }
+      }
+      let thing = try #require(try await things.get("a")?.value)
+      #expect(thing.coupon == "x" && thing.list == [2, 1] && thing.count == 21 && thing.tags.count == 3)
+    }
+  }
+
   /// Reads a field by its old name first, and then by its new one.
   private struct Renamed: Codable, Sendable, Equatable {
     var title: String

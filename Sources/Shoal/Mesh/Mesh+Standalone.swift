@@ -13,9 +13,11 @@ extension Mesh {
     let endpoint = Endpoint(v4: 0x7F00_0001, port: 7_946)
     var configuration = MeshConfiguration(name: "local", key: try ClusterKey.generate(), bind: "\(endpoint)")
     configuration.logger.logLevel = .warning
-    // With a quorum, a founder does not wait for members of an earlier cluster.
-    configuration.coordination.quorum = .expectedSize(1)
+    configuration.coordination.settleTime = .milliseconds(10)
+    // Nothing stops this member, so its timers should be rare.
+    configuration.detection.probeInterval = .seconds(10)
     configuration.placement = PlacementConfiguration()
+    configuration.placement?.isStandalone = true
     configuration.placement?.partitions = 16
     configuration.placement?.storeMemoryLimit = 1 << 30
     let (runtime, loop) = (configuration.runtime, MultiThreadedEventLoopGroup.singleton.next())

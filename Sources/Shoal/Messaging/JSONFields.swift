@@ -31,10 +31,9 @@ package struct JSONFields {
   /// - Parameters:
   ///   - next: the object that replaces the stored one.
   ///   - known: the stored object after the type has read and written it.
-  ///   - isExact: whether a field counts as changed when its text has only another order.
   /// - Returns: nil when there is nothing to add.
   static func add(
-    to next: ArraySlice<UInt8>, unknownFieldsOf stored: ArraySlice<UInt8>, known: ArraySlice<UInt8>, isExact: Bool
+    to next: ArraySlice<UInt8>, unknownFieldsOf stored: ArraySlice<UInt8>, known: ArraySlice<UInt8>
   ) -> ArraySlice<UInt8>? {
     guard var fields = JSONFields(next), let stored = JSONFields(stored), let known = JSONFields(known) else {
       return nil
@@ -44,8 +43,7 @@ package struct JSONFields {
       let added: ArraySlice<UInt8>? =
         switch (fields.values[name], known.values[name]) {
         case (let newer?, let former?):
-          add(to: newer, unknownFieldsOf: value, known: former, isExact: isExact)
-            ?? ((isExact ? newer == former : mayBeEqual(newer, former)) ? value : nil)
+          add(to: newer, unknownFieldsOf: value, known: former) ?? (isEqual(newer, former) ? value : nil)
         case (nil, nil): value
         // The type knows this field, and the new value has removed or added it on purpose. So the stored field is not
         // copied.
@@ -58,8 +56,32 @@ package struct JSONFields {
     return hasMore ? fields.text[...] : nil
   }
 
-  /// Whether two texts consist of the same characters. Their order may differ, because an encoder can write the fields
-  /// within arrays in another order each time.
+  /// Whether two values are equal. An encoder can write the fields of objects in another order each time.
+  ///
+  /// - Parameter isOrdered: false also ignores the order within arrays, since equal sets can have different orders.
+  static func isEqual(_ one: ArraySlice<UInt8>, _ other: ArraySlice<UInt8>, isOrdered: Bool = true) -> Bool {
+    one == other || mayBeEqual(one, other) && sorted(one, isOrdered: isOrdered) == sorted(other, isOrdered: isOrdered)
+  }
+
+  /// Returns a value in a form for comparison, with its fields sorted. Unless `isOrdered`, arrays are sorted too.
+  private static func sorted(_ text: ArraySlice<UInt8>, isOrdered: Bool) -> [UInt8] {
+    var parts: [[UInt8]] = []
+    var scanner = JSONScanner(text: text)
+    if let fields = JSONFields(text) {
+      parts = fields.values.map { "\"\($0)\":".utf8 + sorted($1, isOrdered: isOrdered) }
+    } else if scanner.take("[") {
+      while let value = scanner.takeValue() {
+        parts.append(sorted(value, isOrdered: isOrdered))
+        _ = scanner.take(",")
+      }
+    } else {
+      return Array(text)
+    }
+    if !isOrdered || text.first == UInt8(ascii: "{") { parts.sort { $0.lexicographicallyPrecedes($1) } }
+    return Array(text.prefix(1)) + parts.joined(separator: ",".utf8) + text.suffix(1)
+  }
+
+  /// Whether two texts consist of the same characters, in any order.
   package static func mayBeEqual(_ one: ArraySlice<UInt8>, _ other: ArraySlice<UInt8>) -> Bool {
     guard one.count == other.count else { return false }
     var counts = Array(repeating: 0, count: 256)

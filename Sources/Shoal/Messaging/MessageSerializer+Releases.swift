@@ -30,16 +30,12 @@ extension MessageSerializer {
     guard let stored, stored.first == UInt8(ascii: "{"), !(Value.self is any ByteCodable.Type), let former,
       let known = try? encode(former)
     else { return next }
-    // The second attempt is for fields whose new text has the characters of the former one, such as 21 and 12.
-    for isExact in [false, true] {
-      let whole = JSONFields.add(to: next[...], unknownFieldsOf: stored[...], known: known[...], isExact: isExact)
-      // A type may read a field that it does not write, for instance one with an old name. Then the new value is used
-      // without the stored fields.
-      if let whole = whole.map({ Array($0) }), let result = read(whole, with: former), isEqual(result, value) {
-        return whole
-      }
-    }
-    return next
+    // A type may read a field that it does not write, for instance one with an old name. Then the new value is used
+    // without the stored fields.
+    guard let whole = JSONFields.add(to: next[...], unknownFieldsOf: stored[...], known: known[...]).map({ Array($0) }),
+      let result = read(whole, with: former), isEqual(result, value)
+    else { return next }
+    return whole
   }
 
   private func read<Value: Codable>(_ bytes: [UInt8], with defaults: Value) -> Value? {
@@ -48,12 +44,12 @@ extension MessageSerializer {
     }
   }
 
-  /// Whether two values have the same encoding; their type need not be `Equatable`.
+  /// Whether two values have the same encoding, apart from its order; their type need not be `Equatable`.
   private func isEqual<Value: Encodable>(_ one: Value, _ other: Value) -> Bool {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
-    guard let text = try? encoder.encode(one) else { return false }
-    return text == (try? encoder.encode(other))
+    guard let one = try? encoder.encode(one), let other = try? encoder.encode(other) else { return false }
+    return JSONFields.isEqual(ArraySlice(one), ArraySlice(other), isOrdered: false)
   }
 
   /// Decodes a value after a first attempt failed. Properties that are missing or have another form are taken from

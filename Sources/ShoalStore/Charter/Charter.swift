@@ -74,11 +74,12 @@ struct Charter {
 
   /// Time for which a new coordinator waits for absent voters when others have lost their disks; nil for ever.
   private let lossTime: Duration?
-  private let hasStores: Bool
+  /// Whether a lone founder waits for `foundingTime`.
+  private let waitsAsFounder: Bool
 
   init(_ configuration: PlacementConfiguration, asksNobody: Bool) {
     lossTime = configuration.isOnDisk && configuration.hasStores ? configuration.lostPartitionWait : .zero
-    hasStores = configuration.hasStores
+    waitsAsFounder = configuration.hasStores && !configuration.isStandalone
     map = PlacementMap(count: configuration.partitions)
     latest = map
     self.asksNobody = asksNobody
@@ -178,7 +179,7 @@ struct Charter {
     reign?.participants.insert(context.nodeID)
     reign?.lossEnd = lossTime.map { context.now + $0 }
     if latest.version.epoch == 0 { reign?.blank.insert(context.nodeID) }
-    if hasStores, !knowsOfMap, context.seats == nil, context.peers.isEmpty {
+    if waitsAsFounder, !knowsOfMap, context.seats == nil, context.peers.isEmpty {
       reign?.foundingEnd = context.now + Self.foundingTime
     }
     ask(in: &context)

@@ -31,6 +31,8 @@ public struct PlacementConfiguration: Sendable, Hashable {
 
   /// Whether members keep store entries on disk as well as in memory.
   package var isOnDisk = false
+  /// Whether the member has no network, and so need not wait for members of an earlier cluster.
+  package var isStandalone = false
 
   /// Creates settings that suit most clusters.
   public init() {}
