@@ -84,7 +84,7 @@ import Testing
 
     init(from decoder: any Decoder) throws {
       let words = try [String](from: decoder)
-      self.words = words.dropFirst() + words.prefix(1)
+      self.words = Array(words.dropFirst() + words.prefix(1))
     }
 
     func encode(to encoder: any Encoder) throws { try words.encode(to: encoder) }
