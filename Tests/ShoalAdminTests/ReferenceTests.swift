@@ -124,7 +124,9 @@ import Testing
       ("client", MeshClientConfiguration().client),
     ]
     // Deprecated ones have no effect, and the last two are not for applications.
-    let hidden = ["suspicionMultiplier", "suspicionMaxTimeoutMultiplier", "isOnDisk", "offersCompression"]
+    let hidden = [
+      "suspicionMultiplier", "suspicionMaxTimeoutMultiplier", "isOnDisk", "isStandalone", "offersCompression",
+    ]
     return parts.reduce(into: [:]) { settings, part in
       for child in Mirror(reflecting: part.1).children where !hidden.contains(child.label ?? "") {
         settings["\(part.0).\(child.label ?? "")"] = child.value
