@@ -36,9 +36,6 @@ final class CallObserver: Sendable {
     if self.tracer == nil, self.metrics == nil { return nil }
   }
 
-  /// Whether calls get spans, so that they have to be made through `observe`.
-  var isTracing: Bool { tracer != nil }
-
   /// Makes a call, and reports how it went.
   func observe(_ type: String, _ identifier: String, _ call: () async -> CallOutcome) async -> CallOutcome {
     let begin = runtime.stopwatch(isExact: true)
@@ -61,7 +58,7 @@ final class CallObserver: Sendable {
   /// Reports the duration of a call that has ended.
   ///
   /// - Parameter begin: when the call began, by the runtime's exact stopwatch.
-  func note(_ outcome: CallOutcome, of type: String, _ identifier: String, since begin: Duration) {
+  private func note(_ outcome: CallOutcome, of type: String, _ identifier: String, since begin: Duration) {
     guard let metrics else { return }
     let kind = Kind(type: type, method: name(of: identifier), outcome: outcome.name)
     timer(kind, metrics).recordNanoseconds(Int64((runtime.stopwatch(isExact: true) - begin) / .nanoseconds(1)))

@@ -183,7 +183,9 @@ public final class Persisted<Value: Codable & Sendable>: Sendable {
         let (value, unreadable) = try store.read(entry.value, of: key)
         // The default of another release has nothing that is worth keeping unread.
         if !isDefault || unreadable == 0 {
-          let isOwn = try unreadable == 0 && JSONFields.mayBeEqual(entry.value[...], store.encode(value, for: key)[...])
+          let isOwn =
+            try unreadable == 0
+            && JSONFields.isEqual(entry.value[...], store.encode(value, for: key)[...], isOrdered: false)
           let foreign = isOwn || isDefault ? nil : entry.value
           return (
             State(value: value, version: entry.version, isDefault: isDefault, foreign: foreign, unreadable: unreadable),

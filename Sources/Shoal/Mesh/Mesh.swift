@@ -229,9 +229,9 @@ public final class Mesh: MessageSender {
   /// Calls of this process to stores get their outcomes before the goodbye. Handlers can use stores until they have
   /// finished. Later calls are refused and change nothing (`mayBeApplied` is false).
   ///
-  /// - Parameter timeout: how long to wait for the handover, running handlers and actors, and unfinished calls and messages.
-  ///   Default 10 s. The rest is cut off then: request handlers and methods of actors are cancelled, changes of stores end as `.unknown`,
-  ///   and messages as `.notDelivered` or `.unknown`.
+  /// - Parameter timeout: how long to wait for the handover, running handlers and actors, and unfinished calls and
+  ///   messages. Default 10 s. The rest is cut off then: request handlers and methods of actors are cancelled, changes
+  ///   of stores end as `.unknown`, and messages as `.notDelivered` or `.unknown`.
   public func leave(timeout: Duration = .seconds(10)) async {
     guard phase != .stopped else { return }
     let end = driver.runtime.monotonic + Nanoseconds(timeout)

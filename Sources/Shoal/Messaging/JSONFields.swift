@@ -59,7 +59,7 @@ package struct JSONFields {
   /// Whether two values are equal. An encoder can write the fields of objects in another order each time.
   ///
   /// - Parameter isOrdered: false also ignores the order within arrays, since equal sets can have different orders.
-  static func isEqual(_ one: ArraySlice<UInt8>, _ other: ArraySlice<UInt8>, isOrdered: Bool = true) -> Bool {
+  package static func isEqual(_ one: ArraySlice<UInt8>, _ other: ArraySlice<UInt8>, isOrdered: Bool = true) -> Bool {
     one == other || mayBeEqual(one, other) && sorted(one, isOrdered: isOrdered) == sorted(other, isOrdered: isOrdered)
   }
 
@@ -82,7 +82,7 @@ package struct JSONFields {
   }
 
   /// Whether two texts consist of the same characters, in any order.
-  package static func mayBeEqual(_ one: ArraySlice<UInt8>, _ other: ArraySlice<UInt8>) -> Bool {
+  private static func mayBeEqual(_ one: ArraySlice<UInt8>, _ other: ArraySlice<UInt8>) -> Bool {
     guard one.count == other.count else { return false }
     var counts = Array(repeating: 0, count: 256)
     for byte in one { counts[Int(byte)] += 1 }
