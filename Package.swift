@@ -33,7 +33,7 @@ let protobuf = TargetDependencyCondition.when(traits: ["GRPC"])
 /// The files of the agent's live page.
 let pageFiles = [
   "page.html", "page.css", "tools.js", "words.js", "data.js", "stories.js", "verdict.js", "attention.js", "facts.js",
-  "members.js", "table.js", "keys.js", "details.js", "actions.js", "day.js", "link.js",
+  "regions.js", "members.js", "table.js", "keys.js", "details.js", "actions.js", "day.js", "link.js",
 ]
 
 let package = Package(

@@ -8,7 +8,7 @@ package struct ShoalBench: ParsableCommand {
     abstract: "Measure Shoal's own engine in clusters of any size.",
     discussion: """
       Time is virtual and all randomness comes from --seed, so the same command prints the same figures.
-      Every scenario plots a curve, and accepts network options (--latency, --jitter, --loss, --bandwidth) and \
+      Every scenario plots a curve, and accepts network options (--latency, --jitter, --loss, --bandwidth, --regions) and \
       settings (--preset, --set, --config, --without). A list in an option compares its values. --html, --svg, --csv \
       and --json write files.
       With --transport loopback, real nodes run on sockets of 127.0.0.1, and time, CPU and memory are measured on this \
@@ -17,6 +17,7 @@ package struct ShoalBench: ParsableCommand {
         shoal-bench detect --nodes 1000 --runs 30
         shoal-bench split --nodes 50 --html split.html
         shoal-bench disseminate --nodes 10,100,1000 --latency 40ms
+        shoal-bench steady --nodes 90 --regions 3 --region-latency 75ms
         shoal-bench advise --nodes 500 --latency 40ms --loss 0.02
         shoal-bench converge --nodes 500 --transport loopback
         shoal-bench goals --quick

@@ -9,6 +9,7 @@
 @_exported public import enum ShoalCore.CoordinatorPolicy
 @_exported public import struct ShoalCore.CorrelationID
 @_exported public import struct ShoalCore.CustomCoordinatorPolicy
+@_exported public import enum ShoalCore.Distance
 @_exported public import struct ShoalCore.Endpoint
 @_exported public import struct ShoalCore.Evidence
 @_exported public import struct ShoalCore.Explanation
@@ -46,3 +47,4 @@
 @_exported public import struct ShoalStore.PlacementConfiguration
 @_exported public import struct ShoalStore.PlacementMap
 @_exported public import enum ShoalStore.StoreCondition
+@_exported public import enum ShoalStore.StoreHome

@@ -38,6 +38,11 @@ struct PlacementCommand: AsyncParsableCommand {
       return [member.name, member.id.short, "\(counts.owned)", "\(counts.held)", "\(counts.coming)"]
     }
     let table = MemberTable.aligned([["NAME", "ID", "OWNS", "HAS", "GETS"]] + rows)
-    try StandardOutput.say("\(table)\n\n\(report.partitions.count) partitions, version \(report.version)")
+    let homes = (report.homes ?? []).map { home in
+      let place = home.bound ? "bound to \(home.region)" : "with owners in \(home.region)"
+      return "\n" + ShownText.line("\(home.partitions.count) more \(place), for \(home.stores.joined(separator: ", "))")
+    }
+    try StandardOutput.say(
+      "\(table)\n\n\(report.partitions.count) partitions, version \(report.version)\(homes.joined())")
   }
 }

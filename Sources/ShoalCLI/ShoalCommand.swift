@@ -26,8 +26,8 @@ struct ShoalCommand: AsyncParsableCommand {
       TagsCommand.self, ReloadCommand.self, ConfigCommand.self, DrainCommand.self, UndrainCommand.self,
       RecoverCommand.self,
       AbdicateCommand.self, ElectCommand.self, EvictCommand.self,
-      SendCommand.self, BroadcastCommand.self, ListenCommand.self, PingCommand.self, TraceCommand.self,
-      LeaveCommand.self,
+      SendCommand.self, BroadcastCommand.self, ListenCommand.self, PingCommand.self, RoundTripsCommand.self,
+      TraceCommand.self, LeaveCommand.self,
       KeygenCommand.self, KeysCommand.self, VersionCommand.self,
     ])
 

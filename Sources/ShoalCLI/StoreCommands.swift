@@ -87,9 +87,12 @@ struct GetCommand: AsyncParsableCommand {
   @OptionGroup var agent: AdminOptions
   @OptionGroup var entry: EntryArguments
 
+  @Flag(help: "Read from the nearest replica instead of the owner. The value may be stale.")
+  var nearest = false
+
   func run() async throws {
     let value = try await agent.ask("for an entry", timeout: .seconds(15)) { client in
-      try await client.entry(entry.key, of: entry.store)
+      try await client.entry(entry.key, of: entry.store, fromNearest: nearest)
     }
     try StandardOutput.write(Data(value))
   }

@@ -20,9 +20,9 @@ extension MeshConfiguration {
   /// - Parameters:
   ///   - reader: the settings, from any providers.
   ///   - tags: the tags to look for where `tag` is a mapping, as in `tag: {role: db}`, since a reader cannot list them.
-  ///     Default: `role`, `weight` and `zone`. In a list, as in `tag: [role=db]`, all tags are found.
+  ///     Default: `region`, `role`, `weight` and `zone`. In a list, as in `tag: [role=db]`, all tags are found.
   /// - Throws: `MeshError` that names the setting and its value. Keys are never shown.
-  public init(reading reader: ConfigReader, tags: [String] = ["role", "weight", "zone"]) throws(MeshError) {
+  public init(reading reader: ConfigReader, tags: [String] = ["region", "role", "weight", "zone"]) throws(MeshError) {
     let options = AgentOption.declared(by: MemberOptions.self)
     do {
       let member = try MemberOptions.parse(options.flatMap { try $0.words(in: reader, tags: tags) })

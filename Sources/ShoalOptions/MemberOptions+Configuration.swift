@@ -40,6 +40,7 @@ extension MemberOptions {
     configuration.detection.toleratedPause = max(
       toleratedPause.map { .seconds($0) } ?? configuration.detection.toleratedPause,
       configuration.detection.toleratedFreeze)
+    if let crossRegionTimeout { configuration.detection.crossRegionTimeout = .seconds(crossRegionTimeout) }
     if compress { configuration.compression = .zlib }
     coordination.apply(to: &configuration)
     configuration.coordination.isEligible = !notEligible
@@ -49,6 +50,8 @@ extension MemberOptions {
       placement.partitions = partitions ?? placement.partitions
       placement.storeMemoryLimit = storeLimit.map { $0 << 20 }
       if let lostPartitionWait { placement.lostPartitionWait = Double(lostPartitionWait).map { .seconds($0) } }
+      placement.home = home?.home
+      placement.storeHomes = Dictionary(storeHomes.map { ($0.store, $0.home) }, uniquingKeysWith: { $1 })
       configuration.placement = placement
     }
     if let storeFile {

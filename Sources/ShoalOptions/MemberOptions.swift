@@ -105,6 +105,19 @@ package struct MemberOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
+      "With --copies: keep all replicas in one region (bound:REGION), or only the owners (preferred:REGION). Default: all regions are equal.",
+      valueName: "home"))
+  package var home: HomeOption?
+
+  @Option(
+    name: .customLong("store-home"), parsing: .singleValue,
+    help: ArgumentHelp(
+      "With --store-limit: a home for one store, as in orders=bound:eu-west; a final * matches several stores. Fixed for the cluster's lifetime; repeatable.",
+      valueName: "store=home"))
+  package var storeHomes: [StoreHomeOption] = []
+
+  @Option(
+    help: ArgumentHelp(
       """
       Seconds before an unresponsive machine is declared dead, 0.1 to 60. Raise it if your machines often freeze \
       briefly. Default: set by the preset, 2 for lan.
@@ -117,6 +130,12 @@ package struct MemberOptions: ParsableArguments {
       "Seconds before a paused process is declared dead, if its machine still answers. Default: set by the preset, 10 for lan.",
       valueName: "seconds"))
   package var toleratedPause: Double?
+
+  @Option(
+    help: ArgumentHelp(
+      "Seconds before the members of another region are declared dead, if that whole region is silent. 0.1 to 3600. Default 10.",
+      valueName: "seconds"))
+  package var crossRegionTimeout: Double?
 
   @Flag(help: "Compress messages and store entries above 1 KiB if both members set this option. For slow links.")
   package var compress = false
@@ -159,6 +178,16 @@ package struct MemberOptions: ParsableArguments {
       throw ValidationError("--store-limit is \(storeLimit), but must be 1 to 1048576 MiB.")
     }
     if partitions != nil, copies == nil { throw ValidationError("--partitions does nothing without --copies.") }
+    if home != nil, copies == nil { throw ValidationError("--home does nothing without --copies.") }
+    if !storeHomes.isEmpty, storeLimit == nil {
+      throw ValidationError("--store-home does nothing without --store-limit.")
+    }
+    if let twice = Dictionary(grouping: storeHomes, by: \.store).first(where: { $0.value.count > 1 }) {
+      throw ValidationError("--store-home names \"\(twice.key)\" twice; give each store one home.")
+    }
+    if let crossRegionTimeout, !(0.1...3_600).contains(crossRegionTimeout) {
+      throw ValidationError("--cross-region-timeout is \(crossRegionTimeout), but must be 0.1 to 3600 seconds.")
+    }
     if let toleratedFreeze, !(0.1...60).contains(toleratedFreeze) {
       throw ValidationError("--tolerated-freeze is \(toleratedFreeze), but must be 0.1 to 60 seconds.")
     }

@@ -25,6 +25,7 @@ public struct StickySessions<State: Codable & Sendable>: Sendable {
   private let entries: Store<Session>
   private let life: Duration
   private let tags: [String: String]
+  private let rule: PickRule?
 
   /// Describes a group of sessions.
   ///
@@ -34,9 +35,13 @@ public struct StickySessions<State: Codable & Sendable>: Sendable {
   ///   - type: the type of a session's state.
   ///   - life: the time to live (TTL) of a session, counted from when it was last opened, moved or saved.
   ///   - tags: tags that members must have to get sessions. Default: none.
+  ///   - rule: chooses the member for a new session, and for a session that has to move. It may choose this member.
+  ///     Default nil: any member at random.
   public init(
-    _ name: String, on mesh: Mesh, of type: State.Type, life: Duration, tagged tags: [String: String] = [:]
+    _ name: String, on mesh: Mesh, of type: State.Type, life: Duration, tagged tags: [String: String] = [:],
+    rule: PickRule? = nil
   ) {
+    self.rule = rule
     self.mesh = mesh
     self.life = life
     self.tags = tags
@@ -55,7 +60,8 @@ public struct StickySessions<State: Codable & Sendable>: Sendable {
     if let former, hosts.contains(where: { $0.id == former.member }) { return former }
     let state = try former?.state ?? begin()
     var generator = mesh.clock.runtime.generator
-    var session = Session(member: hosts.randomElement(using: &generator)?.id ?? mesh.id, state: state)
+    let host = if let rule { mesh.pick(rule, from: hosts) } else { hosts.randomElement(using: &generator) }
+    var session = Session(member: host?.id ?? mesh.id, state: state)
     // An update preserves what only another release knows of the state.
     try await entries(with: state).update(id, expiresAfter: life) { present in
       if let present, present.member != former?.member {

@@ -17,6 +17,8 @@ final class SimulatedCluster: Cluster {
   /// Virtual time at which the last wait for one view began.
   private(set) var viewsAwaitedSince = Duration.zero
   private(set) var joins = JoinProgress()
+  /// The traffic of all members before `beginMeasuring`.
+  private var unmeasured = Traffic()
 
   /// Largest cluster that forms by real joins. Members of larger ones know each other from the start.
   private static let joiningNodes = 64
@@ -67,7 +69,8 @@ final class SimulatedCluster: Cluster {
     let period = plan.configuration.detection.probeInterval
     if plan.nodes > Self.joiningNodes {
       world.startFormed(plan.nodes)
-      world.run(for: period * 3)
+      // Each member first measures the round trip to each other region, one in a period.
+      world.run(for: period * (2 + (plan.conditions.topology?.regions.count ?? 1)))
     } else {
       guard converge(over: .zero, limit: Self.limit) != nil else { throw noView }
       // Within this time, all updates about the joins have spread.
@@ -92,6 +95,7 @@ final class SimulatedCluster: Cluster {
 
   func beginMeasuring() {
     world.beginMeasuring()
+    unmeasured = world.traffic
     if plan.isRecorded { world.beginRecording() }
   }
 
@@ -201,4 +205,10 @@ final class SimulatedCluster: Cluster {
   }
 
   func sent() -> Traffic { world.traffic }
+
+  /// The share of all bytes since `beginMeasuring` that went from one region to another.
+  var crossRegionShare: Double {
+    let traffic = world.traffic.since(unmeasured)
+    return Double(traffic.crossRegionBytes) / Double(max(1, traffic.bytes))
+  }
 }

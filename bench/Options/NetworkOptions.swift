@@ -29,6 +29,8 @@ struct NetworkOptions: ParsableArguments, Sendable {
     transform: Quantity.bandwidth)
   var bandwidth: Int?
 
+  @OptionGroup var regions: RegionOptions
+
   func validate() throws {
     try check("--loss", loss, in: 0...0.9)
     if lossPattern == .bursts, (loss * 100).rounded() / 100 != loss {
@@ -45,6 +47,7 @@ struct NetworkOptions: ParsableArguments, Sendable {
     conditions.latency = latency?.shortest ?? conditions.latency
     conditions.jitter = jitter ?? latency?.jitter ?? conditions.jitter
     conditions.bytesPerSecond = bandwidth
+    conditions.topology = regions.topology
     if lossPattern == .even { conditions.lossPerMillion = Int((loss * 1_000_000).rounded()) }
     return conditions
   }
@@ -62,7 +65,7 @@ struct NetworkOptions: ParsableArguments, Sendable {
     return [
       "latency \(Quantity.text(shortest))\(Quantity.text(longest) != Quantity.text(shortest) ? " to \(Quantity.text(longest))" : "")",
       loss > 0 ? lost : "no loss",
-    ] + (bandwidth.map { ["links of \(Quantity.text(bytesPerSecond: $0))"] } ?? [])
+    ] + (bandwidth.map { ["links of \(Quantity.text(bytesPerSecond: $0))"] } ?? []) + regions.facts
   }
 }
 

@@ -47,6 +47,7 @@ package struct ProtocolSetting: Sendable {
     entry("detection.toleratedPause", \.detection.toleratedPause),
     entry("detection.returnProof", \.detection.returnProof),
     entry("detection.isolationPatience", \.detection.isolationPatience),
+    entry("detection.crossRegionTimeout", \.detection.crossRegionTimeout),
     entry("detection.localHealthLimit", \.detection.localHealthLimit),
     entry("gossip.interval", \.gossip.interval),
     entry("gossip.fanout", \.gossip.fanout),

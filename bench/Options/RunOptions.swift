@@ -49,9 +49,10 @@ struct RunOptions: ParsableArguments, Sendable {
   func validate() throws {
     if let runs { try check("--runs", runs, in: 1...100_000) }
     if transport == .loopback, !network.isDefault {
-      throw ValidationError("--loss, --loss-pattern, --latency, --jitter and --bandwidth are for --transport simulated")
+      throw ValidationError(
+        "--loss, --loss-pattern, --latency, --jitter, --bandwidth, regions and zones are for --transport simulated")
     }
-    try files.checkApart(from: [output.json, config?.path])
+    try files.checkApart(from: [output.json, config?.path, network.regions.file?.path])
     let configuration = try configuration
     do { try configuration.validate() } catch { throw ValidationError(error.description) }
   }

@@ -49,6 +49,8 @@ package struct Metric: Sendable, Hashable {
   package static let packetsPerNodeSecond = Metric("packets_per_node_second", "1/s")
   /// Bytes that a member sends in a second, in encrypted datagrams and TCP segments with their headers.
   package static let bytesPerNodeSecond = Metric("bytes_per_node_second", "B/s")
+  /// The share of all bytes that go from one region to another.
+  package static let crossRegionShare = Metric("cross_region_share", "1")
 
   /// Time from the last start, or from the end of a fault, until every member has the same correct view.
   package static let timeToOneView = Metric("time_to_one_view", "s")

@@ -31,6 +31,7 @@ enum MetricTitle {
       (.transmissionsPerMember, "transmissions per member"),
       (.packetsPerNodeSecond, "packets sent per member"),
       (.bytesPerNodeSecond, "bytes sent per member"),
+      (.crossRegionShare, "share of bytes between regions"),
       (.timeToOneView, "time to converge"),
       (.seedBytes, "bytes sent by the seed node"),
       (.totalBytes, "bytes sent by all members"),

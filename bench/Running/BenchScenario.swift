@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import ShoalCharts
 import ShoalCore
+import ShoalSimulator
 
 /// An experiment and its command: what happens to a cluster, and what is measured.
 protocol BenchScenario: ParsableCommand, Sendable {
@@ -93,13 +94,16 @@ extension BenchScenario {
 
   func finding(in outcome: Outcome) -> String { outcome.convergenceSentence }
 
-  var nodes: Int { options.nodes ?? Self.defaultNodes }
+  var nodes: Int { options.nodes ?? options.network.regions.memberCount ?? Self.defaultNodes }
   private var isSimulated: Bool { options.transport == .simulated }
   /// Number of runs. Real runs take real time, so there are at most three unless a number is asked for.
   var runs: Int { options.runs ?? (isSimulated ? Self.defaultRuns : min(3, Self.defaultRuns)) }
 
   /// The metrics that are measured on the chosen transport.
-  var metrics: [Metric] { Self.metrics + (isSimulated ? [] : Metric.ofRealNodes) }
+  var metrics: [Metric] {
+    Self.metrics + (isSimulated ? [] : Metric.ofRealNodes)
+      + (options.network.conditions.topology?.regionLatencies == nil ? [] : [.crossRegionShare])
+  }
 
   func validate() throws {
     try check("--nodes", nodes, in: Self.minimumNodes...Self.nodeLimit)

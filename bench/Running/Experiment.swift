@@ -132,7 +132,11 @@ package struct Experiment: Sendable {
         let seed = scenario.options.seed &+ UInt64(run)
         let cluster = SimulatedCluster(plan, seed: seed)
         cluster.world.onProgress = { progress.advance(run: run, to: Self.share(done: $0, plan, length: length)) }
-        let result = Result { try scenario.measure(in: cluster) }
+        let result = Result {
+          var samples = try scenario.measure(in: cluster)
+          samples.add(.crossRegionShare, cluster.crossRegionShare)
+          return samples
+        }
         let recorded = RecordedRun(cluster.world, viewsAwaitedSince: cluster.viewsAwaitedSince)
         board.withLock { board in
           switch result {

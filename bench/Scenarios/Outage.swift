@@ -5,7 +5,7 @@ import ShoalSimulator
 struct Outage: SimulatedScenario {
   static let configuration = CommandConfiguration(
     commandName: "outage",
-    abstract: "All links fail, then recover: members declared dead, and time to converge.",
+    abstract: "All links, or one region's uplink, fail and recover: members declared dead, and time to converge.",
     discussion: "Example: shoal-bench outage --nodes 128 --duration 12 --expect 'false_deaths.max==0'")
   static let metrics: [Metric] = [.survived, .falseDeaths, .timeToOneView]
   static let defaultNodes = 128
@@ -15,16 +15,29 @@ struct Outage: SimulatedScenario {
   @Option(help: "For how many seconds nothing gets through.")
   var duration = 12.0
 
-  func checkOptions() throws { try check("--duration", duration, in: 0.001...3_600, " seconds") }
+  @Option(help: ArgumentHelp("Cut only the uplink of this region, as in region-1.", valueName: "region"))
+  var uplink: String?
+
+  func checkOptions() throws {
+    try check("--duration", duration, in: 0.001...3_600, " seconds")
+    let names = options.network.conditions.topology?.regions.map(\.name) ?? []
+    guard let uplink, names.count < 2 || !names.prefix(nodes).contains(uplink) else { return }
+    throw ValidationError(
+      names.count < 2
+        ? "--uplink needs several regions; add --regions 3"
+        : "--uplink \(uplink) is no region; there are \(names.prefix(nodes).joined(separator: ", "))")
+  }
 
   var question: Question {
-    .view("The whole network fails for \(Text.plain(duration)) s", since: "the outage's end", length: duration + 90)
+    let subject = uplink.map { "The uplink of \($0)" } ?? "The whole network"
+    return .view("\(subject) fails for \(Text.plain(duration)) s", since: "the outage's end", length: duration + 90)
   }
 
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
     try cluster.form()
     cluster.beginMeasuring()
-    cluster.world.schedule([.from(cluster.world.now, for: .seconds(duration), .cut(.all))])
+    let fault = uplink.map { Fault.split([cluster.world.nodes(in: $0)]) } ?? .cut(.all)
+    cluster.world.schedule([.from(cluster.world.now, for: .seconds(duration), fault)])
     cluster.run(for: .seconds(duration))
     cluster.world.followNews(that: "node-1", .returned)
     // If the outage makes members declare others dead, they do so within this time.

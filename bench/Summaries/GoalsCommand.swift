@@ -70,7 +70,27 @@ package struct Goal: Sendable {
       Goal(
         "one dies and one joins every 2 s, N=200", "churn --nodes 200 --runs 2 --duration 300",
         "coordinator_share.mean>=0.99"),
+    ] + regional("N=90", "--nodes 90 --regions 3", runs: 30) + regional("N=3000", "--nodes 3000 --regions 3", runs: 2)
+    + regional("N=200+20+1", "--regions 200:20:1", runs: 30) + [
+      Goal(
+        "three near regions, an uplink is down for 5 s, N=90",
+        "outage --nodes 90 --regions 3 --region-latency 2ms --uplink region-1 --duration 5", "false_deaths.max<=0")
     ]
+
+  /// The goals for three regions with round trips of 80, 150 and 220 ms, and 1 % loss between them.
+  private static func regional(_ size: String, _ members: String, runs: Int) -> [Goal] {
+    let network = "\(members) --region-latency 40ms:75ms:110ms --region-loss 0.01"
+    return [
+      Goal("three regions, crash, \(size)", "detect \(network) --runs \(runs)", "dead_everywhere.p50<=3"),
+      Goal(
+        "three regions, idle, \(size)", "steady \(network) --runs \(min(runs / 2, 3))",
+        "bytes_per_node_second.mean<=200",
+        "cross_region_share.max<=0.1"),
+      Goal(
+        "three regions, an uplink is down for 5 s, \(size)",
+        "outage \(network) --uplink region-1 --duration 5 --runs \(runs / 2)", "false_deaths.max<=0"),
+    ]
+  }
 }
 
 struct GoalsCommand: ParsableCommand {

@@ -121,7 +121,10 @@ public final class MeshClient: MessageSender, ClockedSender {
   /// - Returns: the chosen member; nil when no member matches.
   public func pick(_ rule: PickRule = .roundRobin, tagged tags: [String: String] = [:]) -> Member? {
     let members = driver.read { $0.members }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
-    return rule.pick(from: members, tagged: tags, avoiding: driver.failedCalls, by: driver.gate)
+    return rule.pick(from: members, tagged: tags, avoiding: driver.failedCalls, by: driver.gate) {
+      let home = driver.read { $0.home }
+      return members.first { $0.id == home }.map { Nearness(origin: $0.location) }
+    }
   }
 
   /// Waits for unfinished messages, tells the connected members that this client leaves, and closes every connection.

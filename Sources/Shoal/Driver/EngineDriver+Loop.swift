@@ -35,7 +35,7 @@ extension EngineDriver: NodeLoopOwner {
     for transmit in outbox.transmits {
       let plaintext = bytes.rawSpan.extracting(transmit.range)
       observer?.sends(datagram: plaintext)
-      datagrams.send(plaintext, to: transmit.receiver, at: transmit.endpoint)
+      datagrams.send(plaintext, to: transmit.receiver, at: transmit.endpoint, over: distance(to: transmit.receiver))
     }
     if let observer {
       for case .write(_, let range) in outbox.streamActions { observer.sends(frame: bytes.rawSpan.extracting(range)) }
@@ -66,6 +66,8 @@ extension EngineDriver: NodeLoopOwner {
   func cipher(for peer: NodeID) -> NoiseCipher.Function {
     NoiseCipher.Function.aesGCM.isAvailable && member(peer)?.takesAES == true ? .aesGCM : .chaChaPoly
   }
+
+  func distance(to peer: NodeID) -> Distance? { engine.distance(to: peer) }
 
   func keysChanged(to keyring: Keyring) { datagrams.use(keyring) }
 

@@ -22,6 +22,7 @@ protocol NodeLoopOwner: LoopTimerOwner {
   func prepareTimer() -> Bool
 
   func cipher(for peer: NodeID) -> NoiseCipher.Function
+  func distance(to peer: NodeID) -> Distance?
   func keysChanged(to keyring: Keyring)
   func streamConnected(_ connection: StreamConnection)
   func streamOpened(_ connection: StreamConnection, peer: NodeID)
@@ -34,6 +35,7 @@ extension NodeLoopOwner {
   func prepareTimer() -> Bool { true }
   /// Returns the cipher that every member supports.
   func cipher(for peer: NodeID) -> NoiseCipher.Function { .chaChaPoly }
+  func distance(to peer: NodeID) -> Distance? { nil }
   func keysChanged(to keyring: Keyring) {}
   func streamConnected(_ connection: StreamConnection) {}
   func streamFailed(_ connection: StreamConnection, _ failure: StreamFailure) {}
@@ -206,6 +208,7 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
 
 extension NodeLoop: ConnectionsOwner, MessageLoop where Membership: ~Copyable {
   func cipher(for peer: NodeID) -> NoiseCipher.Function { owner?.cipher(for: peer) ?? .chaChaPoly }
+  func distance(to peer: NodeID) -> Distance? { owner?.distance(to: peer) }
   func adopt(_ later: Keyring) { if connections.keys.adopt(later) { owner?.keysChanged(to: later) } }
   func streamConnected(_ connection: StreamConnection) { owner?.streamConnected(connection) }
   func streamOpened(_ connection: StreamConnection, peer: NodeID) { owner?.streamOpened(connection, peer: peer) }

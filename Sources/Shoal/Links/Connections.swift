@@ -6,6 +6,8 @@ import ShoalSecurity
 protocol ConnectionsOwner: AnyObject {
   /// Returns the fastest cipher that this process and the peer are known to support.
   func cipher(for peer: NodeID) -> NoiseCipher.Function
+  /// How far a member is; nil for other processes.
+  func distance(to peer: NodeID) -> Distance?
   /// Takes over a peer's keys, which were changed later than the current ones.
   func adopt(_ later: Keyring)
 

@@ -67,21 +67,22 @@ final class Datagrams {
     return sealed.counters.rejectedUnknownKey == unknownKeys
   }
 
-  func send(_ plaintext: RawSpan, to receiver: NodeID, at endpoint: Endpoint) {
+  func send(_ plaintext: RawSpan, to receiver: NodeID, at endpoint: Endpoint, over distance: Distance?) {
     unsafe withUnsafeTemporaryAllocation(byteCount: plaintext.byteCount + SealedDatagram.overhead, alignment: 1) {
       bytes in
       let count = unsafe sealed.seal(plaintext, for: receiver, into: bytes)
       let datagram = unsafe UnsafeRawBufferPointer(rebasing: bytes[..<count])
-      send(sealed: unsafe RawSpan(_unsafeBytes: datagram), to: endpoint)
+      send(sealed: unsafe RawSpan(_unsafeBytes: datagram), to: endpoint, over: distance)
     }
   }
 
-  private func send(sealed datagram: RawSpan, to endpoint: Endpoint) {
+  private func send(sealed datagram: RawSpan, to endpoint: Endpoint, over distance: Distance? = nil) {
     guard port?.send(datagram, to: endpoint) == true else { return reporter.count { $0.datagramSendsFailed += 1 } }
     let size = UInt64(datagram.byteCount)
     reporter.count {
       $0.datagramsWritten += 1
       $0.datagramBytesWritten += size
+      $0.add(size, over: distance)
     }
   }
 }

@@ -15,6 +15,8 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   /// Nil after the transport has closed the stream.
   private var stream: (any TransportStream)?
   private var isAuthenticated = false
+  /// How far the peer was when the connection opened; nil before, and for a process that was no member then.
+  private var distance: Distance?
   /// Whether both sides can compress and expand frames.
   private var isCompressing = false
   /// Ends the handshake, or the wait for the last writes.
@@ -138,6 +140,7 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
     switch arrival {
     case .opened(let peer):
       isAuthenticated = true
+      distance = connections.owner?.distance(to: peer)
       deadline.take()?.cancel()
       if let later = secure.laterKeyring { connections.owner?.adopt(later) }
       connections.opened(self, peer: peer)
@@ -185,6 +188,7 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
     reporter.count {
       $0.streamWrites += 1
       $0.streamBytesWritten += UInt64(bytes.readableBytes)
+      $0.add(UInt64(bytes.readableBytes), over: distance)
     }
     stream?.write(bytes)
   }

@@ -29,17 +29,28 @@ extension Mesh {
     facts.serviceFailure = driver.publisher.read { $0.serviceFailure }
     (facts.isIsolated, facts.diskFailure, facts.living) = (isIsolated, stateFailure, living.count)
     facts.isHeldDead = isHeldDead
-    facts.silent = living.filter(\.isSilent).map(\.name).sorted()
+    facts.regionCuts = driver.read { $0.regionCuts }
+    let cutRegions = Set(facts.regionCuts.map(\.theirs))
+    let unexplained = cutRegions.isEmpty ? living : living.filter { !cutRegions.contains($0.region) }
+    facts.silent = unexplained.filter(\.isSilent).map(\.name).sorted()
     let livingNames = Set(living.map(\.name))
-    let dead = departed.filter { $0.status == .dead && !livingNames.contains($0.name) }
+    var dead = departed.filter { $0.status == .dead && !livingNames.contains($0.name) }
+    let lost = lostMembers(among: dead, besides: living)
+    facts.lostRegions = Dictionary(grouping: lost, by: \.region).map { region, members in
+      RegionCut(ours: myself.region, theirs: region, memberCount: Set(members.map(\.name)).count, isBypassed: false)
+    }.sorted { $0.description < $1.description }
+    let lostIDs = Set(lost.map(\.id))
+    dead.removeAll { lostIDs.contains($0.id) }
     facts.dead = Set(dead.map(\.name)).sorted()
     let mismatches = driver.publisher.read { $0.mismatches }
     for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
-    facts.brokenLinks = driver.brokenLinks.compactMap { member($0)?.name }.sorted()
-    facts.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name)
+    facts.brokenLinks = driver.brokenLinks.compactMap { member($0) }.filter { !cutRegions.contains($0.region) }.map(
+      \.name
+    ).sorted()
+    if cutRegions.isEmpty { facts.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name) }
     // A zone with a single dead member need not be down, so only zones with two or more count.
-    let deaths = Dictionary(grouping: dead.compactMap { $0.tags["zone"] }) { $0 }.filter { $0.value.count > 1 }
-    facts.lostZones = Set(deaths.keys).subtracting(living.compactMap { $0.tags["zone"] }).sorted()
+    let deaths = Dictionary(grouping: dead.compactMap(\.zoneTitle)) { $0 }.filter { $0.value.count > 1 }
+    facts.lostZones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()
     let seats = seats
     if !seats.isEmpty {
       facts.quorum = .init(size: seats.count, missing: missingVoters().map(\.description))
@@ -54,15 +65,28 @@ extension Mesh {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
     facts.keys = placement.keyFacts
-    if !facts.silent.isEmpty {
+    if living.contains(where: \.isSilent) {
       let silent = Set(living.filter(\.isSilent).map(\.id))
       facts.keys?.stalled = placement.map.partitions.count { $0.holders.contains(where: silent.contains) }
     }
     return facts
   }
+
+  /// The dead members that were given up with their whole region, while no member of that region is back.
+  private func lostMembers(among dead: [Member], besides living: [Member]) -> [Member] {
+    guard !dead.isEmpty else { return [] }
+    let present = Set(living.map(\.location.region))
+    let absent = dead.filter { !present.contains($0.location.region) }
+    return driver.read { engine in
+      absent.filter { engine.explanation($0.id)?.evidence?.paths.contains(.regionLost) == true }
+    }
+  }
 }
 
 extension Member {
+  /// The member's zone, after its region if it has one, since regions may have zones of the same names.
+  fileprivate var zoneTitle: String? { zone.map { zone in region.map { "\($0)/\(zone)" } ?? zone } }
+
   /// Whether this member, though living, does not answer the process from which this record comes.
   package var isSilent: Bool { status == .suspect || !isResponsive }
 }

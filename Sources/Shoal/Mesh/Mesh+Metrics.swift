@@ -16,13 +16,23 @@ extension Mesh {
     }
     let (times, counted, faultPrefix) = (observedTimes, counters, "channel_fault_")
     let faults = counted.filter { $0.name.hasPrefix(faultPrefix) }.reduce(0) { $0 + $1.value }
-    return byStatus + placement.metrics + [
+    let distancePrefix = "bytes_to_"
+    let byDistance = counted.filter { $0.name.hasPrefix(distancePrefix) }.map { name, value in
+      MeshMetric(
+        "member_bytes_written", .counter,
+        "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
+        labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
+    }
+    return byStatus + byDistance + placement.metrics + [
       MeshMetric(
         "members_silent", .gauge, "Live members that leave messages unanswered.",
         Double(living.count { $0.status == .alive && !$0.isResponsive })),
       MeshMetric(
         "health", .gauge, "Cluster health as this member sees it: 0 healthy, 1 degraded, 2 failing.",
         Double(health.level.rawValue)),
+      MeshMetric(
+        "regions_unreachable", .gauge, "Other regions that do not answer this member, and are not declared dead yet.",
+        Double(driver.read { $0.regionCuts.count })),
       MeshMetric("admitted", .gauge, "1 while this process is a member of its cluster.", isSo(phase == .admitted)),
       MeshMetric("isolated", .gauge, "1 while this member hears from no other member.", isSo(isIsolated)),
       MeshMetric(
@@ -60,7 +70,8 @@ extension Mesh {
       ),
       MeshMetric("timers", .counter, "Timers that fired in this process.", Double(times.timers)),
     ]
-      + counted.filter { $0.name != "clients" && !$0.name.hasPrefix(faultPrefix) }.map { name, value in
+      + counted.filter { $0.name != "clients" && !$0.name.hasPrefix(faultPrefix) && !$0.name.hasPrefix(distancePrefix) }
+      .map { name, value in
         MeshMetric(name, .counter, CounterHelp.texts[name] ?? name, Double(value))
       }
   }

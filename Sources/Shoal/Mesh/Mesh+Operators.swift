@@ -15,6 +15,7 @@ import ShoalStore
 /// operator ── POST …/db-2/drain ─────▶ member ── drain ──▶ db-2
 /// operator ── POST …/db-3/evict ─────▶ member ── evict ──▶ another member, when the first does not know db-3
 /// operator ── POST /v1/trace ────────▶ member ── marker ─▶ each other member
+/// operator ── GET /v1/rtt ───────────▶ member ── roundTrips ▶ one member of each zone
 /// a member that has just started ───────────── history ──▶ another member
 /// ```
 enum PeerQuestion: Codable {
@@ -24,6 +25,7 @@ enum PeerQuestion: Codable {
   case undrain
   case evict(name: String)
   case marker(UInt64, origin: NodeID)
+  case roundTrips([[NodeID]])
 }
 
 /// Facts about one member that others do not see in its record.
@@ -161,6 +163,7 @@ extension Mesh {
     switch question {
     case .facts: return encoded(facts)
     case .marker(let number, let origin): return encoded(sighting(ofMarker: number, from: origin))
+    case .roundTrips(let groups): return encoded(await roundTrips(to: groups))
     case .history: return driver.publisher.read { $0.history }?() ?? []
     case .drain(let seconds):
       return await outcome { () throws(MeshError) in

@@ -12,6 +12,9 @@ public enum PickRule: Sendable {
   case weighted
   /// Picks two members at random, and takes the member with fewer unanswered requests from this process.
   case leastLoaded
+  /// Chooses as `leastLoaded` does among the nearest available members: those of this member's zone, or else of its
+  /// region, or else of the region with the shortest round trip. A client counts from the member that it is connected to.
+  case nearest
   /// Chooses the same member for the same string while that member is available. When members join or leave, only few
   /// strings move to another member.
   case hash(String)
@@ -34,7 +37,14 @@ extension Mesh {
   /// - Returns: the chosen member; nil when no member matches.
   public func pick(_ rule: PickRule = .roundRobin, tagged tags: [String: String] = [:]) -> Member? {
     let me = id
-    return rule.pick(from: members.filter { $0.id != me }, tagged: tags, avoiding: outlet.failedCalls, by: outlet.gate)
+    return pick(rule, from: members.filter { $0.id != me }, tagged: tags)
+  }
+
+  /// Chooses one of these members, which are sorted by name and may include this one.
+  package func pick(_ rule: PickRule, from members: [Member], tagged tags: [String: String] = [:]) -> Member? {
+    rule.pick(from: members, tagged: tags, avoiding: outlet.failedCalls, by: outlet.gate) {
+      driver.read { $0.nearness }
+    }
   }
 }
 
@@ -44,8 +54,11 @@ extension PickRule {
   /// - Parameters:
   ///   - members: sorted by name.
   ///   - gate: knows the unanswered requests of this process.
+  ///   - nearness: asked only by the rule `nearest`. Without it, all members are equally near.
   func pick(
-    from members: [Member], tagged tags: [String: String] = [:], avoiding failedCalls: FailedCalls, by gate: MessageGate
+    from members: [Member], tagged tags: [String: String] = [:], avoiding failedCalls: FailedCalls,
+    by gate: MessageGate,
+    nearness: () -> Nearness? = { nil }
   ) -> Member? {
     let fitting = members.filter { member in member.isAvailable && tags.allSatisfy { member.tags[$0] == $1 } }
     let candidates = failedCalls.willing(fitting)
@@ -53,17 +66,21 @@ extension PickRule {
     switch self {
     case .roundRobin: return candidates[failedCalls.nextTurn() % candidates.count]
     case .weighted: return Self.weighted(candidates, by: gate.runtime)
-    case .leastLoaded:
-      let first = Int(gate.runtime.randomNumber() % UInt64(candidates.count))
-      guard candidates.count > 1 else { return candidates[first] }
-      let second = (first + 1 + Int(gate.runtime.randomNumber() % UInt64(candidates.count - 1))) % candidates.count
-      let isSecond = gate.requestCount(to: candidates[second].id) < gate.requestCount(to: candidates[first].id)
-      return candidates[isSecond ? second : first]
+    case .leastLoaded: return Self.leastLoaded(candidates, by: gate)
+    case .nearest: return Self.leastLoaded(nearness()?.nearest(candidates) ?? candidates, by: gate)
     case .hash(let text):
       let hash = StableHash.hash(of: text)
       return candidates.max { StableHash.combine(hash, $0.id.low) < StableHash.combine(hash, $1.id.low) }
     case .custom(let choose): return choose(candidates)
     }
+  }
+
+  private static func leastLoaded(_ candidates: [Member], by gate: MessageGate) -> Member {
+    let first = Int(gate.runtime.randomNumber() % UInt64(candidates.count))
+    guard candidates.count > 1 else { return candidates[first] }
+    let second = (first + 1 + Int(gate.runtime.randomNumber() % UInt64(candidates.count - 1))) % candidates.count
+    let isSecond = gate.requestCount(to: candidates[second].id) < gate.requestCount(to: candidates[first].id)
+    return candidates[isSecond ? second : first]
   }
 
   private static func weighted(_ candidates: [Member], by runtime: any Runtime) -> Member? {

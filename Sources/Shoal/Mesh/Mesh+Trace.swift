@@ -57,7 +57,7 @@ extension Mesh {
     let asked = members.filter { $0.id != id }.shuffled(using: &generator).prefix(sample)
     let (marker, published) = try await spreadMarker()
     var traced = asked.map {
-      TracedMember(id: $0.id, name: $0.name, gap: $0.recordsMarkers ? .noAnswer : .olderRelease)
+      TracedMember(id: $0.id, name: $0.name, gap: $0.measuresOnRequest ? .noAnswer : .olderRelease)
     }
     let end = clock.now + timeout
     var open = traced.indices.filter { traced[$0].gap != .olderRelease }
@@ -132,7 +132,7 @@ extension Mesh {
       case .tree, .handover, .here, .admission: "tree"
       case .gossip: "gossip"
       case .piggyback: "piggyback"
-      case .repair, .page: "anti-entropy"
+      case .repair, .page, .regionLost: "anti-entropy"
       }
     return MarkerSighting(
       age: driver.runtime.monotonic.since(arrival.time), teller: arrival.teller == .unknown ? nil : arrival.teller,
@@ -141,6 +141,6 @@ extension Mesh {
 }
 
 extension Member {
-  /// Whether the member runs Shoal 0.4 or later, which records when markers arrive.
-  fileprivate var recordsMarkers: Bool { release.map { !$0.hasPrefix("0.3.") } ?? false }
+  /// Whether the member runs Shoal 0.4 or later, which records when markers arrive, and measures round trips on request.
+  var measuresOnRequest: Bool { release.map { !$0.hasPrefix("0.3.") } ?? false }
 }

@@ -46,6 +46,12 @@ public struct Placement: Sendable {
   /// just died.
   public func owner(of key: String) -> NodeID? { board.owner(of: key) }
 
+  /// Returns the member that owns a key of a store. It differs from `owner(of:)` for a store in `placement.storeHomes`.
+  public func owner(of key: String, inStore store: String) -> NodeID? {
+    let map = map
+    return map.partitions[map.partition(of: key, inStore: store)].owner
+  }
+
   /// Returns the replicas (holders) of a key: all members that have the key's whole partition, the owner first.
   public func holders(of key: String) -> [NodeID] { board.holders(of: key) }
 

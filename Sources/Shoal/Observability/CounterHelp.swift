@@ -17,6 +17,7 @@ enum CounterHelp {
     "verdicts_postponed": "Times this member delayed declaring a peer dead, having just declared several others dead.",
     "stalls_noticed": "Pauses of this process that the failure detector noticed and allowed for.",
     "stalls": "Process stalls longer than 50 ms.",
+    "region_cuts": "Times another region stopped answering this member.",
     "isolations": "Times this member heard from no peer and considered itself isolated.",
     // Counters of gossip and joining members
     "updates_sent": "Member updates sent.",

@@ -65,6 +65,19 @@ final class MemberLog {
       var metadata = about(member)
       metadata["attempts"] = "\(attempts)"
       reporter.complain("a member's metadata cannot be pulled; a path may swallow long packets", metadata)
+    case .regionUnreachable(let cut):
+      let details: Logger.Metadata = ["cut": "\(cut)", "members": "\(cut.memberCount)"]
+      reporter.complain(
+        cut.isBypassed
+          ? "another region answers only through a third one; look at the network between the regions"
+          : "another region does not answer, and its members get no new work; look at the network between the regions",
+        details, cause: "\(cut) \(cut.isBypassed)")
+    case .regionReached(let cut):
+      logger.info("another region answers again", metadata: ["region": "\(cut.theirs ?? RegionCut.unnamed)"])
+    case .regionLost(let cut):
+      logger.warning(
+        "another region has not answered for detection.crossRegionTimeout, and its members are declared dead",
+        metadata: ["cut": "\(cut)", "members": "\(cut.memberCount)"])
     case .firstRelease: break
     case .epochRefused:
       reporter.complain("an epoch was refused, since it is higher than any clock; a member may be broken or hostile")

@@ -22,4 +22,18 @@ struct TransportCounters: NamedCounters, Sendable, Equatable {
   var streamBytesSaved: UInt64 = 0
   var saltsDrawn: UInt64 = 0
   var stalls: UInt64 = 0
+  /// The bytes of datagrams and connections to other members, by how far these are.
+  var bytesToSameZone: UInt64 = 0
+  var bytesToSameRegion: UInt64 = 0
+  var bytesToOtherRegion: UInt64 = 0
+
+  /// Counts bytes that were written to a member; with a distance of nil, to a process that is no member.
+  mutating func add(_ bytes: UInt64, over distance: Distance?) {
+    switch distance {
+    case .sameZone: bytesToSameZone += bytes
+    case .sameRegion: bytesToSameRegion += bytes
+    case .otherRegion: bytesToOtherRegion += bytes
+    case nil: break
+    }
+  }
 }

@@ -75,6 +75,21 @@ public struct ByteStore: Sendable {
     case owner
   }
 
+  /// The replica that answers a read.
+  #if hasAttribute(nonexhaustive)
+    @nonexhaustive(warn)
+  #endif
+  public enum ReadSource: String, Sendable, Hashable, CaseIterable {
+    /// The owner of the key. The read sees every acknowledged write.
+    case owner
+    /// The nearest replica: this member's own, or one in its zone, in its region, or in the nearest other region. If it
+    /// does not answer within a second, the owner is asked.
+    ///
+    /// The value may be stale, for as long as the replica is cut off from the owner. It may also be that of a write
+    /// that is not acknowledged yet, and is lost later.
+    case nearest
+  }
+
   /// Options of the entries that are set through this `ByteStore`.
   var traits: EntryTraits { isEvictable ? .isEvictable : [] }
 
@@ -85,7 +100,12 @@ public struct ByteStore: Sendable {
 
   /// The value under a key; nil when there is none.
   public func get(_ key: String) async throws(StoreError) -> StoredValue<[UInt8]>? {
-    guard case .found(let entry) = try await call(.get, on: key) else { return nil }
+    try await get(key, from: .owner)
+  }
+
+  /// The value under a key, from the chosen replica; nil when there is none. With `.nearest` it may be stale.
+  public func get(_ key: String, from source: ReadSource) async throws(StoreError) -> StoredValue<[UInt8]>? {
+    guard case .found(let entry) = try await call(source == .owner ? .get : .getNearest, on: key) else { return nil }
     return entry.flatMap { $0.value == nil ? nil : StoredValue($0) }
   }
 

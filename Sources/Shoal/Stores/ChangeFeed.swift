@@ -33,7 +33,8 @@ final class ChangeFeed: Sendable {
       // one.
       for await map in store.driver.placements.maps() where map.version.epoch > 0 {
         let count = store.driver.placements.map.partitions.count
-        let partitions = key.map { [store.driver.placements.partition(of: $0)] } ?? Array(0..<count)
+        let partitions =
+          key.map { [store.driver.placements.map.partition(of: $0, inStore: store.name)] } ?? Array(0..<count)
         buffer.begin(partitions)
         await withTaskGroup { group in
           for partition in partitions {

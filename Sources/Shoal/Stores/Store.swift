@@ -34,7 +34,12 @@ public struct Store<Value: Codable & Sendable>: Sendable {
 
   /// The value under a key; nil when there is none.
   public func get(_ key: String) async throws(StoreError) -> StoredValue<Value>? {
-    guard let entry = try await bytes.get(key) else { return nil }
+    try await get(key, from: .owner)
+  }
+
+  /// The value under a key, from the chosen replica; nil when there is none. With `.nearest` it may be stale.
+  public func get(_ key: String, from source: ByteStore.ReadSource) async throws(StoreError) -> StoredValue<Value>? {
+    guard let entry = try await bytes.get(key, from: source) else { return nil }
     return try decode(entry, of: key)
   }
 

@@ -67,6 +67,9 @@ extension StoreDriver {
       reporter.complain(
         "this cluster has another number of partitions than this node's settings, and keeps it for its whole life",
         ["partitions": "\(count)", "configured": "\(configuration.placement?.partitions ?? count)"])
+    case .otherHomes:
+      reporter.complain(
+        "this cluster has other homes of stores than this node's settings, and keeps them for its whole life")
     case .noMap(let coordinator):
       reporter.complain(
         "keys have no places, since the coordinator does not place them; set MeshConfiguration.placement (--copies) on all members",

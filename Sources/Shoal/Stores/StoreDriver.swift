@@ -31,9 +31,12 @@ final class StoreDriver: StoreNode, DriverAttachment {
   let unreadableEntries = UnreadableEntries()
   let clientWatches = ClientWatches()
   let quorumWarnings = QuorumWarnings()
+  /// The homes of stores in this member's own settings.
+  private let homes: StoreHomes
 
   init(_ parts: Parts, on member: EngineDriver) {
     (self.member, placements, setAsideFiles) = (member, parts.board, parts.files.setAside)
+    homes = StoreHomes(member.configuration.placement ?? PlacementConfiguration())
   }
 
   /// Whether this member has stores; see `PlacementConfiguration.storeMemoryLimit`.
@@ -60,6 +63,12 @@ final class StoreDriver: StoreNode, DriverAttachment {
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration
   ) async throws(StoreError) -> StoreOutcome {
     guard hasStores else { throw .noStores(at: member.identity.name) }
+    if !homes.groups.isEmpty, let region = homes.unmetRegion(of: store, in: placements.map) {
+      throw StoreError(
+        .invalidInput,
+        "\(member.identity.name) binds the store \(store) to \(region), but its cluster was founded without that; "
+          + "correct placement.storeHomes (--store-home), or found a new cluster")
+    }
     let outcome = await withCheckedContinuation { (continuation: CheckedContinuation<StoreOutcome, Never>) in
       begin(operation, on: key, partition: partition, of: store, timeout: timeout) {
         continuation.resume(returning: $0)
@@ -84,10 +93,21 @@ final class StoreDriver: StoreNode, DriverAttachment {
 
   private func makeCalls() {
     let calls = placements.takeCalls()
+    var replicas: [UInt64: NodeID] = [:]
+    for call in calls where call.operation == .getNearest { replicas[call.token] = nearestReplica(for: call) }
     let hasBegun: Void? = member.withComponent(PlacementComponent.self) { component, context in
-      for call in calls { component.begin(call, in: &context) }
+      for call in calls { component.begin(call, at: replicas[call.token], in: &context) }
     }
     if hasBegun == nil { for call in calls { placements.finished(call.token, .notApplied(.noOwner)) } }
+  }
+
+  /// The nearest member that has a replica of a call's entry and answers.
+  private func nearestReplica(for call: NewStoreCall) -> NodeID? {
+    let (map, me) = (placements.map, member.identity.id)
+    let holders = map.partitions[map.partition(of: call.key, inStore: call.store)].holders
+    guard !holders.contains(me) else { return me }
+    let answering = holders.compactMap(member.member).filter { $0.status == .alive && $0.isResponsive }
+    return member.engine.nearness.nearest(answering).first?.id
   }
 
   /// Does nothing, because a member always knows the partitions.

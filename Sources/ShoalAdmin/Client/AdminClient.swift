@@ -118,6 +118,10 @@ package struct AdminClient: Sendable {
     return try await ask("POST", "/v1/members/\(Self.encoded(name))/\(operation)", for: RemoteDrainReport.self)
   }
 
+  package func roundTrips() async throws(AdminError) -> RoundTripMatrix {
+    try await ask("GET", "/v1/rtt", for: RoundTripMatrix.self)
+  }
+
   package func drainProgress(of name: String) async throws(AdminError) -> RemoteDrainReport {
     try await ask("GET", "/v1/members/\(Self.encoded(name))/drain", for: RemoteDrainReport.self)
   }
@@ -218,8 +222,8 @@ package struct AdminClient: Sendable {
   /// Returns the value of an entry.
   ///
   /// - Throws: `.unknownMember` when the entry does not exist; `.refused` when the store cannot tell whether it exists.
-  package func entry(_ key: String, of store: String) async throws(AdminError) -> [UInt8] {
-    [UInt8](try await ask("GET", Self.path(key, of: store)).body)
+  package func entry(_ key: String, of store: String, fromNearest: Bool = false) async throws(AdminError) -> [UInt8] {
+    [UInt8](try await ask("GET", Self.path(key, of: store) + (fromNearest ? "?from=nearest" : "")).body)
   }
 
   /// Sets the value of an entry.

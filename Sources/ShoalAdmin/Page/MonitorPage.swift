@@ -18,6 +18,7 @@ enum MonitorPage {
     "verdict": PackageResources.verdict_js,
     "attention": PackageResources.attention_js,
     "facts": PackageResources.facts_js,
+    "regions": PackageResources.regions_js,
     "members": PackageResources.members_js,
     "table": PackageResources.table_js,
     "keys": PackageResources.keys_js,

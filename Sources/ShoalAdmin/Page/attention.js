@@ -26,7 +26,8 @@ const causeOf = (process, lostZone) => diagnose(process, lostZone)[0];
 // Marks members that died within two seconds, as the last living ones of their zone. Probably the network to the
 // zone has failed, and these members still run.
 function findLostZones() {
-  for (const [zone, members] of groupBy(expected(), entry => entry.process.member.tags.zone)) {
+  for (const [zone, members] of groupBy(expected(), ({ process: { member } }) =>
+    member.tags.zone && placeOf(member.tags))) {
     const isEmpty = zone && members.every(entry => entry.process.standing === 'dead');
     const last = isEmpty ? Math.max(...members.map(entry => entry.process.since)) : 0;
     const together = members.filter(({ process }) =>
@@ -39,17 +40,23 @@ function findLostZones() {
   }
 }
 
+// Returns the agent's sentence that it cannot reach a member's region; undefined while it can.
+function cutOf({ process: { member, standing } }) {
+  const end = ` cannot reach ${member.tags.region || '(no region)'}.`;
+  return standing === 'draining' ? undefined : status.health?.findings.find(({ cause }) => cause.endsWith(end))?.cause;
+}
+
 // Cards that the user has dismissed: each member's ID, with the status that the member had at that time.
 const dismissed = new Set(JSON.parse(sessionStorage.getItem('dismissed') ?? '[]'));
 const dismissal = ({ process }) => `${process.member.id} ${process.standing}`;
 
 // Returns the members in trouble, the worst first, with one list for each card. A card shows a single member, or
-// all members of a zone whose network has probably failed.
+// all members of a region that cannot be reached, or of a zone whose network has probably failed.
 function troubles() {
   const all = [...entries.values()].filter(entry =>
     urgency.includes(entry.process.standing) && !dismissed.has(dismissal(entry)));
   const rank = ([{ process }]) => urgency.indexOf(process.standing);
-  return [...groupBy(all, entry => entry.lostZone ?? entry).values()].sort((first, second) =>
+  return [...groupBy(all, entry => cutOf(entry) ?? entry.lostZone ?? entry).values()].sort((first, second) =>
     rank(first) - rank(second) || second[0].process.since - first[0].process.since);
 }
 
@@ -77,19 +84,21 @@ function drawCard(members) {
   const [entry] = members, { process, lostZone } = entry;
   const card = entry.card ??= make('article');
   setClass(card, `card ${process.standing}`);
-  const data = [members.map(dismissal), process.why, process.since, diagnose(process, lostZone), role];
+  const data = [members.map(dismissal), process.why, process.since, diagnose(process, lostZone), cutOf(entry), role];
   renew(card, data, () => makeCard(members));
   return card;
 }
 
 function makeCard(members) {
-  const [entry] = members, { process, lostZone } = entry, isOne = members.length === 1;
-  const [cause, advice] = diagnose(process, lostZone);
+  const [entry] = members, { process, lostZone } = entry, isOne = members.length === 1, cut = cutOf(entry);
+  const [cause, advice] = cut ? [visible(cut.slice(0, -1)), 'Check the network between the regions.']
+    : diagnose(process, lostZone);
+  const place = cut ? `region ${visible(process.member.tags.region ?? '')}` : `zone ${visible(lostZone ?? '')}`;
   const dismiss = make('button', { className: 'plain dismiss', ariaLabel: `Dismiss ${visible(entry.name)}` }, '✕');
   dismiss.onclick = () => dismissAll(members);
   return [
     make('div', { className: 'top' }, make('h3', {}, make('span', { className: 'sign' }, signs[process.standing]),
-      isOne ? nameButton(entry.name) : `${members.length} members of zone ${visible(lostZone)}`), dismiss),
+      isOne ? nameButton(entry.name) : `${members.length} members of ${place}`), dismiss),
     make('p', { className: 'cause' }, process.standing, ...(process.since ? [' for ', age(process.since)] : []),
       `: ${cause}`),
     make('p', { className: 'why' }, ...(isOne ? [visible(process.why ?? '')]

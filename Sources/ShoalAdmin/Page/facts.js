@@ -21,6 +21,7 @@ function drawFacts() {
   drawPartitions();
   drawStores();
   drawActors();
+  drawRoundTrips();
 }
 
 const zoneLimit = 4;
@@ -29,7 +30,7 @@ function drawZones() {
   const members = expected();
   const missing = ([, zone]) => zone.length - livingOf(zone);
   // The zones that lack the greatest number of members come first, since the tile may not have room for all zones.
-  const zones = [...groupBy(members, entry => entry.process.member.tags.zone ?? '')].sort((first, second) =>
+  const zones = [...groupBy(members, entry => placeOf(entry.process.member.tags))].sort((first, second) =>
     missing(second) - missing(first) || compareNames(first[0], second[0]));
   setText($('count'), tally(members));
   drawFact('zones', tally(members), zones.map(([name, zone]) => [name, tally(zone)]), () => {
@@ -48,10 +49,12 @@ function drawAgreement() {
 
 function makeZone([name, members]) {
   const part = livingOf(members) / members.length;
+  const { tags } = members[0].process.member;
+  const find = ['region', 'zone'].filter(tag => tags[tag]).map(tag => `${tag}=${tags[tag]}`).join(' ');
   const row = make('button', { className: 'plain zone', title: `Show ${visible(name) || 'all'}` },
     make('span', {}, visible(name) || 'no zone'), bar([part, 'well'], [1 - part, 'dead']),
     make('span', {}, tally(members)));
-  row.onclick = () => choose({ find: name && `zone=${name}` });
+  row.onclick = () => choose({ find });
   return row;
 }
 

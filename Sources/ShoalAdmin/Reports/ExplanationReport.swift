@@ -27,7 +27,8 @@ package struct RecordReport: Codable, Sendable, Hashable {
     package var accuser: Node
     package var witnesses: [Node]
     /// How the suspect failed to answer: `direct` and `indirect` (pings over UDP, the latter through other members),
-    /// `stream`, `refused` and `stalled` (TCP connections), or `alone` (the accuser heard no member at all).
+    /// `stream`, `refused` and `stalled` (TCP connections), `alone` (the accuser heard no member at all), or `region`
+    /// (no member of the suspect's region answered).
     package var paths: [String]
   }
 
@@ -96,7 +97,7 @@ extension RecordReport.Accusation {
     witnesses = evidence.witnesses.map(node)
     let known: [(Evidence.Paths, String)] = [
       (.direct, "direct"), (.indirect, "indirect"), (.stream, "stream"), (.refused, "refused"),
-      (.stalled, "stalled"), (.alone, "alone"),
+      (.stalled, "stalled"), (.alone, "alone"), (.regionLost, "region"),
     ]
     paths = known.filter { evidence.paths.contains($0.0) }.map(\.1)
   }

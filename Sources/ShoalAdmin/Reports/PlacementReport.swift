@@ -21,7 +21,18 @@ package struct PlacementReport: Codable, Sendable, Hashable {
   package var version: String
   /// The members that partitions name by index: NodeIDs, 32 hexadecimal digits each.
   package var members: [String]
+  /// The partitions among which keys are divided.
   package var partitions: [Partition]
+  /// The stores that have a home of their own, with their partitions. Absent in JSON when there are none.
+  package var homes: [Home]?
+
+  package struct Home: Codable, Sendable, Hashable {
+    package var region: String
+    /// Whether all replicas are in the region, and not only the owners.
+    package var bound: Bool
+    package var stores: [String]
+    package var partitions: [Partition]
+  }
 
   package init(_ map: PlacementMap) {
     var places: [NodeID: Int] = [:]
@@ -33,16 +44,22 @@ package struct PlacementReport: Codable, Sendable, Hashable {
       return members.count - 1
     }
     version = map.version.description
-    partitions = map.partitions.map { partition in
+    let all = map.partitions.map { partition in
       let moves = partition.moves.map { Move(target: place($0.target), source: $0.source.map(place)) }
       return Partition(holders: partition.holders.map(place), moves: moves.isEmpty ? nil : moves)
     }
     self.members = members
+    partitions = Array(all[..<map.sharedCount])
+    let homes = map.homes.groups.map {
+      Home(region: $0.home.region, bound: $0.home.isBound, stores: $0.stores, partitions: Array(all[$0.partitions]))
+    }
+    self.homes = homes.isEmpty ? nil : homes
   }
 
   /// How many partitions a member owns, holds and is about to get.
   package func counts(of id: NodeID) -> (owned: Int, held: Int, coming: Int) {
     guard let place = members.firstIndex(of: id.description) else { return (0, 0, 0) }
+    let partitions = partitions + (homes ?? []).flatMap(\.partitions)
     return (
       partitions.count { $0.holders.first == place }, partitions.count { $0.holders.contains(place) },
       partitions.count { $0.moves?.contains { $0.target == place } == true }

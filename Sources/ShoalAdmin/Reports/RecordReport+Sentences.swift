@@ -61,6 +61,7 @@ extension RecordReport {
     guard let decidedHere else { return nil }
     guard decidedHere else { return "Another node reached the verdict; it was adopted here." }
     if evidence?.paths.contains("alone") == true { return "This node took itself for the last one: decided here." }
+    if evidence?.paths.contains("region") == true { return "This node gave up the whole region: decided here." }
     return evidence?.paths.contains("refused") == true
       ? "There was nothing left to wait for: decided here."
       : "This node's own suspicion ran out unrefuted: decided here."
@@ -114,6 +115,7 @@ extension RecordReport.Accusation {
       case "indirect": "a ping through other nodes got no answer"
       case "stream": "a connection over TCP got no answer"
       case "alone": "nobody at all was heard for long"
+      case "region": "no member of its region answered"
       case "stalled": "the kernel accepted a connection and the process said nothing, so it is paused"
       case "refused": "a connection over TCP was refused, so the process is gone"
       default: "the path \"\(path)\" failed"

@@ -3,7 +3,7 @@ import Hummingbird
 package import Shoal
 import ShoalCore
 
-/// Serves facts that are not in members' records, such as memory: the agent asks each member for them.
+/// Serves facts that are not in members' records, such as memory and round trips: the agent asks members for them.
 struct DetailRoutes: Sendable {
   /// Maximum number of members to ask for details. Voters come first.
   private static let limit = 100
@@ -15,6 +15,11 @@ struct DetailRoutes: Sendable {
       try QueryParameters(of: request)
       try mesh.requireJoined()
       return try AdminRoutes.answer(DetailsReport(members: await details()))
+    }
+    router.get("v1/rtt") { request, _ in
+      try QueryParameters(of: request)
+      try mesh.requireJoined()
+      return try AdminRoutes.answer(await mesh.measureRoundTrips())
     }
   }
 

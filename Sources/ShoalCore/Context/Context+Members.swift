@@ -10,17 +10,21 @@ extension Context {
   /// Stores a newer record of a known process, which is alive from then on.
   mutating func adopt(_ record: Record, at index: SlotIndex, from origin: NewsOrigin) {
     let before = members.status(index)
+    let hasMoved = members.region(index) != record.location.region
     markers.note(record, after: members.record(index), from: origin, at: now)
     members.adopt(record, at: index, now: time)
-    enter(MemberChange(kind: before == .alive ? .updated : .recovered, index: index, before: before, origin: origin))
+    let kind: MemberChange.Kind = before == .alive ? .updated : .recovered
+    enter(MemberChange(kind: kind, index: index, before: before, origin: origin, hasMoved: hasMoved))
   }
 
   /// Stores a newer record of a suspected member. The accusation has named the incarnation of this record already, so
   /// the record does not refute it, and the member stays suspected.
   mutating func complete(_ record: Record, at index: SlotIndex, from origin: NewsOrigin) {
+    let hasMoved = members.region(index) != record.location.region
     markers.note(record, after: members.record(index), from: origin, at: now)
     members.complete(record, at: index, now: time)
-    enter(MemberChange(kind: .completed, index: index, before: members.status(index), origin: origin))
+    enter(
+      MemberChange(kind: .completed, index: index, before: members.status(index), origin: origin, hasMoved: hasMoved))
   }
 
   mutating func suspect(_ index: SlotIndex, incarnation: UInt64, evidence: Evidence, from origin: NewsOrigin) {
@@ -55,7 +59,8 @@ extension Context {
     members.publish(newer, now: time)
     enter(
       MemberChange(
-        kind: .updated, index: myIndex, before: .alive, origin: .here, older: isChange ? older : nil))
+        kind: .updated, index: myIndex, before: .alive, origin: .here, older: isChange ? older : nil,
+        hasMoved: older.location.region != myRegion))
   }
 
   /// Sends the status of a member to the cluster once more, although it has not changed.

@@ -37,8 +37,9 @@ struct Context: ~Copyable {
   var timers = TimerTable<TimerKind>()
   var counters = Counters()
 
-  /// The estimated round trip time of pings.
-  var roundTrip = RoundTripEstimate()
+  /// The estimated round trip time of pings within this member's region.
+  var homeRoundTrip = RoundTripEstimate()
+  var farRegions = FarRegions()
   var lateness = Lateness()
   private var nextSequence: UInt32
 
@@ -84,9 +85,6 @@ struct Context: ~Copyable {
 
   /// The present moment on the monotonic clock, for deadlines.
   var now: Instant { time.monotonic }
-
-  /// How long to wait for an answer before a request is sent again.
-  var roundTripTimeout: Nanoseconds { roundTrip.timeout(ceiling: settings.probeInterval / 2) }
 
   /// Extra wait for answers while this process is delayed again and again, as on an overloaded machine. It is 0 to 4 s.
   var patience: Nanoseconds { min(lateness.patience(at: now), Self.longestPatience) }
@@ -136,7 +134,8 @@ struct Context: ~Copyable {
     streams[id] = role
     timers.set(.stream, key: id.raw, at: now + patience)
     if role.isReversible {
-      timers.set(.dialRequest, key: id.raw, at: now + max(StreamTable.dialRequestWait, 4 * roundTripTimeout))
+      let wait = max(StreamTable.dialRequestWait, 4 * roundTripTimeout(to: farRegion(of: peer)))
+      timers.set(.dialRequest, key: id.raw, at: now + wait)
     }
     outbox.streamActions.append(.dial(id, endpoint, expected: peer))
     return id

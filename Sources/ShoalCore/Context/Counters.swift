@@ -51,6 +51,8 @@ package struct Counters: NamedCounters, Sendable, Equatable {
   package var datagramsRelayed: UInt64 = 0
   package var detoursTaken: UInt64 = 0
   package var isolations: UInt64 = 0
+  /// How often another region has stopped answering this member.
+  package var regionCuts: UInt64 = 0
   /// How often this member has claimed to be the coordinator.
   package var reignsClaimed: UInt64 = 0
   /// How often this member has stepped down as coordinator.

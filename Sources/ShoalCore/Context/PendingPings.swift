@@ -12,6 +12,8 @@ struct PendingPing {
     case accused(Update.Claim, Evidence)
     /// Checks whether an older member with this member's name is alive. If so, this member leaves.
     case rival
+    /// Asks a member of another region to ping a suspect of this region. An ack shows that the suspect is alive.
+    case vouch(suspect: NodeID)
     /// Checks whether a dead member has come back.
     case heal
     /// Measures the round trip time to a member. The caller gets the result with the token that it has passed.

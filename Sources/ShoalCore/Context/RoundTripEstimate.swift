@@ -13,11 +13,18 @@ package struct RoundTripEstimate: BitwiseCopyable, Sendable {
   /// How long a network counts as lossy after a datagram was lost.
   package static let lossMemory = Nanoseconds.seconds(30)
 
-  private var smoothed: Nanoseconds = 0
+  /// The timeout for another region before its first round trip was measured: enough for any two places on earth.
+  static let farInitial = Nanoseconds.milliseconds(500)
+  static let farCeiling = Nanoseconds.seconds(2)
+
+  package private(set) var smoothed: Nanoseconds = 0
   private var variation: Nanoseconds = 0
   private var lossyUntil = Instant.zero
 
-  package init() {}
+  /// Whether the round trip is to another region. It then varies little in proportion to its length.
+  private let isFar: Bool
+
+  package init(isFar: Bool = false) { self.isFar = isFar }
 
   package var isSampled: Bool { smoothed > 0 }
   package var isSlow: Bool { smoothed >= Self.slow }
@@ -32,7 +39,7 @@ package struct RoundTripEstimate: BitwiseCopyable, Sendable {
     let sample = min(roundTrip, .seconds(60))
     guard smoothed > 0 else {
       smoothed = max(1, sample)
-      variation = sample / 2
+      variation = sample / (isFar ? 16 : 2)
       return
     }
     let deviation = smoothed > sample ? smoothed - sample : sample - smoothed
@@ -42,7 +49,8 @@ package struct RoundTripEstimate: BitwiseCopyable, Sendable {
 
   /// How long to wait for an answer before trying again: within `floor` and `ceiling`.
   package func timeout(ceiling: Nanoseconds) -> Nanoseconds {
-    let wanted = smoothed == 0 ? Self.initial : smoothed + 4 * variation
+    let margin = max(4 * variation, isFar ? smoothed / 4 : 0)
+    let wanted = smoothed > 0 ? smoothed + margin : isFar ? Self.farInitial : Self.initial
     return min(max(wanted, Self.floor), max(ceiling, 1))
   }
 }

@@ -14,6 +14,8 @@ struct Settings {
   let returnProof: Nanoseconds
   /// How long a member that hears no other member waits before it declares the others dead.
   let isolationPatience: Nanoseconds
+  /// How long another region may be silent before its members are declared dead.
+  let crossRegionTimeout: Nanoseconds
   let gossipInterval: Nanoseconds
   let gossipFanout: Int
   let retransmitMultiplier: Int
@@ -78,6 +80,7 @@ struct Settings {
     toleratedPause = Nanoseconds(configuration.detection.toleratedPause)
     returnProof = Nanoseconds(configuration.detection.returnProof)
     isolationPatience = Nanoseconds(configuration.detection.isolationPatience)
+    crossRegionTimeout = max(toleratedFreeze, Nanoseconds(configuration.detection.crossRegionTimeout))
     indirectProbeCount = configuration.detection.indirectProbeCount
     gossipInterval = Nanoseconds(configuration.gossip.interval)
     gossipFanout = configuration.gossip.fanout

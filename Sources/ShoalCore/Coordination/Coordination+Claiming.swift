@@ -116,7 +116,7 @@ extension Coordination {
         .coordinationQuery, sequence: query.sequence, to: index, epoch: context.members.highestEpoch, in: &context)
     }
     query.againAt =
-      context.now + CoordinationQuery.wait(attempt: query.attempts, roundTripTimeout: context.roundTripTimeout)
+      context.now + CoordinationQuery.wait(attempt: query.attempts, roundTripTimeout: context.longestRoundTripTimeout)
     query.attempts += 1
     self.query = query
     armCoordination(at: query.againAt, in: &context)

@@ -102,7 +102,9 @@ extension Dissemination {
   }
 
   /// How many bytes of updates fit in one datagram of a broadcast tree.
-  private func pieceBytes(in context: borrowing Context) -> Int { context.settings.datagramBytes - 24 }
+  private func pieceBytes(in context: borrowing Context) -> Int {
+    context.settings.datagramBytes - 24 - (context.members.locations.zones.isEmpty ? 0 : TreeScope.fieldBytes)
+  }
 
   // MARK: The member that gathers updates in a busy cluster
 
@@ -111,7 +113,8 @@ extension Dissemination {
     context.members.livingCount >= EpochRoot.membersFrom && updateRate.isBusy(at: context.now)
   }
 
-  /// The member that gathers updates for a busy cluster at present. Searches all members once in ten seconds.
+  /// The member that gathers updates for a busy cluster at present, one in each region. Searches all members once in
+  /// ten seconds.
   private mutating func currentRoot(in context: inout Context) -> SlotIndex? {
     let epoch = EpochRoot.epoch(at: context.time)
     if let root, root.epoch == epoch, context.members.find(root.id) == root.index,
@@ -120,7 +123,8 @@ extension Dissemination {
       return root.index
     }
     var best: (weight: UInt64, index: SlotIndex)?
-    for index in context.members.living where context.members.status(index) == .alive {
+    for index in context.members.living
+    where context.members.status(index) == .alive && context.farRegion(of: index) == nil {
       let weight = EpochRoot.weight(of: context.members.id(index), epoch: epoch)
       if best.map({ weight > $0.weight }) ?? true { best = (weight, index) }
     }

@@ -4,64 +4,41 @@ extension Dissemination {
 
   /// Sends updates to all members, by a new broadcast tree.
   mutating func startTree(_ fields: RawSpan, in context: inout Context) {
+    let isByZones =
+      context.members.locations.zones.count > 1 && context.members.locations.unawareCount == 0 && context.uses(.regions)
+    startTree(fields, in: isByZones ? .everywhere : nil, in: &context)
+  }
+
+  /// Tells the other members of this member's region that another region does not answer.
+  mutating func tellRegion(_ report: CutReport, in context: inout Context) {
+    guard context.phase == .admitted, treeAllowance.take(at: context.now) else { return }
+    var fields: [UInt8] = []
+    report.write(to: &fields)
+    startTree(fields.rawSpan, in: TreeScope(region: context.myRegion), in: &context)
+  }
+
+  private mutating func startTree(_ fields: RawSpan, in scope: TreeScope?, in context: inout Context) {
     context.counters.treesStarted += 1
     let own = RingRange.position(of: context.members.me.id)
     let parcel = tree.hold(fields)
-    forward(parcel, to: RingRange(from: own, to: own), in: &context)
+    forward(parcel, to: scope == nil ? RingRange(from: own, to: own) : TreeScope.allMembers, of: scope, in: &context)
     tree.release(parcel)
   }
 
-  /// Cuts a range of the hash ring into parts, and sends updates to one member of each. That member forwards the
-  /// updates to the others in its part.
-  private mutating func forward(_ parcel: ParcelID, to range: RingRange, in context: inout Context) {
-    let (stretch, parts) = cut(range, in: &context)
-    for part in parts {
-      guard let head = pickHead(part.places, of: stretch, besides: nil, in: &context) else { continue }
-      var forward = TreeForward(
-        head: context.members.id(head), range: part.range, members: part.places.count, parcel: parcel)
-      let sequence = context.drawSequence()
-      if !context.members.newcomers.contains(head, at: context.now) || tree.isFull {
-        forward.noteSend(at: context.now)
-        tree.add(forward, sequence: sequence)
-        send(forward, sequence: sequence, to: head, in: &context)
-      } else {
-        // The receiver has just joined. It does not know this member yet and could not acknowledge, so send the updates
-        // to it a moment later.
-        tree.add(forward, sequence: sequence)
-        context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + RangeTree.newcomerDelay)
-      }
+  /// Sends updates to the first receiver of a part of the tree, and waits for its acknowledgement.
+  mutating func begin(_ part: TreeForward, to head: SlotIndex, in context: inout Context) {
+    var forward = part
+    let sequence = context.drawSequence()
+    if !context.members.newcomers.contains(head, at: context.now) || tree.isFull {
+      forward.noteSend(at: context.now)
+      tree.add(forward, sequence: sequence)
+      send(forward, sequence: sequence, to: head, in: &context)
+    } else {
+      // The receiver has just joined. It does not know this member yet and could not acknowledge, so send the updates
+      // to it a moment later.
+      tree.add(forward, sequence: sequence)
+      context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + RangeTree.newcomerDelay)
     }
-  }
-
-  private mutating func cut(_ range: RingRange, in context: inout Context) -> (
-    stretch: RingStretch, parts: RangeTree.Parts
-  ) {
-    context.members.settleRing()
-    let stretch = context.members.ring.stretch(range, in: context.members.table)
-    let own = context.members.ring.offset(of: context.members.me.id, in: stretch, of: context.members.table)
-    let parts = RangeTree.cut(range, count: stretch.count, own: own) {
-      RingRange.position(of: context.members.id(context.members.ring.member($0, of: stretch)))
-    }
-    return (stretch, parts)
-  }
-
-  /// Chooses a random member that receives updates for its part of the ring and forwards them there. Prefers members
-  /// that are not suspected and have been known for a moment.
-  private mutating func pickHead(
-    _ places: Range<Int>, of stretch: RingStretch, besides last: NodeID?, in context: inout Context
-  ) -> SlotIndex? {
-    guard !places.isEmpty else { return nil }
-    let start = context.random.below(places.count)
-    var pick: SlotIndex?
-    for step in 0..<min(places.count, RangeTree.headCandidates) {
-      let candidate = context.members.ring.member(places.lowerBound + (start + step) % places.count, of: stretch)
-      guard places.count == 1 || context.members.id(candidate) != last, candidate != context.members.myIndex else {
-        continue
-      }
-      if context.members.isSettled(candidate, at: context.now) { return candidate }
-      pick = pick ?? candidate
-    }
-    return pick
   }
 
   /// Hands updates to the member that gathers them for a busy cluster.
@@ -81,12 +58,14 @@ extension Dissemination {
     _ forward: TreeForward, sequence: UInt32, to head: SlotIndex, in context: inout Context
   ) {
     guard let endpoint = context.members.endpoint(head) else { return }
-    for _ in 0..<copies(of: forward, in: context) {
+    let region = context.farRegion(of: head)
+    for _ in 0..<copies(of: forward, to: region, in: context) {
       context.counters.treeForwardsSent += 1
       let start = context.outbox.bytes.count
       DatagramHeader(
         tree: .tree, sequence: sequence + forward.attempt, range: forward.range, members: UInt64(forward.members)
       ).write(to: &context.outbox.bytes)
+      if !forward.isLeaf { forward.scope?.write(to: &context.outbox.bytes) }
       context.outbox.bytes.append(contentsOf: tree.parcels[forward.parcel])
       context.endDatagram(from: start, receiver: forward.head, endpoint: endpoint)
     }
@@ -95,7 +74,7 @@ extension Dissemination {
     // the wait, because one receiver that answers late says little about the others.
     let longest = patience > 0 ? RangeTree.longestTimeout : RangeTree.longestTimelyTimeout
     let usual = forwardRoundTrip.isSampled ? forwardRoundTrip.timeout(ceiling: longest) : 0
-    let timeout = max(RangeTree.shortestTimeout, context.roundTripTimeout, usual)
+    let timeout = max(RangeTree.shortestTimeout, context.roundTripTimeout(to: region), usual)
     let wait = RangeTree.wait(afterSends: forward.sends, timeout: timeout)
     context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + wait + patience)
   }
@@ -103,9 +82,10 @@ extension Dissemination {
   /// How many copies of a datagram go to the next member of a broadcast tree. Each loss delays a whole branch by a
   /// timeout. So a member sends two copies where timeouts are long and datagrams get lost, as QUIC does after a timeout
   /// (RFC 9002 §6.2.4). A delayed process sends one, since more datagrams would add to the overload.
-  private func copies(of forward: TreeForward, in context: borrowing Context) -> Int {
-    guard context.roundTrip.isSlow, context.patience == 0 else { return 1 }
-    return forward.sends > 1 || context.roundTrip.isLossy(at: context.now) ? 2 : 1
+  private func copies(of forward: TreeForward, to region: UInt32?, in context: borrowing Context) -> Int {
+    let roundTrip = context.roundTrip(to: region)
+    guard roundTrip.isSlow, context.patience == 0 else { return 1 }
+    return forward.sends > 1 || roundTrip.isLossy(at: context.now) ? 2 : 1
   }
 
   // MARK: Repeating unacknowledged updates
@@ -146,12 +126,6 @@ extension Dissemination {
     send(forward, sequence: sequence, to: head, in: &context)
   }
 
-  private mutating func nextHead(for forward: TreeForward, in context: inout Context) -> SlotIndex? {
-    context.members.settleRing()
-    let stretch = context.members.ring.stretch(forward.range, in: context.members.table)
-    return pickHead(0..<stretch.count, of: stretch, besides: forward.head, in: &context)
-  }
-
   private func sendLimit(of forward: TreeForward, to head: SlotIndex, in context: borrowing Context) -> Int {
     guard forward.isLeaf else { return RangeTree.sendLimit }
     return context.members.status(head) == .alive ? RangeTree.leafSendLimit : RangeTree.suspectSendLimit
@@ -165,7 +139,7 @@ extension Dissemination {
     _ header: DatagramHeader, from sender: NodeID, in context: inout Context
   ) -> Bool {
     guard header.type == .tree else {
-      acknowledged(header.sequence, in: &context)
+      acknowledged(header.sequence, from: context.farRegion(of: sender), in: &context)
       return false
     }
     guard answersFor(header, in: context), !tree.note(Exchange.number(of: header.sequence), from: sender) else {
@@ -176,17 +150,17 @@ extension Dissemination {
   }
 
   /// Ends the repeats of updates to a part of a broadcast tree, because a member there has acknowledged them.
-  private mutating func acknowledged(_ sequence: UInt32, in context: inout Context) {
+  private mutating func acknowledged(_ sequence: UInt32, from region: UInt32?, in context: inout Context) {
     let exchange = Exchange.number(of: sequence)
     guard let forward = tree[exchange], forward.sends > 0 else { return }
     repeatBudget.earn()
-    if sequence != exchange { context.roundTrip.noteLoss(at: context.now) }
+    if sequence != exchange { context.noteLoss(to: region) }
     if let sentAt = forward.sentAt(attempt: sequence - exchange) {
       let time = context.now.since(sentAt)
-      forwardRoundTrip.sample(time)
+      if region == nil { forwardRoundTrip.sample(time) }
       // Updates that were sent several times were late or lost, so the time until their ack says nothing about the
       // round trip of a ping.
-      if forward.sends == 1 { context.roundTrip.sample(time) }
+      if forward.sends == 1 { context.sample(roundTrip: time, to: region) }
     }
     tree.remove(exchange)
   }
@@ -202,11 +176,16 @@ extension Dissemination {
     guard answersFor(header, in: context) else { return }
     acknowledge(header.sequence, to: sender, in: &context)
     guard !header.range.isWhole else { return }
-    let isNews = tree.noteNews(fields, at: context.now)
+    let scope = TreeScope(beginning: fields)
+    let updates = fields.extracting((scope == nil ? 0 : TreeScope.fieldBytes)...)
+    let isNews = tree.noteNews(updates, at: context.now)
     let isReplacement = Int(Exchange.attempt(of: header.sequence)) >= RangeTree.sendsToOneHead
-    guard header.members > 1, isNews || !isReplacement else { return }
-    let parcel = tree.hold(fields)
-    forward(parcel, to: header.range, in: &context)
+    // A member that has just moved may get updates for its former zone. It forwards them once only, so that they cannot
+    // circle among such members.
+    let isStray = scope?.contains(context.members.myLocation) == false
+    guard header.members > 1, isNews || !isReplacement && !isStray else { return }
+    let parcel = tree.hold(updates)
+    forward(parcel, to: header.range, of: scope, in: &context)
     tree.release(parcel)
   }
 

@@ -31,7 +31,7 @@ struct Dissemination {
   /// without help; changes that begin at this member need a new tree.
   mutating func follow(_ change: MemberChange, in context: inout Context) {
     let index = change.index
-    guard change.kind != .completed, change.origin.source != .page else { return }
+    guard change.kind != .completed, change.origin.source != .page, change.origin.source != .regionLost else { return }
     guard context.isUsingTrees, change.kind != .repeated else {
       context.queueNews(index, sends: context.isUsingTrees ? DisseminationQueue.followUpSends : 0)
       armGossip(in: &context)
@@ -46,7 +46,7 @@ struct Dissemination {
       if index == context.members.myIndex { context.queueNews(index, sends: DisseminationQueue.followUpSends) }
     case .admission: announcements.append(index, from: context.members.table)
     case .gossip: gossipPlainly(index, in: &context)
-    case .tree, .handover, .page: break
+    case .tree, .handover, .page, .regionLost: break
     }
   }
 

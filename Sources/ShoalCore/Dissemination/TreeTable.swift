@@ -2,6 +2,8 @@
 struct TreeForward: BitwiseCopyable {
   var head: NodeID
   let range: RingRange
+  /// The zones whose members get these updates; nil when `range` is one of the ring of all members.
+  let scope: TreeScope?
   /// The number of known members in the range of the ring that gets these updates.
   let members: Int
   /// Identifies the encoded updates that travel along this tree.
@@ -10,7 +12,8 @@ struct TreeForward: BitwiseCopyable {
   private var firstSentAt = Instant.zero
   private var lastSentAt = Instant.zero
 
-  init(head: NodeID, range: RingRange, members: Int, parcel: ParcelID) {
+  init(head: NodeID, range: RingRange, scope: TreeScope? = nil, members: Int, parcel: ParcelID) {
+    self.scope = scope
     self.head = head
     self.range = range
     self.members = members

@@ -2,23 +2,34 @@
 /// its memory until each changes its own copy.
 package struct FormedView: ~Copyable {
   let table: MemberTable
-  let ring: ProbeRing
+  /// The order of probes for each region.
+  let rings: [ProbeRing]
   let hashRing: HashRing
+  let locations: Locations
 
-  /// - Parameter records: the records of all members of the simulated cluster. O(N log N).
-  package init(_ records: [Record], now: Now) {
+  /// - Parameters:
+  ///   - records: the records of all members of the simulated cluster. O(N log N).
+  ///   - features: those of the members, which decide whether they probe their own region or all members.
+  package init(_ records: [Record], features: Features = .all, now: Now) {
     var table = MemberTable()
-    var ring = ProbeRing()
+    var rings: [ProbeRing] = []
+    var locations = Locations()
     var hashRing = HashRing()
     for record in records {
       let index = table.insert(record, now: now)
-      ring.note(index, due: now.monotonic, in: table)
+      let region = features.contains(.regions) ? record.location.region : nil
+      let place = rings.firstIndex { $0.region == region } ?? rings.count
+      if place == rings.count { rings.append(ProbeRing(region: region)) }
+      rings[place].note(index, due: now.monotonic, in: table)
+      locations.insert(index, in: table)
       hashRing.insert(index)
     }
-    ring.settle(now: now.monotonic, in: table)
+    for place in rings.indices { rings[place].settle(now: now.monotonic, in: table) }
+    for place in locations.zones.indices { locations.settle(zone: place, in: table) }
     hashRing.settle(in: table)
     self.table = table
-    self.ring = ring
+    self.rings = rings
+    self.locations = locations
     self.hashRing = hashRing
   }
 }
@@ -38,8 +49,8 @@ extension Engine {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     seeds.begin(through: addresses)
-    context.members.adopt(MemberTable(sharing: view.table), view.hashRing, at: index, now: context.time)
-    detector.adopt(view.ring)
+    context.members.adopt(MemberTable(sharing: view.table), view.hashRing, view.locations, at: index, now: context.time)
+    if let ring = view.rings.first(where: { $0.region == detector.ring.region }) { detector.adopt(ring) }
     begin(at: index)
     context.outbox.events.append(.admitted(myself, founded: false))
     endRoundIfOver()

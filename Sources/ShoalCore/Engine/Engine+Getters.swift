@@ -15,8 +15,10 @@ extension Engine {
   /// The memory of the member table in bytes. The members' records are not counted, because several engines in one
   /// process may share them.
   package var tableByteCount: Int { context.members.table.byteCount }
-  /// The memory, in bytes, of the two rings (sorted lists) that order the members for probes and for broadcast trees.
-  package var ringByteCount: Int { detector.ring.byteCount + context.members.ring.byteCount }
+  /// The memory, in bytes, of the rings (sorted lists) that order the members for probes and for broadcast trees.
+  package var ringByteCount: Int {
+    detector.ring.byteCount + context.members.ring.byteCount + context.members.locations.byteCount
+  }
   package var localHealthScore: Int { detector.health.score }
 
   /// Whether other members have the same member list as this one. Each ping and ack carries a hash of its sender's
@@ -73,10 +75,43 @@ extension Engine {
     detector.suspects(id, in: context)
   }
 
-  /// The members that this member suspects, even if it has not told the cluster yet.
-  package var suspects: [NodeID] { detector.suspicions.subjects }
+  /// The members that do not answer this one: those that it suspects, even if it has not told the cluster yet, and the
+  /// members of regions that it cannot reach.
+  package var suspects: [NodeID] {
+    var silent = detector.suspicions.subjects
+    for cut in detector.cuts.entries where !cut.isBypassed {
+      context.members.locations.forEachMember(ofRegion: cut.region) {
+        if detector.suspicions[context.members.id($0)] == nil { silent.append(context.members.id($0)) }
+      }
+    }
+    return silent
+  }
+
   /// A version number that rises when the list `suspects` changes.
-  package var suspectsRevision: UInt64 { detector.suspicions.revision }
+  package var suspectsRevision: UInt64 { detector.suspicions.revision + detector.cuts.revision }
+
+  /// The other regions that have not answered this member's probes.
+  package var regionCuts: [RegionCut] {
+    detector.cuts.entries.filter(\.isConfirmed).map { detector.summary(of: $0, in: context) }.filter {
+      $0.memberCount > 0
+    }
+  }
+
+  /// How far a known member is from this one.
+  package func distance(to id: NodeID) -> Distance? {
+    guard let index = context.members.find(id) else { return nil }
+    if context.members.locations.zones.isEmpty { return .sameZone }
+    return Distance(from: context.members.myLocation, to: context.members.record(index).location)
+  }
+
+  /// The estimated round trip to each other region, by its hash. Regions that were not measured yet are missing.
+  package var regionRoundTrips: [UInt32: Nanoseconds] {
+    var times: [UInt32: Nanoseconds] = [:]
+    for region in context.members.locations.regions where context.roundTrip(to: region.id).isSampled {
+      times[region.id] = context.roundTrip(to: region.id).smoothed
+    }
+    return times
+  }
 
   /// Whether others declared this member dead, and it must show a stable connection before it refutes that.
   package var isProvingLinks: Bool { context.isProvingLinks }

@@ -22,7 +22,8 @@ extension Engine {
   ) {
     guard !context.pings.isAsking(claim.id),
       let sequence = context.expectAck(
-        claim.id, for: .accused(claim, evidence), timeout: context.roundTripTimeout, retries: Self.accusedRetries)
+        claim.id, for: .accused(claim, evidence), timeout: context.roundTripTimeout(toMember: index),
+        retries: Self.accusedRetries)
     else { return }
     tellAccused(index, claim: claim, evidence: evidence, sequence: sequence)
   }

@@ -42,6 +42,7 @@ extension Engine {
       }
       if header.type.isShort {
         if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
+        if header.type == .treeAck { detector.answerCame(from: sender, in: &context) }
         if !dissemination.isFresh(header, from: sender, in: &context) { return }
       }
       if header.type == .entries {
@@ -120,6 +121,8 @@ extension Engine {
       let change = try RecordChange(from: field.bytes)
       claim = change.claim
       try merge(change, from: origin)
+    case FieldTag.cut where origin.source == .tree:
+      return detector.cutReported(try CutReport(from: field.bytes), in: &context)
     default: return
     }
     if origin.source == .handover { dissemination.gather(field, about: claim.id, in: &context) }
@@ -181,7 +184,9 @@ extension Engine {
     _ sequence: UInt32, by sender: NodeID, over way: DatagramWay
   ) -> Bool {
     if detector.probeAnswered(sequence, by: sender, over: way, in: &context) { return false }
-    guard let ping = context.pings.take(sequence: sequence, from: sender) else {
+    let ping = context.pings.take(sequence: sequence, from: sender)
+    detector.answerCame(from: sender, isLate: ping == nil, in: &context)
+    guard let ping else {
       // No ping waits for this ack. It may come from a process that is a member already, but asks to join once more
       // because it has not heard of its admission. Then the ping has checked its address.
       desk.answered(sequence, by: sender, in: &context)
@@ -199,6 +204,9 @@ extension Engine {
       if sender == rival { yieldName() }
     case .measurement(let token, let sentAt):
       measured(token, sentAt: sentAt, by: sender)
+    case .vouch(let suspect):
+      detector.noteReached(suspect, directly: false, via: sender, in: &context)
+      detector.answered(suspect, in: &context)
     case .heal, .accused: break
     }
     return context.phase == .stopped

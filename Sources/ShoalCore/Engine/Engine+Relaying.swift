@@ -16,7 +16,7 @@ extension Engine {
       return
     }
     if context.uses(.adaptiveTimeout) {
-      context.ping(target, for: purpose, timeout: context.roundTripTimeout, retries: 2)
+      context.ping(target, for: purpose, timeout: context.roundTripTimeout(toMember: target), retries: 2)
     } else {
       // The answer must arrive before the probe period of the asking member ends, so give up after 4/5 of the timeout,
       // and send a nack.
@@ -47,7 +47,7 @@ extension Engine {
     case .nameHolder(let stream): nameHolderSilent(stream)
     case .accused(let claim, let evidence): accusedSilent(claim, evidence: evidence)
     case .measurement(let token, _): context.outbox.pingResults.append(PingResult(token: token, outcome: .unanswered))
-    case .hearsay, .rival, .heal: break
+    case .hearsay, .rival, .heal, .vouch: break
     }
   }
 }

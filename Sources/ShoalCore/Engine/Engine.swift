@@ -65,6 +65,7 @@ package struct Engine: ~Copyable {
       randomSeed: randomSeed, time: now)
     metadata = MetadataExchange(own: identity.metadata, stamp: metadataStamp, of: identity.id)
     detector = FailureDetector(
+      region: settings.features.contains(.regions) ? me.location.region : nil,
       healthLimit: configuration.detection.localHealthLimit, probeInterval: settings.probeInterval, now: instant)
     antiEntropy = AntiEntropy(
       quietTime: Nanoseconds(configuration.membership.repairQuietTime),
@@ -88,6 +89,7 @@ package struct Engine: ~Copyable {
     followChanges()
     coordination.settle(in: &context)
     followChanges()
+    while let report = detector.cuts.reports.popLast() { dissemination.tellRegion(report, in: &context) }
     context.end(returning: &outbox)
   }
 
@@ -144,6 +146,7 @@ package struct Engine: ~Copyable {
       case .standIn: detector.standIn(for: SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .check: desk.checkDue(StreamID(timer.key), in: &context)
       case .admitChecked: admitChecked()
+      case .cut: detector.cutDue(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .dialRequest: requestDial(for: StreamID(timer.key))
       }
       followChanges()
@@ -202,6 +205,7 @@ package struct Engine: ~Copyable {
     case .treeForward: dissemination.tree[UInt32(truncatingIfNeeded: timer.key)] == nil
     case .stream, .redirect, .pull, .check: context.streams[StreamID(timer.key)] == nil
     case .dialRequest: context.streams[StreamID(timer.key)]?.isReversible != true
+    case .cut: detector.cuts[UInt32(truncatingIfNeeded: timer.key)] == nil
     case .probe, .suspicion, .gossip, .seeds, .heal, .reap, .comeback, .farewell, .admissions, .compare, .metadata,
       .news, .coordination, .standIn, .admitChecked:
       false

@@ -8,6 +8,7 @@ extension FailureDetector {
     context.isIsolated = false
     context.outbox.events.append(.isolationEnded)
     // Drop the suspicions that began while this member was cut off. They say nothing about the other members.
+    cuts.removeAll()
     for subject in suspicions.subjects where suspicions[subject]?.isPublic == false {
       endProbes(of: subject, in: &context)
       suspicions[subject] = nil

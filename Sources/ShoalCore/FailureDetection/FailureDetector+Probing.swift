@@ -9,10 +9,16 @@ extension FailureDetector {
     guard let myIndex = context.members.myIndex else { return }
     let aligned = alignedTarget(myself: myIndex, in: &context)
     let isShuffled = aligned == nil || !areViewsEqual && probeEpoch % 2 == 1
-    let shuffled = isShuffled ? context.members.nextInRound(&context.random) : nil
+    let shuffled = isShuffled ? shuffledTarget(in: &context) : nil
+    watchRegions(myself: myIndex, isCalm: areViewsEqual, in: &context)
     planNextProbe(myself: myIndex, in: &context)
     if let aligned { probePeriodically(aligned, in: &context) }
     if let shuffled { probePeriodically(shuffled, in: &context) }
+  }
+
+  private func shuffledTarget(in context: inout Context) -> SlotIndex? {
+    guard context.hasRegions else { return context.members.nextInRound(&context.random) }
+    return context.members.randomLiving(inRegion: context.myRegion, &context.random)
   }
 
   /// Makes the regular probe of a member in this probe period, unless the member is already being probed.
@@ -26,7 +32,9 @@ extension FailureDetector {
   /// probed or suspected, or when there were many such probes lately.
   mutating func probeNow(_ target: SlotIndex, in context: inout Context) {
     let id = context.members.id(target)
-    guard !probes.isProbing(id), suspicions[id] == nil, extraProbes.take(at: context.now) else { return }
+    guard !probes.isProbing(id), suspicions[id] == nil, !cuts.isUnreachable(context.farRegion(of: target)),
+      extraProbes.take(at: context.now)
+    else { return }
     startProbe(target, for: .secondOpinion, in: &context)
   }
 
@@ -77,15 +85,17 @@ extension FailureDetector {
     let timeout: Nanoseconds
     let span: Nanoseconds
     let patience = context.probePatience
+    let region = context.farRegion(of: index)
     if context.uses(.adaptiveTimeout) {
-      timeout = context.roundTripTimeout
+      timeout = context.roundTripTimeout(to: region)
       span = isDirectOnly ? 2 * timeout : 2 * timeout + 5 * timeout * UInt64(1 + health.score / 2)
     } else {
       timeout = health.scaled(context.settings.probeTimeout)
       span = health.scaled(context.settings.probeInterval)
     }
     var probe = Probe(
-      target: context.members.id(index), purpose: purpose, sequence: context.drawSequence(), startedAt: context.now,
+      target: context.members.id(index), region: region, purpose: purpose, sequence: context.drawSequence(),
+      startedAt: context.now,
       timeout: timeout,
       verdictAt: context.now + span + 2 * patience,
       lastPingAt: context.now)
@@ -120,7 +130,7 @@ extension FailureDetector {
         if context.uses(.streamPing) { dialProbe(position, target, in: &context) }
       } else if step == 3 {
         if probes[position].stream == .refusedOnce { dialProbe(position, target, in: &context) }
-        askSilentHelpers(position, in: &context)
+        askSilentHelpers(position, target, in: &context)
       }
     } else {
       pingAgain(position, target, introducingMyself: true, in: &context)
@@ -146,43 +156,9 @@ extension FailureDetector {
       introducingMyself: introducingMyself)
   }
 
-  private mutating func askHelpers(_ position: Int, _ target: SlotIndex, in context: inout Context) {
-    // The helper that reached the target last time may be the only member that can.
-    if let id = detours[probes[position].target]?.helper, context.settings.indirectProbeCount > 1,
-      !probes[position].excluded.contains(id), context.members.isLiving(id), let helper = context.members.find(id)
-    {
-      probes[position].addHelper(id)
-      ask(helper, for: position, in: &context)
-    }
-    // Draw more random members than helpers are wanted, because a draw may repeat or hit the target.
-    for _ in 0..<4 * context.settings.indirectProbeCount
-    where probes[position].helpers.count < context.settings.indirectProbeCount {
-      guard let helper = context.members.randomLiving(&context.random) else { break }
-      let id = context.members.id(helper)
-      guard helper != target, !probes[position].helpers.contains(id), !probes[position].excluded.contains(id) else {
-        continue
-      }
-      probes[position].addHelper(id)
-      ask(helper, for: position, in: &context)
-    }
-  }
-
-  /// Asks the helpers that have not answered once more to ping the target, because a request may have been lost.
-  private mutating func askSilentHelpers(_ position: Int, in context: inout Context) {
-    for helper in probes[position].helpers.indices where !probes[position].hasNacked(helper) {
-      guard let index = context.members.find(probes[position].helpers[helper]) else { continue }
-      ask(index, for: position, in: &context)
-    }
-  }
-
-  private mutating func ask(_ helper: SlotIndex, for position: Int, in context: inout Context) {
-    context.counters.indirectProbesRequested += 1
-    context.send(
-      .pingRequest, sequence: probes[position].sequence, to: helper, target: probes[position].target)
-  }
-
   /// Records the nack of a helper: like this member, it got no answer from the probed member.
   mutating func nacked(_ sequence: UInt32, by helper: NodeID, in context: inout Context) {
+    answerCame(from: helper, in: &context)
     guard let position = probes.position(answering: sequence), probes[position].nacked(by: helper) else { return }
     context.counters.nacksReceived += 1
     _ = concludeIfDecided(position, in: &context)
@@ -201,19 +177,27 @@ extension FailureDetector {
     let attempt = Exchange.attempt(of: sequence)
     if probe.target == sender {
       if way == .datagram { context.closeTunnel(to: sender) }
-      if attempt > 0 { context.roundTrip.noteLoss(at: context.now) }
+      if attempt > 0 { context.noteLoss(to: probe.region) }
       if attempt == 0 {
-        context.roundTrip.sample(context.now.since(probe.startedAt))
+        context.sample(roundTrip: context.now.since(probe.startedAt), to: probe.region)
       } else if attempt == probe.lastAttempt {
-        context.roundTrip.sample(context.now.since(probe.lastPingAt))
+        context.sample(roundTrip: context.now.since(probe.lastPingAt), to: probe.region)
       }
     }
-    if probe.purpose == .periodic {
-      context.counters.probesAcked += 1
-      health.apply(-1)
-    }
+    if probe.purpose == .periodic { context.counters.probesAcked += 1 }
+    // The only member of a region makes no periodic probes.
+    if probe.purpose == .periodic || probe.purpose == .watch && context.homeCount == 1 { health.apply(-1) }
     let isDirect = probe.target == sender && context.tunnels.stream(to: sender) == nil
     noteReached(probe.target, directly: isDirect, via: sender, in: &context)
+    answerCame(from: sender, in: &context)
+    if let region = probe.region {
+      if probe.purpose == .watch, let via = context.farRegion(of: sender), via != region {
+        probes[position].bypass = sender
+        clearSuspicion(of: probe.target, in: &context)
+        return true
+      }
+      if context.farRegion(of: sender) == nil { reached(region, in: &context) }
+    }
     answered(probe.target, in: &context)
     return true
   }
@@ -236,14 +220,28 @@ extension FailureDetector {
   // MARK: Results of probes
 
   /// Ends a probe before its time is over, if no further answer is to be expected: its last step was taken, all helpers
-  /// have reported that they got no answer either, and no result from TCP is pending.
+  /// have reported that they got no answer either, and no result from TCP is pending. For a far target, the report of
+  /// its own region is enough, and so are the reports of all helpers outside of it.
   mutating func concludeIfDecided(_ position: Int, in context: inout Context) -> Bool {
     let probe = probes[position]
-    guard context.uses(.adaptiveTimeout), probe.steps >= 3, probe.isUnanimous, !probe.stream.isUndecided else {
-      return false
-    }
+    guard context.uses(.adaptiveTimeout), probe.steps >= 3, !probe.stream.isUndecided,
+      probe.isUnanimous || isDecidedFar(probe, in: context)
+    else { return false }
     conclude(position, in: &context)
     return true
+  }
+
+  private func isDecidedFar(_ probe: Probe, in context: borrowing Context) -> Bool {
+    guard let region = probe.region, probe.nackCount > 0 else { return false }
+    // The helpers that were asked last need one timeout to answer, and three of their own for their pings.
+    var isOutsideDone = context.now >= probe.lastPingAt + probe.timeout * 3 / 2
+    var insideNacks = 0
+    for helper in probe.helpers.indices {
+      let isInside = context.farRegion(of: probe.helpers[helper]) == region
+      if isInside, probe.hasNacked(helper) { insideNacks += 1 }
+      if !isInside, !probe.hasNacked(helper), probe.helpers[helper] != probe.bypass { isOutsideDone = false }
+    }
+    return isOutsideDone || insideNacks > 1
   }
 
   /// Ends the periodic probes of the last period. Used only without the feature `.adaptiveTimeout`. Then a probe takes
@@ -259,9 +257,12 @@ extension FailureDetector {
     let probe = probes.remove(at: position)
     closeStream(of: probe, in: &context)
     guard let target = context.members.find(probe.target), context.members.status(target).isLiving else { return }
+    if probe.purpose == .periodic { context.counters.probesFailed += 1 }
+    if let region = probe.region, probe.bypass != nil || !blamesTarget(probe, in: context) {
+      return regionSilent(region, after: probe, in: &context)
+    }
     switch probe.purpose {
     case .periodic:
-      context.counters.probesFailed += 1
       health.apply(probe.healthPenalty)
       if probe.nackCount == 0, context.isProvingLinks { damping.gap(at: context.now, isIsolated: context.isIsolated) }
       // If the helpers have not answered either, this member's own connection is probably broken. Ask other helpers
@@ -272,10 +273,9 @@ extension FailureDetector {
       } else {
         accuse(target, after: probe, in: &context)
       }
-    case .secondOpinion: accuse(target, after: probe, in: &context)
+    case .secondOpinion, .watch: accuse(target, after: probe, in: &context)
     case .recheck: recheckFailed(target, probe, in: &context)
     case .jury: juryFailed(target, probe, in: &context)
     }
   }
-
 }

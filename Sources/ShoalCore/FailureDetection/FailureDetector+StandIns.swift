@@ -10,7 +10,8 @@
 extension FailureDetector {
   /// Plans the change of the probe order (the ring) after a member has joined, returned, died or left. The ring changes
   /// at the start of a later period. By then, all members know of the change.
-  mutating func noteRingChange(_ index: SlotIndex, in context: inout Context) {
+  mutating func noteRingChange(_ index: SlotIndex, hasMoved: Bool = false, in context: inout Context) {
+    guard hasMoved || context.farRegion(of: index) == nil else { return }
     let interval = context.settings.probeInterval
     // Change the ring a little before the period begins, so that the first probes of the period use the changed ring.
     let rest = interval - min(interval, periodElapsed(in: context) + Self.ringLead)
@@ -56,7 +57,7 @@ extension FailureDetector {
     guard ring.changeCount <= Self.standInLimit, ring.isBehind(index, in: context.members.table) else { return nil }
     let offset = AlignedProbing.offset(epoch: period, count: ring.count)
     let target =
-      context.members.status(index).isLiving
+      ring.belongs(index, in: context.members.table)
       ? index : ring.target(of: index, distance: offset, in: context.members.table)
     guard let target, ring.neighbour(of: index, besides: target, in: context.members.table) == context.members.myIndex
     else {

@@ -26,6 +26,7 @@ extension FailureDetector {
     if probes[position].purpose == .periodic { context.counters.probesAcked += 1 }
     context.counters.streamPingsAnswered += 1
     heard(target, in: &context)
+    answerCame(from: target, in: &context)
     noteReached(target, directly: false, via: nil, in: &context)
     answered(target, in: &context)
     guard let index = context.members.find(target) else { return context.drop(id) }

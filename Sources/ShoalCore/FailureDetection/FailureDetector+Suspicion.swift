@@ -24,7 +24,9 @@ extension FailureDetector {
       subject: subject, incarnation: claim.incarnation, role: .accuser,
       window: window(for: evidence, of: subject, in: context),
       evidence: evidence, isPublic: false, firstLook: context.settings.firstRecheck, now: context.now)
-    if !buryIfProven(index, in: &context) { scheduleSuspicion(index, in: &context) }
+    guard !buryIfProven(index, in: &context) else { return }
+    scheduleSuspicion(index, in: &context)
+    askFarHelper(about: index, in: &context)
   }
 
   /// Reacts to an accusation that was announced to the whole cluster. Begins a suspicion here, or marks an existing one
@@ -142,6 +144,7 @@ extension FailureDetector {
     suspicion.nextLook = context.now + suspicion.lookInterval
     suspicion.lookInterval = min(context.settings.longestRecheck, suspicion.lookInterval / 2 * 3)
     suspicions[subject] = suspicion
+    askFarHelper(about: index, in: &context)
     guard !probes.isProbing(subject) else { return }
     startProbe(
       index, for: .recheck,
@@ -190,7 +193,9 @@ extension FailureDetector {
     if context.members.livingCount == 2, evidence.paths.contains(.refused) {
       return .fixed(context.settings.publicPhase)
     }
-    let possible = context.members.livingCount - 2
+    // Helpers come from the suspect's region, if that has any.
+    let neighbours = context.farRegion(of: subject).map(context.members.locations.count(inRegion:)) ?? context.homeCount
+    let possible = (neighbours >= 3 ? neighbours : context.members.livingCount) - 2
     let heard = hearing.others(than: subject, within: 2 * context.settings.probeInterval, now: context.now)
     return .short(
       toleratedFreeze: context.settings.toleratedFreeze,

@@ -5,7 +5,7 @@ extension FailureDetector {
   func juryStart(of suspicion: Suspicion, in context: borrowing Context) -> Instant {
     let deadline = suspicion.deadline
     let lead = min(
-      5 * context.roundTripTimeout + context.probePatience,
+      5 * context.roundTripTimeout(to: nil) + context.probePatience,
       suspicion.window.duration(confirmations: suspicion.confirmations) / 2)
     let start = Instant(nanoseconds: deadline.nanoseconds - min(lead, deadline.nanoseconds))
     guard case .witness(let rank) = suspicion.role else { return start }

@@ -11,7 +11,7 @@
 /// reported.
 struct FailureDetector {
   var probes = ProbeTable()
-  var ring = ProbeRing()
+  var ring: ProbeRing
   /// The number of the probe period in which this member makes its next probe. Periods are counted from 1970 by the
   /// wall clock.
   var probeEpoch: UInt64 = 0
@@ -21,10 +21,13 @@ struct FailureDetector {
   var hearing: Hearing
   var damping: FlapDamping
   var detours = Detours()
+  var cuts = RegionCuts()
   /// Limits the probes that are made outside of the probe period; see `probeNow`.
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)
 
-  init(healthLimit: Int, probeInterval: Nanoseconds, now: Instant) {
+  /// - Parameter region: the region whose members are probed in each period; nil for all members.
+  init(region: UInt32?, healthLimit: Int, probeInterval: Nanoseconds, now: Instant) {
+    ring = ProbeRing(region: region)
     health = LocalHealth(limit: healthLimit)
     accusationBudget = AccusationBudget.bucket(interval: probeInterval, now: now)
     hearing = Hearing(now: now)
@@ -35,7 +38,18 @@ struct FailureDetector {
   mutating func begin(in context: inout Context) {
     hearing = Hearing(now: context.now)
     damping = FlapDamping(now: context.now)
+    settleRegion(in: &context)
     context.timers.set(.probe, at: context.now + context.random.jitter(context.settings.probeInterval))
+  }
+
+  /// Makes the probe order anew if it is not that of this member's region.
+  private mutating func settleRegion(in context: inout Context) {
+    let region = context.uses(.regions) ? context.myRegion : nil
+    guard ring.region != region else { return }
+    ring = ProbeRing(region: region)
+    for index in context.members.living { ring.note(index, due: context.now, in: context.members.table) }
+    cuts.removeAll()
+    context.farRegions = FarRegions()
   }
 
   /// Takes over the probe order of a cluster that has formed already. Used by simulations.
@@ -44,6 +58,7 @@ struct FailureDetector {
   mutating func stop() {
     probes.removeAll()
     suspicions.removeAll()
+    cuts.removeAll()
   }
 
   /// Removes a member from the probe order before its slot is used for another one.
@@ -53,6 +68,8 @@ struct FailureDetector {
 
   /// Updates the suspicions and the probe order after a change of the member list.
   mutating func follow(_ change: MemberChange, in context: inout Context) {
+    if change.hasMoved, change.index == context.members.myIndex { settleRegion(in: &context) }
+    if change.hasMoved { noteRingChange(change.index, hasMoved: true, in: &context) }
     switch change.kind {
     case .joined: noteRingChange(change.index, in: &context)
     case .updated, .recovered:
@@ -80,6 +97,7 @@ struct FailureDetector {
     let interval = context.settings.probeInterval
     probes.postponeVerdicts(by: min(span, interval / 2), limit: interval)
     hearing.excuse(span, now: context.now)
+    cuts.excuse(span, now: context.now)
     // The timers of the suspicions need no change: when one fires, it is set again if the deadline has moved.
     for subject in suspicions.subjects { suspicions[subject]?.excuse(span, limit: context.settings.toleratedFreeze) }
   }

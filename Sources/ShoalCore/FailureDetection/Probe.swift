@@ -19,9 +19,13 @@ struct Probe {
     case recheck
     /// The final probe of a suspected member, before it is declared dead.
     case jury
+    /// A probe that tests whether the target's region answers.
+    case watch
   }
 
   let target: NodeID
+  /// The target's region, if that is not this member's region.
+  let region: UInt32?
   let purpose: Purpose
   /// The sequence number of the first ping. Further pings use the numbers that follow.
   let sequence: UInt32
@@ -45,6 +49,8 @@ struct Probe {
   /// The helpers that got no answer from the target either: one bit for each, by its position in `helpers`.
   private(set) var nacks: UInt16 = 0
   var stream = StreamPing.none
+  /// The helper in a third region that has reached a far target. The probe goes on, to test the direct way.
+  var bypass: NodeID?
 
   /// The amount by which a failed probe raises Lifeguard's score: one for each missed nack, or one if there was no
   /// helper (§IV.A).
@@ -61,6 +67,9 @@ struct Probe {
     excused += span
     verdictAt = verdictAt + span
   }
+
+  /// Lets the probe last until `instant` at least.
+  mutating func wait(until instant: Instant) { verdictAt = max(verdictAt, instant) }
 
   func answers(_ sequence: UInt32) -> Bool { Exchange.number(of: sequence) == self.sequence }
 

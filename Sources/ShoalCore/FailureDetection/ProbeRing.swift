@@ -1,5 +1,5 @@
-/// The members in the order of their NodeIDs, closed to a ring. From it, each member computes which other one it must
-/// probe.
+/// The members of one region in the order of their NodeIDs, closed to a ring. From it, each member computes which other
+/// one it must probe.
 ///
 /// Members with the same ring agree on the target of each probe, so that each member is probed exactly once a period.
 /// News of a join or a departure takes a moment to reach all members. So the ring changes only at the start of a
@@ -9,6 +9,8 @@
 /// The ring takes four bytes a member. A single change moves all members after its place. When there are many changes
 /// at once, they are made together, and the ring is copied only once.
 struct ProbeRing {
+  /// The region whose members are on the ring; nil for all members.
+  let region: UInt32?
   private var order: [SlotIndex] = []
   /// Members that have joined, come back, died or left, while the ring does not show this yet. They are in the order in
   /// which this member learned of the changes.
@@ -25,7 +27,14 @@ struct ProbeRing {
   /// are made at once. When members come and go that fast, they do not agree on the ring anyway.
   private static let spareChanges = 64
 
+  init(region: UInt32?) { self.region = region }
+
   var count: Int { order.count }
+
+  /// Whether a member should be on the ring: it is living, and in the ring's region.
+  func belongs(_ index: SlotIndex, in table: borrowing MemberTable) -> Bool {
+    table.status(index).isLiving && (region == nil || table.record(index).location.region == region)
+  }
 
   var byteCount: Int {
     (order.capacity + changes.capacity) * MemoryLayout<SlotIndex>.stride
@@ -74,7 +83,7 @@ struct ProbeRing {
   func isBehind(_ index: SlotIndex, in table: borrowing MemberTable) -> Bool {
     let place = lowerBound(table.id(index), in: table)
     let isPresent = place < order.count && order[place] == index
-    return isPresent != table.status(index).isLiving
+    return isPresent != belongs(index, in: table)
   }
 
   /// Returns the nearest living member before the place on the ring that the member `index` has, or will have. Nil when
@@ -149,7 +158,7 @@ struct ProbeRing {
     guard table.isOccupied(index) else { return }
     let place = lowerBound(table.id(index), in: table)
     let isPresent = place < order.count && order[place] == index
-    switch (isPresent, table.status(index).isLiving) {
+    switch (isPresent, belongs(index, in: table)) {
     case (false, true):
       // Let the array grow by only a sixteenth, to save memory, like the arrays of the member table.
       if order.count == order.capacity { order.reserveCapacity(order.count + order.count / 16 + 16) }
@@ -172,13 +181,9 @@ struct ProbeRing {
       merged.append(contentsOf: order[from..<place])
       // Leave the changed member out of the copied part. It is added again if it is living.
       from = place < order.count && order[place] == key.index ? place + 1 : place
-      Self.append(key.index, to: &merged, in: table)
+      if merged.last != key.index, belongs(key.index, in: table) { merged.append(key.index) }
     }
     merged.append(contentsOf: order[from...])
     order = merged
-  }
-
-  private static func append(_ index: SlotIndex, to merged: inout [SlotIndex], in table: borrowing MemberTable) {
-    if merged.last != index, table.status(index).isLiving { merged.append(index) }
   }
 }

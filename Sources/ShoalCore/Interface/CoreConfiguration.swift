@@ -87,6 +87,10 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
   /// How long a member that hears no other member waits before it declares all others dead. Until then, it accuses
   /// none. Default 30 s, 1 s to 1 h.
   public var isolationPatience: Duration = .seconds(30)
+  /// How long a whole other region may be silent before its members are declared dead. Until then they are not
+  /// available for new work. Needs the tag `region`. Default 10 s, 100 ms to 1 h; a value below `toleratedFreeze` acts
+  /// as that.
+  public var crossRegionTimeout: Duration = .seconds(10)
   /// Former factor for suspicion timeouts. Has no effect.
   @available(
     *, deprecated,
@@ -126,6 +130,9 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
     try ConfigurationError.require(
       isolationPatience >= .seconds(1) && isolationPatience <= .seconds(3_600), "detection.isolationPatience",
       isolationPatience, "1 s to 1 h")
+    try ConfigurationError.require(
+      crossRegionTimeout >= .milliseconds(100) && crossRegionTimeout <= .seconds(3_600),
+      "detection.crossRegionTimeout", crossRegionTimeout, "100 ms to 1 h")
     try ConfigurationError.require(
       (0...32).contains(localHealthLimit), "detection.localHealthLimit", localHealthLimit, "0 to 32")
   }

@@ -36,6 +36,10 @@ public struct Features: OptionSet, Hashable, Sendable, BitwiseCopyable {
   /// against a member.
   public static let streamEvidence = Features(rawValue: 1 << 10)
 
+  /// Members probe their own region, and treat a cut between regions as one event. Updates enter each region and each
+  /// zone once. Has no effect while no member has a tag `region` or `zone`.
+  public static let regions = Features(rawValue: 1 << 11)
+
   // MARK: Gossip
 
   /// New updates spread along a tree of members with acknowledgements, so that each member gets about one copy.
@@ -53,7 +57,7 @@ public struct Features: OptionSet, Hashable, Sendable, BitwiseCopyable {
   /// Members fetch metadata from any member that has a copy, and from its owner only when that fails.
   public static let metadataFromHolders = Features(rawValue: 1 << 21)
 
-  /// Every feature under the name that the command line takes, in the order of their bits.
+  /// Every feature under the name that the command line takes.
   public static let named: [(name: String, feature: Features)] = [
     ("aligned-probing", .alignedProbing), ("adaptive-timeout", .adaptiveTimeout), ("stream-ping", .streamPing),
     ("stream-evidence", .streamEvidence),
@@ -62,6 +66,7 @@ public struct Features: OptionSet, Hashable, Sendable, BitwiseCopyable {
     ("accusation-budget", .accusationBudget), ("range-tree", .rangeTree), ("digest-repair", .digestRepair),
     ("join-redirect", .joinRedirect), ("batched-announcements", .batchedAnnouncements),
     ("hearsay-verification", .hearsayVerification), ("metadata-from-holders", .metadataFromHolders),
+    ("regions", .regions),
   ]
 
   /// Every feature. Real members have all of them.

@@ -25,6 +25,12 @@ package enum Notice: Sendable, Equatable {
   case clustersMet(ours: String, theirs: Member)
   /// Most members were started with other rules of coordination: with another policy, quorum or lease.
   case settingsDiffer
+  /// No member of another region answers this node's region.
+  case regionUnreachable(RegionCut)
+  /// A region that did not answer does so again.
+  case regionReached(RegionCut)
+  /// A region has not answered for `crossRegionTimeout`, and its members were declared dead.
+  case regionLost(RegionCut)
   /// A member runs Shoal 0.1. Repeated with each of its datagrams, and not logged.
   case firstRelease(NodeID)
 }

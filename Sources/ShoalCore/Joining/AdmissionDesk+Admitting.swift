@@ -72,6 +72,7 @@ extension AdmissionDesk {
   ) {
     guard context.phase == .admitted else { return }
     beginBatch(now: context.now)
+    redirectHome(detector, in: &context)
     let waiting = context.streams.waitingNewcomers
     let allowed = context.uses(.joinRedirect) ? allowed(of: waiting.count, at: context.now) : waiting.count
     // Each announcement goes to all members, which is too expensive for a few newcomers. If this member may admit only
@@ -116,7 +117,9 @@ extension AdmissionDesk {
       context.streams[id] = .admitting(newcomer: wanted, version: version, holder: context.members.id(holder))
       // The ping is repeated, since a datagram may be lost, and a member that has just joined does not know this one
       // yet.
-      context.ping(holder, for: .nameHolder(id), timeout: context.settings.probeTimeout / 2, retries: 3)
+      let far = context.farRegion(of: holder).map { context.roundTripTimeout(to: $0) }
+      let timeout = max(context.settings.probeTimeout / 2, far ?? 0)
+      context.ping(holder, for: .nameHolder(id), timeout: timeout, retries: 3)
     }
     return nil
   }

@@ -13,6 +13,9 @@ struct HashRing {
 
   var byteCount: Int { (sorted.capacity + added.capacity) * MemoryLayout<SlotIndex>.stride }
 
+  /// The member at an offset below `count`, in an arbitrary but reproducible order.
+  func anyMember(_ offset: Int) -> SlotIndex { offset < sorted.count ? sorted[offset] : added[offset - sorted.count] }
+
   /// Adds a member that has become living and is not on the ring.
   mutating func insert(_ index: SlotIndex) { added.append(index) }
 

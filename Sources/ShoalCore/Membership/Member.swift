@@ -69,6 +69,14 @@ extension Member {
   public var isEligible: Bool { CoordinatorCandidate.isEligible(record) }
   /// The tags of the member: at most 512 bytes in all, names and values together.
   public var tags: [String: String] { record.tags }
+  /// The member's tag `region`; nil when it has none.
+  public var region: String? { tags[Location.regionTag].flatMap { $0.isEmpty ? nil : $0 } }
+  /// The member's tag `zone`; nil when it has none.
+  public var zone: String? { tags[Location.zoneTag].flatMap { $0.isEmpty ? nil : $0 } }
+  /// Hashes of the member's region and zone, which are cheaper to read than `region` and `zone`.
+  package var location: Location { record.location }
+  /// Returns whether another member is in this member's zone, in its region, or elsewhere.
+  public func distance(to other: Member) -> Distance { Distance(from: location, to: other.location) }
   /// The version of the member's metadata: 0 if it never had any, then raised with each change. The metadata itself may
   /// arrive later than its version.
   public var metadataVersion: UInt64 { record.metadata?.version ?? 0 }

@@ -28,6 +28,8 @@ struct MemberChange {
   /// The previous version of this member's own record, if only the changed fields are sent; nil if the whole record is
   /// sent.
   var older: Record?
+  /// Whether the member's new record names another region than the previous one.
+  var hasMoved = false
 
   var wasLiving: Bool { before?.isLiving ?? false }
 }

@@ -4,6 +4,7 @@ extension Members {
   func id(_ index: SlotIndex) -> NodeID { table.id(index) }
   func record(_ index: SlotIndex) -> Record { table.record(index) }
   func endpoint(_ index: SlotIndex) -> Endpoint? { table.endpoint(index) }
+  func region(_ index: SlotIndex) -> UInt32 { table.record(index).location.region }
   func status(_ index: SlotIndex) -> MemberStatus { table.status(index) }
   func incarnation(_ index: SlotIndex) -> UInt64 { table.incarnation(index) }
   func evidence(_ index: SlotIndex) -> Evidence? { table.evidence(index) }
@@ -31,6 +32,11 @@ extension Members {
   /// has this age in one byte.
   func age(at now: Instant) -> UInt8 {
     UInt8(truncatingIfNeeded: min(255, now.since(lastChange) / .milliseconds(100)))
+  }
+
+  /// Returns a random living member of a region, other than this one.
+  func randomLiving(inRegion region: UInt32, _ random: inout PRNG) -> SlotIndex? {
+    locations.draw(in: TreeScope(region: region), besides: myIndex, &random)
   }
 
   /// Returns a random living member other than this one. Calls may return the same member again.

@@ -9,6 +9,10 @@ struct Members: ~Copyable {
   private(set) var myIndex: SlotIndex?
   /// The hash ring of the living members.
   private(set) var ring = HashRing()
+  /// The living members by region and zone.
+  private(set) var locations = Locations()
+  /// The region and the zone of this member.
+  private(set) var myLocation: Location
   /// The dead and left members, in the order in which they died or left.
   private(set) var burials = Fifo<Burial>()
   /// The members that were admitted a moment ago.
@@ -18,41 +22,46 @@ struct Members: ~Copyable {
 
   init(me: Record, now: Instant) {
     self.me = me
+    myLocation = me.location
     lastChange = now
   }
 
   // MARK: This member's own record
 
   /// Changes the record with which this process asks to join.
-  mutating func draft(_ record: Record) { me = record }
+  mutating func draft(_ record: Record) {
+    me = record
+    myLocation = record.location
+  }
 
   /// Adds this process as a member. `granted` is its record, as the member that let it join has written it.
   mutating func enter(as granted: Record, now: Now) -> SlotIndex {
     let index = table.insert(granted, now: now)
-    ring.insert(index)
+    enterRings(index)
     begin(at: index, now: now)
     return index
   }
 
   /// Takes over the member table of an existing cluster, in which this member is at `index`. Only simulations do this.
-  mutating func adopt(_ table: consuming MemberTable, _ ring: HashRing, at index: SlotIndex, now: Now) {
+  mutating func adopt(
+    _ table: consuming MemberTable, _ ring: HashRing, _ locations: Locations, at index: SlotIndex, now: Now
+  ) {
     self.table = table
     self.ring = ring
+    self.locations = locations
     begin(at: index, now: now)
   }
 
   private mutating func begin(at index: SlotIndex, now: Now) {
-    me = record(index)
+    draft(record(index))
     myIndex = index
     lastChange = now.monotonic
   }
 
   /// Replaces this member's own record by a newer version, also in the table.
   mutating func publish(_ newer: Record, now: Now) {
-    me = newer
-    guard let myIndex else { return }
-    table.adopt(newer, at: myIndex, now: now)
-    lastChange = now.monotonic
+    draft(newer)
+    if let myIndex { adopt(newer, at: myIndex, now: now) }
   }
 
   // MARK: Other members
@@ -60,7 +69,7 @@ struct Members: ~Copyable {
   /// Adds a process that was unknown. Its status is alive.
   mutating func insert(_ record: Record, now: Now) -> SlotIndex {
     let index = table.insert(record, now: now)
-    ring.insert(index)
+    enterRings(index)
     lastChange = now.monotonic
     return index
   }
@@ -68,15 +77,18 @@ struct Members: ~Copyable {
   /// Stores a newer record of a known process, which is then alive.
   mutating func adopt(_ record: Record, at index: SlotIndex, now: Now) {
     let wasLiving = status(index).isLiving
+    let older = table.record(index)
     table.adopt(record, at: index, now: now)
-    if !wasLiving { ring.insert(index) }
+    if wasLiving { locations.update(index, from: older, in: table) } else { enterRings(index) }
     lastChange = now.monotonic
   }
 
   /// Stores a newer record of a member. An accusation has already named the version of this record, so the member's
   /// status stays.
   mutating func complete(_ record: Record, at index: SlotIndex, now: Now) {
+    let older = table.record(index)
     table.complete(record, at: index)
+    locations.update(index, from: older, in: table)
     lastChange = now.monotonic
   }
 
@@ -89,7 +101,7 @@ struct Members: ~Copyable {
     table.setEvidence(evidence, at: index)
     table.setSuspectedAt(now.wallMilliseconds, at: index)
     // The accusation names a newer version of the member's record than the death did, so the member had come back.
-    if !wasLiving { ring.insert(index) }
+    if !wasLiving { enterRings(index) }
     if altersView { lastChange = now.monotonic }
     return altersView
   }
@@ -113,10 +125,18 @@ struct Members: ~Copyable {
   private mutating func end(
     _ index: SlotIndex, as status: MemberStatus, reason: LeaveReason?, incarnation: UInt64, now: Now
   ) {
-    if self.status(index).isLiving { ring.remove(index, in: table) }
+    if self.status(index).isLiving {
+      ring.remove(index, in: table)
+      locations.remove(index, as: record(index), in: table)
+    }
     table.setStatus(status, at: index, incarnation: incarnation, now: now)
     table.setLeaveReason(reason, at: index)
     lastChange = now.monotonic
+  }
+
+  private mutating func enterRings(_ index: SlotIndex) {
+    ring.insert(index)
+    locations.insert(index, in: table)
   }
 
   mutating func noteSuperseded(_ id: NodeID) { table.noteSuperseded(id) }
@@ -166,6 +186,9 @@ struct Members: ~Copyable {
 
   /// Merges new members into the hash ring. This is needed before the ring is read.
   mutating func settleRing() { ring.settle(in: table) }
+
+  /// Merges new members into the hash ring of the zone at this place in `locations`.
+  mutating func settleRing(ofZone place: Int) { locations.settle(zone: place, in: table) }
 
   mutating func nextInRound(_ random: inout PRNG) -> SlotIndex? {
     myIndex.flatMap { table.nextInRound(besides: $0, random: &random) }

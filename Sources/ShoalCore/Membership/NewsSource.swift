@@ -16,11 +16,13 @@ package enum NewsSource: Sendable {
   case repair
   /// The news was in the member table that this newcomer is fetching. All other members know it.
   case page
+  /// This member has given up a region that does not answer. The others around it do so on their own.
+  case regionLost
 
   /// Whether the other members may already know the news that comes from this source.
   var bringsOldNews: Bool {
     switch self {
-    case .repair, .page: true
+    case .repair, .page, .regionLost: true
     case .here, .admission, .tree, .handover, .piggyback, .gossip: false
     }
   }

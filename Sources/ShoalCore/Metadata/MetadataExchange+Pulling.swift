@@ -81,15 +81,17 @@ extension MetadataExchange {
       {
         return teller
       }
-      return holder(besides: owner, in: &context)
-    case .anybody: return holder(besides: owner, in: &context)
+      return holder(besides: owner, attempts: pull.attempts, in: &context)
+    case .anybody: return holder(besides: owner, attempts: pull.attempts, in: &context)
     }
   }
 
   /// Returns a random member that may have a copy of the metadata, or its owner where there is hardly any other member.
-  private mutating func holder(besides owner: SlotIndex?, in context: inout Context) -> SlotIndex? {
+  /// The first attempts stay in this member's region.
+  private mutating func holder(besides owner: SlotIndex?, attempts: Int, in context: inout Context) -> SlotIndex? {
     for _ in 0..<8 {
-      if let index = context.members.randomLiving(&context.random), index != owner { return index }
+      let drawn = attempts < 3 ? context.randomNear() : context.members.randomLiving(&context.random)
+      if let drawn, drawn != owner { return drawn }
     }
     return owner
   }

@@ -124,4 +124,6 @@ enum TimerKind: UInt8, BitwiseCopyable {
   case admitChecked
   /// Ask a member to dial this node, because it has not accepted a connection in time.
   case dialRequest
+  /// Probe a region that does not answer once more.
+  case cut
 }

@@ -77,7 +77,9 @@ extension AntiEntropy {
     {
       return index
     }
-    return context.members.randomLiving(&context.random)
+    // Most comparisons stay in this member's region. The others find what the whole region has missed.
+    return context.hasRegions && context.random.below(4) > 0
+      ? context.randomNear() : context.members.randomLiving(&context.random)
   }
 
   /// Compares member lists with a member that was considered dead and has sent something, because two halves of a split

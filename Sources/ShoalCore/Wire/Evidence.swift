@@ -18,6 +18,8 @@ public struct Evidence: Hashable, Sendable {
     public static let stalled = Paths(rawValue: 16)
     /// No probe. The accuser heard no other member for `isolationPatience`, and declared all of them dead.
     public static let alone = Paths(rawValue: 32)
+    /// No member of the suspect's region has answered for `crossRegionTimeout`, so all of them were declared dead.
+    public static let regionLost = Paths(rawValue: 64)
   }
 
   /// The number of witnesses (members that confirm the suspicion) that are kept and gossiped. Further ones are left

@@ -182,6 +182,13 @@ extension Record {
     return tags
   }
 
+  /// The region and the zone of the member, read from its tags without an allocation.
+  package var location: Location {
+    var location = Location()
+    eachField(FieldTag.recordTag) { field throws(WireError) in try location.read(tag: &field) }
+    return location
+  }
+
   package var supersedes: NodeID? {
     var found: NodeID?
     eachField(FieldTag.recordSupersedes) { field throws(WireError) in found = try field.readNodeID() }

@@ -35,15 +35,18 @@ extension Scenario {
     if storesOnDisk { configuration.coordination.isEnabled = true }
     configuration.coordination.leaseTime = Self.leases[Int(seed % UInt64(Self.leases.count))]
     let isNear = configuration.detection.probeInterval < .seconds(1)
-    let conditions = Self.drawConditions(isNear: isNear, random: &random)
+    var conditions = Self.drawConditions(isNear: isNear, random: &random)
+    conditions.topology = Self.drawTopology(seed: seed, isNear: isNear, nodes: count)
     let seeds = min(count, 1 + random.below(3))
     var draw = FaultDraw(random: random, nodes: count, seeds: seeds, length: length)
     let operations = FaultDraw.operations(seed: seed, nodes: count, length: length)
     // Without a coordinator, a group of as many new members as there are votes would begin a cluster of its own.
     let hasFewSeats = quorum == .expectedSize(seats) && seats < count
-    let faults = (draw.faults() + operations.faults).filter {
-      !hasFewSeats || $0.starts >= .seconds(10) && $0.fault.kind != .join
-    }
+    let faults =
+      (draw.faults() + operations.faults
+      + Self.drawRegionFaults(conditions.topology, seed: seed, nodes: count, length: length)).filter {
+        !hasFewSeats || $0.starts >= .seconds(10) && $0.fault.kind != .join
+      }
     self.init(
       seed: seed, nodeCount: count, seedCount: seeds, configuration: configuration, preset: preset,
       conditions: conditions, sealing: count <= Self.sealedLimit ? .real : .counted, length: length,
@@ -139,7 +142,8 @@ extension Scenario {
     case 1...2: (configuration, preset) = (.local, "local")
     case 3...4:
       (configuration, preset) = (.lan, "lan without")
-      for (name, feature) in Features.named where random.below(4) == 0 {
+      // Campaigns compare old seeds with new builds, so the feature `regions` takes no number from `random`.
+      for (name, feature) in Features.named where feature != .regions && random.below(4) == 0 {
         configuration.features.remove(feature)
         preset += " \(name)"
       }

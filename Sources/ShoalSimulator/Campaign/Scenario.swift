@@ -112,7 +112,7 @@ extension Scenario: CustomStringConvertible {
     return [
       "\(nodeCount) nodes, \(seedCount) seeds, preset \(preset), tombstones "
         + "\(Clock.text(configuration.membership.tombstoneLifetime)), \(Clock.text(length)) of faults",
-      "network: \(network)",
+      "network: \(network)" + (conditions.topology.map { "; regions: \($0.summary)" } ?? ""),
       coordinationText,
       messages.map { "messages: one every \(Clock.text($0.interval)) or many at once, up to \($0.largest) bytes" }
         ?? "no messages",

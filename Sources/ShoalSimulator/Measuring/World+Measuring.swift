@@ -22,10 +22,11 @@ extension World {
     nodes.filter(\.isAdmitted).map { ($0.name, Clock.elapsed(at: $0.standingSince)) }
   }
 
-  /// Adds packets to the traffic of the node that sends them.
-  func account(_ purpose: PacketPurpose, to node: VirtualNode, _ add: (inout Traffic) -> Void) {
+  /// Adds packets to the traffic of the node that sends them to the machine `receiver`.
+  func account(_ purpose: PacketPurpose, from node: VirtualNode, to receiver: Int32, _ add: (inout Traffic) -> Void) {
     let before = node.traffic.bytes
     add(&node.traffic)
+    if network.crossesRegions(node.machine, receiver) { node.traffic.crossRegionBytes += node.traffic.bytes - before }
     recording?.sent(node.traffic.bytes - before, for: purpose, at: clock)
   }
 

@@ -19,6 +19,8 @@ struct Network {
   /// The effects of active faults on links.
   private var rules: [LinkRule] = []
   var bandwidth = Bandwidth()
+  /// For each machine: its number in a topology, and its place in the present one.
+  private var sites: [(number: Int, place: Topology.Place)] = []
 
   init(_ conditions: NetworkConditions, seed: UInt64) {
     random = PRNG(seed: seed)
@@ -31,6 +33,7 @@ struct Network {
 
   mutating func change(to conditions: NetworkConditions) {
     self.conditions = conditions
+    sites = sites.map { ($0.number, conditions.topology?.place(of: $0.number) ?? Topology.Place()) }
     base = Nanoseconds(conditions.latency)
     jitter = Nanoseconds(conditions.jitter)
     spike = Nanoseconds(conditions.spike)
@@ -39,6 +42,34 @@ struct Network {
 
   mutating func add(_ rule: LinkRule) { rules.append(rule) }
   mutating func removeRule(_ id: FaultID) { rules.removeAll { $0.id == id } }
+
+  // MARK: Regions and zones
+
+  /// Gives the next machine the place of the member with this number.
+  mutating func addMachine(number: Int) {
+    sites.append((number, conditions.topology?.place(of: number) ?? Topology.Place()))
+  }
+
+  func number(of machine: Int32) -> Int { sites[Int(machine)].number }
+
+  /// The tags `region` and `zone` of a machine's processes.
+  func tags(of machine: Int32) -> [String: String] { conditions.topology?.tags(at: sites[Int(machine)].place) ?? [:] }
+
+  /// Whether two machines are in different regions. An address without a machine, -1, is in every region.
+  func crossesRegions(_ sender: Int32, _ receiver: Int32) -> Bool {
+    sender >= 0 && receiver >= 0 && sites[Int(sender)].place.region != sites[Int(receiver)].place.region
+  }
+
+  private func distance(_ sender: Int32, _ receiver: Int32) -> Nanoseconds {
+    guard sender >= 0, receiver >= 0, sites[Int(sender)].place != sites[Int(receiver)].place else { return 0 }
+    let latency = conditions.topology?.latency(from: sites[Int(sender)].place, to: sites[Int(receiver)].place)
+    return Nanoseconds(latency ?? .zero)
+  }
+
+  private mutating func isLost(_ sender: Int32, _ receiver: Int32) -> Bool {
+    happens(conditions.lossPerMillion)
+      || crossesRegions(sender, receiver) && happens(conditions.topology?.lossPerMillion ?? 0)
+  }
 
   // MARK: Links between machines
 
@@ -68,21 +99,23 @@ struct Network {
   /// Decides at random what happens to a datagram on its way. `bytes` is its length after encryption.
   mutating func passage(from sender: Int32, to receiver: Int32, bytes: Int) -> Passage {
     var passage = Passage()
-    passage.trip = happens(conditions.lossPerMillion) ? nil : datagramTrip()
-    if passage.trip != nil, happens(conditions.duplicatePerMillion), !happens(conditions.lossPerMillion) {
-      passage.secondTrip = datagramTrip()
+    passage.trip = isLost(sender, receiver) ? nil : trip(from: sender, to: receiver)
+    if passage.trip != nil, happens(conditions.duplicatePerMillion), !isLost(sender, receiver) {
+      passage.secondTrip = trip(from: sender, to: receiver)
     }
     for index in rules.indices where rules[index].covers(sender, receiver) {
-      apply(index, way: LinkRule.way(sender, receiver), bytes: bytes, to: &passage)
+      apply(index, from: sender, to: receiver, bytes: bytes, to: &passage)
     }
     return passage
   }
 
-  private mutating func apply(_ index: Int, way: Int, bytes: Int, to passage: inout Passage) {
+  private mutating func apply(
+    _ index: Int, from sender: Int32, to receiver: Int32, bytes: Int, to passage: inout Passage
+  ) {
     switch rules[index].effect {
     case .loss(let chance): if happens(chance) { passage.trip = nil }
-    case .bursts: if isInBurst(index, way: way) { passage.trip = nil }
-    case .duplicates(let chance): if happens(chance) { passage.secondTrip = datagramTrip() }
+    case .bursts: if isInBurst(index, way: LinkRule.way(sender, receiver)) { passage.trip = nil }
+    case .duplicates(let chance): if happens(chance) { passage.secondTrip = trip(from: sender, to: receiver) }
     case .late(let chance, let span, let isDrawn):
       guard happens(chance), let trip = passage.trip else { return }
       passage.trip = trip + (isDrawn ? random.jitter(span + 1) : span)
@@ -105,25 +138,35 @@ struct Network {
     return rules[index].isBad[way]
   }
 
-  private mutating func datagramTrip() -> Nanoseconds {
-    trip() + (happens(conditions.spikesPerMillion) ? spike : 0)
+  private mutating func trip(from sender: Int32, to receiver: Int32) -> Nanoseconds {
+    localTrip() + distance(sender, receiver) + (happens(conditions.spikesPerMillion) ? spike : 0)
   }
 
   // MARK: Streams
 
   /// Returns a random time that a segment of a stream takes, its retries included.
   mutating func segmentTrip(from sender: Int32, to receiver: Int32) -> Nanoseconds {
-    var total = trip()
+    var total = plainTrip(from: sender, to: receiver)
     for _ in 0..<Self.segmentRetries where isSegmentLost(from: sender, to: receiver) { total += Self.segmentRetry }
     return total
   }
 
-  /// Returns a random time for a trip without loss, for look-ups and for answers that are not sent again.
-  mutating func plainTrip() -> Nanoseconds { trip() }
+  /// Returns a random time for a segment that is not lost.
+  mutating func plainTrip(from sender: Int32, to receiver: Int32) -> Nanoseconds {
+    var total = trip(from: sender, to: receiver)
+    for index in rules.indices where rules[index].covers(sender, receiver) {
+      guard case .late(let chance, let span, isDrawn: false) = rules[index].effect, happens(chance) else { continue }
+      total += span
+    }
+    return total
+  }
+
+  /// Returns a random time for a trip within a zone, as for a look-up.
+  mutating func localTrip() -> Nanoseconds { base + random.jitter(jitter + 1) }
 
   /// Decides at random whether one segment is lost.
   mutating func isSegmentLost(from sender: Int32, to receiver: Int32) -> Bool {
-    var isLost = happens(conditions.lossPerMillion)
+    var isLost = isLost(sender, receiver)
     for index in rules.indices where rules[index].covers(sender, receiver) {
       switch rules[index].effect {
       case .loss(let chance), .corruption(let chance), .truncation(let chance): if happens(chance) { isLost = true }
@@ -160,8 +203,6 @@ struct Network {
 
   /// Picks a random position in a datagram, for damage.
   mutating func anyPosition(in count: Int) -> Int { random.below(count) }
-
-  private mutating func trip() -> Nanoseconds { base + random.jitter(jitter + 1) }
 
   private mutating func happens(_ perMillion: Int) -> Bool {
     perMillion > 0 && random.below(1_000_000) < perMillion

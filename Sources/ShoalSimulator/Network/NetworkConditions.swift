@@ -1,3 +1,5 @@
+public import ShoalCore
+
 /// How packets travel between machines. All randomness comes from the world's random seed.
 public struct NetworkConditions: Sendable, Hashable {
   /// Minimum one-way latency. Default 200 µs.
@@ -9,13 +11,16 @@ public struct NetworkConditions: Sendable, Hashable {
   public var lossPerMillion: Int = 0
   /// How many of a million datagrams arrive twice. Default 0.
   public var duplicatePerMillion: Int = 0
-  /// How many of a million datagrams are held up by `spike`. Default 0.
+  /// How many of a million datagrams, and segments of streams, are held up by `spike`. Default 0.
   public var spikesPerMillion: Int = 0
-  /// How long a held-up datagram is late. Default 100 ms.
+  /// How long a held-up packet is late. Default 100 ms.
   public var spike: Duration = .milliseconds(100)
   /// Bandwidth of each machine's link in bytes per second, in each direction. Default nil, for no limit. Datagrams go
   /// ahead of streams, and are lost when they would wait for more than 250 ms.
   public var bytesPerSecond: Int?
+  /// The regions and zones of the machines. Default nil: one data centre. Its latencies and losses add to the others.
+  /// A process gets its tags `region` and `zone` when it starts.
+  public var topology: Topology?
 
   /// One data centre without faults.
   public init() {}

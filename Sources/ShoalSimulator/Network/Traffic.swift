@@ -8,6 +8,8 @@ public struct Traffic: Sendable, Hashable {
   public var datagramBytes: UInt64 = 0
   /// Bytes of frames on connections, with an estimate for handshakes and headers.
   public var streamBytes: UInt64 = 0
+  /// The part of `bytes` that went to another region.
+  public var crossRegionBytes: UInt64 = 0
 
   /// Begins without any traffic.
   public init() {}
@@ -21,6 +23,7 @@ public struct Traffic: Sendable, Hashable {
     sum.packets += right.packets
     sum.datagramBytes += right.datagramBytes
     sum.streamBytes += right.streamBytes
+    sum.crossRegionBytes += right.crossRegionBytes
     return sum
   }
 
@@ -30,6 +33,7 @@ public struct Traffic: Sendable, Hashable {
     difference.packets -= earlier.packets
     difference.datagramBytes -= earlier.datagramBytes
     difference.streamBytes -= earlier.streamBytes
+    difference.crossRegionBytes -= earlier.crossRegionBytes
     return difference
   }
 

@@ -18,10 +18,12 @@ extension World {
   }
 
   private func send(_ plaintext: ArraySlice<UInt8>, to transmit: Outbox.Transmit, from node: VirtualNode) {
-    account(PacketPurpose(datagramType: plaintext.first), to: node) { $0.addDatagram(plaintextBytes: plaintext.count) }
     var header = PacketHeader()
     header.sender = node.index
     header.machine = Machine.index(of: transmit.endpoint, count: machines.count) ?? -1
+    account(PacketPurpose(datagramType: plaintext.first), from: node, to: header.machine) {
+      $0.addDatagram(plaintextBytes: plaintext.count)
+    }
     header.receiver = transmit.receiver
     header.salt = node.salt
     if let label = recording?.sent(
@@ -190,7 +192,7 @@ extension World {
       let bytes = forger.make(
         from: pretended.id, salt: pretended.salt, for: target.id, clusterKey: sealing.oldestKey)
       faults.packetsForged += 1
-      queue.add(.packet(pool.add(header, bytes: bytes[...])), at: clock + network.plainTrip())
+      queue.add(.packet(pool.add(header, bytes: bytes[...])), at: clock + network.localTrip())
     }
   }
 }

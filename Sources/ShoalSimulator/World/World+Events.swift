@@ -110,9 +110,10 @@ extension World {
     // Nodes that probe more than once a second, as on one machine, have shorter suspicions, and so tolerate less loss.
     let isPatient = configuration.detection.probeInterval >= .seconds(1)
     let tolerable = isPatient ? Self.tolerableLossPerMillion : Self.tolerableLossPerMillion / 20
+    let loss = conditions.lossPerMillion + (conditions.topology?.lossPerMillion ?? 0)
     return FateChecker.Expectations(
-      isLossless: conditions.lossPerMillion == 0,
-      isAccurate: conditions.lossPerMillion <= tolerable && hasWholeDetection)
+      isLossless: loss == 0,
+      isAccurate: loss <= tolerable && hasWholeDetection)
   }
 
   /// Whether failure detection has all of its features, or none. Some are safe only together with others.

@@ -63,7 +63,10 @@ extension World {
       slow(name, by: .zero)
       setClockRate(of: name, perMillion: 0)
     }
-    change(to: .lan)
+    var healed = NetworkConditions.lan
+    healed.topology = conditions.topology
+    healed.topology?.lossPerMillion = 0
+    change(to: healed)
     ordersOver = Int32(scheduled.count)
   }
 
@@ -203,7 +206,7 @@ extension World {
     where network.streamTrouble(from: link.dialerMachine, to: link.machine) == .reset && link.acceptor.isOpen {
       faults.streamsReset += 1
       for toDialer in [true, false] {
-        queue.add(.linkEnds(link.id, .reset, toDialer: toDialer), at: clock + network.plainTrip())
+        queue.add(.linkEnds(link.id, .reset, toDialer: toDialer), at: arrival(on: link, toDialer: toDialer))
       }
     }
   }

@@ -20,10 +20,11 @@ extension World {
       records.append(
         Record(
           id: node.id, incarnation: 1, seniority: UInt64(position + 1), role: .member, versions: .current,
-          salt: node.salt, endpoint: machines[Int(machine)].endpoint, name: node.name, tags: [:], supersedes: nil))
+          salt: node.salt, endpoint: machines[Int(machine)].endpoint, name: node.name, tags: network.tags(of: machine),
+          supersedes: nil, release: ShoalVersion.current))
     }
     guard let any = started.first else { return }
-    let view = FormedView(records, now: any.now(at: clock))
+    let view = FormedView(records, features: configuration.features, now: any.now(at: clock))
     for node in started {
       call(node) { engine, now, outbox in
         engine.adopt(view, seeds: [founder], now: now, into: &outbox)

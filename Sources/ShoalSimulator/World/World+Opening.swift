@@ -49,7 +49,9 @@ extension World {
   private func sendReply(to header: PacketHeader, answering length: Int, by node: VirtualNode) {
     guard let reply = node.sealed?.reply else { return }
     faults.challenges += 1
-    account(.probe, to: node) { $0.addDatagram(plaintextBytes: reply.count - SealedDatagram.overhead) }
+    account(.probe, from: node, to: nodes[Int(header.sender)].machine) {
+      $0.addDatagram(plaintextBytes: reply.count - SealedDatagram.overhead)
+    }
     noteSealed(reply[...], by: node)
     if checks == .all, let finding = seals.answered(length, with: reply.count) {
       safety.report(finding, at: node, about: nil, now: clock)
@@ -107,7 +109,7 @@ extension World {
 
   private func answer(_ header: PacketHeader, as kind: PacketKind, bytes: Int, by node: VirtualNode) {
     let asker = nodes[Int(header.sender)]
-    account(.probe, to: node) { $0.addDatagram(plaintextBytes: bytes) }
+    account(.probe, from: node, to: asker.machine) { $0.addDatagram(plaintextBytes: bytes) }
     var answer = PacketHeader()
     answer.kind = kind
     answer.sender = node.index

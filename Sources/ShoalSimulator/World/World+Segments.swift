@@ -8,8 +8,10 @@ extension World {
 
   func write(_ frame: ArraySlice<UInt8>, on stream: StreamID, by node: VirtualNode) {
     guard let id = node.links[stream], let link = links[id] else { return }
-    account(.stream, to: node) { $0.addFrame(plaintextBytes: frame.count) }
     let isDialer = link.dialer.process == node.index && link.dialer.stream == stream
+    account(.stream, from: node, to: link.machines(toDialer: !isDialer).receiver) {
+      $0.addFrame(plaintextBytes: frame.count)
+    }
     let label = recording?.sent(frame: frame.rawSpan, by: node, to: link[toDialer: !isDialer].process, at: clock)
     guard let end = link[toDialer: isDialer].secure else {
       sendSegment(.frame, frame, on: link, toDialer: !isDialer, label: label)
@@ -115,7 +117,7 @@ extension World {
   private func opened(_ link: StreamLink, toDialer: Bool, node: VirtualNode) {
     guard link[toDialer: toDialer].isOpen else { return }
     link[toDialer: toDialer].isReady = true
-    if !toDialer { account(.stream, to: node) { $0.addHandshake() } }
+    if !toDialer { account(.stream, from: node, to: link.dialerMachine) { $0.addHandshake() } }
     let peer = nodes[Int(link[toDialer: !toDialer].process)].id
     let stream = link[toDialer: toDialer].stream
     call(node) { engine, now, outbox in
@@ -144,7 +146,7 @@ extension World {
   /// Sends the accepting side's answer in a handshake, where encryption is only simulated.
   private func welcome(_ link: StreamLink, by node: VirtualNode) {
     guard link.expected == .unknown || link.expected == node.id else {
-      queue.add(.linkEnds(link.id, .wrongPeer, toDialer: true), at: clock + network.plainTrip())
+      queue.add(.linkEnds(link.id, .wrongPeer, toDialer: true), at: arrival(on: link, toDialer: true))
       forgetSide(link, toDialer: false)
       return
     }

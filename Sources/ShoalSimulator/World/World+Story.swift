@@ -223,10 +223,12 @@ extension World {
     return true
   }
 
-  /// Gives a node other tags: one update that all members have to learn.
+  /// Gives a node other tags: one update that all members have to learn. The tags from a topology stay, unless `tags`
+  /// has other values for them.
   @discardableResult
   public func setTags(_ tags: [String: String], of name: String) -> Bool {
     guard let node = node(named: name), node.isAdmitted else { return false }
+    let tags = network.tags(of: node.machine).merging(tags) { $1 }
     call(node) { engine, now, outbox in engine.perform(.setTags(tags), now: now, into: &outbox) }
     faults.updates += 1
     return true
@@ -258,6 +260,13 @@ extension World {
   public func split(_ groups: [String]...) {
     heal()
     begin(.split(groups))
+  }
+
+  /// The names of the nodes in a region of the topology, running or not. `split(nodes(in: "eu-west"))` cuts its uplink.
+  public func nodes(in region: String) -> [String] {
+    machines.indices.filter {
+      machineByName[machines[$0].name] == Int32($0) && network.tags(of: Int32($0))[Location.regionTag] == region
+    }.map { machines[$0].name }
   }
 
   /// Limits the total throughput of all connections of a node's machine, in each direction; nil ends the limit.

@@ -25,7 +25,7 @@ extension World {
     case .resolve(let id, let host, _):
       queue.add(
         .resolved(process: node.index, raw: id.raw, machine: machineByName[host] ?? -1),
-        at: clock + network.plainTrip())
+        at: clock + network.localTrip())
     }
   }
 
@@ -48,7 +48,7 @@ extension World {
         machine: machine, expected: expected, at: clock)
     }
     node.links[stream] = link.id
-    account(.stream, to: node) { $0.addHandshake() }
+    account(.stream, from: node, to: machine) { $0.addHandshake() }
     queue.add(.patienceEnds(link.id, toDialer: true), at: clock + Network.dialDeadline)
     if machine >= 0 { dialAttempt(link.id) }
   }
@@ -62,7 +62,7 @@ extension World {
       retryDial(link)
       return
     }
-    queue.add(.dialArrives(id), at: clock + network.plainTrip())
+    queue.add(.dialArrives(id), at: arrival(on: link, toDialer: false))
   }
 
   /// Schedules the next SYN after one without an answer. The kernel sends it after 1, 2, 4 … seconds.
@@ -86,14 +86,14 @@ extension World {
     }
     let trouble = network.streamTrouble(from: link.dialerMachine, to: link.machine)
     guard let node, trouble != .refused else {
-      queue.add(.linkEnds(id, .refused, toDialer: true), at: clock + network.plainTrip())
+      queue.add(.linkEnds(id, .refused, toDialer: true), at: arrival(on: link, toDialer: true))
       return
     }
     let stream = node.drawInboundStream()
     link.acceptor = LinkSide(process: node.index, stream: stream, isOpen: true)
     node.links[stream] = id
     queue.add(.patienceEnds(id, toDialer: false), at: clock + Network.dialDeadline)
-    queue.add(.dialConnected(id), at: clock + network.plainTrip())
+    queue.add(.dialConnected(id), at: arrival(on: link, toDialer: true))
   }
 
   func dialConnected(_ id: LinkID) {
@@ -178,7 +178,13 @@ extension World {
   func reset(_ link: StreamLink, toDialer: Bool) {
     let way = link.machines(toDialer: toDialer)
     guard link[toDialer: toDialer].isOpen, !network.isCut(way.sender, way.receiver, at: clock) else { return }
-    queue.add(.linkEnds(link.id, .reset, toDialer: toDialer), at: clock + network.plainTrip())
+    queue.add(.linkEnds(link.id, .reset, toDialer: toDialer), at: arrival(on: link, toDialer: toDialer))
+  }
+
+  /// When a segment that is sent now, and not lost, arrives at one side of a connection.
+  func arrival(on link: StreamLink, toDialer: Bool) -> Instant {
+    let way = link.machines(toDialer: toDialer)
+    return clock + network.plainTrip(from: way.sender, to: way.receiver)
   }
 
   // MARK: Events that a process cannot take now

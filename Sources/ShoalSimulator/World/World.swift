@@ -278,7 +278,7 @@ public final class World {
     let place = machines[Int(machine)]
     let identity = LocalIdentity(
       id: NodeID(drawnFrom: &identities), name: place.name, endpoint: place.endpoint, salt: identities.next(),
-      metadata: place.metadata, versions: place.build.versions)
+      tags: network.tags(of: machine), metadata: place.metadata, versions: place.build.versions)
     var configuration = configuration
     if place.build == .plain { configuration.features = [] }
     if notEligible.contains(place.name) { configuration.coordination.isEligible = false }

@@ -80,7 +80,7 @@ struct Charter {
   init(_ configuration: PlacementConfiguration, asksNobody: Bool) {
     lossTime = configuration.isOnDisk && configuration.hasStores ? configuration.lostPartitionWait : .zero
     waitsAsFounder = configuration.hasStores && !configuration.isStandalone
-    map = PlacementMap(count: configuration.partitions)
+    map = PlacementMap(configuration)
     latest = map
     self.asksNobody = asksNobody
   }
@@ -114,21 +114,21 @@ struct Charter {
     epoch = record.epoch
     latest = record.map
     // No map is in force yet. The number of partitions stays, since entries on disk are filed by partition number.
-    map = PlacementMap(count: latest.partitions.count)
+    map = latest.emptied
   }
 
   /// Records which partitions this member has on its disk. When all members have lost the partition map, these records
   /// tell where entries are, and stand in for the map until there is a new one.
   mutating func claim(_ partitions: [Int], at id: NodeID) {
     guard latest.version.epoch == 0 else { return }
-    latest = PlacementMap(count: map.partitions.count).with(version: latest.version)
+    latest = map.emptied.with(version: latest.version)
     for number in partitions { latest.claim(number, at: id) }
   }
 
   /// Adds the partitions that another member has on its disk, so that a coordinator can rebuild the partition map after
   /// all members were stopped.
   private mutating func gather(_ claims: PlacementMap) {
-    guard latest.version.epoch == 0, claims.version.epoch == 0, claims.partitions.count == latest.partitions.count
+    guard latest.version.epoch == 0, claims.version.epoch == 0, claims.dividesKeys(as: latest)
     else {
       return
     }

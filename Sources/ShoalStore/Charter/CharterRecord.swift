@@ -10,13 +10,14 @@ import ShoalCore
 /// | 1 | version of this format |
 ///
 /// Version 0 lacks the last two fields. They are at the end because Shoal 0.2 ignores what follows the map. A member
-/// can therefore go back to 0.2 and still find its keys.
+/// can therefore go back to 0.2 and still find its keys. Version 2 is written only when stores have homes of their
+/// own, so that Shoal 0.3, which would look for their keys in other partitions, refuses the file.
 package struct CharterRecord {
   package let epoch: UInt64
   package let map: PlacementMap
 
   private static let mark = Array("SHOAL".utf8)
-  private static let latestVersion: UInt8 = 1
+  private static let latestVersion: UInt8 = 2
 
   package init(epoch: UInt64, map: PlacementMap) { (self.epoch, self.map) = (epoch, map) }
 
@@ -34,7 +35,7 @@ package struct CharterRecord {
     var bytes: [UInt8] = []
     bytes.writeVarint(epoch)
     map.write(to: &bytes)
-    return bytes + Self.mark + [Self.latestVersion]
+    return bytes + Self.mark + [map.homes.groups.isEmpty ? 1 : Self.latestVersion]
   }
 }
 

@@ -1,3 +1,5 @@
+import ShoalCore
+
 /// Settings for placing partitions on members. Use equal settings on all members: the coordinator's settings apply.
 public struct PlacementConfiguration: Sendable, Hashable {
   /// Number of partitions into which the keys are divided. Default 256, 1 to 4,096. The first coordinator's setting
@@ -28,6 +30,15 @@ public struct PlacementConfiguration: Sendable, Hashable {
   public var moveTimeout: Duration = .seconds(10)
   /// Number of partitions that a member copies at a time. Default 8, 1 to 1,024.
   public var movesPerMember = 8
+  /// The region that has all replicas, or the owners, of the partitions that stores, locks and actors share. Default nil:
+  /// replicas are spread over all regions, and owners over all members. After a change, partitions move.
+  public var home: StoreHome?
+  /// Stores with a home of their own, by name. A name that ends in `*` stands for all names that begin like it. Default
+  /// none, at most 256.
+  ///
+  /// Each different home gets partitions of its own, a quarter as many as `partitions`. The first coordinator's setting
+  /// applies for the whole lifetime of a cluster, and all members must run Shoal 0.4 or later.
+  public var storeHomes: [String: StoreHome] = [:]
 
   /// Whether members keep store entries on disk as well as in memory.
   package var isOnDisk = false
@@ -57,7 +68,26 @@ public struct PlacementConfiguration: Sendable, Hashable {
         "movesPerMember", movesPerMember, 1...1_024) ?? check(
         "returnTime", returnTime, 0...3_600)
       ?? check("moveTimeout", moveTimeout, 1...3_600)
-      ?? check("lostPartitionWait", lostPartitionWait ?? .zero, 0...31_536_000)
+      ?? check("lostPartitionWait", lostPartitionWait ?? .zero, 0...31_536_000) ?? homeProblem
+  }
+
+  private var homeProblem: String? {
+    for region in ([home].compactMap(\.self) + storeHomes.values).map(\.region).sorted()
+    where !(1...RecordLimits.tagBytes).contains(region.utf8.count) || !WireText.isValid(region) {
+      return "a home in placement is \(region.debugDescription), but must be a value of the tag region"
+    }
+    for store in storeHomes.keys.sorted()
+    where !(1...128).contains(store.utf8.count) || store == "*" || store.utf8.contains(UInt8(ascii: "/"))
+      || !WireText.isValid(store)
+    {
+      return
+        "placement.storeHomes names \(store.debugDescription), but a store's name has 1 to 128 bytes without \"/\"; for all stores, set placement.home"
+    }
+    guard storeHomes.isEmpty || hasStores else { return "placement.storeHomes needs placement.storeMemoryLimit" }
+    let total = StoreHomes(self).groups.last?.partitions.upperBound ?? partitions
+    guard storeHomes.count > StoreHomes.limit || total > PlacementMap.partitionLimit else { return nil }
+    return "placement.storeHomes names \(storeHomes.count) stores and makes \(total) partitions in all, but at most "
+      + "\(StoreHomes.limit) and \(PlacementMap.partitionLimit) are possible; lower placement.partitions"
   }
 }
 

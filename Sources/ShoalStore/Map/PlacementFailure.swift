@@ -20,6 +20,8 @@ package enum PlacementFailure: Sendable, Hashable {
   case hotKey(String)
   /// The cluster has `count` partitions and keeps them, although this member is configured for another number.
   case otherPartitions(count: Int)
+  /// The cluster keeps other homes of stores than this member is configured for.
+  case otherHomes
   /// Another member could not read a message from this member.
   case unread(by: NodeID)
   /// The coordinator has not sent a partition map in time.

@@ -11,6 +11,7 @@ package import ShoalCore
 /// | version up to which losses are acknowledged | |
 /// | for each member, the identity of its disk | 0 for none |
 /// | for each partition, flags and what they announce | 1: eligible members; 2: majority set and lag; 4: latest loss |
+/// | 2, and the `StoreHomes` | only if stores have homes of their own |
 ///
 /// Partitions refer to a member by its position in the list of members plus 1; 0 means no member. A move has a target,
 /// a source, a replaced member and an identifier.
@@ -47,7 +48,7 @@ extension PlacementMap {
     let members = members
     let places = Dictionary(uniqueKeysWithValues: zip(members, 1...))
     func place(_ id: NodeID?) -> UInt64 { UInt64(id.flatMap { places[$0] } ?? 0) }
-    func write(_ list: [NodeID]) {
+    func write(_ list: [NodeID], to bytes: inout [UInt8]) {
       bytes.writeVarint(UInt64(list.count))
       for id in list { bytes.writeVarint(place(id)) }
     }
@@ -60,14 +61,23 @@ extension PlacementMap {
     }
     bytes.writeVarint(UInt64(partitions.count))
     for partition in partitions {
-      write(partition.holders)
+      write(partition.holders, to: &bytes)
       bytes.writeVarint(UInt64(partition.moves.count))
       for move in partition.moves {
         for id in [move.target, move.source, move.replaced] { bytes.writeVarint(place(id)) }
         bytes.writeVarint(move.id)
       }
-      write(partition.away)
+      write(partition.away, to: &bytes)
     }
+    writeReplicas(of: members, to: &bytes) { write($0, to: &$1) }
+    guard !homes.groups.isEmpty else { return }
+    bytes.write(2 as UInt8)
+    homes.write(to: &bytes)
+  }
+
+  private func writeReplicas(
+    of members: [NodeID], to bytes: inout [UInt8], list write: ([NodeID], inout [UInt8]) -> Void
+  ) {
     guard !disks.isEmpty || partitions.contains(where: { !$0.eligible.isEmpty || $0.lostAt != nil }) else { return }
     bytes.write(1 as UInt8)
     acknowledged.write(to: &bytes)
@@ -75,9 +85,9 @@ extension PlacementMap {
     for partition in partitions {
       let (eligible, majority, lostAt) = (partition.eligible, partition.majority, partition.lostAt)
       bytes.write((eligible.isEmpty ? 0 : 1) | (majority == nil ? 0 : 2) | (lostAt == nil ? 0 : 4) as UInt8)
-      if !eligible.isEmpty { write(eligible) }
+      if !eligible.isEmpty { write(eligible, &bytes) }
       if let majority {
-        write(majority.members)
+        write(majority.members, &bytes)
         bytes.writeVarint(UInt64(majority.lag))
       }
       lostAt?.write(to: &bytes)
@@ -127,7 +137,9 @@ extension PlacementMap {
       partitions.append(partition)
     }
     // In a file of Shoal 0.3, the letters of `CharterRecord` follow here.
-    guard reader.remaining > 0, try reader.readUInt8() == 1 else { return }
+    let section = reader.remaining > 0 ? try reader.readUInt8() : 0
+    if section == 2 { homes = try StoreHomes(from: &reader, total: number) }
+    guard section == 1 else { return }
     acknowledged = try Version(from: &reader)
     for member in members {
       let disk = try reader.readVarint()
@@ -142,6 +154,7 @@ extension PlacementMap {
       }
       if flags & 4 != 0 { partitions[number].lostAt = try Version(from: &reader) }
     }
+    if reader.remaining > 0, try reader.readUInt8() == 2 { homes = try StoreHomes(from: &reader, total: number) }
   }
 }
 

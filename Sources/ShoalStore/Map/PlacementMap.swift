@@ -103,6 +103,31 @@ public struct PlacementMap: Sendable, Hashable {
   package var disks: [NodeID: UInt64] = [:]
   /// An operator has acknowledged all losses of entries before the map of this version.
   package var acknowledged = Version(epoch: 0, coordinator: 0, revision: 0)
+  /// The stores that have partitions of their own, at the end of `partitions`.
+  package var homes = StoreHomes()
+
+  /// The number of partitions among which keys are divided: all of them, except for those of stores with a home of their
+  /// own.
+  public var sharedCount: Int { homes.groups.first?.partitions.lowerBound ?? partitions.count }
+
+  /// Creates the map with which a cluster begins.
+  package init(_ configuration: PlacementConfiguration) {
+    let homes = StoreHomes(configuration)
+    self.init(count: homes.groups.last?.partitions.upperBound ?? configuration.partitions)
+    self.homes = homes
+  }
+
+  /// A map with the same partitions, which no member has.
+  var emptied: PlacementMap {
+    var map = PlacementMap(count: partitions.count)
+    map.homes = homes
+    return map
+  }
+
+  /// Whether both maps put each entry into the same partition.
+  func dividesKeys(as other: PlacementMap) -> Bool {
+    partitions.count == other.partitions.count && homes == other.homes
+  }
 
   /// Creates a map of partitions that no member has yet.
   package init(count: Int) {
@@ -122,7 +147,13 @@ public struct PlacementMap: Sendable, Hashable {
   }
 
   /// The partition in which a key lies.
-  public func partition(of key: String) -> Int { KeyHash.partition(of: key, count: partitions.count) }
+  public func partition(of key: String) -> Int { KeyHash.partition(of: key, count: sharedCount) }
+
+  /// The partition in which a key of a store lies. It differs from `partition(of:)` for a store with a home of its own.
+  public func partition(of key: String, inStore store: String) -> Int {
+    guard let own = homes.group(of: store)?.partitions else { return partition(of: key) }
+    return own.lowerBound + KeyHash.partition(of: key, count: own.count)
+  }
 
   /// The partition of a store's entry, whose key begins with the store's name and a slash.
   func partition(ofEntry key: EntryKey) -> Int {
@@ -131,7 +162,8 @@ public struct PlacementMap: Sendable, Hashable {
     // partitions.
     let text = key.text
     let start = text.firstIndex(of: "/").map { text.index(after: $0) } ?? text.startIndex
-    return partition(of: String(text[start...]))
+    let name = String(text[start...])
+    return homes.groups.isEmpty ? partition(of: name) : partition(of: name, inStore: key.store)
   }
 
   /// Marks all unfinished copies of partitions as complete. Returns whether there were any.

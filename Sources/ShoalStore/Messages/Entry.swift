@@ -42,6 +42,8 @@ package struct EntryTraits: OptionSet, Sendable, Hashable {
 /// What a call asks of a store.
 package enum StoreOperation: Sendable, Hashable {
   case get
+  /// Reads an entry at any complete replica, without making sure that it is the latest.
+  case getNearest
   /// Sets a value; nil removes it.
   case set([UInt8]?, life: Duration?, traits: EntryTraits = [], condition: StoreCondition)
   /// Runs a registered function of the application on the entry, at its owner.
@@ -58,7 +60,7 @@ package enum StoreOperation: Sendable, Hashable {
 
   package var isChange: Bool {
     switch self {
-    case .get, .list, .compare: false
+    case .get, .getNearest, .list, .compare: false
     case .set, .update, .merge: true
     }
   }
@@ -68,7 +70,7 @@ package enum StoreOperation: Sendable, Hashable {
     switch self {
     case .set(_, _, let traits, _): traits.contains(.isAnsweredByMajority)
     case .update(let update): update.isAnsweredByMajority
-    case .get, .list, .compare, .merge: false
+    case .get, .getNearest, .list, .compare, .merge: false
     }
   }
 
@@ -80,14 +82,14 @@ package enum StoreOperation: Sendable, Hashable {
     case .update(var update):
       update.isAnsweredByMajority = true
       return .update(update)
-    case .get, .list, .compare, .merge: return self
+    case .get, .getNearest, .list, .compare, .merge: return self
     }
   }
 
   /// Whether this is an application's call for a single entry.
   var isOfOneEntry: Bool {
     switch self {
-    case .get, .set, .update: true
+    case .get, .getNearest, .set, .update: true
     case .list, .compare, .merge: false
     }
   }

@@ -26,6 +26,8 @@ package struct StoreCall {
     bytes.writeVarint(sending)
     // Members of earlier releases do not read this byte. They answer when all copies have the change.
     if operation.isAnsweredByMajority { bytes.write(1 as UInt8) }
+    // They do not know this one either, and answer only as the owner.
+    if operation == .getNearest { bytes.write(2 as UInt8) }
   }
 
   private func writeOperation(to bytes: inout [UInt8]) {
@@ -37,7 +39,7 @@ package struct StoreCall {
     let start = bytes.count
     defer { if isRepeated { bytes[start] |= Self.repeatedFlag } }
     switch operation {
-    case .get: bytes.write(Kind.get.rawValue)
+    case .get, .getNearest: bytes.write(Kind.get.rawValue)
     case .set(let value, let life, let traits, let condition):
       bytes.write((value == nil ? Kind.remove : .set).rawValue)
       if let value { bytes.writeBlock(value) }
@@ -98,7 +100,9 @@ extension StoreCall {
       operation = .merge(entry, after: try reader.readVarint())
     }
     sending = reader.remaining > 0 ? try reader.readVarint() : 0
-    if reader.remaining > 0, try reader.readUInt8() == 1 { operation = operation.answeredByMajority }
+    let option = reader.remaining > 0 ? try reader.readUInt8() : 0
+    if option == 1 { operation = operation.answeredByMajority }
+    if option == 2, operation == .get { operation = .getNearest }
   }
 
   private static func readCondition(_ reader: inout ByteReader) throws(WireError) -> StoreCondition {

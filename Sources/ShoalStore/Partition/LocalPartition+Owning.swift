@@ -5,6 +5,12 @@ extension LocalPartition {
   mutating func serve(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {
     if tell(call, to: caller, in: &context) { return }
     let verdict = StoreVerdict(sending: call.sending)
+    if call.operation == .getNearest, owner.map({ $0.comparison == nil }) ?? holder.isWhole,
+      context.map.partitions[number].holders.contains(context.nodeID)
+    {
+      let entry = living(call.key, at: context.now)?.leaving(at: context.now)
+      return context.answer(call.number, of: caller, .found(entry), verdict)
+    }
     guard let tenure = owner?.tenure else {
       return context.answer(call.number, of: caller, .notApplied(.notOwner), verdict)
     }
@@ -28,7 +34,7 @@ extension LocalPartition {
       return answer(id, .notApplied(.forgotten), verdict, after: 0, isReading: false, in: &context)
     }
     switch call.operation {
-    case .get:
+    case .get, .getNearest:
       let entry = living(call.key, at: context.now)
       if entry?.traits.contains(.isEvictable) == true { context.evictables.noteUse(of: call.key) }
       let outcome = StoreOutcome.found(entry?.leaving(at: context.now))

@@ -70,7 +70,7 @@ package final class PlacementBoard: PlacementObserver {
     /// Problems with placement or stores that are reported once an application is connected.
     var untold: [PlacementFailure] = []
 
-    func place(_ hash: UInt64) -> Int { Int(hash % UInt64(map.partitions.count)) }
+    func place(_ hash: UInt64) -> Int { Int(hash % UInt64(map.sharedCount)) }
     /// Whether all calls have ended that `close` waits for.
     var isQuiet: Bool { isClosed && calls.count == listening.count }
   }
@@ -87,7 +87,7 @@ package final class PlacementBoard: PlacementObserver {
   /// - Parameter now: reads the monotonic clock of the node.
   package init(_ configuration: PlacementConfiguration, now: @escaping @Sendable () -> Instant) {
     self.now = now
-    state = Mutex(State(map: PlacementMap(count: configuration.partitions)))
+    state = Mutex(State(map: PlacementMap(configuration)))
     keepsData = configuration.keepsData
     (moves, mover) = AsyncStream.makeStream()
   }

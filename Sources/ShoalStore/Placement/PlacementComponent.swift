@@ -30,7 +30,7 @@ package struct PlacementComponent: RecordKeeper {
   private var moves = OwnMoves()
   /// Records that an earlier process has left on disk, until the stores have taken them.
   private var records: [(key: [UInt8], value: [UInt8])] = []
-  /// Whether the application was told that the cluster has another number of partitions than configured.
+  /// Whether the application was told that the cluster has other partitions than configured.
   private var hasToldPartitions = false
   /// The application was told of all losses of entries that the map of this version shows.
   private var toldLosses = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
@@ -251,9 +251,12 @@ package struct PlacementComponent: RecordKeeper {
   // MARK: Copying partitions to this member
 
   private mutating func use(in context: inout ComponentContext) {
-    if map.partitions.count != configuration.partitions, !hasToldPartitions {
+    if !hasToldPartitions,
+      map.sharedCount != configuration.partitions || !map.homes.hasRules(of: StoreHomes(configuration))
+    {
       hasToldPartitions = true
-      observer?.fail(.otherPartitions(count: map.partitions.count))
+      observer?.fail(
+        map.sharedCount == configuration.partitions ? .otherHomes : .otherPartitions(count: map.sharedCount))
     }
     tellLosses()
     let own = map.partitions.enumerated().flatMap { number, partition in
@@ -345,14 +348,15 @@ package struct PlacementComponent: RecordKeeper {
 
   /// Begins a call to a store; see `Stores.begin`. Without stores it ends at once.
   package mutating func begin(
-    _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, timeout: Duration, token: UInt64,
+    _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, at replica: NodeID? = nil, timeout: Duration,
+    token: UInt64,
     in context: inout ComponentContext
   ) {
     guard stores != nil else {
       observer?.finished(token, .notApplied(.noOwner))
       return
     }
-    stores?.begin(operation, on: key, partition: partition, timeout: timeout, token: token, in: &context)
+    stores?.begin(operation, on: key, partition: partition, at: replica, timeout: timeout, token: token, in: &context)
     followStores(in: &context)
   }
 
@@ -385,10 +389,11 @@ package struct PlacementComponent: RecordKeeper {
     followStores(in: &context)
   }
 
-  package mutating func begin(_ call: NewStoreCall, in context: inout ComponentContext) {
+  /// - Parameter replica: the member that is asked first, for a read that any replica may answer.
+  package mutating func begin(_ call: NewStoreCall, at replica: NodeID? = nil, in context: inout ComponentContext) {
+    let key = EntryKey("\(call.store)/\(call.key)")
     begin(
-      call.operation, on: EntryKey("\(call.store)/\(call.key)"), partition: call.partition, timeout: call.timeout,
-      token: call.token,
+      call.operation, on: key, partition: call.partition, at: replica, timeout: call.timeout, token: call.token,
       in: &context)
   }
 

@@ -162,9 +162,9 @@ struct PlacementCoordinator {
       mayTake: { [refusals] in
         refusals[.init(partition: $0, target: $1)] == nil && refusals[.init(partition: nil, target: $1)] == nil
       })
-    next.partitions = planner.plan(next.partitions)
+    next.partitions = planner.plan(next, home: configuration.home)
     // Without data there is nothing to copy, so each move is complete at once.
-    while !configuration.hasData, next.completeAll() { next.partitions = planner.plan(next.partitions) }
+    while !configuration.hasData, next.completeAll() { next.partitions = planner.plan(next, home: configuration.home) }
     if plantedBug == .ownsBeforeCopied {
       for number in next.partitions.indices {
         if let target = next.partitions[number].moves.first?.target { next.partitions[number].holders = [target] }
@@ -261,7 +261,7 @@ struct PlacementCoordinator {
     return living.map { id in
       let weight = participants.contains(id) ? members[id]?.placementWeight ?? 0 : 0
       let isLeaving = configuration.hasData && members[id]?.flags.contains(.leaving) == true
-      return .init(id: id, weight: weight, zone: members[id]?.tags["zone"], isLeaving: isLeaving)
+      return .init(id: id, weight: weight, region: members[id]?.region, zone: members[id]?.zone, isLeaving: isLeaving)
     }
   }
 

@@ -4,7 +4,7 @@ package import ShoalCore
 /// weight, and copies as little as possible.
 ///
 /// The next plan always starts from the present map. A member that joins therefore takes just its share, and nothing
-/// else moves. Members in one zone share a partition only when there are too few zones.
+/// else moves. Members in one region share a partition only when there are too few regions, and likewise for zones.
 ///
 /// ```
 /// a member leaves ─▶ another member with a copy becomes the owner ─▶ a new copy is made ─▶ partitions are balanced
@@ -15,13 +15,15 @@ package struct PlacementPlanner {
     package let id: NodeID
     /// The member's share of the partitions, relative to other members: weight 2 gets twice as many as weight 1. With
     /// weight 0, a member gets none, and gives up those that it has.
-    package let weight: Int
+    package fileprivate(set) var weight: Int
+    package let region: String?
     package let zone: String?
     /// Whether the member is about to stop, perhaps for a restart. Its weight is 0, but its partitions are copied only
     /// as far as they would have fewer than two copies without it.
     package let isLeaving: Bool
 
-    package init(id: NodeID, weight: Int = 1, zone: String? = nil, isLeaving: Bool = false) {
+    package init(id: NodeID, weight: Int = 1, region: String? = nil, zone: String? = nil, isLeaving: Bool = false) {
+      self.region = region
       self.isLeaving = isLeaving
       self.id = id
       self.weight = weight
@@ -29,10 +31,13 @@ package struct PlacementPlanner {
     }
   }
 
-  private let nodes: [Node]
-  private let places: [NodeID: Int]
+  private(set) var nodes: [Node]
+  let places: [NodeID: Int]
   /// How many copies a partition should have, the owner's included.
-  package let copies: Int
+  package private(set) var copies: Int
+  private let undecided: Int
+  /// The region in which one copy of each partition, the owner's, should be.
+  private var preferredRegion: String?
   /// How many partitions one member copies at a time.
   private let movesPerTarget: Int
   /// Whether a partition without a living copy waits for members that had one, since they may return with its data.
@@ -42,12 +47,12 @@ package struct PlacementPlanner {
   /// Whether an absent member keeps its claim to a copy of a partition. `isAlone` is true when there is no other copy.
   private let isAwaited: (NodeID, _ isAlone: Bool) -> Bool
   /// Whether a member may get a partition. It may not for a while after it has failed to copy the partition.
-  private let mayTake: (Int, NodeID) -> Bool
+  private(set) var mayTake: (Int, NodeID) -> Bool
 
-  private var partitions: [PlacementMap.Partition] = []
+  private(set) var partitions: [PlacementMap.Partition] = []
   /// Number of planned partitions of each node: those that it keeps, and those that it gets.
-  private var loads: [Int] = []
-  private var owned: [Int] = []
+  private(set) var loads: [Int] = []
+  private(set) var owned: [Int] = []
   private var incoming: [Int] = []
 
   /// - Parameter undecided: how many further living members may soon take partitions. They count when the number of
@@ -61,11 +66,40 @@ package struct PlacementPlanner {
     self.nodes = nodes
     places = Dictionary(nodes.enumerated().map { ($1.id, $0) }, uniquingKeysWith: { first, _ in first })
     self.copies = min(copies, nodes.count { $0.weight > 0 } + undecided)
+    self.undecided = undecided
     self.movesPerTarget = movesPerTarget
     self.awaitsData = awaitsData
     self.leastHolders = leastHolders
     self.isAwaited = isAwaited
     self.mayTake = mayTake
+  }
+
+  /// Plans the shared partitions of a map, and those of each home of stores, each by themselves.
+  ///
+  /// - Parameter home: the home of the shared partitions.
+  package mutating func plan(_ map: PlacementMap, home: StoreHome?) -> [PlacementMap.Partition] {
+    var shared = keeping(0, at: home)
+    copies = shared.copies
+    var planned = shared.plan(Array(map.partitions[..<map.sharedCount]))
+    for group in map.homes.groups {
+      var planner = keeping(group.partitions.lowerBound, at: group.home)
+      planned += planner.plan(Array(map.partitions[group.partitions]))
+    }
+    return planned
+  }
+
+  /// A planner for the partitions from the number `first` on, which have this home.
+  private func keeping(_ first: Int, at home: StoreHome?) -> PlacementPlanner {
+    var planner = self
+    planner.mayTake = { [mayTake] in mayTake(first + $0, $1) }
+    switch home {
+    case .bound(let region):
+      for node in nodes.indices where nodes[node].region != region { planner.nodes[node].weight = 0 }
+      planner.copies = min(copies, planner.nodes.count { $0.weight > 0 } + undecided)
+    case .preferred(let region): planner.preferredRegion = region
+    case nil: break
+    }
+    return planner
   }
 
   /// The partitions after the next changes; equal to `current` when there is nothing to do.
@@ -76,6 +110,9 @@ package struct PlacementPlanner {
     count()
     for partition in partitions.indices where !isBlocked(partition) { replaceRetiring(partition) }
     for partition in partitions.indices where !isBlocked(partition) { fill(partition) }
+    if nodes.contains(where: { $0.region != nodes[0].region }) {
+      for partition in partitions.indices where !isBlocked(partition) { spread(partition) }
+    }
     even()
     evenOwners()
     for partition in partitions.indices { renewMoves(partition) }
@@ -96,7 +133,7 @@ package struct PlacementPlanner {
   }
 
   /// Whether the owner of a partition has to wait for absent replicas. No member can copy the partition meanwhile.
-  private func isBlocked(_ number: Int) -> Bool {
+  func isBlocked(_ number: Int) -> Bool {
     !partitions[number].holders.isEmpty && !partitions[number].hasAllWrites { places[$0] != nil }
   }
 
@@ -161,9 +198,11 @@ package struct PlacementPlanner {
     }
   }
 
+  /// The holder that should become the owner: one in the preferred region, and with few partitions for its weight.
   private func leastOwning(_ holders: [NodeID]) -> NodeID {
     holders.min { left, right in
       guard let left = places[left], let right = places[right] else { return false }
+      if isPreferred(left) != isPreferred(right) { return isPreferred(left) }
       return owned[left] * nodes[right].weight < owned[right] * nodes[left].weight
     } ?? holders[0]
   }
@@ -247,9 +286,9 @@ package struct PlacementPlanner {
   /// Whether a member can get partitions: it is living, and its weight is above 0.
   private func isTaker(_ id: NodeID?) -> Bool { id.flatMap { places[$0] }.map { nodes[$0].weight > 0 } ?? false }
 
-  private func hasRoom(_ node: Int) -> Bool { incoming[node] < movesPerTarget }
+  func hasRoom(_ node: Int) -> Bool { incoming[node] < movesPerTarget }
 
-  private mutating func move(_ number: Int, to target: Int, replacing replaced: NodeID?) {
+  mutating func move(_ number: Int, to target: Int, replacing replaced: NodeID?) {
     // Members copy from the owner, since it has every change.
     let source = partitions[number].owner
     partitions[number].moves.append(.init(target: nodes[target].id, source: source, replaced: replaced))
@@ -258,14 +297,14 @@ package struct PlacementPlanner {
     if let replaced, let node = places[replaced] { loads[node] -= 1 }
   }
 
-  /// The member that should get a partition: if possible in a zone without a copy, and with the lowest load for its
-  /// weight.
+  /// The member that should get a partition: if possible in a region, or else a zone, without a copy, and with the lowest
+  /// load for its weight.
   private func emptiest(for number: Int, besides replaced: NodeID?) -> Int? {
     let planned = planned(partitions[number])
-    let zones = zones(of: planned, besides: replaced)
-    var best: (node: Int, crowd: Int)?
+    let others = others(planned, besides: replaced)
+    var best: (node: Int, crowd: (Int, Int))?
     for node in nodes.indices where nodes[node].weight > 0 {
-      let crowd = crowd(node, among: zones)
+      let crowd = crowd(node, among: others)
       if let best {
         guard crowd < best.crowd || crowd == best.crowd && isBetter(node, than: best.node, for: number) else {
           continue
@@ -287,120 +326,45 @@ package struct PlacementPlanner {
     return left < right || left == right && draw(node) < draw(other)
   }
 
-  private func zones(of holders: [NodeID], besides replaced: NodeID?) -> [String] {
-    holders.filter { $0 != replaced }.compactMap { places[$0].flatMap { nodes[$0].zone } }
+  func others(_ holders: [NodeID], besides replaced: NodeID?) -> [Int] {
+    holders.compactMap { $0 == replaced ? nil : places[$0] }
   }
 
-  /// How many copies of a partition are in a member's zone.
-  private func crowd(_ node: Int, among zones: [String]) -> Int {
-    guard let zone = nodes[node].zone else { return 0 }
-    return zones.count { $0 == zone }
+  func isPreferred(_ node: Int) -> Bool { preferredRegion != nil && nodes[node].region == preferredRegion }
+
+  /// How many of a partition's other copies are in a member's region, and how many in its zone. The lower, the better
+  /// the member suits the partition. A preferred region without a copy counts as -1.
+  func crowd(_ node: Int, among others: [Int]) -> (region: Int, zone: Int) {
+    let (region, zone) = (nodes[node].region, nodes[node].zone)
+    let inRegion = others.count { nodes[$0].region == region }
+    let inZone = zone == nil ? 0 : others.count { nodes[$0].region == region && nodes[$0].zone == zone }
+    return (inRegion == 0 && isPreferred(node) ? -1 : inRegion, inZone)
   }
 
-  // MARK: Balancing partitions and owners
-
-  /// Moves single partitions from the fullest members to the emptiest, until no move makes their loads more equal.
-  private mutating func even() {
-    var held: [[Int]] = Array(repeating: [], count: nodes.count)
-    for (number, partition) in partitions.enumerated() where partition.moves.isEmpty && !isBlocked(number) {
-      for node in partition.holders.compactMap({ places[$0] }) { held[node].append(number) }
+  /// Moves one copy of a partition to a region that has fewer of them, as after a new region has joined. When the copies
+  /// are in place, makes the copy in the preferred region the owner.
+  private mutating func spread(_ number: Int) {
+    let holders = partitions[number].holders
+    guard partitions[number].moves.isEmpty, holders.count == copies, holders.allSatisfy(isTaker) else { return }
+    for holder in holders.reversed() {
+      let others = others(holders, besides: holder)
+      guard let from = places[holder], crowd(from, among: others).region > (preferredRegion == nil ? 0 : -1),
+        let target = emptiest(for: number, besides: holder),
+        crowd(target, among: others).region < crowd(from, among: others).region
+      else { continue }
+      if hasRoom(target) { move(number, to: target, replacing: holder) }
+      return
     }
-    while let (number, from, to) = nextTransfer(held) {
-      let holder = nodes[from].id
-      move(number, to: to, replacing: holder)
-      for other in partitions[number].holders.compactMap({ places[$0] }) { held[other].removeAll { $0 == number } }
-    }
+    guard let owner = holders.first.flatMap({ places[$0] }), !isPreferred(owner),
+      let next = places[leastOwning(holders)], isPreferred(next)
+    else { return }
+    handOver(number, to: next)
   }
 
-  private func nextTransfer(_ held: [[Int]]) -> (partition: Int, from: Int, to: Int)? {
-    let targets = nodes.indices.filter { nodes[$0].weight > 0 && hasRoom($0) }.sorted {
-      let (left, right) = ((loads[$0] + 1) * nodes[$1].weight, (loads[$1] + 1) * nodes[$0].weight)
-      return (left, $0) < (right, $1)
-    }
-    guard !targets.isEmpty else { return nil }
-    let sources = nodes.indices.filter { nodes[$0].weight > 0 }.sorted {
-      let (left, right) = (loads[$0] * nodes[$1].weight, loads[$1] * nodes[$0].weight)
-      return (-left, $0) < (-right, $1)
-    }
-    for from in sources {
-      for to in targets {
-        // A transfer helps only if the target is then less full than the source was.
-        guard (loads[to] + 1) * nodes[from].weight < loads[from] * nodes[to].weight else { break }
-        if let number = transferable(held[from], from: from, to: to) { return (number, from, to) }
-      }
-    }
-    return nil
-  }
-
-  /// A partition that can go from one member to another without putting more copies into one zone. Partitions that the
-  /// first member does not own come first.
-  private func transferable(_ held: [Int], from: Int, to: Int) -> Int? {
-    var owned: Int?
-    for number in held {
-      let partition = partitions[number]
-      guard !partition.holders.contains(nodes[to].id), mayTake(number, nodes[to].id) else { continue }
-      let zones = zones(of: partition.holders, besides: nodes[from].id)
-      guard crowd(to, among: zones) <= crowd(from, among: zones) else { continue }
-      if partition.owner != nodes[from].id { return number }
-      owned = owned ?? number
-    }
-    return owned
-  }
-
-  /// Balances the numbers of owned partitions once all copies are made. Other members with a copy become owners, so
-  /// nothing is copied.
-  private mutating func evenOwners() {
-    guard partitions.allSatisfy({ $0.moves.isEmpty }) else { return }
-    while let (from, path) = ownerPath(), let last = path.first?.next {
-      owned[from] -= 1
-      owned[last] += 1
-      for (number, next) in path { putFirst(nodes[next].id, in: &partitions[number]) }
-    }
-  }
-
-  private func ownerPath() -> (from: Int, path: [(partition: Int, next: Int)])? {
-    let takers = nodes.indices.filter { nodes[$0].weight > 0 }
-    guard
-      let emptiest = takers.min(by: { (owned[$0] + 1) * nodes[$1].weight < (owned[$1] + 1) * nodes[$0].weight })
-    else { return nil }
-    // Members that own too many partitions compared with the emptiest one, the fullest first.
-    let full = takers.filter { (owned[emptiest] + 1) * nodes[$0].weight < owned[$0] * nodes[emptiest].weight }
-      .sorted { (-owned[$0] * nodes[$1].weight, $0) < (-owned[$1] * nodes[$0].weight, $1) }
-    guard !full.isEmpty else { return nil }
-    var property: [[Int]] = Array(repeating: [], count: nodes.count)
-    for (number, partition) in partitions.enumerated() {
-      if let owner = partition.owner.flatMap({ places[$0] }) { property[owner].append(number) }
-    }
-    for from in full { if let path = ownerPath(from: from, property) { return (from, path) } }
-    return nil
-  }
-
-  /// The shortest chain of ownership changes after which a member with too many partitions owns one less, and a member
-  /// with too few owns one more.
-  private func ownerPath(from: Int, _ property: [[Int]]) -> [(partition: Int, next: Int)]? {
-    var steps: [Int: (partition: Int, before: Int)] = [:]
-    var reached = [from]
-    var next = 0
-    while next < reached.count {
-      let node = reached[next]
-      next += 1
-      if node != from, (owned[node] + 1) * nodes[from].weight < owned[from] * nodes[node].weight {
-        var path: [(partition: Int, next: Int)] = []
-        var place = node
-        while let step = steps[place] {
-          path.append((step.partition, place))
-          place = step.before
-        }
-        return path
-      }
-      for number in property[node] {
-        for other in partitions[number].holders.dropFirst().compactMap({ places[$0] })
-        where other != from && steps[other] == nil && nodes[other].weight > 0 {
-          steps[other] = (number, node)
-          reached.append(other)
-        }
-      }
-    }
-    return nil
+  /// Makes a member that has a copy of a partition its owner.
+  mutating func handOver(_ number: Int, to next: Int) {
+    if let owner = partitions[number].owner.flatMap({ places[$0] }) { owned[owner] -= 1 }
+    owned[next] += 1
+    putFirst(nodes[next].id, in: &partitions[number])
   }
 }

@@ -81,10 +81,10 @@ struct RebalancingWatch {
     let present = Set(map.partitions.flatMap { $0.holders + $0.moves.map(\.target) })
     var planner = PlacementPlanner(
       nodes: present.sorted().map {
-        .init(id: $0, weight: members[$0]?.placementWeight ?? 1, zone: members[$0]?.tags["zone"])
+        .init(id: $0, weight: members[$0]?.placementWeight ?? 1, region: members[$0]?.region, zone: members[$0]?.zone)
       }, copies: map.copies, movesPerTarget: .max, awaitsData: configuration.hasData,
       leastHolders: configuration.hasStores ? StoreSettings.leastCopies : 0, isAwaited: { _, _ in true })
-    let next = planner.plan(map.partitions)
+    let next = planner.plan(map, home: configuration.home)
     return next.indices.filter { map.partitions[$0].hasBeenPlaced && !next[$0].moves.isEmpty }
   }
 

@@ -65,6 +65,10 @@ struct OwnCall {
     operation.isChange && isDoubtful && now >= sentAt + Self.repeatTime
   }
 
+  /// Makes a read go to the owner from now on, because the nearest replica has not answered it. Returns false for other
+  /// calls.
+  mutating func turnToOwner() -> Bool { operation == .getNearest && member.take() != nil }
+
   /// The outcome that the caller gets if the call times out now.
   var lastOutcome: StoreOutcome { operation.isChange && (isDoubtful || asked != nil) ? .unknown : .notApplied(refusal) }
 }

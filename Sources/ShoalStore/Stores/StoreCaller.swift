@@ -13,11 +13,14 @@ struct StoreCaller {
   private static let echoPause = Duration.milliseconds(100)
 
   private let nodeID: NodeID
+  /// The homes of stores in this member's own settings.
+  private let homes: StoreHomes
   private let observer: (any StoreObserver)?
   private var calls = CallTable()
   private var endedMerges: [(call: OwnCall, outcome: StoreOutcome)] = []
 
-  init(at nodeID: NodeID, observer: (any StoreObserver)?) {
+  init(at nodeID: NodeID, homes: StoreHomes, observer: (any StoreObserver)?) {
+    self.homes = homes
     self.nodeID = nodeID
     self.observer = observer
   }
@@ -56,7 +59,7 @@ struct StoreCaller {
     call.refusal = refusal
     if refusal.isCertain, verdict.sending != nil || call.sendings == 1 { call.isDoubtful = false }
     guard refusal.isPassing else { return end(number, call.isDoubtful ? .unknown : outcome) }
-    call.againAt = now + StoreSettings.pause
+    call.againAt = call.turnToOwner() ? now : now + StoreSettings.pause
     calls[number] = call
     nextDeadline = min(nextDeadline ?? call.againAt, call.againAt)
   }
@@ -81,7 +84,8 @@ struct StoreCaller {
     var own: [StoreCall] = []
     nextDeadline = nil
     for number in calls.numbers {
-      guard let call = calls[number] else { continue }
+      guard var call = calls[number] else { continue }
+      if context.now >= call.againAt, call.turnToOwner() { calls[number] = call }
       if context.now >= call.deadline || isMinority && context.now >= call.begun + Self.patience
         || call.isTooOldToRepeat(at: context.now)
       {
@@ -123,7 +127,8 @@ struct StoreCaller {
     _ number: UInt64, with map: PlacementMap, in context: inout ComponentContext
   ) -> StoreCall? {
     guard var call = calls[number] else { return nil }
-    let owner = Self.owner(of: call, in: map)
+    let isMisplaced = call.token != nil && homes.unmetRegion(of: call.key.store, in: map) != nil
+    let owner = isMisplaced ? nil : Self.owner(of: call, in: map)
     if call.asked != nil { call.isDoubtful = true } else if !call.isDoubtful { call.sentAt = context.now }
     (call.asked, call.askedAt) = (owner, context.now)
     var patience = owner == nil ? StoreSettings.pause : Self.patience

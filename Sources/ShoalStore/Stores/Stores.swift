@@ -41,7 +41,7 @@ package struct Stores {
       observer: observer,
       plantedBug: planted)
     context = StoreContext(settings, map: map, node: node)
-    caller = StoreCaller(at: node.nodeID, observer: observer)
+    caller = StoreCaller(at: node.nodeID, homes: StoreHomes(configuration), observer: observer)
     partitions = map.partitions.indices.map { LocalPartition($0) }
   }
 
@@ -98,7 +98,11 @@ package struct Stores {
   }
 
   private mutating func serve(_ call: StoreCall, for caller: NodeID) {
-    guard partitions.indices.contains(call.partition) else {
+    // A caller that knows nothing of the homes of stores looks for keys in other partitions.
+    let isMisplaced =
+      !context.map.homes.groups.isEmpty && call.operation.isOfOneEntry
+      && context.map.partition(ofEntry: call.key) != call.partition
+    guard partitions.indices.contains(call.partition), !isMisplaced else {
       let verdict = StoreVerdict(sending: call.sending)
       return context.answer(call.number, of: caller, .notApplied(.notOwner), verdict)
     }
@@ -109,12 +113,13 @@ package struct Stores {
 
   /// Begins a call to a store. The observer gets the call's outcome, perhaps before this function returns.
   package mutating func begin(
-    _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, timeout: Duration, token: UInt64,
+    _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, at replica: NodeID? = nil, timeout: Duration,
+    token: UInt64,
     in node: inout ComponentContext
   ) {
     exchange(&node)
     defer { exchange(&node) }
-    begin(operation, on: key, partition: partition, timeout: timeout, token: token)
+    begin(operation, on: key, partition: partition, at: replica, timeout: timeout, token: token)
   }
 
   private mutating func begin(
@@ -155,9 +160,9 @@ package struct Stores {
   {
     exchange(&node)
     defer { exchange(&node) }
-    // A different number of partitions means another cluster's map: this member has joined that cluster, or the two
+    // Different partitions mean another cluster's map: this member has joined that cluster, or the two
     // have merged.
-    let isOfThisCluster = next.partitions.count == partitions.count
+    let isOfThisCluster = next.dividesKeys(as: context.map)
     if !isOfThisCluster { divide(as: next) }
     let formerMap = context.map
     context.use(next)
@@ -173,7 +178,7 @@ package struct Stores {
     context.wake(after: .zero)
   }
 
-  /// Moves all entries to the partitions of another cluster's map, which has a different number of them. Then they are
+  /// Moves all entries to the partitions of another cluster's map, which divides keys differently. Then they are
   /// merged as after a split.
   private mutating func divide(as map: PlacementMap) {
     for number in partitions.indices { at(number) { $0.correctLives(by: .zero, in: &$1) } }

@@ -47,6 +47,14 @@ extension TestCluster {
     }
   }
 
+  /// Cuts the uplink of a region: its members reach each other, but no other member. `heal` ends that.
+  public func cutUplink(of region: String) {
+    let members = state.withLock(\.machines).filter { $0.address.port != 0 }
+    let inside = members.filter { ($0.mesh?.myself.region ?? $0.tags["region"]) == region }.map(\.name)
+    guard !inside.isEmpty else { return fail("no member is in the region \(region); give `run` a topology with it") }
+    partition(inside, from: members.map(\.name).filter { !inside.contains($0) })
+  }
+
   /// Drops all packets from one member or client to another. The other direction stays as it is.
   public func cut(from sender: some TestMember, to receiver: some TestMember) {
     guard let sender = machine(sender), let receiver = machine(receiver) else { return }

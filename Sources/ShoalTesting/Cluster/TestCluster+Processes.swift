@@ -14,8 +14,9 @@ extension TestCluster {
   public func addMember() async throws -> Mesh {
     let machine = state.withLock { state in
       let number = state.machines.count { $0.address.port != 0 }
+      let address = Endpoint(v4: 0x0A00_0001 + UInt32(number), port: 7_946)
       state.machines.append(
-        TestMachine(name: number.testMemberName, address: Endpoint(v4: 0x0A00_0001 + UInt32(number), port: 7_946)))
+        TestMachine(name: number.testMemberName, address: address, tags: network.place(address, as: number)))
       return state.machines[state.machines.count - 1]
     }
     return try await start(machine, isFirst: machine.name == 0.testMemberName)
@@ -25,7 +26,8 @@ extension TestCluster {
   ///
   /// - Parameters:
   ///   - name: identifies the client in link faults and in `pause`.
-  ///   - members: the members that the client may connect to first. Default nil: all members.
+  ///   - members: the members that the client may connect to first. Default nil: all members. In a topology, the
+  ///     client is in the zone of the first of them.
   ///   - configure: changes the client's settings.
   public func connectClient(
     _ name: String = "client", through members: [any TestMember]? = nil,
@@ -39,6 +41,9 @@ extension TestCluster {
     try throwFailure()
     let machine = TestMachine(name: name, address: Endpoint(v4: 0x0A80_0001 + UInt32(machines.count), port: 0))
     state.withLock { $0.machines.append(machine) }
+    let neighbour = members?.first?.testMemberName
+    _ = network.place(
+      machine.address, as: machines.filter { $0.address.port != 0 }.firstIndex { $0.name == neighbour } ?? 0)
     let process = newProcess(on: machine)
     let member = machines.first?.mesh?.configuration
     var configuration = MeshClientConfiguration(clusterID: member?.clusterID ?? "")
@@ -169,6 +174,7 @@ extension TestCluster {
       name: machine.name, clusterID: "test", key: key, bind: machine.address.description,
       seeds: isFirst ? [] : Array(others.prefix(Self.seedLimit)))
     configuration.transport = network
+    configuration.tags = machine.tags
     configuration.logger = process.logger(to: history)
     configuration.stateFile = "shoal.state"
     configuration.placement = PlacementConfiguration()
@@ -176,6 +182,7 @@ extension TestCluster {
     configuration.placement?.partitions = Self.partitions
     configuration.entryStorage = process.disk
     configure(&configuration)
+    configuration.tags.merge(machine.tags) { own, _ in own }
     configuration.transport = Self.replacingSockets(of: configuration.transport, by: network)
     if configuration.entryStorage is MemoryDisk,
       configuration.stateFile == nil || configuration.placement?.storeMemoryLimit == nil

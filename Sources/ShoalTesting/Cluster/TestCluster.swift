@@ -49,13 +49,14 @@ public final class TestCluster: Sendable {
   private static let reportedLogs = 150
 
   private init(
-    seed: UInt64, timeLimit: Duration, configure: @escaping @Sendable (inout MeshConfiguration) -> Void,
+    seed: UInt64, topology: Topology?, timeLimit: Duration,
+    configure: @escaping @Sendable (inout MeshConfiguration) -> Void,
     service: (@Sendable (Mesh) async throws -> Void)?
   ) throws {
     var random = PRNG(seed: seed)
     (self.seed, self.configure, self.service) = (seed, configure, service)
     key = try ClusterKey(bytes: (0..<32).map { _ in UInt8(truncatingIfNeeded: random.next()) })
-    network = MemoryNetwork(seed: random.next())
+    network = MemoryNetwork(seed: random.next(), topology: topology)
     history = Timeline(scheduler)
     test = TestProcess("test", disk: MemoryDisk(), seed: random.next(), on: scheduler)
     start = test.runtime.clock.now
@@ -71,6 +72,7 @@ public final class TestCluster: Sendable {
   ///
   /// - Parameters:
   ///   - members: the number of members, 1 to 1,000.
+  ///   - topology: the regions and zones of the members, and the latencies between them. Default nil: one data centre.
   ///   - seed: the random seed, which determines all random choices: identities, delays, losses and random faults.
   ///   - timeLimit: how much virtual time the test may spend waiting. The time in `run(for:)`, `wait`, `settle`
   ///     and `injectFaults` does not count.
@@ -83,7 +85,7 @@ public final class TestCluster: Sendable {
   ///   that does not exist.
   @discardableResult
   public static func run<Value: Sendable>(
-    members: Int, seed: UInt64 = 1, timeLimit: Duration = .seconds(600),
+    members: Int, topology: Topology? = nil, seed: UInt64 = 1, timeLimit: Duration = .seconds(600),
     configure: @escaping @Sendable (inout MeshConfiguration) -> Void = { _ in },
     service: (@Sendable (Mesh) async throws -> Void)? = nil,
     test body: @escaping @Sendable (TestCluster) async throws -> Value
@@ -91,7 +93,8 @@ public final class TestCluster: Sendable {
     guard (1...memberLimit).contains(members) else {
       throw Failure(description: "members is \(members), but must be 1 to \(memberLimit)")
     }
-    let cluster = try TestCluster(seed: seed, timeLimit: timeLimit, configure: configure, service: service)
+    let cluster = try TestCluster(
+      seed: seed, topology: topology, timeLimit: timeLimit, configure: configure, service: service)
     let work = cluster.test.runtime.task {
       await cluster.supervise(timeLimit: timeLimit) {
         for _ in 0..<members { try await cluster.addMember() }
@@ -123,6 +126,9 @@ public final class TestCluster: Sendable {
 
   /// The members that run, in the order of their numbers. Paused members are among them.
   public var members: [Mesh] { state.withLock(\.machines).compactMap(\.mesh).filter { $0.phase != .stopped } }
+
+  /// The running members of a region.
+  public func members(in region: String) -> [Mesh] { members.filter { $0.myself.region == region } }
 
   /// The virtual clock, for the test itself. Unlike the clock of a member, it is never paused.
   public var clock: MeshClock { test.runtime.clock }

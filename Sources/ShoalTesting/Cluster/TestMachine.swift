@@ -61,6 +61,8 @@ final class TestProcess: Sendable {
 struct TestMachine: Sendable {
   let name: String
   let address: Endpoint
+  /// The tags `region` and `zone` of the host, in a cluster with a topology.
+  var tags: [String: String] = [:]
   /// What the next process finds on the disk.
   var disk = MemoryDisk()
   var process: TestProcess?

@@ -18,6 +18,8 @@ public final class MemoryNetwork: Transport {
     /// The share of packets that are lost, 0 to 1. A stream sends them again.
     var loss = 0.0
     var isCut = false
+    /// The latency between the regions or zones of the two hosts, which adds to `delay`.
+    fileprivate var distance = Duration.zero
   }
 
   private struct Route: Hashable {
@@ -33,13 +35,21 @@ public final class MemoryNetwork: Transport {
     var hosts: Set<Endpoint> = []
     var poweredOff: Set<Endpoint> = []
     var links: [Route: Link] = [:]
+    /// The regions and zones of a test cluster, and the place of each host that has one.
+    var topology: Topology?
+    var places: [Endpoint: Topology.Place] = [:]
     /// Called at the next change of a link or host.
     var stalled: [@Sendable () -> Void] = []
     var lastPort: UInt16 = 0
     var random: PRNG
 
     func link(_ route: Route) -> Link? {
-      let link = links[route] ?? Link()
+      var link = links[route] ?? Link()
+      if let topology, let from = places[route.from], let to = places[route.to] {
+        link.distance = topology.latency(from: from, to: to)
+        let loss = from.region == to.region ? 0 : Double(topology.lossPerMillion) / 1_000_000
+        if loss > 0 { link.loss = 1 - (1 - link.loss) * (1 - min(1, loss)) }
+      }
       return link.isCut || link.loss >= 1 || poweredOff.contains(route.from) || poweredOff.contains(route.to)
         ? nil : link
     }
@@ -49,7 +59,8 @@ public final class MemoryNetwork: Transport {
     /// The link's delay, with up to a tenth more at random.
     mutating func delay(on link: Link) -> TimeAmount {
       let delay = min(Nanoseconds(link.delay), .seconds(86_400))
-      return .nanoseconds(Int64(delay + random.next() % (delay / 10 + 1)))
+      return .nanoseconds(
+        Int64(min(Nanoseconds(link.distance), .seconds(86_400)) + delay + random.next() % (delay / 10 + 1)))
     }
   }
 
@@ -64,7 +75,16 @@ public final class MemoryNetwork: Transport {
   /// Creates a network without members.
   public convenience init() { self.init(seed: 1) }
 
-  init(seed: UInt64) { state = Mutex(State(random: PRNG(seed: seed))) }
+  init(seed: UInt64, topology: Topology? = nil) { state = Mutex(State(topology: topology, random: PRNG(seed: seed))) }
+
+  /// Puts a host where the member with this number is in the topology. Returns the tags of that place.
+  func place(_ host: Endpoint, as number: Int) -> [String: String] {
+    state.withLock { state in
+      guard let topology = state.topology else { return [:] }
+      state.places[host.with(port: 0)] = topology.place(of: number)
+      return topology.tags(at: topology.place(of: number))
+    }
+  }
 
   public func open(_ context: TransportContext) throws -> any TransportPort { try open(context, on: Self.defaultHost) }
 

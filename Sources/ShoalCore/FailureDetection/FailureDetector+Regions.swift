@@ -1,0 +1,192 @@
+/// Watches the other regions. Each region detects the failures of its own members, so a few probes are enough to notice
+/// that a whole region is silent.
+///
+/// ```
+/// probe fails ─┬─ a helper in the target's region has nacked ──▶ the target is suspected, as usual
+///              └─ nothing came from that region ──▶ cut: reported to this region, whose members all probe it
+///                                                     ├─ any answer ──▶ over
+///                                                     ├─ an answer through a third region ──▶ bypassed, not dead
+///                                                     └─ none for `crossRegionTimeout` ──▶ all its members are dead
+/// ```
+extension FailureDetector {
+  /// How many times a silent region is probed within `crossRegionTimeout`, and how many times a bypassed one.
+  private static let probesPerTimeout: (silent: UInt64, bypassed: UInt64) = (10, 3)
+
+  /// Makes this period's probe of another region, if it is this member's turn. The members of a region together probe
+  /// each other region once in a period, and no member has more than one turn.
+  ///
+  /// - Parameter isCalm: whether there is time for one more probe, to measure a round trip that is still unknown.
+  mutating func watchRegions(myself: SlotIndex, isCalm: Bool, in context: inout Context) {
+    context.farRegions.prune(keeping: context.members.locations)
+    guard context.hasRegions else { return }
+    let others = context.members.locations.regions.count - 1
+    let turn: Int
+    if context.uses(.alignedProbing), let position = ring.position(of: myself, in: context.members.table) {
+      turn = Int((UInt64(position) &+ probeEpoch) % UInt64(max(ring.count, others)))
+    } else {
+      turn = context.random.below(max(context.homeCount, others))
+    }
+    if turn < others {
+      let region = context.members.locations.region(turn, besides: context.myRegion)
+      if cuts[region] == nil { watch(region, in: &context) }
+    }
+    guard isCalm else { return }
+    for region in context.members.locations.regions
+    where region.id != context.myRegion && !context.roundTrip(to: region.id).isSampled && cuts[region.id] == nil
+      && !probes.entries.contains(where: { $0.region == region.id })
+    {
+      return watch(region.id, in: &context)
+    }
+  }
+
+  /// Probes a random member of another region. Half of the places for probes stay free for this member's own region.
+  private mutating func watch(_ region: UInt32, in context: inout Context) {
+    guard probes.entries.count < ProbeTable.limit / 2,
+      let target = context.members.randomLiving(inRegion: region, &context.random)
+    else { return }
+    startProbe(target, for: .watch, in: &context)
+  }
+
+  // MARK: Answers from other regions
+
+  /// Records that a member has answered a request of this one. If it is in another region, that region is reachable.
+  ///
+  /// - Parameter isLate: whether the request was given up already.
+  mutating func answerCame(from sender: NodeID, isLate: Bool = false, in context: inout Context) {
+    guard let region = context.farRegion(of: sender) else { return }
+    // Answers come, but after the end of their probes. So the round trip has grown, and must be measured anew.
+    if isLate, cuts[region] != nil { context.farRegions[region] = FarRegions.Entry() }
+    reached(region, in: &context)
+  }
+
+  /// Ends the cut to a region, because it has answered this member or another one of this member's region.
+  mutating func reached(_ region: UInt32, in context: inout Context) {
+    context.farRegions[region].lastAnswer = context.now
+    guard let cut = cuts[region] else { return }
+    cuts[region] = nil
+    if cut.isConfirmed { context.outbox.notices.append(.regionReached(summary(of: cut, in: context))) }
+  }
+
+  /// Whether a failed probe shows that its target is at fault, rather than the way to the target's region.
+  func blamesTarget(_ probe: Probe, in context: borrowing Context) -> Bool {
+    guard let region = probe.region else { return true }
+    // The only member of a region has no neighbour that could speak for it, but its machine may have answered.
+    let isAlone = context.members.locations.count(inRegion: region) == 1
+    return hasNack(probe, from: region, in: context) || isAlone && !probe.stream.isSilent
+  }
+
+  /// Whether a helper in a region has answered a probe with a nack. Nil is this member's own region.
+  func hasNack(_ probe: Probe, from region: UInt32?, in context: borrowing Context) -> Bool {
+    for helper in probe.helpers.indices where probe.hasNacked(helper) {
+      if context.farRegion(of: probe.helpers[helper]) == region { return true }
+    }
+    return false
+  }
+
+  // MARK: Cuts
+
+  /// Handles a probe to which no member of the target's region has answered: begins a cut, or goes on with it.
+  mutating func regionSilent(_ region: UInt32, after probe: Probe, in context: inout Context) {
+    guard context.farRegions[region].lastAnswer < probe.startedAt, !probe.isDirectOnly, region != context.myRegion
+    else { return }
+    let known = cuts[region]
+    var cut = known ?? RegionCuts.Cut(region: region, since: probe.startedAt, isBypassed: false)
+    if cut.isBypassed || probe.bypass != nil { cut.since = max(cut.since, probe.startedAt) }
+    cut.isBypassed = probe.bypass != nil
+    cut.helper = probe.bypass ?? cut.helper
+    let isChanged = known?.isBypassed != cut.isBypassed
+    // If this member hears no other one, its own connection is at fault, and not the region.
+    let isHearing =
+      !context.uses(.isolation) || context.members.livingCount < 3
+      || !context.isIsolated && hearing.silence(at: context.now) <= 2 * context.settings.probeInterval
+    if isHearing, !cut.isConfirmed || isChanged {
+      if !cut.isConfirmed { context.counters.regionCuts += 1 }
+      cut.isConfirmed = true
+      context.outbox.notices.append(.regionUnreachable(summary(of: cut, in: context)))
+    }
+    cuts[region] = cut
+    if isHearing, !cut.isBypassed, probe.lastPingAt >= cut.since + context.settings.crossRegionTimeout {
+      return bury(cut, in: &context)
+    }
+    guard isChanged else { return }
+    begin(cut: region, in: &context)
+    guard hasNack(probe, from: nil, in: context) else { return }
+    cuts.reports.append(
+      CutReport(
+        from: context.myRegion, region: region,
+        milliseconds: UInt32(clamping: context.now.since(cut.since) / .milliseconds(1)), isBypassed: cut.isBypassed))
+  }
+
+  /// Takes the report of a neighbour that a region is silent. This member finds out by its own probes when that ends.
+  mutating func cutReported(_ report: CutReport, in context: inout Context) {
+    guard context.phase == .admitted, context.hasRegions, report.from == context.myRegion, report.region != report.from,
+      context.members.locations.count(inRegion: report.region) > 0, cuts[report.region]?.isBypassed != report.isBypassed
+    else { return }
+    let age = min(.milliseconds(UInt64(report.milliseconds)), context.settings.crossRegionTimeout / 2)
+    let since = Instant(nanoseconds: context.now.nanoseconds - min(age, context.now.nanoseconds))
+    // An answer from the first half of the silence may have been on its way when the cut began.
+    guard context.farRegions[report.region].lastAnswer <= since + age / 2 else { return }
+    var cut = cuts[report.region] ?? RegionCuts.Cut(region: report.region, since: since, isBypassed: false)
+    cut.since = max(cut.since, since)
+    cut.isBypassed = report.isBypassed
+    if cut.isConfirmed { context.outbox.notices.append(.regionUnreachable(summary(of: cut, in: context))) }
+    cuts[report.region] = cut
+    begin(cut: report.region, in: &context)
+  }
+
+  /// Starts to probe a silent region. Suspicions of its members that were not announced end, since the cut explains
+  /// their silence.
+  private mutating func begin(cut region: UInt32, in context: inout Context) {
+    for subject in suspicions.subjects
+    where suspicions[subject]?.isPublic == false && context.farRegion(of: subject) == region {
+      suspicions[subject] = nil
+    }
+    let pause = context.settings.crossRegionTimeout / Self.probesPerTimeout.silent
+    planProbe(ofCut: region, at: context.now + context.random.jitter(min(pause, .seconds(1)) / 2), in: &context)
+  }
+
+  /// Probes a silent region once more, and plans the next probe.
+  mutating func cutDue(_ region: UInt32, in context: inout Context) {
+    guard context.phase == .admitted, let cut = cuts[region], context.now >= cut.nextProbe else { return }
+    guard context.members.locations.count(inRegion: region) > 0, region != context.myRegion else {
+      cuts[region] = nil
+      return
+    }
+    watch(region, in: &context)
+    let timeout = context.settings.crossRegionTimeout
+    // However long the timeout is, the end of a cut is noticed within a few probe periods.
+    let span = min(timeout, 10 * context.settings.probeInterval)
+    let next = context.now + span / (cut.isBypassed ? Self.probesPerTimeout.bypassed : Self.probesPerTimeout.silent)
+    // One probe starts so that its last ping is sent at the end of the timeout. Then the members of this region all
+    // decide at about the same time.
+    let last = cut.since + (timeout - min(timeout, 3 * context.roundTripTimeout(to: region)))
+    planProbe(ofCut: region, at: last > context.now ? min(last, next) : next, in: &context)
+  }
+
+  private mutating func planProbe(ofCut region: UInt32, at due: Instant, in context: inout Context) {
+    cuts[region]?.nextProbe = due
+    context.timers.set(.cut, key: UInt64(region), at: due)
+  }
+
+  /// Declares all members of a region dead. These deaths are not broadcast, since each member decides for itself.
+  private mutating func bury(_ cut: RegionCuts.Cut, in context: inout Context) {
+    context.outbox.notices.append(.regionLost(summary(of: cut, in: context)))
+    cuts[cut.region] = nil
+    var lost: [SlotIndex] = []
+    context.members.locations.forEachMember(ofRegion: cut.region) { lost.append($0) }
+    let evidence = Evidence(accuser: context.members.me.id, paths: .regionLost)
+    for index in lost {
+      context.counters.deathsDeclared += 1
+      endProbes(of: context.members.id(index), in: &context)
+      context.die(
+        index, incarnation: context.members.incarnation(index), evidence: evidence, isDecidedHere: true,
+        from: NewsOrigin(source: .regionLost))
+    }
+  }
+
+  func summary(of cut: RegionCuts.Cut, in context: borrowing Context) -> RegionCut {
+    RegionCut(
+      ours: context.name(ofRegion: context.myRegion), theirs: context.name(ofRegion: cut.region),
+      memberCount: context.members.locations.count(inRegion: cut.region), isBypassed: cut.isBypassed)
+  }
+}

@@ -1,0 +1,25 @@
+import ArgumentParser
+package import Shoal
+
+/// The value of `--home`: `bound:REGION` or `preferred:REGION`.
+package struct HomeOption: ExpressibleByArgument {
+  package let home: StoreHome
+
+  package init?(argument: String) {
+    guard let match = argument.wholeMatch(of: /(bound|preferred):(.+)/) else { return nil }
+    home = match.1 == "bound" ? .bound(to: String(match.2)) : .preferred(String(match.2))
+  }
+}
+
+/// The value of `--store-home`: `STORE=bound:REGION` or `STORE=preferred:REGION`.
+package struct StoreHomeOption: ExpressibleByArgument {
+  package let store: String
+  package let home: StoreHome
+
+  package init?(argument: String) {
+    guard let pair = TagOption(argument: argument), let home = HomeOption(argument: pair.value)?.home else {
+      return nil
+    }
+    (store, self.home) = (pair.name, home)
+  }
+}
