@@ -56,7 +56,9 @@ package struct MemberOptions: ParsableArguments {
       "File with metadata that all members receive: at most \(MetadataFile.limit) arbitrary bytes.", valueName: "path"))
   package var metadataFile: String?
 
-  @Option(help: "Timings for one data centre (lan), several (wan), or one machine (local).")
+  @Option(
+    help:
+      "Timings for data centres (lan), slow links between members without region tags (wan), or one machine (local).")
   package var preset = PresetOption.lan
 
   @Option(

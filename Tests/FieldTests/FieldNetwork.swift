@@ -97,6 +97,14 @@ final class FieldNetwork {
     try succeed("ip link delete island", in: ground)
   }
 
+  /// Runs a shell script where the switch is.
+  func onSwitch(_ script: String) throws { try succeed(script, in: ground) }
+
+  /// Starts a program where the switch is, which ends with the test.
+  func startOnSwitch(_ command: [String], as name: String) throws {
+    agents[name] = try Self.start(inside(ground) + command)
+  }
+
   /// Runs a shell script on a machine.
   func on(_ name: String, _ script: String) throws { try succeed(script, in: try #require(machines[name])) }
 
@@ -108,14 +116,14 @@ final class FieldNetwork {
 
   // MARK: Agents
 
-  /// Starts an agent with the name of its machine and the short timings of the preset `local`.
+  /// Starts an agent with the name of its machine, by default with the short timings of the preset `local`.
   ///
   /// - Parameters:
   ///   - fileLimit: number of files that the agent may have open, or nil for the system's limit.
   ///   - program: path of the agent's program. By default, the program that was built with this test.
   func startAgent(
     on name: String, _ options: [String] = [], log: StartedProgram.Stream? = nil, fileLimit: Int? = nil,
-    program: String = BuiltPrograms.shoal
+    program: String = BuiltPrograms.shoal, preset: String = "local"
   ) throws {
     let file = "\(folder)/\(name).log"
     if !FileManager.default.fileExists(atPath: file) { try Data().write(to: URL(fileURLWithPath: file)) }
@@ -124,7 +132,7 @@ final class FieldNetwork {
     let limited = fileLimit.map { ["sh", "-c", "ulimit -n \($0); exec \"$@\"", "sh"] } ?? []
     agents[name] = try Self.start(
       inside(try #require(machines[name])) + limited + [
-        program, "agent", "--name", name, "--preset", "local",
+        program, "agent", "--name", name, "--preset", preset,
       ]
         + ["--insecure"] + options, environment: ["HOME": "\(folder)/\(name)"], errors: log ?? .handle(handle))
   }

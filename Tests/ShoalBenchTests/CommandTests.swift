@@ -32,7 +32,11 @@ import Testing
       "detect --set coordination.quorum=voters:5 --nodes 4",
       "detect --config missing.yaml", "detect --html a --csv ./a", "sim --html -", "advise --nodes 2",
       "advise --freeze 2min",
-      "advise --runs 0",
+      "advise --runs 0", "detect --regions 0", "detect --regions 3:", "detect --regions 300", "detect --zones 0",
+      "detect --region-latency 40ms", "detect --regions 3 --region-latency 1ms:2ms",
+      "detect --regions 2 --region-loss 1",
+      "detect --regions 2 --transport loopback", "detect --topology missing.txt", "outage --uplink region-0",
+      "outage --regions 3 --uplink mars",
     ])
   func refused(line: String) { #expect(throws: (any Error).self) { try parse(line) } }
 

@@ -1,3 +1,4 @@
+import ArgumentParser
 import Foundation
 import ShoalBench
 import Testing
@@ -17,6 +18,22 @@ import Testing
     let everywhere = try #require(figures(.deadEverywhere).p50)
     #expect(0 < suspected && suspected < first && first <= everywhere)
     #expect(figures(.falseDeaths).max == 0)
+  }
+
+  @Test("a matrix from a file is the same network as the options, and a wrong line is named")
+  func topologyFile() throws {
+    let file = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-\(UUID().uuidString).txt")
+    defer { try? FileManager.default.removeItem(at: file) }
+    // As an editor on Windows saves it.
+    try Data("\u{FEFF}# name, members, latencies\r\nregion-0\t6 0 40ms\r\n\r\nregion-1 3 40ms 0 # far\r\n".utf8).write(
+      to: file)
+    let read = try figures("disseminate --runs 2 --topology \(file.path)")
+    let given = try figures("disseminate --runs 2 --regions 6:3 --region-latency 40ms")
+    #expect(read(.t100).max == given(.t100).max && (0.040...0.045).contains(read(.t100).max ?? 0))
+    #expect((0.01...0.5).contains(try #require(read(.crossRegionShare).max)))
+    try Data("a 1 0 40ms\nb 1 40 0\n".utf8).write(to: file)
+    let error = #expect(throws: (any Error).self) { try Experiment("detect --topology \(file.path)") }
+    #expect(error.map { ShoalBench.message(for: $0) }?.contains("line 2") == true)
   }
 
   @Test("a killed process is suspected no later than it is found dead, also where both are one moment")

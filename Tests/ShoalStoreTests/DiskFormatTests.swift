@@ -25,9 +25,22 @@ struct DiskFormatTests {
     #expect(try CharterRecord(record.bytes).map == record.map)
   }
 
+  @Test("a map with homes of stores keeps its bytes, under a version that Shoal 0.3 refuses")
+  func homes() throws {
+    var configuration = PlacementConfiguration()
+    (configuration.partitions, configuration.storeHomes) = (1, ["o*": .bound(to: "eu")])
+    let bytes = CharterRecord(epoch: 5, map: PlacementMap(configuration)).bytes
+    let homes: [UInt8] = [2, 1, 1, 2, 0x65, 0x75, 1, 1, 2, 0x6F, 0x2A]
+    #expect(bytes == [5, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0] + homes + Self.mark + [2])
+    let map = try CharterRecord(bytes).map
+    #expect(map.partition(of: "7", inStore: "orders") == 1 && map.partition(of: "7", inStore: "carts") == 0)
+    // The home would have all partitions.
+    #expect(throws: UnreadableDisk.damaged) { try CharterRecord([5, 0, 0, 0, 0, 0, 1, 0, 0, 0] + homes) }
+  }
+
   @Test("a map of a later version and a damaged map are never taken for an empty one")
   func unreadableCharter() {
-    #expect(throws: UnreadableDisk.laterVersion) { try CharterRecord([9, 9, 9] + Self.mark + [2]) }
+    #expect(throws: UnreadableDisk.laterVersion) { try CharterRecord([9, 9, 9] + Self.mark + [3]) }
     for bytes in [[], [1], Array(Self.charter.dropLast()), [7] + Self.charter] as [[UInt8]] {
       #expect(throws: UnreadableDisk.damaged) { try CharterRecord(bytes) }
     }

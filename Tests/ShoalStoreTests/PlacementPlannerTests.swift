@@ -7,11 +7,11 @@ struct PlacementPlannerTests {
   typealias Node = PlacementPlanner.Node
 
   /// Carries out plans until nothing is left to do. Returns the number of copies that were made from living holders.
-  private func settle(_ map: inout PlacementMap, _ nodes: [Node], copies: Int) -> Int {
+  private func settle(_ map: inout PlacementMap, _ nodes: [Node], copies: Int, home: StoreHome? = nil) -> Int {
     var moves = 0
     for _ in 0..<10_000 {
       var planner = PlacementPlanner(nodes: nodes, copies: copies, movesPerTarget: 8)
-      let next = planner.plan(map.partitions)
+      let next = planner.plan(map, home: home)
       guard next != map.partitions else { return moves }
       for (number, partition) in next.enumerated() {
         // A member becomes the owner only of a partition that it holds already.
@@ -151,5 +151,26 @@ struct PlacementPlannerTests {
     nodes.remove(at: 0)
     _ = settle(&map, nodes, copies: 3)
     #expect(areApart())
+  }
+
+  @Test(
+    "copies spread over regions as these join, owners keep to a preferred one, and the map settles", arguments: 1...40)
+  func regions(seed: UInt64) {
+    var random = PRNG(seed: seed)
+    let (copies, count) = (1 + random.below(4), 2 + random.below(3))
+    let home = [nil, StoreHome.preferred("r1"), .bound(to: "r1")][random.below(3)]
+    var map = PlacementMap(count: 32)
+    var nodes: [Node] = []
+    for region in 0..<count {
+      nodes += (0...random.below(6)).map { _ in
+        Node(id: NodeID(drawnFrom: &random), region: "r\(region)", zone: "z\(random.below(2))")
+      }
+      _ = settle(&map, nodes, copies: copies, home: home)
+    }
+    for partition in map.partitions {
+      let regions = partition.holders.map { id in nodes.first { $0.id == id }?.region }
+      #expect(home == nil || regions.first == "r1", "seed \(seed)")
+      #expect(Set(regions).count == (home == .bound(to: "r1") ? 1 : min(copies, count)), "seed \(seed)")
+    }
   }
 }

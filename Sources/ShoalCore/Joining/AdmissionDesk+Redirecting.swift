@@ -7,7 +7,7 @@
 /// ```
 extension AdmissionDesk {
   /// From this number of members on, the member list is worth fetching from the newcomer's own region.
-  private static let membersForRedirectHome = 64
+  private static let membersForRedirectHome = 256
 
   /// Redirects the waiting newcomers of other regions to members of their own regions.
   func redirectHome(_ detector: FailureDetector, in context: inout Context) {

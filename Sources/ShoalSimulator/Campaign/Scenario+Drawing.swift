@@ -15,7 +15,8 @@ extension Scenario {
   ///   - nodes: how many nodes, instead of a random number from 5 to 64. Above 64, encryption is only simulated.
   ///   - storesOnDisk: whether all members keep store entries on disk and need a quorum. The default is then 3 to 8
   ///     nodes. Otherwise, only some scenarios have stores on disk.
-  public init(seed: UInt64, ticks: Int = Scenario.defaultTicks, nodes: Int? = nil, storesOnDisk: Bool = false) {
+  ///   - regions: whether the scenario may have regions and zones. A third of the scenarios then do.
+  public init(seed: UInt64, ticks: Int = Scenario.defaultTicks, nodes: Int? = nil, storesOnDisk: Bool = false, regions: Bool = true) {
     var random = PRNG(seed: StableHash.combine(seed, 0x5343_454E_4152_494F))
     let drawnCount = Self.drawSize(&random)
     let count = max(2, nodes ?? (storesOnDisk ? 3 + drawnCount % 6 : drawnCount))
@@ -36,7 +37,7 @@ extension Scenario {
     configuration.coordination.leaseTime = Self.leases[Int(seed % UInt64(Self.leases.count))]
     let isNear = configuration.detection.probeInterval < .seconds(1)
     var conditions = Self.drawConditions(isNear: isNear, random: &random)
-    conditions.topology = Self.drawTopology(seed: seed, isNear: isNear, nodes: count)
+    if regions { conditions.topology = Self.drawTopology(seed: seed, isNear: isNear, nodes: count) }
     let seeds = min(count, 1 + random.below(3))
     var draw = FaultDraw(random: random, nodes: count, seeds: seeds, length: length)
     let operations = FaultDraw.operations(seed: seed, nodes: count, length: length)

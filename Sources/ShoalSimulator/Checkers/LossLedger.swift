@@ -94,11 +94,14 @@ struct LossLedger {
 
 extension World {
   /// Whether faults explain a loss: each replica has lost its disk or its memory, was evicted, or was away for longer
-  /// than partitions wait. Members that have handed everything over before they left explain nothing.
+  /// than partitions wait. Members that had handed everything over and left before the loss explain nothing.
   func isExplained(_ loss: LossLedger.Loss, _ configuration: PlacementConfiguration) -> Bool {
     guard loss.hadWrites else { return true }
     let processes = loss.replicas.compactMap { nodeByID[$0.id].map { nodes[Int($0)] } }
-    guard processes.isEmpty || !processes.allSatisfy(\.hasHandedOver) else { return false }
+    func hadLeft(_ node: VirtualNode) -> Bool {
+      node.hasHandedOver && node.endedAt.map { Clock.elapsed(at: $0) <= loss.time } == true
+    }
+    guard processes.isEmpty || !processes.allSatisfy(hadLeft) else { return false }
     // Clocks run fast by up to a twentieth, and a map takes time to come into force.
     let wait = configuration.isOnDisk ? configuration.lostPartitionWait : max(configuration.returnTime, .seconds(12))
     if let wait, loss.waited >= wait * 3 / 4 { return true }

@@ -74,7 +74,7 @@ public enum Fault: Sendable, Hashable {
   case duplicates(Links, percent: Int)
   /// A share of the datagrams is delayed by up to `within`, so that later ones overtake them.
   case reorder(Links, percent: Int, within: Duration)
-  /// A share of the datagrams is delayed by this time.
+  /// A share of the datagrams, and of the segments of streams, is delayed by this time.
   case spikes(Links, percent: Int, by: Duration)
   /// A share of the datagrams arrives with one bit flipped.
   case corruption(Links, percent: Int)

@@ -104,8 +104,15 @@ import Testing
       5_600_407, 5_600_698, 6_100_173, 6_101_517, 6_102_649,
     ])
   func longStories(seed: UInt64) {
-    let outcome = Scenario(seed: seed, ticks: 1_500, storesOnDisk: true).run()
+    let outcome = Scenario(seed: seed, ticks: 1_500, storesOnDisk: true, regions: false).run()
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
     #expect(outcome.eventsHandled > 10_000)
+  }
+
+  @Test("a partition whose only replica is cut off for too long restarts, even if that member leaves in order later")
+  func leavesAfterLoss() {
+    let outcome = Scenario(seed: 630_973).run()
+    #expect(outcome.violations.isEmpty, "\(outcome.violations)")
+    #expect(outcome.faults.drains == 1)
   }
 }

@@ -14,12 +14,15 @@ import Testing
   }
 
   /// Plays two minutes of faults, and returns the timeline. Every fourth seed plays graceful leaves alone, and odd seeds
-  /// play faults of links and of processes at the same time.
+  /// play faults of links and of processes at the same time. Every fifth seed has three regions.
   @discardableResult
   static func play(seed: UInt64) async throws -> [String] {
     let workload = Workload()
     let isRolling = seed.isMultiple(of: 4)
-    return try await TestCluster.run(members: 5, seed: seed, configure: workload.configure, service: workload.serve) {
+    let topology = seed.isMultiple(of: 5) ? Topology(regions: 3, latency: .milliseconds(10)) : nil
+    return try await TestCluster.run(
+      members: 5, topology: topology, seed: seed, configure: workload.configure, service: workload.serve
+    ) {
       cluster in
       let start = cluster.clock.now - cluster.elapsed
       let client = try await cluster.connectClient()
