@@ -18,17 +18,21 @@ struct PlacementCommand: AsyncParsableCommand {
   @Argument(help: "A key; default: all partitions, counted by member.")
   var key: String?
 
+  @Option(help: "The key's store, if that has a home of its own (--store-home).")
+  var store: String?
+
   @Flag(help: "Print the agent's answer as JSON.")
   var json = false
 
   func validate() throws {
+    if key == nil, store != nil { throw ValidationError("--store does nothing without a key.") }
     if key == "" { throw ValidationError("The key is empty; give one, or nothing for all partitions.") }
   }
 
   func run() async throws {
     let client = try agent.client()
     if let key {
-      let report = try await client.placement(of: key)
+      let report = try await client.placement(of: key, inStore: store)
       return try StandardOutput.say(report, asJSON: json, or: report.sentence)
     }
     let report = try await client.placement()

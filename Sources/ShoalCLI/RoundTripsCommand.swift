@@ -10,7 +10,7 @@ struct RoundTripsCommand: AsyncParsableCommand {
     discussion: """
       Members say where they run with the tags region and zone. One member of each zone pings members of every zone \
       over UDP. A row holds the times from its zone, in milliseconds. Exits with status 1 if a zone gets no answer \
-      from another one.
+      from another one, or a region was declared dead.
 
         shoal rtt
       """)
@@ -33,6 +33,7 @@ struct RoundTripsCommand: AsyncParsableCommand {
     let notes = [
       cells.contains(Self.silence) ? "\(Self.silence): no ping was answered." : nil,
       cells.contains("?") ? "?: no member there has answered this agent, or all run a release before 0.4." : nil,
+      matrix.lost.isEmpty ? nil : ShownText.line("Declared dead: \(matrix.lost.joined(separator: ", "))."),
       matrix.omitted > 0 ? "\(matrix.omitted) smaller regions are left out." : nil,
       matrix.places.allSatisfy { $0.region == nil && $0.zone == nil }
         ? "No member has a tag region or zone; start agents with --tag region=NAME --tag zone=NAME." : nil,
@@ -40,7 +41,7 @@ struct RoundTripsCommand: AsyncParsableCommand {
     let table = MemberTable.aligned([["", "FROM", "MEMBERS"] + rows.map { "TO \($0[0])" }] + rows)
     let text = (["Round trips in milliseconds", table] + notes.compactMap(\.self)).joined(separator: "\n\n")
     try StandardOutput.say(matrix, asJSON: json, or: text)
-    if cells.contains(Self.silence) { throw ExitCode.failure }
+    if cells.contains(Self.silence) || !matrix.lost.isEmpty { throw ExitCode.failure }
   }
 
   private static let silence = "none"

@@ -1,12 +1,12 @@
 import ArgumentParser
 package import Shoal
 
-/// The value of `--home`: `bound:REGION` or `preferred:REGION`.
+/// The value of `--shared-home`: `bound:REGION` or `preferred:REGION`.
 package struct HomeOption: ExpressibleByArgument {
   package let home: StoreHome
 
   package init?(argument: String) {
-    guard let match = argument.wholeMatch(of: /(bound|preferred):(.+)/) else { return nil }
+    guard let match = argument.wholeMatch(of: /(bound|preferred):([^\s,]+)/) else { return nil }
     home = match.1 == "bound" ? .bound(to: String(match.2)) : .preferred(String(match.2))
   }
 }

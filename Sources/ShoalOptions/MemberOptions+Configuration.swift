@@ -50,7 +50,7 @@ extension MemberOptions {
       placement.partitions = partitions ?? placement.partitions
       placement.storeMemoryLimit = storeLimit.map { $0 << 20 }
       if let lostPartitionWait { placement.lostPartitionWait = Double(lostPartitionWait).map { .seconds($0) } }
-      placement.home = home?.home
+      placement.home = sharedHome?.home
       placement.storeHomes = Dictionary(storeHomes.map { ($0.store, $0.home) }, uniquingKeysWith: { $1 })
       configuration.placement = placement
     }

@@ -109,7 +109,7 @@ package struct MemberOptions: ParsableArguments {
     help: ArgumentHelp(
       "With --copies: keep all replicas in one region (bound:REGION), or only the owners (preferred:REGION). Default: all regions are equal.",
       valueName: "home"))
-  package var home: HomeOption?
+  package var sharedHome: HomeOption?
 
   @Option(
     name: .customLong("store-home"), parsing: .singleValue,
@@ -180,7 +180,7 @@ package struct MemberOptions: ParsableArguments {
       throw ValidationError("--store-limit is \(storeLimit), but must be 1 to 1048576 MiB.")
     }
     if partitions != nil, copies == nil { throw ValidationError("--partitions does nothing without --copies.") }
-    if home != nil, copies == nil { throw ValidationError("--home does nothing without --copies.") }
+    if sharedHome != nil, copies == nil { throw ValidationError("--shared-home does nothing without --copies.") }
     if !storeHomes.isEmpty, storeLimit == nil {
       throw ValidationError("--store-home does nothing without --store-limit.")
     }

@@ -63,8 +63,19 @@ extension FieldTests {
         for name in Self.names[1] { try network.on(name, "ip link set eth0 down") }
         try await network.until("the matrix shows the gap") { try network.shoal("eu1", "rtt").text.contains("none") }
         try await network.until("the region is given up") { ["eu1", "ap1"].allSatisfy { network.living(at: $0) == 5 } }
-        #expect(try network.shoal("ap1", "status").text.contains("ap-south cannot reach us-east. Its 3 members were"))
+        #expect(
+          try network.shoal("ap1", "status").text.contains("ap-south cannot reach us-east. The 3 members there were"))
         #expect(try network.shoal("eu1", "why", "us2").text.contains("no member of its region answered"))
+        let rest = try network.shoal("eu1", "rtt")
+        #expect(!rest.isSuccess && rest.text.contains("Declared dead: us-east."), "\(rest.text)")
+        try await browser.until("#cards", says: "3 members of region us-east")
+        #expect(
+          try network.shoal("eu1", "placement", "7", "--store", "orders").text.contains(/which eu. .* copies are on eu/)
+        )
+        network.signal("eu3", SIGTERM)
+        try await network.until("the last two members of eu-west are needed") {
+          try network.shoal("eu1", "safe", "eu2").text.contains("stores are bound to eu-west")
+        }
         #expect(try browser.consoleErrors().isEmpty)
       }
     }

@@ -10,7 +10,7 @@ struct PlacementPlannerTests {
   private func settle(_ map: inout PlacementMap, _ nodes: [Node], copies: Int, home: StoreHome? = nil) -> Int {
     var moves = 0
     for _ in 0..<10_000 {
-      var planner = PlacementPlanner(nodes: nodes, copies: copies, movesPerTarget: 8)
+      let planner = PlacementPlanner(nodes: nodes, copies: copies, movesPerTarget: 8)
       let next = planner.plan(map, home: home)
       guard next != map.partitions else { return moves }
       for (number, partition) in next.enumerated() {
@@ -172,5 +172,18 @@ struct PlacementPlannerTests {
       #expect(home == nil || regions.first == "r1", "seed \(seed)")
       #expect(Set(regions).count == (home == .bound(to: "r1") ? 1 : min(copies, count)), "seed \(seed)")
     }
+  }
+
+  @Test("while members get their region tags one after the other, nothing moves before the last one has its tag")
+  func taggedInTurn() {
+    var random = PRNG(seed: 1)
+    var nodes = (0..<12).map { _ in Node(id: NodeID(drawnFrom: &random)) }
+    var map = PlacementMap(count: 48)
+    _ = settle(&map, nodes, copies: 2)
+    for number in nodes.indices {
+      nodes[number] = Node(id: nodes[number].id, region: "r\(number / 6)")
+      #expect((settle(&map, nodes, copies: 2) > 0) == (number == 11), "\(number)")
+    }
+    #expect(loads(map, nodes).holders.allSatisfy { $0 == 8 })
   }
 }

@@ -82,7 +82,8 @@ import Testing
       }
       cluster.cutUplink(of: "us")
       try await cluster.run(for: .seconds(6))
-      #expect(cluster[0].health.findings.map(\.cause) == ["eu cannot reach us."] && metric("shoal_regions_unreachable") == 1)
+      #expect(
+        cluster[0].health.findings.map(\.cause) == ["eu cannot reach us."] && metric("shoal_regions_unreachable") == 1)
       #expect(cluster[1].health.findings.map(\.cause).sorted() == ["us cannot reach ap.", "us cannot reach eu."])
       try await cluster.run(for: .seconds(10))
       #expect(cluster[0].members.count == 6 && cluster[0].health.findings.map(\.cause) == ["eu cannot reach us."])
@@ -172,6 +173,61 @@ import Testing
     }
   }
 
+  @Test("a bound store outlasts a long cut without a loss", arguments: [Quorum.none, .expectedSize(3)])
+  func boundStoreWaits(quorum: Quorum) async throws {
+    try await run {
+      ($0.coordination.quorum, $0.entryStorage) = (quorum, nil)
+      $0.placement?.storeHomes = ["s": .bound(to: "us")]
+    } test: { cluster in
+      for key in 0..<16 { try await cluster[0].store("s", of: Int.self).set("\(key)", key) }
+      cluster.cutUplink(of: "us")
+      try await cluster.run(for: .seconds(120))
+      cluster.heal()
+      try await cluster.settle()
+      for key in 0..<16 { #expect(try await cluster[0].store("s", of: Int.self).get("\(key)")?.value == key) }
+      let map = cluster[0].placement.map
+      #expect(!map.unacknowledgedLosses.contains(where: map.partitions(ofStore: "s").contains))
+    }
+  }
+
+  @Test("health says when the coordinator does not follow this member's home, or a home has no member")
+  func homesInHealth() async throws {
+    try await run(3) {
+      $0.placement?.home = .preferred("mars")
+    } test: { cluster in
+      #expect(cluster[2].health.summary.contains("region mars is the home of keys, but has 0 members"))
+    }
+    try await run(6) {
+      if $0.name == "node-1" { $0.placement?.home = .bound(to: "us") }
+    } test: { cluster in
+      #expect(cluster[1].health.summary.contains("node-1 binds keys to us, but"))
+    }
+  }
+
+  @Test("a region that is away stops only the stores that are bound to it")
+  func otherRegionAway() async throws {
+    try await run {
+      $0.placement?.home = .bound(to: "eu")
+      $0.placement?.storeHomes = ["us": .bound(to: "us"), "ap": .bound(to: "ap")]
+    } test: { cluster in
+      let store = cluster[1].store("us")
+      for key in 0..<16 { try await store.set("\(key)", [1]) }
+      for member in [0, 3, 2, 5, 8] { await cluster.powerOff(member) }
+      try await cluster.run(for: .seconds(60))
+      let map = cluster[1].placement.map
+      #expect(Self.regions(of: map.partitions[map.partitions(ofStore: "us")], at: cluster[1]) == [["us", "us"]])
+      #expect(try await store.keys().count == 16)
+      var (paged, token) = (0, String?.none)
+      repeat {
+        let page = try await store.page(size: 5, token: token)
+        (paged, token) = (paged + page.entries.count, page.nextPageToken)
+      } while token != nil
+      #expect(paged == 16)
+      let causes = cluster[1].health.findings.map(\.cause)
+      #expect(causes.contains("The region eu is the home of keys, but has 1 member for them."), "\(causes)")
+    }
+  }
+
   @Test("a member that binds a store which its cluster does not refuses calls to it, instead of storing elsewhere")
   func otherHomes() async throws {
     try await run(3) {
@@ -180,7 +236,7 @@ import Testing
       let error = await #expect(throws: StoreError.self) { try await cluster[2].store("eu.orders").set("a", [1]) }
       #expect(error?.code == .invalidInput && error?.message.contains("binds the store eu.orders to eu") == true)
       let stored = try await cluster[0].store("eu.orders").get("a")
-      #expect(stored == nil)
+      #expect(stored == nil && cluster[2].health.summary.contains("node-2 has other store homes"))
       #expect(cluster.timeline.contains { $0.contains("this cluster has other homes of stores") })
     }
   }

@@ -13,6 +13,7 @@ struct AgentFile: Sendable {
   /// Options that change the protocol. The others name addresses, files and stores, which scenarios do not have.
   private static let used: Set = [
     "preset", "tolerated-freeze", "tolerated-pause", "found-alone-after", "policy", "voter", "expected-size", "lease",
+    "cross-region-timeout",
   ]
   /// Options of an agent beyond those of its member.
   private static let ofAgentAlone: Set = [

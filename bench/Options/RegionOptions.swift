@@ -119,8 +119,14 @@ struct TopologyFile: Sendable {
     self.path = path
     rows = try lines.map { number, words in
       func wrong(_ what: String) -> ValidationError { ValidationError("line \(number + 1): \(what)") }
-      guard words.count == lines.count + 2, let members = Int(words[1]), (1...100_000).contains(members) else {
+      guard words.count == lines.count + 2 else {
         throw wrong("write a name, a number of members, and a latency to each of the \(lines.count) regions")
+      }
+      guard let members = Int(words[1]), (1...100_000).contains(members) else {
+        throw wrong("a region has 1 to 100000 members, not \(words[1])")
+      }
+      guard words[2 + lines.count(where: { $0.offset < number })] == "0" else {
+        throw wrong("write 0 for the latency from a region to itself; --latency sets that")
       }
       guard words[0].utf8.count <= 64, lines.count(where: { $1[0] == words[0] }) == 1 else {
         throw wrong("give each region a name of its own, of at most 64 bytes")

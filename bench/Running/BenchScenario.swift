@@ -107,6 +107,8 @@ extension BenchScenario {
 
   func validate() throws {
     try check("--nodes", nodes, in: Self.minimumNodes...Self.nodeLimit)
+    let regions = options.network.conditions.topology?.regions.count ?? 1
+    guard regions <= nodes else { throw ValidationError("there are \(regions) regions, but --nodes is \(nodes)") }
     if !isSimulated, self is any SimulatedScenario {
       throw ValidationError("\(Self.name) runs in virtual time only: leave out --transport loopback")
     }

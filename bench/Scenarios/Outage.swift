@@ -21,11 +21,11 @@ struct Outage: SimulatedScenario {
   func checkOptions() throws {
     try check("--duration", duration, in: 0.001...3_600, " seconds")
     let names = options.network.conditions.topology?.regions.map(\.name) ?? []
-    guard let uplink, names.count < 2 || !names.prefix(nodes).contains(uplink) else { return }
+    guard let uplink, names.count < 2 || !names.contains(uplink) else { return }
     throw ValidationError(
       names.count < 2
         ? "--uplink needs several regions; add --regions 3"
-        : "--uplink \(uplink) is no region; there are \(names.prefix(nodes).joined(separator: ", "))")
+        : "--uplink \(uplink) is no region; there are \(names.joined(separator: ", "))")
   }
 
   var question: Question {

@@ -29,18 +29,15 @@ extension Mesh {
     facts.serviceFailure = driver.publisher.read { $0.serviceFailure }
     (facts.isIsolated, facts.diskFailure, facts.living) = (isIsolated, stateFailure, living.count)
     facts.isHeldDead = isHeldDead
-    facts.regionCuts = driver.read { $0.regionCuts }
-    let cutRegions = Set(facts.regionCuts.map(\.theirs))
+    facts.regions.cuts = driver.read { $0.regionCuts }
+    let cutRegions = Set(facts.regions.cuts.map(\.theirs))
     let unexplained = cutRegions.isEmpty ? living : living.filter { !cutRegions.contains($0.region) }
     facts.silent = unexplained.filter(\.isSilent).map(\.name).sorted()
     let livingNames = Set(living.map(\.name))
     var dead = departed.filter { $0.status == .dead && !livingNames.contains($0.name) }
-    let lost = lostMembers(among: dead, besides: living)
-    facts.lostRegions = Dictionary(grouping: lost, by: \.region).map { region, members in
-      RegionCut(ours: myself.region, theirs: region, memberCount: Set(members.map(\.name)).count, isBypassed: false)
-    }.sorted { $0.description < $1.description }
-    let lostIDs = Set(lost.map(\.id))
-    dead.removeAll { lostIDs.contains($0.id) }
+    facts.regions.lost = lostRegions
+    let lostNames = Set(facts.regions.lost.map(\.theirs))
+    if !lostNames.isEmpty { dead.removeAll { lostNames.contains($0.region) } }
     facts.dead = Set(dead.map(\.name)).sorted()
     let mismatches = driver.publisher.read { $0.mismatches }
     for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
@@ -65,6 +62,7 @@ extension Mesh {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
     facts.keys = placement.keyFacts
+    facts.regions.homeFindings = placement.homeFindings(among: living)
     if living.contains(where: \.isSilent) {
       let silent = Set(living.filter(\.isSilent).map(\.id))
       facts.keys?.stalled = placement.map.partitions.count { $0.holders.contains(where: silent.contains) }
@@ -72,14 +70,14 @@ extension Mesh {
     return facts
   }
 
-  /// The dead members that were given up with their whole region, while no member of that region is back.
-  private func lostMembers(among dead: [Member], besides living: [Member]) -> [Member] {
-    guard !dead.isEmpty else { return [] }
-    let present = Set(living.map(\.location.region))
-    let absent = dead.filter { !present.contains($0.location.region) }
-    return driver.read { engine in
-      absent.filter { engine.explanation($0.id)?.evidence?.paths.contains(.regionLost) == true }
-    }
+  /// The regions whose members were declared dead together, while none of them is back.
+  var lostRegions: [RegionCut] {
+    let present = Set(members.map(\.location.region))
+    let absent = departed.filter { $0.status == .dead && !present.contains($0.location.region) }
+    let lost = driver.read { engine in absent.filter { engine.explanation($0.id)?.cut != nil } }
+    return Dictionary(grouping: lost, by: \.region).map { region, members in
+      RegionCut(ours: myself.region, theirs: region, memberCount: Set(members.map(\.name)).count, isBypassed: false)
+    }.sorted { $0.description < $1.description }
   }
 }
 
@@ -105,6 +103,20 @@ extension Placement {
       }
     }
     return counts
+  }
+
+  /// For each member without which a bound store takes no writes, the store's region: it has one other member at most.
+  package var neededByRegion: [NodeID: String] {
+    guard let configuration = driver.configuration.placement, configuration.hasStores, map.copies > 1 else {
+      return [:]
+    }
+    let takers = driver.members(living: true).filter { $0.placementWeight > 0 }
+    var needed: [NodeID: String] = [:]
+    for case .bound(let region)? in map.groups(sharedHome: configuration.home).map(\.home) {
+      let inRegion = takers.filter { $0.region == region }
+      if inRegion.count <= 2 { for member in inRegion { needed[member.id] = region } }
+    }
+    return needed
   }
 
   /// Whether any partition lacks a replica, or could lose its entries if one more member failed.

@@ -31,8 +31,8 @@ extension Mesh {
         "health", .gauge, "Cluster health as this member sees it: 0 healthy, 1 degraded, 2 failing.",
         Double(health.level.rawValue)),
       MeshMetric(
-        "regions_unreachable", .gauge, "Other regions that do not answer this member, and are not declared dead yet.",
-        Double(driver.read { $0.regionCuts.count })),
+        "regions_unreachable", .gauge, "Other regions that do not answer this member, including those declared dead.",
+        Double(driver.read { $0.regionCuts.count } + lostRegions.count)),
       MeshMetric("admitted", .gauge, "1 while this process is a member of its cluster.", isSo(phase == .admitted)),
       MeshMetric("isolated", .gauge, "1 while this member hears from no other member.", isSo(isIsolated)),
       MeshMetric(

@@ -26,6 +26,8 @@ package struct RoundTripMatrix: Codable, Sendable, Hashable {
   package var places: [Place]
   /// The number of regions that were left out.
   package var omitted: Int
+  /// The regions that were declared dead as a whole. They are not among the places.
+  package var lost: [String]
 }
 
 extension Mesh {
@@ -68,7 +70,8 @@ extension Mesh {
         (places[row.place].measuredBy, places[row.place].milliseconds) = (row.name, row.times)
       }
     }
-    return RoundTripMatrix(places: places, omitted: all.count - groups.count)
+    return RoundTripMatrix(
+      places: places, omitted: all.count - groups.count, lost: lostRegions.map { $0.theirs ?? RegionCut.unnamed })
   }
 
   /// The shortest round trip from this member to each group of members, in milliseconds.

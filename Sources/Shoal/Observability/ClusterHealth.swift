@@ -1,4 +1,4 @@
-package import ShoalCore
+import ShoalCore
 
 /// The health of a cluster as one member sees it, and what to do about problems.
 ///
@@ -59,7 +59,9 @@ public struct ClusterHealth: Sendable, Hashable {
     // listed.
     if all.allSatisfy({ $0.level < .failing }) {
       all +=
-        facts.regionFindings + [facts.seatFinding, facts.coordinatorFinding].compactMap(\.self) + facts.keyFindings
+        facts.regions.findings + [facts.seatFinding, facts.coordinatorFinding].compactMap(\.self)
+        + facts.regions.homeFindings
+        + facts.keyFindings
         + facts.memberFindings
     }
     findings = all.enumerated().sorted { ($1.element.level, $0.offset) < ($0.element.level, $1.offset) }.map(\.element)
@@ -129,10 +131,7 @@ package struct HealthFacts: Sendable {
   package var brokenEnds: [String] = []
   /// Zones without a living member, in which at least two members died.
   package var lostZones: [String] = []
-  /// Regions that do not answer. Their members are not in `silent`.
-  package var regionCuts: [RegionCut] = []
-  /// Regions whose members were declared dead together. They are not in `dead`.
-  package var lostRegions: [RegionCut] = []
+  var regions = RegionFacts()
   package var quorum: Quorum?
   /// The number of members that must have joined before any of them votes; nil once they have.
   package var awaitedVoters: Int?
@@ -182,26 +181,6 @@ package struct HealthFacts: Sendable {
           effect: "Other members coordinate, and own its keys.", remedy: "Make room on the disk, or mend it."))
     }
     return findings
-  }
-
-  fileprivate var regionFindings: [ClusterHealth.Finding] {
-    func members(_ cut: RegionCut, _ one: String, _ several: String) -> String {
-      cut.memberCount == 1 ? "Its only member \(one)" : "Its \(cut.memberCount) members \(several)"
-    }
-    let remedy = "Look at the network between the regions; \"shoal rtt\" shows which ways work."
-    return regionCuts.map { cut in
-      let effect =
-        cut.isBypassed
-        ? "Members of other regions still reach it, and relay messages."
-        : "\(members(cut, "gets no new work, and is", "get no new work, and are")) declared dead if it lasts."
-      return Finding(level: .degraded, cause: "\(cut).", effect: effect, remedy: remedy)
-    }
-      + lostRegions.map { cut in
-        Finding(
-          level: .degraded, cause: "\(cut).",
-          effect: "\(members(cut, "was", "were")) declared dead, but may live on as a separate cluster.",
-          remedy: "Look at that region, and at the network to it. It joins again by itself.")
-      }
   }
 
   fileprivate var seatFinding: ClusterHealth.Finding? {
@@ -269,7 +248,7 @@ package struct HealthFacts: Sendable {
           effect: "Their keys can be neither read nor written.",
           remedy: keys.byteLimit > 0 ? "\(step), or run \"shoal recover\"." : "Start \(names)."))
     }
-    let awaited = regionCuts.filter { !$0.isBypassed }.map { $0.theirs ?? RegionCut.unnamed } + silent
+    let awaited = regions.cuts.filter { !$0.isBypassed }.map { $0.theirs ?? RegionCut.unnamed } + silent
     if keys.stalled > 0, keys.byteLimit > 0, !awaited.isEmpty {
       findings.append(
         Finding(

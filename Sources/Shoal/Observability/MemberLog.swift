@@ -67,11 +67,11 @@ final class MemberLog {
       reporter.complain("a member's metadata cannot be pulled; a path may swallow long packets", metadata)
     case .regionUnreachable(let cut):
       let details: Logger.Metadata = ["cut": "\(cut)", "members": "\(cut.memberCount)"]
-      reporter.complain(
+      logger.warning(
         cut.isBypassed
           ? "another region answers only through a third one; look at the network between the regions"
           : "another region does not answer, and its members get no new work; look at the network between the regions",
-        details, cause: "\(cut) \(cut.isBypassed)")
+        metadata: details)
     case .regionReached(let cut):
       logger.info("another region answers again", metadata: ["region": "\(cut.theirs ?? RegionCut.unnamed)"])
     case .regionLost(let cut):

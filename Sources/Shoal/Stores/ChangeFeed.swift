@@ -32,14 +32,14 @@ final class ChangeFeed: Sendable {
       // The number of partitions is unknown before the first map. It may change when the cluster merges with another
       // one.
       for await map in store.driver.placements.maps() where map.version.epoch > 0 {
-        let count = store.driver.placements.map.partitions.count
+        let all = store.driver.placements.map.partitions(ofStore: store.name)
         let partitions =
-          key.map { [store.driver.placements.map.partition(of: $0, inStore: store.name)] } ?? Array(0..<count)
+          key.map { [store.driver.placements.map.partition(of: $0, inStore: store.name)] } ?? Array(all)
         buffer.begin(partitions)
         await withTaskGroup { group in
           for partition in partitions {
             group.addTask {
-              await Self.follow(partition, of: count, in: store, under: prefix, into: buffer, onGap: onGap)
+              await Self.follow(partition, of: all, in: store, under: prefix, into: buffer, onGap: onGap)
             }
           }
         }
@@ -79,7 +79,7 @@ final class ChangeFeed: Sendable {
   }
 
   private static func follow(
-    _ partition: Int, of count: Int, in store: ByteStore, under prefix: String, into buffer: ChangeBuffer,
+    _ partition: Int, of all: Range<Int>, in store: ByteStore, under prefix: String, into buffer: ChangeBuffer,
     onGap: (@Sendable (Int) -> Void)?
   ) async {
     var follower = ChangeFollower(tellsAllRemovals: onGap != nil)
@@ -88,7 +88,7 @@ final class ChangeFeed: Sendable {
     var isCaughtUp = false
     var timeout = loadTimeout
     let placements = store.driver.placements
-    while !Task.isCancelled, !placements.isFinished, placements.map.partitions.count == count {
+    while !Task.isCancelled, !placements.isFinished, placements.map.partitions(ofStore: store.name) == all {
       await buffer.waitForRoom(on: store.clock)
       let outcome = try? await store.driver.call(
         .list(after: follower.position, waits: isCaughtUp), on: prefix, partition: partition, of: store.name,

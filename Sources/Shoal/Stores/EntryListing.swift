@@ -53,16 +53,15 @@ package struct EntryListing<Digest: Sendable>: Sendable {
   package func page(size: Int?, byteLimit: Int, token: String?) async throws(StoreError) -> Page {
     guard size ?? 1 > 0 else { throw StoreError(.invalidInput, "a page has 1 or more entries, not \(size ?? 0)") }
     try await store.driver.learnPartitions()
-    // Without stores there are no partitions. Reading the first one then fails with the reason.
-    let count = max(1, store.driver.placements.map.partitions.count)
-    let start = try token.map { token throws(StoreError) in try Cursor(token, partitions: count) }
+    let partitions = store.driver.placements.map.partitions(ofStore: store.name)
+    let start = try token.map { token throws(StoreError) in try Cursor(token, partitions: partitions) }
     let room = Room(count: size ?? .max, bytes: byteLimit)
-    guard let first = start.map(\.partition) ?? (size == nil ? nil : 0) else {
-      var page = try await smallest(in: 0..<count, after: start?.key, within: room)
+    guard let first = start.map(\.partition) ?? (size == nil ? nil : partitions.lowerBound) else {
+      var page = try await smallest(in: partitions, after: start?.key, within: room)
       page.nextToken = page.nextToken.map { Cursor(partition: nil, key: $0).token }
       return page
     }
-    return try await page(of: first..<count, after: start?.key, within: room)
+    return try await page(of: first..<partitions.upperBound, after: start?.key, within: room)
   }
 
   /// Fills a page with the entries of some partitions, one partition after the other.
@@ -223,14 +222,14 @@ private struct Cursor {
 }
 
 extension Cursor {
-  init(_ token: String, partitions: Int) throws(StoreError) {
+  init(_ token: String, partitions: Range<Int>) throws(StoreError) {
     let parts = token.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
     let digits = Array(parts[parts.count - 1].utf8)
     let bytes = stride(from: 1, to: digits.count, by: 2).compactMap {
       UInt8(String(decoding: digits[$0 - 1...$0], as: UTF8.self), radix: 16)
     }
     self.init(partition: Int(parts[0]), key: String(decoding: bytes, as: UTF8.self))
-    guard self.token == token, (0..<partitions).contains(partition ?? 0) else {
+    guard self.token == token, partitions.contains(partition ?? partitions.lowerBound) else {
       throw StoreError(
         .invalidInput, "this is no page token of this cluster; pass the token of the page before as it is")
     }

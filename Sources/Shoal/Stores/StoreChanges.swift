@@ -135,11 +135,13 @@ extension ByteStore {
     _ digest: @escaping @Sendable (_ key: String, StoredValue<[UInt8]>) -> Digest
   ) async throws(StoreError) -> [Digest] {
     try await driver.learnPartitions()
-    let count = driver.placements.map.partitions.count
-    let lanes = min(driver.listLimit, count)
+    let own = driver.placements.map.partitions(ofStore: name)
+    let lanes = min(driver.listLimit, own.count)
     let parts = await withTaskGroup { group in
       for lane in 0..<lanes {
-        group.addTask { await digests(of: stride(from: lane, to: count, by: lanes), under: prefix, digest) }
+        group.addTask {
+          await digests(of: stride(from: own.lowerBound + lane, to: own.upperBound, by: lanes), under: prefix, digest)
+        }
       }
       return await group.reduce(into: []) { $0.append($1) }
     }

@@ -39,9 +39,9 @@ package struct ClientCalls: Sendable {
   /// Tells where a key is placed.
   ///
   /// - Throws: `AdminFailure` when the cluster does not assign keys to members.
-  package func place(of key: String) throws -> KeyPlacementReport {
+  package func place(of key: String, inStore store: String? = nil) throws -> KeyPlacementReport {
     try requirePlacement()
-    return KeyPlacementReport(key, in: mesh)
+    return KeyPlacementReport(key, inStore: store, in: mesh)
   }
 
   /// Reads a time that a client gives.

@@ -91,8 +91,9 @@ package struct AdminClient: Sendable {
     try await ask("GET", "/v1/placement", for: PlacementReport.self)
   }
 
-  package func placement(of key: String) async throws(AdminError) -> KeyPlacementReport {
-    try await ask("GET", "/v1/placement/\(Self.encoded(key))", for: KeyPlacementReport.self)
+  package func placement(of key: String, inStore store: String? = nil) async throws(AdminError) -> KeyPlacementReport {
+    let query = store.map { "?store=\(Self.encoded($0))" } ?? ""
+    return try await ask("GET", "/v1/placement/\(Self.encoded(key))\(query)", for: KeyPlacementReport.self)
   }
 
   /// Makes the agent leave its cluster. Returns when the other members have been told.

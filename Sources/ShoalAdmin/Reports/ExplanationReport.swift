@@ -51,6 +51,8 @@ package struct RecordReport: Codable, Sendable, Hashable {
   /// Since when the member takes no TCP connections from the reporting member, and connects to it instead. Nil while it
   /// takes them.
   package var connectsItselfSince: UInt64?
+  /// The cut between regions that hides the member, or for which it was declared dead, as `OURS cannot reach THEIRS`.
+  package var cut: String?
 
   /// A way around a broken link between two living members.
   package struct Detour: Codable, Sendable, Hashable {
@@ -82,6 +84,7 @@ extension RecordReport {
     }
     decidedHere = explanation.decidedHere
     evidence = explanation.evidence.map { Accusation($0, names: names) }
+    cut = explanation.cut?.description
     suspectedHere = explanation.isSuspectedHere
     connectsItselfSince = explanation.connectsItselfSince
     detour = explanation.detour.map { detour in

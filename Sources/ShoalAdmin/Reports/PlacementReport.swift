@@ -85,11 +85,11 @@ package struct KeyPlacementReport: Codable, Sendable, Hashable {
   /// The living members that have a complete replica, the owner first.
   package var holders: [Holder]
 
-  package init(_ key: String, in mesh: Mesh) {
+  package init(_ key: String, inStore store: String? = nil, in mesh: Mesh) {
     let map = mesh.placement.map
     self.key = key
     hash = Hexadecimal.digits(KeyHash.hash(of: key))
-    partition = map.partition(of: key)
+    partition = store.map { map.partition(of: key, inStore: $0) } ?? map.partition(of: key)
     version = map.version.description
     holders = map.partitions[partition].holders.compactMap { id in
       mesh.members.first { $0.id == id }.map {

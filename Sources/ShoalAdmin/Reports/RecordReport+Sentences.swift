@@ -9,6 +9,12 @@ extension RecordReport {
     var sentences = [
       "\(member.name) (\(member.id.short), \(member.endpoint)) is \(standing) since \(time(statusSince, now: now))."
     ]
+    if let cut, member.status == .dead {
+      return sentences + [
+        "\(cut): no member of its region answered within the cross-region timeout, so all were declared dead."
+      ]
+    }
+    if let cut { sentences.append("\(cut), so this node gets no direct answer from any member there.") }
     if let suspicion { sentences.append(suspicion) }
     if suspectedHere, member.status == .alive {
       sentences.append("This node suspects it in private, and goes on asking before it tells anybody.")
@@ -61,7 +67,6 @@ extension RecordReport {
     guard let decidedHere else { return nil }
     guard decidedHere else { return "Another node reached the verdict; it was adopted here." }
     if evidence?.paths.contains("alone") == true { return "This node took itself for the last one: decided here." }
-    if evidence?.paths.contains("region") == true { return "This node gave up the whole region: decided here." }
     return evidence?.paths.contains("refused") == true
       ? "There was nothing left to wait for: decided here."
       : "This node's own suspicion ran out unrefuted: decided here."

@@ -27,8 +27,8 @@ struct PlacementRoutes: Sendable {
       return response
     }
     router.get("v1/placement/:key") { request, context in
-      try QueryParameters(of: request)
-      return try AdminRoutes.answer(try calls.place(of: try AdminRoutes.text("key", in: context)))
+      let store = try QueryParameters(of: request, texts: ["store"]).text("store")
+      return try AdminRoutes.answer(try calls.place(of: try AdminRoutes.text("key", in: context), inStore: store))
     }
     router.get("v1/recovery") { request, _ in try await recover(request) {} }
     router.post("v1/recovery/acknowledge") { request, _ in

@@ -20,6 +20,10 @@ package struct RestartRisks: Codable, Sendable, Hashable {
         members[member.name] = "\(count) of its partitions are not whole at other members"
       }
     }
+    for (id, region) in mesh.placement.neededByRegion {
+      guard let name = mesh.member(id)?.name else { continue }
+      members[name] = "stores are bound to \(region), and take no writes with fewer than two members there"
+    }
     let seats = mesh.seats
     for name in seats.compactMap(\.name) {
       let away = mesh.missingVoters(besides: name)

@@ -4,6 +4,8 @@ struct FarRegions {
     var roundTrip = RoundTripEstimate(isFar: true)
     /// When a member of the region last answered this one, which shows that both directions work.
     var lastAnswer = Instant.zero
+    /// Until when all regions are known to have been told that the region is silent.
+    var isToldUntil = Instant.zero
   }
 
   // The order of a dictionary differs from run to run, so no result may depend on it.

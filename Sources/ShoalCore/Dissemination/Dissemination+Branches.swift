@@ -12,7 +12,10 @@ extension Dissemination {
 
   /// Sends updates to the head of each branch. That member forwards the updates to the others in its branch.
   mutating func forward(_ parcel: ParcelID, to range: RingRange, of scope: TreeScope?, in context: inout Context) {
-    guard let scope else { return forward(parcel, to: range, ofZone: nil, in: &context) }
+    // A member that has missed the cluster's first tags knows no zones.
+    guard let scope, !context.members.locations.zones.isEmpty else {
+      return forward(parcel, to: range, ofZone: nil, in: &context)
+    }
     let zones = context.members.locations.places(in: scope)
     guard range == TreeScope.allMembers else {
       if zones.count == 1 { forward(parcel, to: range, ofZone: zones.lowerBound, in: &context) }

@@ -9,12 +9,14 @@ extension Dissemination {
     startTree(fields, in: isByZones ? .everywhere : nil, in: &context)
   }
 
-  /// Tells the other members of this member's region that another region does not answer.
-  mutating func tellRegion(_ report: CutReport, in context: inout Context) {
-    guard context.phase == .admitted, treeAllowance.take(at: context.now) else { return }
+  /// Tells the members of some zones whether a region answers. Does nothing beside members that ignore locations: then
+  /// each member finds out by its own probes.
+  mutating func tell(_ report: CutReport, to scope: TreeScope, in context: inout Context) {
+    guard context.phase == .admitted, context.members.locations.unawareCount == 0, treeAllowance.take(at: context.now)
+    else { return }
     var fields: [UInt8] = []
     report.write(to: &fields)
-    startTree(fields.rawSpan, in: TreeScope(region: context.myRegion), in: &context)
+    startTree(fields.rawSpan, in: scope, in: &context)
   }
 
   private mutating func startTree(_ fields: RawSpan, in scope: TreeScope?, in context: inout Context) {

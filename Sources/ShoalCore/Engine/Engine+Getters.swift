@@ -125,9 +125,20 @@ extension Engine {
       evidence: detector.suspicions[id]?.evidence ?? context.members.evidence(index),
       statusSince: context.members.table.statusSince(index), suspectedAt: suspectedAt == 0 ? nil : suspectedAt,
       decidedHere: context.members.status(index) == .dead ? context.members.table.isDecidedHere(index) : nil,
-      isSuspectedHere: detector.suspicions[id] != nil,
+      isSuspectedHere: detector.suspicions[id] != nil, cut: cut(of: index),
       detour: detector.detours[id].map { .init(helper: $0.helper, since: $0.since) },
       connectsItselfSince: reversals[id]?.since)
+  }
+
+  private func cut(of index: SlotIndex) -> RegionCut? {
+    guard let region = context.farRegion(of: index) else { return nil }
+    if context.members.status(index).isLiving {
+      return detector.cuts[region].map { detector.summary(of: $0, in: context) }
+    }
+    guard context.members.status(index) == .dead, context.members.evidence(index)?.paths.contains(.regionLost) == true
+    else { return nil }
+    return RegionCut(
+      ours: myself.region, theirs: context.members.member(index).region, memberCount: 1, isBypassed: false)
   }
 
   /// Returns the data needed to decrypt datagrams from the sender with this handle, a part of its NodeID. Nil for

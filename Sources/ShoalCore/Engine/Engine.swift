@@ -89,7 +89,10 @@ package struct Engine: ~Copyable {
     followChanges()
     coordination.settle(in: &context)
     followChanges()
-    while let report = detector.cuts.reports.popLast() { dissemination.tellRegion(report, in: &context) }
+    if !detector.cuts.reports.isEmpty {
+      for (report, scope) in detector.cuts.reports { dissemination.tell(report, to: scope, in: &context) }
+      detector.cuts.reports.removeAll()
+    }
     context.end(returning: &outbox)
   }
 

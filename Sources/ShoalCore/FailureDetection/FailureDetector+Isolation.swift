@@ -33,7 +33,10 @@ extension FailureDetector {
     }
     guard context.isIsolated else { return }
     damping.gap(at: context.now, isIsolated: true)
-    if silence > context.settings.isolationPatience { buryAll(in: &context) }
+    // The only member of a region cannot tell a cut uplink from a fault of its own connection.
+    let cutPatience =
+      context.homeCount == 1 ? context.settings.crossRegionTimeout + 2 * context.settings.probeInterval : 0
+    if silence > max(context.settings.isolationPatience, cutPatience) { buryAll(in: &context) }
   }
 
   /// Declares all other members dead, because this member has heard none of them for `isolationPatience`.

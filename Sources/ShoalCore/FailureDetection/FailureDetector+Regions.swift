@@ -13,7 +13,7 @@ extension FailureDetector {
   private static let probesPerTimeout: (silent: UInt64, bypassed: UInt64) = (10, 3)
 
   /// Makes this period's probe of another region, if it is this member's turn. The members of a region together probe
-  /// each other region once in a period, and no member has more than one turn.
+  /// each other region once in a period, and no member has more than one turn. So a small region takes several periods.
   ///
   /// - Parameter isCalm: whether there is time for one more probe, to measure a round trip that is still unknown.
   mutating func watchRegions(myself: SlotIndex, isCalm: Bool, in context: inout Context) {
@@ -56,6 +56,7 @@ extension FailureDetector {
     guard let region = context.farRegion(of: sender) else { return }
     // Answers come, but after the end of their probes. So the round trip has grown, and must be measured anew.
     if isLate, cuts[region] != nil { context.farRegions[region] = FarRegions.Entry() }
+    if cuts[region] != nil { report(CutReport(from: context.myRegion, region: region, state: .reached), in: &context) }
     reached(region, in: &context)
   }
 
@@ -105,30 +106,55 @@ extension FailureDetector {
       context.outbox.notices.append(.regionUnreachable(summary(of: cut, in: context)))
     }
     cuts[region] = cut
-    if isHearing, !cut.isBypassed, probe.lastPingAt >= cut.since + context.settings.crossRegionTimeout {
+    if isHearing, !cut.isBypassed, probe.startedAt >= cut.since + context.settings.crossRegionTimeout {
       return bury(cut, in: &context)
     }
     guard isChanged else { return }
     begin(cut: region, in: &context)
-    guard hasNack(probe, from: nil, in: context) else { return }
-    cuts.reports.append(
-      CutReport(
-        from: context.myRegion, region: region,
-        milliseconds: UInt32(clamping: context.now.since(cut.since) / .milliseconds(1)), isBypassed: cut.isBypassed))
+    // Without the nack of a helper, this member's own connection may be at fault.
+    guard hasNack(probe, from: nil, in: context) || context.homeCount == 1 && probe.nackCount > 0 else { return }
+    let age = UInt32(clamping: context.now.since(cut.since) / .milliseconds(1))
+    report(
+      CutReport(from: context.myRegion, region: region, state: cut.isBypassed ? .bypassed : .silent, milliseconds: age),
+      in: &context)
   }
 
-  /// Takes the report of a neighbour that a region is silent. This member finds out by its own probes when that ends.
+  /// Sends a report to this member's region. The first report of a silence goes to all regions if some of them are
+  /// small, since it may be long until it is their turn to probe the silent one.
+  private mutating func report(_ report: CutReport, in context: inout Context) {
+    let locations = context.members.locations
+    let isForAll =
+      report.state == .silent && context.now >= context.farRegions[report.region].isToldUntil
+      && locations.regions.contains { $0.id != report.region && locations.isSmall($0.id) }
+    if isForAll { context.farRegions[report.region].isToldUntil = context.now + context.settings.crossRegionTimeout }
+    if isForAll || context.homeCount > 1 {
+      cuts.reports.append((report, isForAll ? .everywhere : TreeScope(region: context.myRegion)))
+    }
+  }
+
+  /// Takes a neighbour's word on whether a region answers. A report from another region only makes this member probe.
   mutating func cutReported(_ report: CutReport, in context: inout Context) {
-    guard context.phase == .admitted, context.hasRegions, report.from == context.myRegion, report.region != report.from,
-      context.members.locations.count(inRegion: report.region) > 0, cuts[report.region]?.isBypassed != report.isBypassed
+    guard context.phase == .admitted, context.hasRegions, report.region != context.myRegion,
+      context.members.locations.count(inRegion: report.region) > 0
     else { return }
+    guard report.from == context.myRegion else {
+      guard report.state == .silent, context.now >= context.farRegions[report.region].isToldUntil else { return }
+      context.farRegions[report.region].isToldUntil = context.now + context.settings.crossRegionTimeout
+      if cuts[report.region] == nil, context.members.locations.isSmall(context.myRegion) {
+        watch(report.region, in: &context)
+      }
+      return
+    }
+    guard report.state != .reached else { return reached(report.region, in: &context) }
+    let isBypassed = report.state == .bypassed
+    guard cuts[report.region]?.isBypassed != isBypassed else { return }
     let age = min(.milliseconds(UInt64(report.milliseconds)), context.settings.crossRegionTimeout / 2)
     let since = Instant(nanoseconds: context.now.nanoseconds - min(age, context.now.nanoseconds))
     // An answer from the first half of the silence may have been on its way when the cut began.
     guard context.farRegions[report.region].lastAnswer <= since + age / 2 else { return }
     var cut = cuts[report.region] ?? RegionCuts.Cut(region: report.region, since: since, isBypassed: false)
     cut.since = max(cut.since, since)
-    cut.isBypassed = report.isBypassed
+    cut.isBypassed = isBypassed
     if cut.isConfirmed { context.outbox.notices.append(.regionUnreachable(summary(of: cut, in: context))) }
     cuts[report.region] = cut
     begin(cut: report.region, in: &context)
@@ -157,9 +183,8 @@ extension FailureDetector {
     // However long the timeout is, the end of a cut is noticed within a few probe periods.
     let span = min(timeout, 10 * context.settings.probeInterval)
     let next = context.now + span / (cut.isBypassed ? Self.probesPerTimeout.bypassed : Self.probesPerTimeout.silent)
-    // One probe starts so that its last ping is sent at the end of the timeout. Then the members of this region all
-    // decide at about the same time.
-    let last = cut.since + (timeout - min(timeout, 3 * context.roundTripTimeout(to: region)))
+    // One probe starts at the end of the timeout, so that the members of this region all decide at about the same time.
+    let last = cut.since + timeout
     planProbe(ofCut: region, at: last > context.now ? min(last, next) : next, in: &context)
   }
 

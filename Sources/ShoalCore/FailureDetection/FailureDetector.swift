@@ -69,6 +69,7 @@ struct FailureDetector {
   /// Updates the suspicions and the probe order after a change of the member list.
   mutating func follow(_ change: MemberChange, in context: inout Context) {
     if change.hasMoved, change.index == context.members.myIndex { settleRegion(in: &context) }
+    if change.hasMoved || !change.wasLiving { cuts.noteMembersChanged() }
     if change.hasMoved { noteRingChange(change.index, hasMoved: true, in: &context) }
     switch change.kind {
     case .joined: noteRingChange(change.index, in: &context)

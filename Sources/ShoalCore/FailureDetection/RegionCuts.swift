@@ -15,10 +15,13 @@ struct RegionCuts {
   }
 
   private(set) var entries: [Cut] = []
-  /// A version number that rises when a region becomes unreachable, or reachable.
+  /// A version number that rises when a region becomes unreachable or reachable, or its members change.
   private(set) var revision: UInt64 = 0
-  /// Reports that are still to be sent to the other members of this member's region.
-  var reports: [CutReport] = []
+  /// Reports that are still to be sent: to the other members of this member's region, or to all members.
+  var reports: [(report: CutReport, scope: TreeScope)] = []
+
+  /// Notes that members may have come to an unreachable region, or gone from it.
+  mutating func noteMembersChanged() { if !entries.isEmpty { revision += 1 } }
 
   subscript(region: UInt32) -> Cut? {
     get { entries.first { $0.region == region } }

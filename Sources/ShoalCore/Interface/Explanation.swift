@@ -15,6 +15,8 @@ public struct Explanation: Hashable, Sendable {
   /// Whether this node suspects the member now. While `member.status` is alive, this node has not told others of the
   /// suspicion yet.
   public let isSuspectedHere: Bool
+  /// The cut that keeps the local member from reaching this one, or for which this one was declared dead.
+  package let cut: RegionCut?
   /// Indirect route by which the member answers this node while direct pings fail. Nil while the member answers
   /// directly.
   public let detour: Detour?

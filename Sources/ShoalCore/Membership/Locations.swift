@@ -113,10 +113,13 @@ struct Locations {
     }
   }
 
-  /// Returns one of the regions other than `home`, by its number among them.
+  /// Returns one of the regions other than `home`: 0 is the next one in `regions`, and after the last comes the first.
   func region(_ number: Int, besides home: UInt32) -> UInt32 {
-    regions[number].id < home ? regions[number].id : regions[min(number + 1, regions.count - 1)].id
+    regions[(place(ofRegion: home) + 1 + number) % regions.count].id
   }
+
+  /// Whether a region has too few members to probe every other region in each probe period.
+  func isSmall(_ id: UInt32) -> Bool { count(inRegion: id) < regions.count - 1 }
 
   private func place(of key: UInt64) -> Int { Self.firstPlace(below: zones.count) { zones[$0].location.key >= key } }
 

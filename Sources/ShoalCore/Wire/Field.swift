@@ -7,7 +7,7 @@ package enum FieldTag {
   package static let change: UInt8 = 3
   /// First field of a broadcast tree's datagram: a `TreeScope`, the zones to which the receiver forwards it.
   package static let scope: UInt8 = 10
-  /// Field of a broadcast tree's datagram: a `CutReport`, which says that another region does not answer.
+  /// Field of a broadcast tree's datagram: a `CutReport`, which says whether another region answers.
   package static let cut: UInt8 = 11
   /// Field of a redirect: one member that the joiner may ask instead, as NodeID (16 bytes) and endpoint.
   package static let target: UInt8 = 2

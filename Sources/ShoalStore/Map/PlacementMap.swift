@@ -151,9 +151,17 @@ public struct PlacementMap: Sendable, Hashable {
 
   /// The partition in which a key of a store lies. It differs from `partition(of:)` for a store with a home of its own.
   public func partition(of key: String, inStore store: String) -> Int {
-    guard let own = homes.group(of: store)?.partitions else { return partition(of: key) }
+    let own = partitions(ofStore: store)
     return own.lowerBound + KeyHash.partition(of: key, count: own.count)
   }
+
+  /// The shared partitions, and those of each home of stores.
+  package func groups(sharedHome: StoreHome?) -> [(numbers: Range<Int>, home: StoreHome?)] {
+    [(0..<sharedCount, sharedHome)] + homes.groups.map { ($0.partitions, $0.home) }
+  }
+
+  /// The numbers of the partitions in which the entries of a store lie.
+  package func partitions(ofStore store: String) -> Range<Int> { homes.group(of: store)?.partitions ?? 0..<sharedCount }
 
   /// The partition of a store's entry, whose key begins with the store's name and a slash.
   func partition(ofEntry key: EntryKey) -> Int {

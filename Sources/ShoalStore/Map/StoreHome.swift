@@ -75,7 +75,7 @@ package struct StoreHomes: Sendable, Hashable {
   }
 
   /// Whether both give the same stores the same homes, whatever the numbers of their partitions.
-  func hasRules(of other: StoreHomes) -> Bool {
+  package func hasRules(of other: StoreHomes) -> Bool {
     groups.elementsEqual(other.groups) { $0.home == $1.home && $0.stores == $1.stores }
   }
 

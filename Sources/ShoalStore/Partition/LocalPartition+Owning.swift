@@ -9,6 +9,7 @@ extension LocalPartition {
       context.map.partitions[number].holders.contains(context.nodeID)
     {
       let entry = living(call.key, at: context.now)?.leaving(at: context.now)
+      if owner != nil, entry?.traits.contains(.isEvictable) == true { context.evictables.noteUse(of: call.key) }
       return context.answer(call.number, of: caller, .found(entry), verdict)
     }
     guard let tenure = owner?.tenure else {

@@ -14,6 +14,8 @@ struct Absences {
   private var replaced: Set<NodeID> = []
   /// Absent members that an operator has evicted or given up.
   private var abandoned: Set<NodeID> = []
+  /// For regions to which partitions are bound: when each last had no member that could take them.
+  private var emptyAt: [String: Duration] = [:]
 
   init(_ configuration: PlacementConfiguration) { self.configuration = configuration }
 
@@ -42,6 +44,16 @@ struct Absences {
     self.replaced = self.replaced.union(replaced).intersection(absent)
     ended = absent.filter { ended.contains($0) || replaced.contains($0) || members[$0]?.leaveReason == .left }
     abandoned = absent.filter { abandoned.contains($0) || members[$0]?.leaveReason == .evicted }
+  }
+
+  /// Takes the regions that have no member for the partitions that are bound to them.
+  ///
+  /// - Returns: the regions whose partitions wait for all absent replicas: those, since a restart would gain nothing, and
+  ///   regions that have come back within `returnTime`, since their members return one after the other.
+  mutating func absentRegions(empty: [String], at now: Duration) -> Set<String> {
+    emptyAt = emptyAt.filter { now < $0.value + returnTime }
+    for region in empty { emptyAt[region] = now }
+    return Set(emptyAt.keys)
   }
 
   /// Ends the wait for all members that are absent now.

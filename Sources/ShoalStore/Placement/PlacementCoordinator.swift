@@ -152,7 +152,14 @@ struct PlacementCoordinator {
     // The last member that stays does not acknowledge writes alone before the others are gone: the quorum may go with
     // them.
     let isLastPair = latest.copies > 1 && staying.count < nodes.count && nodes.count { $0.weight > 0 } == 1
-    var planner = PlacementPlanner(
+    let bound = next.groups(sharedHome: configuration.home).compactMap {
+      $0.home?.isBound == true ? $0.home?.region : nil
+    }
+    let empty = bound.filter { region in
+      configuration.hasStores && !nodes.contains { $0.region == region && $0.weight > 0 }
+    }
+    let absentRegions = absences.absentRegions(empty: empty, at: now)
+    let planner = PlacementPlanner(
       nodes: nodes, undecided: max(undecided, isLastPair ? 1 : 0), copies: configuration.copies,
       movesPerTarget: configuration.hasData ? configuration.movesPerMember : .max,
       awaitsData: configuration.hasData, leastHolders: configuration.hasStores ? StoreSettings.leastCopies : 0,
@@ -162,7 +169,7 @@ struct PlacementCoordinator {
       mayTake: { [refusals] in
         refusals[.init(partition: $0, target: $1)] == nil && refusals[.init(partition: nil, target: $1)] == nil
       })
-    next.partitions = planner.plan(next, home: configuration.home)
+    next.partitions = planner.plan(next, home: configuration.home, absentRegions: absentRegions)
     // Without data there is nothing to copy, so each move is complete at once.
     while !configuration.hasData, next.completeAll() { next.partitions = planner.plan(next, home: configuration.home) }
     if plantedBug == .ownsBeforeCopied {

@@ -34,8 +34,9 @@ package struct PlacementPlanner {
   private(set) var nodes: [Node]
   let places: [NodeID: Int]
   /// How many copies a partition should have, the owner's included.
-  package private(set) var copies: Int
-  private let undecided: Int
+  package let copies: Int
+  /// Copies that are being made of partitions outside of this plan.
+  private var otherMoves: [PlacementMap.Move] = []
   /// The region in which one copy of each partition, the owner's, should be.
   private var preferredRegion: String?
   /// How many partitions one member copies at a time.
@@ -45,7 +46,7 @@ package struct PlacementPlanner {
   /// Fewest copies of a partition. With fewer, new ones are made at once instead of waiting for absent members.
   private let leastHolders: Int
   /// Whether an absent member keeps its claim to a copy of a partition. `isAlone` is true when there is no other copy.
-  private let isAwaited: (NodeID, _ isAlone: Bool) -> Bool
+  private var isAwaited: (NodeID, _ isAlone: Bool) -> Bool
   /// Whether a member may get a partition. It may not for a while after it has failed to copy the partition.
   private(set) var mayTake: (Int, NodeID) -> Bool
 
@@ -66,7 +67,6 @@ package struct PlacementPlanner {
     self.nodes = nodes
     places = Dictionary(nodes.enumerated().map { ($1.id, $0) }, uniquingKeysWith: { first, _ in first })
     self.copies = min(copies, nodes.count { $0.weight > 0 } + undecided)
-    self.undecided = undecided
     self.movesPerTarget = movesPerTarget
     self.awaitsData = awaitsData
     self.leastHolders = leastHolders
@@ -76,30 +76,26 @@ package struct PlacementPlanner {
 
   /// Plans the shared partitions of a map, and those of each home of stores, each by themselves.
   ///
-  /// - Parameter home: the home of the shared partitions.
-  package mutating func plan(_ map: PlacementMap, home: StoreHome?) -> [PlacementMap.Partition] {
-    var shared = keeping(0, at: home)
-    copies = shared.copies
-    var planned = shared.plan(Array(map.partitions[..<map.sharedCount]))
-    for group in map.homes.groups {
-      var planner = keeping(group.partitions.lowerBound, at: group.home)
-      planned += planner.plan(Array(map.partitions[group.partitions]))
+  /// - Parameters:
+  ///   - home: the home of the shared partitions.
+  ///   - absentRegions: partitions that are bound to one of these wait for all their absent replicas.
+  package func plan(_ map: PlacementMap, home: StoreHome?, absentRegions: Set<String> = []) -> [PlacementMap.Partition]
+  {
+    var all = map.partitions
+    for (numbers, home) in map.groups(sharedHome: home) {
+      var planner = self
+      planner.mayTake = { [mayTake] in mayTake(numbers.lowerBound + $0, $1) }
+      planner.otherMoves = (all[..<numbers.lowerBound] + all[numbers.upperBound...]).flatMap(\.moves)
+      switch home {
+      case .bound(let region):
+        for node in nodes.indices where nodes[node].region != region { planner.nodes[node].weight = 0 }
+        if absentRegions.contains(region) { planner.isAwaited = { _, _ in true } }
+      case .preferred(let region): planner.preferredRegion = region
+      case nil: break
+      }
+      all.replaceSubrange(numbers, with: planner.plan(Array(all[numbers])))
     }
-    return planned
-  }
-
-  /// A planner for the partitions from the number `first` on, which have this home.
-  private func keeping(_ first: Int, at home: StoreHome?) -> PlacementPlanner {
-    var planner = self
-    planner.mayTake = { [mayTake] in mayTake(first + $0, $1) }
-    switch home {
-    case .bound(let region):
-      for node in nodes.indices where nodes[node].region != region { planner.nodes[node].weight = 0 }
-      planner.copies = min(copies, planner.nodes.count { $0.weight > 0 } + undecided)
-    case .preferred(let region): planner.preferredRegion = region
-    case nil: break
-    }
-    return planner
+    return all
   }
 
   /// The partitions after the next changes; equal to `current` when there is nothing to do.
@@ -110,7 +106,9 @@ package struct PlacementPlanner {
     count()
     for partition in partitions.indices where !isBlocked(partition) { replaceRetiring(partition) }
     for partition in partitions.indices where !isBlocked(partition) { fill(partition) }
-    if nodes.contains(where: { $0.region != nodes[0].region }) {
+    let regions = Set(nodes.lazy.filter { $0.weight > 0 }.map(\.region))
+    // While members get their tags one after the other, the first ones would each look like a whole region.
+    if regions.count > 1, !regions.contains(nil) || preferredRegion != nil {
       for partition in partitions.indices where !isBlocked(partition) { spread(partition) }
     }
     even()
@@ -126,9 +124,9 @@ package struct PlacementPlanner {
     for partition in partitions {
       for node in planned(partition).compactMap({ places[$0] }) { loads[node] += 1 }
       if let owner = partition.owner.flatMap({ places[$0] }) { owned[owner] += 1 }
-      for move in partition.moves where move.source != nil {
-        if let target = places[move.target] { incoming[target] += 1 }
-      }
+    }
+    for move in partitions.flatMap(\.moves) + otherMoves where move.source != nil {
+      if let target = places[move.target] { incoming[target] += 1 }
     }
   }
 
@@ -333,12 +331,14 @@ package struct PlacementPlanner {
   func isPreferred(_ node: Int) -> Bool { preferredRegion != nil && nodes[node].region == preferredRegion }
 
   /// How many of a partition's other copies are in a member's region, and how many in its zone. The lower, the better
-  /// the member suits the partition. A preferred region without a copy counts as -1.
+  /// the member suits the partition. A preferred region without a copy counts as -1. A member without a region may be
+  /// in any.
   func crowd(_ node: Int, among others: [Int]) -> (region: Int, zone: Int) {
     let (region, zone) = (nodes[node].region, nodes[node].zone)
-    let inRegion = others.count { nodes[$0].region == region }
+    let inRegion = others.count { region == nil || nodes[$0].region ?? region == region }
+    let isMissing = isPreferred(node) && !others.contains(where: isPreferred)
     let inZone = zone == nil ? 0 : others.count { nodes[$0].region == region && nodes[$0].zone == zone }
-    return (inRegion == 0 && isPreferred(node) ? -1 : inRegion, inZone)
+    return (isMissing ? -1 : inRegion, inZone)
   }
 
   /// Moves one copy of a partition to a region that has fewer of them, as after a new region has joined. When the copies

@@ -79,7 +79,7 @@ struct RebalancingWatch {
   private func planned(in map: PlacementMap, _ members: [NodeID: Member]) -> [Int] {
     guard isMoving else { return [] }
     let present = Set(map.partitions.flatMap { $0.holders + $0.moves.map(\.target) })
-    var planner = PlacementPlanner(
+    let planner = PlacementPlanner(
       nodes: present.sorted().map {
         .init(id: $0, weight: members[$0]?.placementWeight ?? 1, region: members[$0]?.region, zone: members[$0]?.zone)
       }, copies: map.copies, movesPerTarget: .max, awaitsData: configuration.hasData,

@@ -189,8 +189,13 @@ package struct Stores {
     context.forgetPartitions()
     merger = Merger()
     caller.dropMerges()
-    for replica in replicas {
-      for (key, entry) in replica.entries.sorted(by: { $0.key < $1.key }) {
+    let homes = context.map.homes
+    for (number, replica) in replicas.enumerated() {
+      let entries = replica.entries.sorted { $0.key < $1.key }
+      // Entries that are bound to a region must not be copied to others.
+      func isHomeless(_ key: EntryKey) -> Bool { homes.unmetRegion(of: key.store, in: map) != nil }
+      context.setAside(entries.filter { isHomeless($0.key) && $0.value.value != nil }, of: number)
+      for (key, entry) in entries where !isHomeless(key) {
         at(map.partition(ofEntry: key)) { $0.takeOver(entry, for: key, of: replica, in: &$1) }
       }
     }

@@ -94,6 +94,45 @@ import Testing
     }
   }
 
+  @Test("among twenty regions of one member each, a crash is found as soon as among three")
+  func manyRegions() throws {
+    for (kind, limit) in [(World.CrashKind.process, 4), (.power, 16)] {
+      var conditions = NetworkConditions.lan
+      conditions.topology = Topology(regions: 20, latency: .milliseconds(40))
+      let world = World(seed: 2, network: conditions)
+      world.start(20)
+      world.run(for: .seconds(60))
+      world.crash("node-7", kind)
+      #expect(world.run(until: { $0.everyone(holds: "node-7", as: .dead) }, limit: .seconds(limit)) != nil, "\(kind)")
+    }
+  }
+
+  @Test("the few survivors of a region are not given up with it", arguments: 1...3)
+  func survivors(seed: UInt64) {
+    let world = Self.formed([10, 50], seed: seed)
+    let far = world.nodes(in: "us")
+    var died: Set<String> = []
+    world.onEvent = { _, _, event in if case .died(let member) = event { died.insert(member.name) } }
+    for name in far.dropFirst(3) { world.crash(name, .power) }
+    world.run(for: .seconds(90))
+    #expect(died == Set(far.dropFirst(3)))
+  }
+
+  @Test("the only member of a region waits for a long timeout too, although it hears no other member")
+  func longTimeout() {
+    var (configuration, conditions) = (CoreConfiguration.lan, NetworkConditions.lan)
+    configuration.detection.crossRegionTimeout = .seconds(60)
+    conditions.topology = Topology(regions: 3, latency: .milliseconds(40))
+    let world = World(seed: 1, configuration: configuration, network: conditions)
+    world.start(3)
+    world.run(for: .seconds(20))
+    world.split(["node-2"])
+    world.run(for: .seconds(59))
+    world.heal()
+    world.run(for: .seconds(20))
+    #expect(world.faults.deaths == 0 && world.isOneView)
+  }
+
   @Test("a member that only other regions reach stays alive")
   func cutFromNeighbours() {
     let world = Self.formed([5, 5, 5])
