@@ -51,7 +51,8 @@ struct AblationCommand: ParsableCommand {
   private func complete(_ command: String) -> String { "\(command) --nodes \(nodes) --seed \(seed) --runs \(runs)" }
 
   func run() throws {
-    let chosen = without.isEmpty ? Features.named.map(\.name) : without.map(\.name)
+    // These clusters have no regions, so that feature would change no figure.
+    let chosen = without.isEmpty ? Features.named.filter { $0.feature != .regions }.map(\.name) : without.map(\.name)
     let variants =
       [("all features", "")] + chosen.map { ("without \($0)", " --without \($0)") } + [("classic", " --preset classic")]
     var rows = [[""] + Self.columns.map(\.title)]

@@ -88,6 +88,9 @@ package struct Record: Equatable, Sendable {
     body.write(salt)
     endpoint.write(to: &body)
     body.writeString(name)
+    if rules != 0 { body.writeField(FieldTag.recordRules) { $0.write(rules) } }
+    if let release { body.writeField(FieldTag.recordRelease) { $0.writeString(release) } }
+    // The fields that change come last, so that a `RecordChange`, the difference between two versions, is short.
     for (name, value) in tags.sorted(by: { $0.key < $1.key }) {
       body.writeField(FieldTag.recordTag) {
         $0.writeString(name)
@@ -95,10 +98,6 @@ package struct Record: Equatable, Sendable {
       }
     }
     if let supersedes { body.writeField(FieldTag.recordSupersedes) { $0.write(supersedes) } }
-    if rules != 0 { body.writeField(FieldTag.recordRules) { $0.write(rules) } }
-    if let release { body.writeField(FieldTag.recordRelease) { $0.writeString(release) } }
-    // These fields change most often. They come last, so that a `RecordChange`, the difference between two versions, is
-    // short.
     if !flags.isEmpty { body.writeField(FieldTag.recordFlags) { $0.write(flags.rawValue) } }
     if let metadata { body.writeField(FieldTag.recordMetadata) { metadata.write(to: &$0) } }
     if let reign { body.writeField(FieldTag.recordReign) { reign.write(to: &$0) } }

@@ -16,7 +16,10 @@ extension Scenario {
   ///   - storesOnDisk: whether all members keep store entries on disk and need a quorum. The default is then 3 to 8
   ///     nodes. Otherwise, only some scenarios have stores on disk.
   ///   - regions: whether the scenario may have regions and zones. A third of the scenarios then do.
-  public init(seed: UInt64, ticks: Int = Scenario.defaultTicks, nodes: Int? = nil, storesOnDisk: Bool = false, regions: Bool = true) {
+  public init(
+    seed: UInt64, ticks: Int = Scenario.defaultTicks, nodes: Int? = nil, storesOnDisk: Bool = false,
+    regions: Bool = true
+  ) {
     var random = PRNG(seed: StableHash.combine(seed, 0x5343_454E_4152_494F))
     let drawnCount = Self.drawSize(&random)
     let count = max(2, nodes ?? (storesOnDisk ? 3 + drawnCount % 6 : drawnCount))
