@@ -21,7 +21,7 @@ package struct Crowd {
     Record(
       id: id(number), incarnation: 1, seniority: UInt64(number) + 1, role: .member, versions: .current,
       salt: UInt64(number), endpoint: Endpoint(v4: 0x0A00_0000 + UInt32(number), port: 7946), name: "member-\(number)",
-      tags: ["zone": "z\(number % 3)"], supersedes: nil)
+      tags: ["zone": "z\(number % 3)"], supersedes: nil, release: ShoalVersion.current)
   }
 
   private static func id(_ number: Int) -> NodeID {

@@ -228,6 +228,28 @@ import Testing
     }
   }
 
+  @Test("after a merge with a cluster that has no homes, bound entries are set aside, and do not leave their region")
+  func mergesWithoutHomes() async throws {
+    try await TestCluster.run(members: 1, topology: Self.topology) { configuration in
+      configuration.membership.foundsAloneAfter = .seconds(2)
+      if configuration.name == "node-0" { Self.homes(&configuration) }
+    } test: { cluster in
+      for name in ["eu.orders", "shared"] { try await cluster[0].store(name).set("a", [1]) }
+      cluster.pause(0)
+      try await cluster.addMember()
+      try await cluster.wait { cluster[1].placement.map.version.epoch > 0 }
+      cluster.resume(0)
+      try await cluster.wait(within: .seconds(120)) { cluster.isSettled }
+      try await cluster.run(for: .seconds(30))
+      let (shared, bound) = (
+        try await cluster[1].store("shared").get("a"), try await cluster[1].store("eu.orders").get("a")
+      )
+      // The later cluster has the higher epoch, so its map applies.
+      #expect(cluster[0].placement.map.partitions.count == 16 && shared?.value == [1] && bound == nil)
+      #expect(cluster[0].placement.setAsideFiles.count == 1)
+    }
+  }
+
   @Test("a member that binds a store which its cluster does not refuses calls to it, instead of storing elsewhere")
   func otherHomes() async throws {
     try await run(3) {

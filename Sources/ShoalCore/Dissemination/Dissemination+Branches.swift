@@ -63,7 +63,7 @@ extension Dissemination {
   ///
   /// - Parameter zone: the place in `Locations` of the zone whose ring is meant; nil for the ring of all members.
   private mutating func forward(_ parcel: ParcelID, to range: RingRange, ofZone zone: Int?, in context: inout Context) {
-    let ring = settledRing(ofZone: zone, in: &context)
+    let ring = context.members.settledRing(ofZone: zone)
     let scope = zone.map { TreeScope(zone: context.members.locations.zones[$0].location) }
     let stretch = ring.stretch(range, in: context.members.table)
     let own = ring.offset(of: context.members.me.id, in: stretch, of: context.members.table)
@@ -90,18 +90,9 @@ extension Dissemination {
         locations.member($0, in: zones)
       }
     }
-    let ring = settledRing(ofZone: zones?.lowerBound, in: &context)
+    let ring = context.members.settledRing(ofZone: zones?.lowerBound)
     let stretch = ring.stretch(forward.range, in: context.members.table)
     return pickHead(among: stretch.count, besides: forward.head, in: &context) { ring.member($0, of: stretch) }
-  }
-
-  private func settledRing(ofZone zone: Int?, in context: inout Context) -> HashRing {
-    guard let zone else {
-      context.members.settleRing()
-      return context.members.ring
-    }
-    context.members.settleRing(ofZone: zone)
-    return context.members.locations.zones[zone].ring
   }
 
   /// Chooses a random member of a branch as its head. Prefers members that are not suspected and have been known for a

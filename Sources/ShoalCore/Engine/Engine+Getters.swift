@@ -17,7 +17,7 @@ extension Engine {
   package var tableByteCount: Int { context.members.table.byteCount }
   /// The memory, in bytes, of the rings (sorted lists) that order the members for probes and for broadcast trees.
   package var ringByteCount: Int {
-    detector.ring.byteCount + context.members.ring.byteCount + context.members.locations.byteCount
+    detector.ring.byteCount + (context.members.ring?.byteCount ?? 0) + context.members.locations.byteCount
   }
   package var localHealthScore: Int { detector.health.score }
 

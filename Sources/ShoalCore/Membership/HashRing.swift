@@ -7,7 +7,9 @@
 struct HashRing {
   private var sorted: [SlotIndex] = []
   /// New members that are not merged into `sorted` yet, in the order of their arrival.
-  private var added: [SlotIndex] = []
+  private var added: [SlotIndex]
+
+  init(_ members: [SlotIndex] = []) { added = members }
 
   var count: Int { sorted.count + added.count }
 

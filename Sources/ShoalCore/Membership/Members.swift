@@ -7,8 +7,8 @@ struct Members: ~Copyable {
   private(set) var me: Record
   /// The index of this member in the table; nil until it has joined.
   private(set) var myIndex: SlotIndex?
-  /// The hash ring of the living members.
-  private(set) var ring = HashRing()
+  /// The hash ring of all living members; nil until it is needed, and while the rings of the zones take its place.
+  private(set) var ring: HashRing?
   /// The living members by region and zone.
   private(set) var locations = Locations()
   /// The region and the zone of this member.
@@ -44,7 +44,7 @@ struct Members: ~Copyable {
 
   /// Takes over the member table of an existing cluster, in which this member is at `index`. Only simulations do this.
   mutating func adopt(
-    _ table: consuming MemberTable, _ ring: HashRing, _ locations: Locations, at index: SlotIndex, now: Now
+    _ table: consuming MemberTable, _ ring: HashRing?, _ locations: Locations, at index: SlotIndex, now: Now
   ) {
     self.table = table
     self.ring = ring
@@ -126,7 +126,7 @@ struct Members: ~Copyable {
     _ index: SlotIndex, as status: MemberStatus, reason: LeaveReason?, incarnation: UInt64, now: Now
   ) {
     if self.status(index).isLiving {
-      ring.remove(index, in: table)
+      ring?.remove(index, in: table)
       locations.remove(index, as: record(index), in: table)
     }
     table.setStatus(status, at: index, incarnation: incarnation, now: now)
@@ -135,7 +135,7 @@ struct Members: ~Copyable {
   }
 
   private mutating func enterRings(_ index: SlotIndex) {
-    ring.insert(index)
+    ring?.insert(index)
     locations.insert(index, in: table)
   }
 
@@ -184,11 +184,21 @@ struct Members: ~Copyable {
 
   // MARK: Using the hash ring
 
-  /// Merges new members into the hash ring. This is needed before the ring is read.
-  mutating func settleRing() { ring.settle(in: table) }
-
-  /// Merges new members into the hash ring of the zone at this place in `locations`.
-  mutating func settleRing(ofZone place: Int) { locations.settle(zone: place, in: table) }
+  /// Returns a hash ring into which all new members are merged.
+  ///
+  /// - Parameter zone: the place in `locations` of the zone whose ring is meant; nil for the ring of all members.
+  mutating func settledRing(ofZone zone: Int?) -> HashRing {
+    if let zone = zone ?? (locations.zones.count == 1 ? 0 : nil) {
+      // Only members of earlier releases would go on sending trees for the ring of all members.
+      if locations.unawareCount == 0 { ring = nil }
+      locations.settle(zone: zone, in: table)
+      return locations.zones[zone].ring
+    }
+    var all = ring.take() ?? HashRing(table.living)
+    all.settle(in: table)
+    ring = all
+    return all
+  }
 
   mutating func nextInRound(_ random: inout PRNG) -> SlotIndex? {
     myIndex.flatMap { table.nextInRound(besides: $0, random: &random) }

@@ -55,12 +55,7 @@ extension AntiEntropy {
 
   private mutating func appendHashes(in bucket: Int, salt: UInt32, to hashes: inout [UInt32], in context: inout Context)
   {
-    context.members.settleRing()
-    let stretch = context.members.ring.stretch(Digest.range(of: bucket), in: context.members.table)
-    for offset in 0..<stretch.count {
-      hashes.append(
-        Outlines.hash(of: context.members.record(context.members.ring.member(offset, of: stretch)), salt: salt))
-    }
+    context.forEachMember(inBucket: bucket) { hashes.append(Outlines.hash(of: $1.members.record($0), salt: salt)) }
   }
 
   /// Returns the hashes in a peer's answer that stand for members unknown here.
@@ -137,29 +132,20 @@ extension AntiEntropy {
 
   /// Writes the living members of some buckets (groups by NodeID) to the datagram; false when not all of them fit.
   private mutating func writeAllEntries(in set: BucketSet, limit: Int, in context: inout Context) -> Bool {
-    context.members.settleRing()
-    for bucket in 0..<Digest.bucketCount where set.contains(bucket) {
-      let stretch = context.members.ring.stretch(Digest.range(of: bucket), in: context.members.table)
-      for offset in 0..<stretch.count {
-        guard writeEntry(context.members.ring.member(offset, of: stretch), limit: limit, in: &context) else {
-          return false
-        }
-      }
+    var fits = true
+    for bucket in 0..<Digest.bucketCount where fits && set.contains(bucket) {
+      context.forEachMember(inBucket: bucket) { if fits { fits = writeEntry($0, limit: limit, in: &$1) } }
     }
-    return true
+    return fits
   }
 
   /// Writes the members that `choice` selects to the datagram, as many as fit; false when that is not all of them.
   private mutating func writeEntries(_ choice: EntryChoice, limit: Int, in context: inout Context) -> Bool {
-    context.members.settleRing()
     var fits = true
     for bucket in 0..<Digest.bucketCount where choice.set.contains(bucket) {
-      let stretch = context.members.ring.stretch(Digest.range(of: bucket), in: context.members.table)
-      for offset in 0..<stretch.count {
-        let index = context.members.ring.member(offset, of: stretch)
-        if choice.includes(context.members.record(index)) {
-          fits = writeEntry(index, limit: limit, in: &context) && fits
-        }
+      context.forEachMember(inBucket: bucket) { index, context in
+        guard choice.includes(context.members.record(index)) else { return }
+        fits = writeEntry(index, limit: limit, in: &context) && fits
       }
     }
     return fits
@@ -212,5 +198,17 @@ extension [UInt8] {
     guard count > limit else { return true }
     removeSubrange(end...)
     return false
+  }
+}
+
+extension Context {
+  /// Calls `body` with each living member of a bucket (a group by NodeID). `body` must not change the member list.
+  fileprivate mutating func forEachMember(inBucket bucket: Int, _ body: (SlotIndex, inout Context) -> Void) {
+    let zones = members.locations.zones.count
+    for zone in 0..<max(1, zones) {
+      let ring = members.settledRing(ofZone: zones == 0 ? nil : zone)
+      let stretch = ring.stretch(Digest.range(of: bucket), in: members.table)
+      for offset in 0..<stretch.count { body(ring.member(offset, of: stretch), &self) }
+    }
   }
 }
