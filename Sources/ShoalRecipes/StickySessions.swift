@@ -25,7 +25,8 @@ public struct StickySessions<State: Codable & Sendable>: Sendable {
   private let entries: Store<Session>
   private let life: Duration
   private let tags: [String: String]
-  private let rule: PickRule?
+  /// Chooses the member for a session; nil for any member at random.
+  private var rule: PickRule?
 
   /// Describes a group of sessions.
   ///
@@ -35,17 +36,23 @@ public struct StickySessions<State: Codable & Sendable>: Sendable {
   ///   - type: the type of a session's state.
   ///   - life: the time to live (TTL) of a session, counted from when it was last opened, moved or saved.
   ///   - tags: tags that members must have to get sessions. Default: none.
-  ///   - rule: chooses the member for a new session, and for a session that has to move. It may choose this member.
-  ///     Default nil: any member at random.
   public init(
-    _ name: String, on mesh: Mesh, of type: State.Type, life: Duration, tagged tags: [String: String] = [:],
-    rule: PickRule? = nil
+    _ name: String, on mesh: Mesh, of type: State.Type, life: Duration, tagged tags: [String: String] = [:]
   ) {
-    self.rule = rule
     self.mesh = mesh
     self.life = life
     self.tags = tags
     entries = mesh.store("sessions.\(name)", of: Session.self)
+  }
+
+  /// Describes a group of sessions whose members a rule chooses, instead of chance: for a new session, and for a session
+  /// that has to move. The rule may choose this member.
+  public init(
+    _ name: String, on mesh: Mesh, of type: State.Type, life: Duration, tagged tags: [String: String] = [:],
+    rule: PickRule
+  ) {
+    self.init(name, on: mesh, of: type, life: life, tagged: tags)
+    self.rule = rule
   }
 
   /// Finds a session, or begins it.

@@ -15,11 +15,12 @@ extension Scenario {
   ///   - nodes: how many nodes, instead of a random number from 5 to 64. Above 64, encryption is only simulated.
   ///   - storesOnDisk: whether all members keep store entries on disk and need a quorum. The default is then 3 to 8
   ///     nodes. Otherwise, only some scenarios have stores on disk.
-  ///   - regions: whether the scenario may have regions and zones. A third of the scenarios then do.
-  public init(
-    seed: UInt64, ticks: Int = Scenario.defaultTicks, nodes: Int? = nil, storesOnDisk: Bool = false,
-    regions: Bool = true
-  ) {
+  public init(seed: UInt64, ticks: Int = Scenario.defaultTicks, nodes: Int? = nil, storesOnDisk: Bool = false) {
+    self.init(seed: seed, ticks: ticks, nodes: nodes, storesOnDisk: storesOnDisk, regions: true)
+  }
+
+  /// - Parameter regions: whether the scenario may have regions and zones. A third of the scenarios then do.
+  package init(seed: UInt64, ticks: Int, nodes: Int? = nil, storesOnDisk: Bool, regions: Bool) {
     var random = PRNG(seed: StableHash.combine(seed, 0x5343_454E_4152_494F))
     let drawnCount = Self.drawSize(&random)
     let count = max(2, nodes ?? (storesOnDisk ? 3 + drawnCount % 6 : drawnCount))
