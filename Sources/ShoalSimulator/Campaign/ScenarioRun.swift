@@ -71,6 +71,8 @@ struct ScenarioRun {
       world.after(scenario.quietTime / 2) { [placements] in $0.readStores(placements, random: PRNG(seed: 13)) }
     }
     world.run(for: scenario.quietTime + (isReaped ? lifetime : .zero))
+    // A coordinator that has begun late still waits until the permissions of absent owners have run out.
+    if hasStores, healedAfter != nil { world.run(until: { !Self.awaitsEligibleReplica($0) }, limit: .seconds(16)) }
     // Members that had the same view must still have it after a quiet time.
     if healedAfter != nil {
       report(LivenessChecker.check(world))
@@ -84,6 +86,12 @@ struct ScenarioRun {
       report(world.checkPlacement(placements, placement, isAtEnd: healedAfter != nil))
     }
     return outcome(world.verify())
+  }
+
+  /// Whether a partition without a holder still waits for replicas that had all its writes.
+  private static func awaitsEligibleReplica(_ world: World) -> Bool {
+    guard let name = world.coordinators.first, let map = world.placement(at: name) else { return false }
+    return map.partitions.contains { $0.holders.isEmpty && !$0.eligible.isEmpty }
   }
 
   private var hasStores: Bool { scenario.placement.map { $0.hasStores } ?? false }

@@ -149,7 +149,7 @@ extension World {
   }
 
   /// The map of partitions that a member uses; nil when it has none.
-  private func placement(at name: String) -> PlacementMap? {
+  func placement(at name: String) -> PlacementMap? {
     withComponent(PlacementComponent.self, at: name) { component, _ in component.map }
   }
 }

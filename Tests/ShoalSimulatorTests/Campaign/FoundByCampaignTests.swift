@@ -115,4 +115,12 @@ import Testing
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
     #expect(outcome.faults.drains == 1)
   }
+
+  @Test(
+    "a coordinator that begins late restarts a partition once its absent owner's permission is over")
+  func lateCoordinator() {
+    let outcome = Scenario(seed: 641_996).run()
+    #expect(outcome.violations.isEmpty, "\(outcome.violations)")
+    #expect(outcome.virtualTime > .seconds(82))
+  }
 }
