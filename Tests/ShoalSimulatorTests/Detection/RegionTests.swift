@@ -243,7 +243,7 @@ import Testing
     let world = Self.formed([24, 24, 24], zones: zones, loss: 0)
     func forwards() -> UInt64 { world.nodes.reduce(0) { $0 + $1.engine.counters.treeForwardsSent } }
     let (before, sent) = (world.traffic, forwards())
-    // The update is so long that it outweighs the few probes between regions.
+    // A large update outweighs the few probes between regions.
     world.setTags(["news": String(repeating: "x", count: 450)], of: "node-7")
     #expect(world.run(until: \.isOneView, limit: .milliseconds(120)) != nil)
     #expect(forwards() - sent == 71)
