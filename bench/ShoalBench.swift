@@ -34,7 +34,8 @@ package struct ShoalBench: ParsableCommand {
       CommandGroup(
         name: "Single nodes",
         subcommands: [
-          MicroCommand.self, MessageCommand.self, PlacementCommand.self, StoreCommand.self, ActorCommand.self,
+          MicroCommand.self, ScaleCommand.self, MessageCommand.self, PlacementCommand.self, StoreCommand.self,
+          ActorCommand.self,
         ]),
       CommandGroup(name: "Checks", subcommands: [SimCommand.self, CampaignCommand.self]),
     ])

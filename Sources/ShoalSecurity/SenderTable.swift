@@ -38,8 +38,8 @@ struct SenderTable {
   }
 
   /// The largest number of processes in the table, at some 50 bytes each. Datagrams of further processes are refused
-  /// and counted.
-  static let limit = 65_536
+  /// and counted. The default limits of members and tombstones fit.
+  static let limit = 262_144 + 16_384
   /// Number of `ReplayWindow`s, of 160 bytes each. When all are in use, the next sender gets the window that was
   /// assigned first.
   static let windowLimit = 32

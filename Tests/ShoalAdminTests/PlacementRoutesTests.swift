@@ -35,6 +35,18 @@ struct PlacementRoutesTests {
     }
   }
 
+  @Test("the map names its hash, and the name and the address of each owner")
+  func owners() async throws {
+    try await AgentHarness.run(placement: .init()) { agent in
+      #expect(try await agent.waits { agent.mesh.placement.isComplete })
+      let report = try ReportCoding.decode(
+        PlacementReport.self, from: try await get("/v1/placement", agent.server).body)
+      let owner = try #require(report.nodes?[report.partitions[40].holders[0]])
+      #expect(report.hash == "fnv1a64-splitmix64")
+      #expect(owner.name == agent.mesh.myself.name && owner.address == agent.mesh.endpoint.description)
+    }
+  }
+
   @Test("the stream of events tells when partitions move to a newcomer, and when they have moved")
   func rebalancing() async throws {
     try await AgentHarness.run(placement: .init()) { agent in

@@ -61,6 +61,54 @@ import Testing
     }
   }
 
+  /// Runs a test with a client that calls owners, and a key that its home neither owns nor replicates.
+  private func runCallingOwners(
+    test: @escaping @Sendable (TestCluster, MeshClient, _ key: String, _ owner: Mesh) async throws -> Void
+  ) async throws {
+    try await withStores(3) { cluster in
+      let client = try await cluster.connectClient { $0.client.callsOwners = true }
+      let (home, placement) = (try #require(client.home?.id), cluster[0].placement)
+      let key = try #require((0..<100).map { "key-\($0)" }.first { !placement.holders(of: $0).contains(home) })
+      try await test(cluster, client, key, try #require(cluster.members.first { $0.id == placement.owner(of: key) }))
+    }
+  }
+
+  @Test("a client that calls owners does not wait for its home, and its writes go on while the owner leaves")
+  func straightToOwner() async throws {
+    try await runCallingOwners { cluster, client, key, owner in
+      let (store, home) = (client.store("numbers", of: Int.self), try cluster.members(homeFirst: client)[0])
+      for number in 0..<5 {
+        try await store.set(key, number)
+        try await cluster.run(for: .milliseconds(10))
+      }
+      cluster.setLink(from: client, to: home, delay: .milliseconds(200))
+      let start = cluster.elapsed
+      try await store.set(key, 5)
+      #expect(cluster.elapsed - start < .milliseconds(10))
+      cluster.setLink(from: client, to: home)
+      async let departure: Void = cluster.leave(owner)
+      for number in 6..<200 {
+        try await store.set(key, number)
+        try await cluster.run(for: .milliseconds(10))
+      }
+      await departure
+      #expect(try await home.store("numbers", of: Int.self).get(key)?.value == 199)
+    }
+  }
+
+  @Test("a client that cannot reach an owner writes through its home, without a failure or a wait")
+  func unreachableOwner() async throws {
+    try await runCallingOwners { cluster, client, key, owner in
+      cluster.partition([client], from: [owner])
+      for number in 0..<120 {
+        let start = cluster.elapsed
+        try await client.store("numbers", of: Int.self).set(key, number)
+        #expect(cluster.elapsed - start < .milliseconds(10))
+        try await cluster.run(for: .milliseconds(100))
+      }
+    }
+  }
+
   @Test("a client's changes all succeed while its home leaves, and each is made once")
   func leavingHome() async throws {
     try await run(3) { cluster, client in

@@ -61,6 +61,10 @@ package struct Metric: Sendable, Hashable {
 
   /// Members that every healthy member considers dead in the end.
   package static let removed = Metric("removed", "1")
+  /// Time from a fault until the last member under it is unavailable or dead for every healthy member.
+  package static let timeToUnavailable = Metric("time_to_unavailable", "s")
+  /// Healthy members that took themselves for unavailable at any time.
+  package static let wronglyUnavailable = Metric("wrongly_unavailable", "1")
   /// Members that should have stayed, but that a healthy member declared dead at any time.
   package static let wronglyRemoved = Metric("wrongly_removed", "1")
   /// How many members a healthy member saw come, go or come back.

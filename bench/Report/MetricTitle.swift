@@ -37,6 +37,8 @@ enum MetricTitle {
       (.totalBytes, "bytes sent by all members"),
       (.removed, "faulty members removed"),
       (.wronglyRemoved, "healthy members removed"),
+      (.timeToUnavailable, "time until all members avoid the faulty ones"),
+      (.wronglyUnavailable, "healthy members that drained themselves"),
       (.viewChanges, "view changes"),
       (.survived, "share of paused members that stay"),
       (.cpuSeconds, "CPU time of all members"),
@@ -45,7 +47,7 @@ enum MetricTitle {
       (.allocationsPerNodeSecond, "allocations per member"),
       (.guardedShare, "share of probe periods with late timers"),
       (.othersCPUShare, "CPU share of other programs"),
-    ].map { ($0.0.name, $0.1) } + [
+    ].map { ($0.0.name, $0.1) } + ScaleCommand.figures.map { ($0.metric.name, $0.title) } + [
       ("stalled_sender_bytes", "memory at the sender while a receiver stalls"),
       ("stalled_receiver_bytes", "memory at a stalled receiver"),
     ])

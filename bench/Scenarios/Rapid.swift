@@ -1,5 +1,6 @@
 import ArgumentParser
 import ShoalCharts
+import ShoalCore
 import ShoalSimulator
 
 struct Rapid: SimulatedScenario {
@@ -9,10 +10,11 @@ struct Rapid: SimulatedScenario {
     discussion: """
       Rapid's experiments (§7). "Removed" counts faulty members that every healthy member considers dead at the end. \
       "Wrongly removed" counts other members that a healthy member considered dead at any time. View changes are \
-      counted per healthy node; the minimum is one per removed member.
+      counted per healthy node; the minimum is one per removed member. A member that loses most packets stays a \
+      member, and drains itself, which makes it unavailable.
       Example: shoal-bench rapid --case flap --expect 'wrongly_removed.max==0'
       """)
-  static let metrics: [Metric] = [.removed, .wronglyRemoved, .viewChanges]
+  static let metrics: [Metric] = [.removed, .wronglyRemoved, .viewChanges, .timeToUnavailable, .wronglyUnavailable]
   static let defaultNodes = 1_000
   static let defaultRuns = 1
   static let minimumNodes = 10
@@ -58,10 +60,9 @@ struct Rapid: SimulatedScenario {
       world.schedule([.from(world.now, for: span, .flap(links, down: .seconds(20), up: .seconds(20)))])
     case .loss: world.schedule([.from(world.now, for: span, .loss(.from(.named(names)), percent: 80))])
     }
-    world.run(for: span)
+    var samples = watchAvailability(of: names, in: world)
     let measured = cluster.measured
     let healthy = world.nodes.filter { $0.isAdmitted && !measured.afflicted.contains($0.index) }
-    var samples = Samples()
     samples.add(
       .removed,
       names.count { name in healthy.allSatisfy { world.status(of: name, at: $0.name)?.isLiving != true } })
@@ -73,6 +74,26 @@ struct Rapid: SimulatedScenario {
     let verdicts = Dictionary(grouping: measured.members.flatMap(\.deadAt), by: \.process)
     let times = healthy.compactMap { verdicts[$0.index] }.filter { $0.count == names.count }
     samples.add(Curve(times: times.compactMap { $0.map(\.after).max() }, of: healthy.count))
+    return samples
+  }
+
+  /// Runs the fault, and looks once a second at which members are available.
+  private func watchAvailability(of names: [String], in world: World) -> Samples {
+    let healthy = world.nodes.filter { !names.contains($0.name) }
+    let faulty = world.nodes.filter { names.contains($0.name) }.map(\.id)
+    var avoidedAfter: Int?
+    var drained: Set<String> = []
+    for second in 1...duration {
+      world.run(for: .seconds(1))
+      for node in healthy where node.engine.myself.flags.contains(.draining) { drained.insert(node.name) }
+      guard avoidedAfter == nil else { continue }
+      let isAvoided = healthy.allSatisfy { node in faulty.allSatisfy { node.engine.member($0)?.isAvailable != true } }
+      if isAvoided { avoidedAfter = second }
+    }
+    var samples = Samples()
+    // A fault that ends first has no such time.
+    if let avoidedAfter { samples.add(.timeToUnavailable, avoidedAfter) }
+    samples.add(.wronglyUnavailable, drained.count)
     return samples
   }
 }

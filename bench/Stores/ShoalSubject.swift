@@ -20,6 +20,10 @@ struct ShoalDiskSubject: StoreSubject {
 struct ShoalSubject: StoreSubject {
   let servers: Servers
   let mesh: Mesh
+  private let confirmation = ShoalSubject.chosenConfirmation
+
+  /// Which replicas must acknowledge the writes of subjects that this task starts.
+  @TaskLocal static var chosenConfirmation = ByteStore.Confirmation.allCopies
 
   static func start(in folder: URL) async throws -> ShoalSubject { try await start(in: folder, onDisk: false) }
 
@@ -65,7 +69,11 @@ struct ShoalSubject: StoreSubject {
     }
   }
 
-  func client() -> any StoreClient { Client(store: mesh.store("bench")) }
+  func client() -> any StoreClient {
+    var store = mesh.store("bench")
+    store.confirmation = confirmation
+    return Client(store: store)
+  }
 
   func owner(of key: String) async throws -> StartedProgram {
     guard let id = mesh.placement.owner(of: key), let name = mesh.members.first(where: { $0.id == id })?.name,

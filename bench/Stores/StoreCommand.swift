@@ -47,6 +47,21 @@ struct StoreCommand: ParsableCommand {
     }
   }
 
+  enum Confirmation: String, CaseIterable, ExpressibleByArgument {
+    case all, majority, owner
+
+    var value: ByteStore.Confirmation {
+      switch self {
+      case .all: .allCopies
+      case .majority: .majority
+      case .owner: .owner
+      }
+    }
+  }
+
+  @Option(help: "Which of Shoal's replicas must acknowledge a write.")
+  var confirmation = Confirmation.all
+
   @Option(help: "Duration of each measurement, in seconds.")
   var seconds = 3.0
 
@@ -74,6 +89,9 @@ struct StoreCommand: ParsableCommand {
 
   func validate() throws {
     if load, faults != nil { throw ValidationError("--load and --faults are two stories; give one.") }
+    if confirmation != .all, load || faults != nil {
+      throw ValidationError("--load and --faults always wait for all replicas; leave out --confirmation.")
+    }
     if let faults { try check("--faults", faults, in: 5...86_400, " seconds") }
     try check("--seconds", seconds, in: 0.1...60, " seconds")
     try check("--bytes", bytes, in: 8...ByteStore.valueLimit)
@@ -99,7 +117,8 @@ struct StoreCommand: ParsableCommand {
     }
     let rows = answers[0].indices.map { row in [answers[0][row].question] + answers.map { $0[row].answer } }
     Terminal.say(
-      "Three members on one machine (\(Machine.description)), Shoal \(ShoalVersion.current), three replicas, values of \(bytes) B:\n"
+      "Three members on one machine (\(Machine.description)), Shoal \(ShoalVersion.current), three replicas, values of \(bytes) B"
+        + (confirmation == .all ? ":\n" : ", Shoal with --confirmation \(confirmation.rawValue):\n")
     )
     Terminal.say(Text.markdown([[""] + systems.map(\.name)] + rows))
   }
@@ -108,9 +127,11 @@ struct StoreCommand: ParsableCommand {
   private func measure(
     _ system: System, _ part: @Sendable @escaping (StoreMeasurement) async throws -> [StoreMeasurement.Figure]
   ) throws -> [StoreMeasurement.Figure] {
-    let (seconds, bytes, pause) = (seconds, bytes, pause)
+    let (seconds, bytes, pause, confirmation) = (seconds, bytes, pause, confirmation.value)
     return try Self.inFolder { folder in
-      let subject = try await system.type.start(in: folder)
+      let subject = try await ShoalSubject.$chosenConfirmation.withValue(confirmation) {
+        try await system.type.start(in: folder)
+      }
       do {
         let figures = try await part(StoreMeasurement(subject: subject, seconds: seconds, bytes: bytes, pause: pause))
         await subject.stop()

@@ -59,9 +59,9 @@ package struct Goal: Sendable {
         "10 of 1,000 flap one way for 900 s", "rapid --case flap", "removed.mean==10", "wrongly_removed.max<=0",
         "view_changes.max<=10"),
       Goal(
-        "10 of 1,000 lose 80 % for 900 s", "rapid --case loss", "removed.mean==10", "wrongly_removed.max<=0",
-        "view_changes.max<=10",
-        because: "such a member stays alive, because retries, indirect probes and TCP get most probes through"),
+        "10 of 1,000 lose 80 % for 900 s", "rapid --case loss", "time_to_unavailable.max<=30",
+        "wrongly_unavailable.max<=0", "wrongly_removed.max<=0",
+        "view_changes.max<=10"),
     ]
     + [5, 100, 1_000].map { nodes in
       Goal("the coordinator crashes, N=\(nodes)", "coordinator --nodes \(nodes) --runs 30", "takeover.max<=0.5")

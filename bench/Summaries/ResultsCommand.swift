@@ -79,6 +79,11 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry("goals", "Simulated clusters", "goals", hasReport: false),
       SeriesEntry("ablation", "What each feature is worth", "ablation", hasReport: false),
       SeriesEntry("micro", "Microbenchmarks", "micro --instructions"),
+      SeriesEntry("scale-10k", "One member among 10,000", "scale --members 10000"),
+      SeriesEntry(
+        "scale-100k", "One member among 100,000",
+        "scale --members 100000 --expect memory_bytes.p50<=25000000 --expect join_time.p50<=2 "
+          + "--expect restart_cpu_share.p50<=0.01 --expect longest_step.p50<=0.02"),
       SeriesEntry(
         "message", "Messages beside SwiftNIO with TLS",
         "message --rounds 7 --expect messages_per_second_100_over_tls.p50>=0.35 "

@@ -54,16 +54,20 @@ extension ClientDriver {
   ///   - preferred: the member to ask if possible. Default: the client's home, which tells it about the other members.
   /// - Throws: `MessageError`: `.noHandler` when there are members, but none can do it, `.stopped` after `close()`.
   func helper(besides unable: Set<NodeID> = [], preferring preferred: NodeID? = nil) throws(MessageError) -> Member? {
-    let (home, members, isStopped) = read { engine in
-      (engine.home.flatMap { engine.member($0) }, engine.members, engine.phase == .stopped)
+    let (home, chosen, members, isStopped) = read { engine in
+      (
+        engine.home.flatMap { engine.member($0) }, preferred.flatMap { engine.member($0) }, engine.members,
+        engine.phase == .stopped
+      )
     }
     guard !isStopped else { throw .stopped }
     guard let home else { return nil }
-    let first = preferred.flatMap { id in members.first { $0.id == id } } ?? home
-    if first.helpsClients, first.isAvailable, !unable.contains(first.id), !failedCalls.isAvoided(first.id) {
-      return first
+    func canHelp(_ member: Member) -> Bool {
+      member.helpsClients && member.isAvailable && !unable.contains(member.id) && !failedCalls.isAvoided(member.id)
     }
-    // If its first choice cannot help, the client always asks the same other member, and so needs few connections.
+    if let chosen, canHelp(chosen) { return chosen }
+    if canHelp(home) { return home }
+    // If its home cannot help, the client always asks the same other member, and so needs few connections.
     let others = try MeshClient.helpers(among: members, besides: unable)
     return PickRule.hash("\(nodeID)").pick(from: others, avoiding: failedCalls, by: gate) ?? others.first
   }

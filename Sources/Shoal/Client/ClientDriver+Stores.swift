@@ -16,11 +16,14 @@ extension ClientDriver: StoreNode {
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration
   ) async throws(StoreError) -> StoreOutcome {
     let call = ClientCall(operation, on: key, partition: partition, of: store)
+    let owner = directOwner(of: key, partition: partition, of: store)
     // The call runs in a task of its own, so that it ends with a known outcome even when the caller is cancelled.
-    return try await runtime.task { await self.carryOut(call, timeout: timeout) }.value.get()
+    return try await runtime.task { await self.carryOut(call, at: owner, timeout: timeout) }.value.get()
   }
 
-  private func carryOut(_ call: ClientCall, timeout: Duration) async -> Result<StoreOutcome, StoreError> {
+  private func carryOut(_ call: ClientCall, at owner: NodeID?, timeout: Duration) async -> Result<
+    StoreOutcome, StoreError
+  > {
     let begun = clock.now
     var (waits, patience) = (false, call.operation.isChange ? nil : Self.patience)
     if case .list(_, let isWaiting) = call.operation {
@@ -30,8 +33,10 @@ extension ClientDriver: StoreNode {
     }
     var refusal = StoreOutcome.notApplied(.noOwner)
     do throws(MessageError) {
-      let answer = try await ask(ClientRequest.store, call.bytes, timeout: timeout, patience: patience) {
+      let request = MessageGate.Draft(kind: .request, peer: .unknown, name: ClientRequest.store, payload: call.bytes)
+      let answer = try await ask(request, preferring: owner, timeout: timeout, patience: patience) {
         answer, member -> Result<StoreOutcome, StoreError>? in
+        if member.id == owner { directOwners.note(member.id, hasAnswered: true, at: runtime.monotonic) }
         guard !answer.isEmpty else { return .failure(.noStores(at: member.name)) }
         switch StoreOutcome(answer) {
         case .notApplied(let reason) where reason.isPassing:
@@ -51,6 +56,7 @@ extension ClientDriver: StoreNode {
       }
       return answer ?? .success(refusal)
     } catch {
+      if let owner { directOwners.note(owner, hasAnswered: false, at: runtime.monotonic) }
       switch error.code {
       case .noHandler: return .failure(StoreError(.noStores, error.message))
       case .tooLong: return .failure(StoreError(.invalidInput, error.message))

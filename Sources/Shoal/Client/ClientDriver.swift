@@ -15,6 +15,7 @@ final class ClientDriver: @unchecked Sendable {
   /// The partitions of the key space with their owners, as members have told them last.
   let placements: PlacementBoard
   let partitionNews: PartitionNews
+  let directOwners = DirectOwners()
   let unreadableEntries = UnreadableEntries()
 
   private var knownHome: NodeID?

@@ -55,6 +55,12 @@ extension ClientDriver {
     return try await partitionNews.renew(for: span) { await self.askForPlacement() }.get()
   }
 
+  /// Does what `learnPlacement` does, without waiting for the answer.
+  func learnPlacementSoon() {
+    guard !placements.isFinished else { return }
+    _ = partitionNews.begin(for: configuration.client.refreshInterval) { await self.askForPlacement() }
+  }
+
   private func askForPlacement() async -> PartitionNews.Outcome {
     let known = placements.map.version
     do throws(MessageError) {
@@ -98,13 +104,20 @@ final class PartitionNews: Sendable {
   ///
   /// - Parameter span: how long an answer stays fresh.
   func renew(for span: Duration, _ ask: @escaping @Sendable () async -> Outcome) async -> Outcome {
-    let (hasStores, question) = state.withLock { state -> (Bool, Task<Outcome, Never>?) in
+    let (hasStores, question) = begin(for: span, ask)
+    return await question?.value ?? .success(hasStores)
+  }
+
+  /// Returns the last answer while it is fresh, and otherwise the task that calls `ask`.
+  func begin(
+    for span: Duration, _ ask: @escaping @Sendable () async -> Outcome
+  ) -> (hasStores: Bool, question: Task<Outcome, Never>?) {
+    state.withLock { state -> (Bool, Task<Outcome, Never>?) in
       if let answer = state.answer, clock.now < answer.freshUntil { return (answer.hasStores, nil) }
       let question = state.question ?? clock.runtime.task { [self] in settle(await ask(), for: span) }
       state.question = question
       return (false, question)
     }
-    return await question?.value ?? .success(hasStores)
   }
 
   private func settle(_ outcome: Outcome, for span: Duration) -> Outcome {

@@ -53,7 +53,7 @@ extension EngineDriver {
 
   /// Whether this member may coordinate, and another member could do so instead.
   private var mayBeReplaced: Bool {
-    engine.myself.isEligible && members(living: true).contains { $0.id != identity.id && $0.isEligible }
+    engine.myself.isEligible && engine.isAnotherEligible
   }
 
   /// Performs an operation on this member's protocol engine, such as draining the member. Returns whether it succeeded.

@@ -184,7 +184,12 @@ final class EngineDriver: @unchecked Sendable {
 
   /// Returns the living members, or those that died or left and are remembered, sorted by name.
   func members(living: Bool) -> [Member] {
-    read { $0.members(living: living) }.map(judged).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
+    let lists = publisher.memberLists
+    if let kept = lists.members(living: living, revision: read { $0.membersRevision }) {
+      return responsiveness.judge(kept)
+    }
+    let (members, revision) = read { ($0.members(living: living), $0.membersRevision) }
+    return responsiveness.judge(lists.keep(members, living: living, revision: revision))
   }
 
   /// Returns a known member, living or not.

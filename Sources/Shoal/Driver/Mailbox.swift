@@ -43,6 +43,9 @@ final class Mailbox: Sendable {
     waiter?.resume(returning: event)
   }
 
+  /// Replaces the members in the unread snapshot, even after `finish`.
+  func fillSnapshot(_ members: [Member]) { state.withLock { $0.latest[.snapshot] = .snapshot(members) } }
+
   /// Accepts no more events. Waiting events can still be read, and then the sequence ends.
   func finish() {
     let waiter = state.withLock { state -> CheckedContinuation<MeshEvent?, Never>? in

@@ -35,6 +35,7 @@ final class Publisher: Sendable {
 
   /// When this process began to look for its cluster, in milliseconds since 1970.
   let startedAt: UInt64
+  let memberLists = MemberLists()
   private let state = Mutex(State())
 
   init(startedAt: UInt64) { self.startedAt = startedAt }
@@ -70,9 +71,11 @@ final class Publisher: Sendable {
   func subscribe(snapshot: () -> [Member]) -> Mailbox {
     let mailbox = Mailbox()
     state.withLock { state in
-      mailbox.put(.snapshot(snapshot()))
+      mailbox.put(.snapshot([]))
       if state.isStopped { mailbox.finish() } else { state.readers.append(WeakMailbox(mailbox: mailbox)) }
     }
+    // Sorting a large list takes long, and the event loop waits for the lock above.
+    mailbox.fillSnapshot(snapshot())
     return mailbox
   }
 }

@@ -15,6 +15,13 @@ final class Responsiveness: Sendable {
     state.withLock { !$0.suspects.contains(id) && !$0.silent.contains(id) }
   }
 
+  /// Marks the members of a list that do not answer. Costs nothing while all members answer.
+  func judge(_ members: [Member]) -> [Member] {
+    let unresponsive = state.withLock { $0.suspects.union($0.silent) }
+    guard !unresponsive.isEmpty else { return members }
+    return members.map { unresponsive.contains($0.id) ? $0.with(isResponsive: false) : $0 }
+  }
+
   /// Records all members that this one suspects. Returns the members whose responsiveness has changed by that, sorted
   /// by NodeID.
   func noteSuspects(_ suspects: [NodeID]) -> [NodeID] {

@@ -45,6 +45,7 @@ extension Mesh {
       \.name
     ).sorted()
     if cutRegions.isEmpty { facts.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name) }
+    facts.lossy = living.filter { $0.losesPackets && $0.flags.contains(.draining) }.map(\.name)
     // A zone with a single dead member need not be down, so only zones with two or more count.
     let deaths = Dictionary(grouping: dead.compactMap(\.zoneTitle)) { $0 }.filter { $0.value.count > 1 }
     facts.lostZones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()

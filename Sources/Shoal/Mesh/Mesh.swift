@@ -142,15 +142,12 @@ public final class Mesh: MessageSender {
   /// Explains how members came to their status, newest first. It finds them by name, or by the first 8 or more digits
   /// of their NodeID.
   public func explain(_ name: String) async -> [Explanation] {
-    let found = try? await driver.eventLoop.submit { [driver] in
-      var ids: [NodeID] = []
-      driver.engine.forEachMember {
-        if $0.name == name || (name.utf8.count >= 8 && $0.id.description.hasPrefix(name.lowercased())) {
-          ids.append($0.id)
-        }
-      }
-      return ids.compactMap { driver.engine.explanation($0) }
-    }.get()
+    let prefix = name.utf8.count >= 8 && name.allSatisfy(\.isHexDigit) ? name.lowercased() : nil
+    let ids = (driver.read { $0.members(living: true) + $0.members(living: false) }).filter { member in
+      member.name == name || prefix.map { member.id.description.hasPrefix($0) } == true
+    }.map(\.id)
+    let found = try? await driver.eventLoop.submit { [driver] in ids.compactMap { driver.engine.explanation($0) } }
+      .get()
     return (found ?? []).sorted { $0.member.seniority > $1.member.seniority }
   }
 

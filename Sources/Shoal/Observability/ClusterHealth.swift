@@ -129,6 +129,8 @@ package struct HealthFacts: Sendable {
   package var brokenLinks: [String] = []
   /// All members that report a broken link.
   package var brokenEnds: [String] = []
+  /// The members that drain while they lose most of their packets.
+  package var lossy: [String] = []
   /// Zones without a living member, in which at least two members died.
   package var lostZones: [String] = []
   var regions = RegionFacts()
@@ -305,6 +307,13 @@ package struct HealthFacts: Sendable {
           effect: "Calls to \(silent.count == 1 ? "it" : "them") wait.", remedy: "Run \"shoal why \(silent[0])\"."))
     }
     if !brokenLinks.isEmpty || !brokenEnds.isEmpty { findings.append(linkFinding) }
+    if !lossy.isEmpty {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "Most packets of \(Self.list(lossy)) get lost.",
+          effect: "Other members get the work until the loss has ended.",
+          remedy: "Check the network card, the cable and the switch port there."))
+    }
     for difference in Set(mismatches.values).sorted() {
       let names = mismatches.filter { $0.value == difference }.keys.sorted()
       findings.append(

@@ -35,7 +35,7 @@ package final class EventFeed: Sendable {
       group.addTask { await self.learnHistory() }
       group.addTask { await self.tellRebalancings() }
       for await event in mesh.events {
-        guard let report = await report(event) else { continue }
+        guard let report = report(event) else { continue }
         put(report)
       }
       group.cancelAll()
@@ -140,15 +140,15 @@ package final class EventFeed: Sendable {
     }
   }
 
-  private func report(_ event: MeshEvent) async -> EventReport? {
+  private func report(_ event: MeshEvent) -> EventReport? {
     switch event {
     case .snapshot, .stopped: return nil
     case .joined(let member): return about(member, "joined")
     case .updated(let member), .metadataChanged(let member): return about(member, "updated")
-    case .suspected(let member): return await explained(member, "suspected")
+    case .suspected(let member): return explained(member, "suspected")
     case .responsivenessChanged(let member): return about(member, member.isResponsive ? "answers" : "silent")
     case .recovered(let member): return about(member, "recovered")
-    case .died(let member): return await explained(member, "died")
+    case .died(let member): return explained(member, "died")
     case .left(let member): return about(member, "left")
     case .reaped(let member): return about(member, "forgotten")
     case .admitted(let member): return about(member, "admitted")
@@ -172,11 +172,11 @@ package final class EventFeed: Sendable {
   }
 
   /// Reports a suspicion or a death, with the accusers and the evidence.
-  private func explained(_ member: Member, _ kind: String) async -> EventReport {
+  private func explained(_ member: Member, _ kind: String) -> EventReport {
     var report = about(member, kind)
-    let explanations = await mesh.explain(member.name).filter { $0.member.id == member.id }
-    let names = Dictionary((mesh.members + mesh.departed).map { ($0.id, $0.name) }, uniquingKeysWith: { $1 })
-    let record = ExplanationReport(explanations, names: names, myself: mesh.id, now: report.time).records.first
+    let explanations = mesh.readEngine { $0.explanation(member.id) }.map { [$0] } ?? []
+    let record = ExplanationReport(explanations, names: mesh.names(in: explanations), myself: mesh.id, now: report.time)
+      .records.first
     report.why = record?.evidence.map { "\($0.sentence) \($0.pathSentence)" }
     return report
   }

@@ -1,7 +1,18 @@
 package import Shoal
+import ShoalCore
 
 /// What clients ask about members and about this process.
 extension Mesh {
+  /// The names of the members that explanations mention.
+  func names(in explanations: [Explanation]) -> [NodeID: String] {
+    var names: [NodeID: String] = [:]
+    for explanation in explanations {
+      let accusers = explanation.evidence.map { [$0.accuser] + $0.witnesses } ?? []
+      for id in accusers + [explanation.detour?.helper].compactMap(\.self) { names[id] = member(id)?.name }
+    }
+    return names
+  }
+
   /// Throws while the process has not joined its cluster: without this, the cluster would look empty.
   func requireJoined() throws(AdminFailure) {
     guard phase == .idle || phase == .joining else { return }

@@ -41,12 +41,33 @@ package struct MembersReport: Codable, Sendable, Hashable {
   /// Whether the reporting member hears no other one and takes itself for cut off. Its list of members may then be old.
   package var isolated: Bool
   package var members: [MemberReport]
+  /// Where the next page begins. Absent in JSON on the last page, and without paging.
+  package var nextPageToken: String?
 
-  package init(_ mesh: Mesh) {
+  /// Members in a page whose request names no size.
+  private static let usualPageSize = 1_000
+
+  package init(_ mesh: Mesh) { self.init(mesh, listing: mesh.members + mesh.departed) }
+
+  /// One page of the members, sorted by NodeID. A change of status does not move a member to another page.
+  ///
+  /// - Parameter token: the `nextPageToken` of the previous page; empty for the first page.
+  init(_ mesh: Mesh, pageSize: Int?, after token: String) throws(AdminFailure) {
+    let last = token.isEmpty ? NodeID.unknown : NodeID(token)
+    guard let last else {
+      throw AdminFailure(.invalid, "pageToken is \(token.debugDescription), but must be the nextPageToken of a page.")
+    }
+    let rest = mesh.readEngine { $0.members(living: true) + $0.members(living: false) }.map(\.id).filter { $0 > last }
+    let page = rest.sorted().prefix(pageSize ?? Self.usualPageSize)
+    self.init(mesh, listing: page.compactMap { mesh.member($0) })
+    if page.count < rest.count { nextPageToken = page.last?.description }
+  }
+
+  private init(_ mesh: Mesh, listing listed: [Member]) {
     let myself = mesh.id
     fingerprint = Hexadecimal.digits(mesh.fingerprint)
     converged = mesh.isConverged
     isolated = mesh.isIsolated
-    members = (mesh.members + mesh.departed).map { MemberReport($0, myself: myself) }
+    members = listed.map { MemberReport($0, myself: myself) }
   }
 }

@@ -2,7 +2,8 @@ package import Shoal
 import ShoalCore
 import ShoalStore
 
-/// `GET /v1/placement`: which member has which partition. Agents with an equal `version` answer equal bytes.
+/// `GET /v1/placement`: which member has which partition. Agents with an equal `version` and an equal view answer
+/// equal bytes.
 package struct PlacementReport: Codable, Sendable, Hashable {
   package struct Partition: Codable, Sendable, Hashable {
     /// Members with a replica, as indices in `PlacementReport.members`, the owner first.
@@ -21,10 +22,22 @@ package struct PlacementReport: Codable, Sendable, Hashable {
   package var version: String
   /// The members that partitions name by index: NodeIDs, 32 hexadecimal digits each.
   package var members: [String]
+  /// The members in the order of `members`, with their names and addresses. Nil from agents before 0.4.
+  package var nodes: [Node]?
+  /// The name of the function that `KeyHash` computes. Nil from agents before 0.4.
+  package var hash: String?
   /// The partitions among which keys are divided.
   package var partitions: [Partition]
   /// The stores that have a home of their own, with their partitions. Absent in JSON when there are none.
   package var homes: [Home]?
+
+  /// A member that the map names. Its address is absent in JSON when the agent does not know the member.
+  package struct Node: Codable, Sendable, Hashable {
+    package var name: String?
+    package var address: String?
+    /// Where the member serves the application: its tag `service`. Nil without that tag.
+    package var service: String?
+  }
 
   package struct Home: Codable, Sendable, Hashable {
     package var region: String
@@ -34,12 +47,12 @@ package struct PlacementReport: Codable, Sendable, Hashable {
     package var partitions: [Partition]
   }
 
-  package init(_ map: PlacementMap) {
+  package init(_ map: PlacementMap, in mesh: Mesh) {
     var places: [NodeID: Int] = [:]
-    var members: [String] = []
+    var members: [NodeID] = []
     func place(_ id: NodeID) -> Int {
       if let place = places[id] { return place }
-      members.append(id.description)
+      members.append(id)
       places[id] = members.count - 1
       return members.count - 1
     }
@@ -48,7 +61,13 @@ package struct PlacementReport: Codable, Sendable, Hashable {
       let moves = partition.moves.map { Move(target: place($0.target), source: $0.source.map(place)) }
       return Partition(holders: partition.holders.map(place), moves: moves.isEmpty ? nil : moves)
     }
-    self.members = members
+    self.members = members.map(\.description)
+    nodes = members.map { id in
+      let member = mesh.member(id)
+      return Node(
+        name: member?.name ?? map.names[id], address: member?.endpoint.description, service: member?.tags["service"])
+    }
+    hash = "fnv1a64-splitmix64"
     partitions = Array(all[..<map.sharedCount])
     let homes = map.homes.groups.map {
       Home(region: $0.home.region, bound: $0.home.isBound, stores: $0.stores, partitions: Array(all[$0.partitions]))
@@ -92,7 +111,7 @@ package struct KeyPlacementReport: Codable, Sendable, Hashable {
     partition = store.map { map.partition(of: key, inStore: $0) } ?? map.partition(of: key)
     version = map.version.description
     holders = map.partitions[partition].holders.compactMap { id in
-      mesh.members.first { $0.id == id }.map {
+      mesh.member(id).flatMap { $0.status.isLiving ? $0 : nil }.map {
         Holder(
           id: id.description, name: $0.name, address: $0.endpoint.description, service: $0.tags["service"])
       }

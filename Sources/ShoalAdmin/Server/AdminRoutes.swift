@@ -18,9 +18,11 @@ enum AdminRoutes {
     router.add(middleware: errors)
     router.add(middleware: RequestGate(makeGuard: makeGuard, budgets: budgets))
     router.get("v1/members") { request, _ in
-      try QueryParameters(of: request)
+      let parameters = try QueryParameters(of: request, texts: ["pageSize", "pageToken"])
       try mesh.requireJoined()
-      return try answer(MembersReport(mesh))
+      let (size, token) = (try parameters.count("pageSize"), parameters.text("pageToken"))
+      guard size != nil || token != nil else { return try answer(MembersReport(mesh)) }
+      return try answer(try MembersReport(mesh, pageSize: size, after: token ?? ""))
     }
     router.get("v1/members/:name") { request, context in
       try QueryParameters(of: request)
@@ -101,10 +103,9 @@ enum AdminRoutes {
     guard !explanations.isEmpty else {
       throw AdminFailure(.notFound, "\(mesh.myself.name) knows no member \"\(name)\".")
     }
-    let known = mesh.departed + mesh.members + [mesh.myself]
     let now = Date().timeIntervalSince1970 * 1_000
     return ExplanationReport(
-      explanations, names: Dictionary(known.map { ($0.id, $0.name) }, uniquingKeysWith: { $1 }),
+      explanations, names: mesh.names(in: explanations),
       myself: mesh.myself.id, now: UInt64(max(0, now)))
   }
 

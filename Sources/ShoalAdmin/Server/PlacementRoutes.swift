@@ -22,7 +22,7 @@ struct PlacementRoutes: Sendable {
       }
       let tag = "\"\(map.version)\""
       guard map.version.description != known else { return Response(status: .notModified, headers: [.eTag: tag]) }
-      var response = try AdminRoutes.answer(PlacementReport(map))
+      var response = try AdminRoutes.answer(PlacementReport(map, in: mesh))
       response.headers[.eTag] = tag
       return response
     }

@@ -11,6 +11,12 @@ public struct ClientConfiguration: Sendable, Hashable {
   public var retryInterval: Duration = .milliseconds(250)
   /// Longest wait before the client looks for a member again. Default 5 s, not below `retryInterval`, at most 10 min.
   public var retryLimit: Duration = .seconds(5)
+  /// Whether calls to stores go straight to the owners of their keys, which saves a hop. Default false: the client's
+  /// home member forwards them.
+  ///
+  /// The client then takes a place in `messaging.clientLimit` at each owner that it calls. Calls go through the home
+  /// member while an owner cannot be reached.
+  public var callsOwners: Bool = false
 
   /// Makes the default settings.
   public init() {}

@@ -3,6 +3,8 @@ struct StreamTable {
   private(set) var entries: [(id: StreamID, role: StreamRole)] = []
   /// The local and the remote address of each inbound stream, where they are known.
   private var paths: [(id: StreamID, path: StreamPath)] = []
+  /// The streams that carry a member list of several pages.
+  private var transfers: [(id: StreamID, hasAdvanced: Bool, extensions: Int)] = []
   private var nextDialled: UInt64 = 1
 
   /// The usual number of open streams of a quiet member, for which memory is reserved.
@@ -30,6 +32,7 @@ struct StreamTable {
       case (let position?, nil):
         entries.remove(at: position)
         if !paths.isEmpty { paths.removeAll { $0.id == id } }
+        if !transfers.isEmpty { transfers.removeAll { $0.id == id } }
       case (nil, let role?): entries.append((id, role))
       case (nil, nil): break
       }
@@ -40,10 +43,32 @@ struct StreamTable {
 
   func path(of id: StreamID) -> StreamPath? { paths.first { $0.id == id }?.path }
 
+  /// Notes that a stream has carried a further page of a member list.
+  mutating func notePage(on id: StreamID) {
+    if let position = transfers.firstIndex(where: { $0.id == id }) {
+      transfers[position].hasAdvanced = true
+    } else if self[id] != nil {
+      transfers.append((id, true, 0))
+    }
+  }
+
+  /// How often the transfer of a member list gets more time. After that, its stream is closed.
+  private static let extensionLimit = 24
+
+  /// Whether a stream whose time is over gets more time, because it has carried a further page since the last call.
+  mutating func extend(_ id: StreamID) -> Bool {
+    guard let position = transfers.firstIndex(where: { $0.id == id }), transfers[position].hasAdvanced,
+      transfers[position].extensions < Self.extensionLimit
+    else { return false }
+    transfers[position] = (id, false, transfers[position].extensions + 1)
+    return true
+  }
+
   mutating func removeAll() -> [StreamID] {
     defer {
       entries.removeAll()
       paths.removeAll()
+      transfers.removeAll()
     }
     return entries.map(\.id)
   }

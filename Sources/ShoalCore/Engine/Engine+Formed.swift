@@ -24,7 +24,9 @@ package struct FormedView: ~Copyable {
       locations.insert(index, in: table)
       hashRing.insert(index)
     }
-    for place in rings.indices { rings[place].settle(now: now.monotonic, in: table) }
+    for place in rings.indices {
+      while rings[place].changeCount > 0 { rings[place].settle(now: now.monotonic, in: table) }
+    }
     for place in locations.zones.indices { locations.settle(zone: place, in: table) }
     hashRing.settle(in: table)
     self.table = table

@@ -46,8 +46,17 @@ extension Engine {
     return members
   }
 
-  /// The living member of this name; the most senior one while there are several. O(members).
+  /// A number that rises whenever `members(living:)` may return something else.
+  package var membersRevision: UInt64 { context.members.table.revision }
+
+  /// The living member of this name; the most senior one while there are several.
   package func livingMember(named name: String) -> Member? {
+    let holder = context.members.table.livingHolder(ofName: StableHash.hash(of: name)).map {
+      context.members.member($0)
+    }
+    if holder?.name == name { return holder }
+    // Outside of ASCII, equal strings may have different bytes, so all names are compared.
+    guard holder != nil || !name.utf8.allSatisfy({ $0 < 0x80 }) else { return nil }
     var found: Member?
     forEachMember { member in
       guard member.status.isLiving, member.name == name else { return }
@@ -179,6 +188,9 @@ extension Engine {
   /// Whether this member is the coordinator at `now`. With a quorum, that can end without any event, because its lease
   /// runs out.
   package func isCoordinator(at now: Instant) -> Bool { coordination.isCoordinator(at: now, in: context) }
+
+  /// Whether another living member may coordinate.
+  package var isAnotherEligible: Bool { coordination.isAnotherEligible(in: context) }
 
   /// The epoch under which this member coordinates; nil when it does not.
   package func ownEpoch(at now: Instant) -> UInt64? { isCoordinator(at: now) ? context.members.me.reign?.epoch : nil }

@@ -8,8 +8,12 @@ extension Engine {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     switch operation {
-    case .drain(let timeout): coordination.drain(for: timeout, in: &context)
-    case .undrain: coordination.undrain(in: &context)
+    case .drain(let timeout):
+      detector.loss.isDraining = false
+      coordination.drain(for: timeout, in: &context)
+    case .undrain:
+      detector.loss.isDraining = false
+      coordination.undrain(in: &context)
     case .abdicate: try coordination.abdicate(in: &context)
     case .elect: try coordination.elect(in: &context)
     case .evict(let id): try evict(id)

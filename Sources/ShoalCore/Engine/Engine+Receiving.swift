@@ -183,6 +183,7 @@ extension Engine {
   private mutating func acknowledged(
     _ sequence: UInt32, by sender: NodeID, over way: DatagramWay
   ) -> Bool {
+    if way == .datagram, detector.loss.takeAck(sequence, from: sender) { return false }
     if detector.probeAnswered(sequence, by: sender, over: way, in: &context) { return false }
     let ping = context.pings.take(sequence: sequence, from: sender)
     detector.answerCame(from: sender, isLate: ping == nil, in: &context)

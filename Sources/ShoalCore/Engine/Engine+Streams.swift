@@ -130,10 +130,14 @@ extension Engine {
     ended(id, role: role, failure: failure)
   }
 
-  /// Ends a stream that has exceeded its time limit. A TCP connection that carries datagrams stays while it is used.
+  /// Ends a stream that has exceeded its time limit. A TCP connection that carries datagrams stays while it is used,
+  /// and so does the transfer of a long member list while it advances.
   mutating func streamExpired(_ id: StreamID) {
     guard let role = context.streams[id] else { return }
     if case .tunnel(let peer) = role { return context.tunnelDue(id, peer: peer) }
+    if context.streams.extend(id) {
+      return context.timers.set(.stream, key: id.raw, at: context.now + context.settings.joinTimeout)
+    }
     context.counters.streamsFailed += 1
     context.drop(id)
     ended(id, role: role, failure: .timedOut)
@@ -162,6 +166,7 @@ extension Engine {
     case (.page(let next), .pulling):
       try takeUpdates(&reader, on: id, from: NewsOrigin(source: .page))
       if next != 0 {
+        context.streams.notePage(on: id)
         context.write(.pageRequest(cursor: next), on: id)
       } else {
         context.drop(id)
@@ -175,6 +180,7 @@ extension Engine {
     case (.page(let next), .repairing):
       try takeUpdates(&reader, on: id, from: NewsOrigin(source: .repair, teller: role.peer))
       if next != 0 {
+        context.streams.notePage(on: id)
         context.write(.pageRequest(cursor: next), on: id)
       } else {
         antiEntropy.repairPulled(id, in: &context)

@@ -166,6 +166,7 @@ package struct Engine: ~Copyable {
     watchAddress()
     watchVoters()
     watchRelays()
+    watchLoss()
     followChanges()
     context.members.expireNewcomers(now: context.now)
     if context.isComparing { antiEntropy.healByTurns(in: &context) }

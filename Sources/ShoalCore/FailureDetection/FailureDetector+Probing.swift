@@ -123,6 +123,7 @@ extension FailureDetector {
     }
     probes[position].steps += 1
     let step = probes[position].steps
+    if step == 1, probes[position].purpose == .periodic { loss.noteFirstPing(isAnswered: false) }
     if context.uses(.adaptiveTimeout) {
       pingAgain(position, target, introducingMyself: step == 2, in: &context)
       if step == 2, !probes[position].isDirectOnly {
@@ -177,6 +178,8 @@ extension FailureDetector {
     let attempt = Exchange.attempt(of: sequence)
     if probe.target == sender {
       if way == .datagram { context.closeTunnel(to: sender) }
+      if way == .datagram, probe.region == nil { loss.noteDirectAnswer(from: sender) }
+      if probe.purpose == .periodic, probe.steps == 0 { loss.noteFirstPing(isAnswered: true) }
       if attempt > 0 { context.noteLoss(to: probe.region) }
       if attempt == 0 {
         context.sample(roundTrip: context.now.since(probe.startedAt), to: probe.region)

@@ -22,6 +22,7 @@ struct FailureDetector {
   var damping: FlapDamping
   var detours = Detours()
   var cuts = RegionCuts()
+  var loss = LossWatch()
   /// Limits the probes that are made outside of the probe period; see `probeNow`.
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)
 

@@ -27,6 +27,10 @@ struct ProbeRing {
   /// are made at once. When members come and go that fast, they do not agree on the ring anyway.
   private static let spareChanges = 64
 
+  /// The most changes that `settle` makes in one call. The rest wait for the next call, so that a joiner of a very large
+  /// cluster does not block its event loop.
+  private static let changesAtOnce = 16_384
+
   init(region: UInt32?) { self.region = region }
 
   var count: Int { order.count }
@@ -72,7 +76,8 @@ struct ProbeRing {
     }
     guard due > 0 else { return }
     batches.removeFirst(passed)
-    make(due, in: table)
+    if due > Self.changesAtOnce { batches.insert((now, due - Self.changesAtOnce), at: 0) }
+    make(min(due, Self.changesAtOnce), in: table)
   }
 
   /// The number of changes of the ring that are not applied yet.
@@ -169,16 +174,13 @@ struct ProbeRing {
   }
 
   private mutating func merge(_ changed: ArraySlice<SlotIndex>, in table: borrowing MemberTable) {
-    var keys: [(id: NodeID, index: SlotIndex)] = []
-    keys.reserveCapacity(changed.count)
-    for index in changed where table.isOccupied(index) { keys.append((table.id(index), index)) }
-    keys.sort { $0.id < $1.id }
+    let keys = table.sortedByID(changed)
     var merged: [SlotIndex] = []
     merged.reserveCapacity(order.count + keys.count)
     var from = 0
     for key in keys {
       let place = lowerBound(key.id, from: from, in: table)
-      merged.append(contentsOf: order[from..<place])
+      if place > from { merged.append(contentsOf: order[from..<place]) }
       // Leave the changed member out of the copied part. It is added again if it is living.
       from = place < order.count && order[place] == key.index ? place + 1 : place
       if merged.last != key.index, belongs(key.index, in: table) { merged.append(key.index) }

@@ -196,8 +196,8 @@ public struct MembershipConfiguration: Sendable, Hashable {
   /// to 1,048,576.
   public var tombstoneLimit: Int = 16_384
   /// Limit for the number of living members that this member knows. Further members are refused and counted. Default
-  /// 65,536, range 2 to 1,048,576.
-  public var memberLimit: Int = 65_536
+  /// 262,144, range 2 to 1,048,576.
+  public var memberLimit: Int = 262_144
   /// Memory for the metadata of other members, in bytes, including metadata that is being fetched. When it is full,
   /// metadata of dead members is dropped first. Then further metadata is not fetched, but counted, and tried again
   /// every 30 s. Default 64 MiB, range 64 KiB to 4 GiB.

@@ -21,6 +21,10 @@ package enum Notice: Sendable, Equatable {
   case noCoordinator
   /// This node lets another member coordinate, since it reaches most voters only through helpers.
   case steppedAside
+  /// This node drains itself, since most of its packets get lost.
+  case losesPackets
+  /// This node has ended the drain that it began because of lost packets.
+  case packetLossEnded
   /// Two clusters that did not know each other have become one. `ours` and `theirs` are their coordinators.
   case clustersMet(ours: String, theirs: Member)
   /// Most members were started with other rules of coordination: with another policy, quorum or lease.

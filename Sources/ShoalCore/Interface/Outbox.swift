@@ -84,6 +84,9 @@ package struct Outbox {
   }
   var hasNewsOfEngine: Bool { followed.events < events.count || followed.handovers < handovers.count }
 
+  /// The events that `nextEvent` has yet to return.
+  var newEvents: ArraySlice<Event> { events[followed.events...] }
+
   mutating func nextEvent() -> Event? {
     guard followed.events < events.count else { return nil }
     defer { followed.events += 1 }

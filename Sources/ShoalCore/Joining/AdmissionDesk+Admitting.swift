@@ -74,11 +74,13 @@ extension AdmissionDesk {
     beginBatch(now: context.now)
     redirectHome(detector, in: &context)
     let waiting = context.streams.waitingNewcomers
-    let allowed = context.uses(.joinRedirect) ? allowed(of: waiting.count, at: context.now) : waiting.count
+    let members = context.members.livingCount
+    let allowed =
+      context.uses(.joinRedirect) ? allowed(of: waiting.count, members: members, at: context.now) : waiting.count
     // Each announcement goes to all members, which is too expensive for a few newcomers. If this member may admit only
     // a few of them, it redirects all to other members.
     let isWorthwhile =
-      allowed == waiting.count || allowed >= Self.smallestBatch || context.members.livingCount < EpochRoot.membersFrom
+      allowed == waiting.count || allowed >= Self.smallestBatch || members < EpochRoot.membersFrom
     if !isWorthwhile, redirect(waiting, detector, in: &context) { return }
     for id in waiting.prefix(allowed) {
       takeAllowance(at: context.now)

@@ -5,10 +5,9 @@ struct AdmissionDesk {
   static let longestExtraTime = Nanoseconds.seconds(1)
   /// Shortest time from one batch of admitted newcomers to the next.
   static let batchInterval = Nanoseconds.milliseconds(100)
-  /// Number of newcomers that a member admits at once after a rest. From then on, `perSecond` applies. Further
+  /// Number of newcomers that a member admits at once after a rest. From then on, `interval` applies. Further
   /// newcomers are redirected, or wait while no member can take them. The records of one burst fit in one datagram.
   static let burst: UInt64 = 16
-  static let perSecond: UInt64 = 1
   /// Smallest batch of newcomers that is worth an announcement. A member that may admit fewer, and not all that wait,
   /// redirects all of them if it can.
   static let smallestBatch = Int(burst) / 2
@@ -18,7 +17,7 @@ struct AdmissionDesk {
   /// others announced at the same time. Later newcomers are announced to the waiting one as well.
   static let pullDelay = Nanoseconds.milliseconds(30)
 
-  private var allowance = TokenBucket(perSecond: perSecond, burst: burst)
+  private var allowance = TokenBucket(every: interval(members: 1), burst: burst)
   private var lastBatch: Instant?
   private var isArmed = false
 
@@ -39,7 +38,14 @@ struct AdmissionDesk {
   }
 
   /// How many of the waiting newcomers may be admitted at once.
-  mutating func allowed(of waiting: Int, at now: Instant) -> Int { min(waiting, Int(allowance.available(at: now))) }
+  mutating func allowed(of waiting: Int, members: Int, at now: Instant) -> Int {
+    allowance.refill(every: Self.interval(members: members))
+    return min(waiting, Int(allowance.available(at: now)))
+  }
+
+  /// The time between two admissions by a busy member: one second for each 64 members, from one second to one minute.
+  /// Each newcomer fetches the member list from the member that admits it, so a longer list is sent less often.
+  private static func interval(members: Int) -> Nanoseconds { .seconds(UInt64(min(60, max(1, members / 64)))) }
 
   mutating func takeAllowance(at now: Instant) { _ = allowance.take(at: now) }
 }

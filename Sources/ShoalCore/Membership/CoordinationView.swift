@@ -37,8 +37,11 @@ struct CoordinationView {
   /// above this limit come from no clock, and are refused.
   static let clockLimit: UInt64 = 1 << 43
 
-  /// Capacity of `newcomers`. With more candidates, it is cheaper to compare all members.
-  private static let newcomerLimit = 64
+  /// Capacity of `newcomers`. With more candidates, all members are compared. A page of the member list must fit, or a
+  /// joiner would compare all members again for each page.
+  private static let newcomerLimit = 1_024
+  /// Capacity of `newcomers` that stays allocated.
+  private static let keptCapacity = 64
 
   init() {}
 
@@ -84,8 +87,9 @@ struct CoordinationView {
     if before != after {
       if before != nil { withdraw(older) }
       if after != nil { add(newer) }
+      if before == nil { enter(index) }
       // The chosen coordinator may no longer come first, so compare all members.
-      isCrowd = true
+      if before != nil, after != nil { isCrowd = true }
       version += 1
     }
     // A voter that drains or leaves hands over its vote.
@@ -107,7 +111,7 @@ struct CoordinationView {
 
   /// Empties the list of new candidates for coordinator, after the engine has compared them.
   mutating func forgetNewcomers() {
-    newcomers.removeAll(keepingCapacity: true)
+    newcomers.removeAll(keepingCapacity: newcomers.capacity <= Self.keptCapacity)
     isCrowd = false
   }
 

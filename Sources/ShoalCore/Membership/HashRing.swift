@@ -48,12 +48,12 @@ struct HashRing {
 
   /// Merges many new members into the sorted ring, in one walk from the end, so that each member moves once at most.
   private mutating func merge(in table: borrowing MemberTable) {
-    sort(&added, in: table)
+    let keys = table.sortedByID(added[...])
     var end = sorted.count
-    sorted.append(contentsOf: added)
-    for ahead in stride(from: added.count, to: 0, by: -1) {
-      let newcomer = added[ahead - 1]
-      let place = place(of: table.id(newcomer), below: end, in: table)
+    sorted.append(contentsOf: added.prefix(keys.count))
+    for ahead in stride(from: keys.count, to: 0, by: -1) {
+      let (id, newcomer) = keys[ahead - 1]
+      let place = place(of: id, below: end, in: table)
       var from = end
       while from > place {
         from -= 1
@@ -62,15 +62,6 @@ struct HashRing {
       sorted[place + ahead - 1] = newcomer
       end = place
     }
-  }
-
-  private func sort(_ indices: inout [SlotIndex], in table: borrowing MemberTable) {
-    guard indices.count > 1 else { return }
-    var keyed: [(id: NodeID, index: SlotIndex)] = []
-    keyed.reserveCapacity(indices.count)
-    for index in indices { keyed.append((table.id(index), index)) }
-    keyed.sort { $0.id < $1.id }
-    for position in keyed.indices { indices[position] = keyed[position].index }
   }
 
   // MARK: Members in a range of the ring

@@ -64,7 +64,7 @@ extension Member {
   /// The role of the member in the cluster.
   public var role: MemberRole { record.role }
   /// The flags of the member: what keeps it from coordinating, and whether it is leaving.
-  public var flags: MemberFlags { record.flags.subtracting([.takesAES, .hasBrokenLink]) }
+  public var flags: MemberFlags { record.flags.subtracting([.takesAES, .hasBrokenLink, .losesPackets]) }
   /// Whether the member may coordinate: its role is `member`, and no flag excludes it.
   public var isEligible: Bool { CoordinatorCandidate.isEligible(record) }
   /// The tags of the member: at most 512 bytes in all, names and values together.
@@ -89,6 +89,8 @@ extension Member {
 
   /// Whether the member reaches some other member only through a helper.
   package var hasBrokenLink: Bool { record.flags.contains(.hasBrokenLink) }
+  /// Whether the member has found that most of its packets get lost.
+  package var losesPackets: Bool { record.flags.contains(.losesPackets) }
   /// The earlier process of the same name that this member replaces; nil if there was none.
   package var supersedes: NodeID? { record.supersedes }
   /// A random number in the member's datagrams, which makes their nonces (numbers for encryption) unique.

@@ -15,8 +15,8 @@
 /// | entry among the living | 4 |
 /// | arrays grow by a sixteenth | 1.5 |
 /// | entry in the look-up by NodeID and handle | at most 6.3 |
-/// | entry in the look-up by name | at most 6.3 |
-/// | **sum** | **at most 38.1** |
+/// | entry in the look-up by name | at most 6.7 |
+/// | **sum** | **at most 38.5** |
 ///
 /// `MemberTrouble` has the values that only accused, dead and left members need.
 struct MemberTable: ~Copyable {
@@ -39,6 +39,8 @@ struct MemberTable: ~Copyable {
   private var superseded: Set<NodeID> = []
   private var evicted = EvictedIDs()
 
+  /// Rises with each change that `member(_:)` shows.
+  private(set) var revision: UInt64 = 0
   private(set) var fingerprint = Fingerprint()
   /// The part of the table on which the choice of a coordinator depends.
   var coordination = CoordinationView()
@@ -69,6 +71,7 @@ struct MemberTable: ~Copyable {
     troubles = other.troubles
     superseded = other.superseded
     evicted = other.evicted
+    revision = other.revision
     fingerprint = other.fingerprint
     digest = other.digest
     coordination = other.coordination
@@ -235,6 +238,7 @@ struct MemberTable: ~Copyable {
 
   /// Adds a process that was unknown. Its status is alive.
   mutating func insert(_ record: Record, now: Now) -> SlotIndex {
+    revision += 1
     let index = vacantSlot()
     records[index.position] = record
     standings[index.position].change(to: .alive, since: now.wallMilliseconds)
@@ -293,6 +297,7 @@ struct MemberTable: ~Copyable {
 
   /// Removes a dead or left process from the table.
   mutating func reap(_ index: SlotIndex) {
+    revision += 1
     let record = record(index)
     if status(index).isLiving { leaveLiving(index) }
     if status(index) != .left { names.remove(index, hash: record.nameHash) }
@@ -320,10 +325,12 @@ struct MemberTable: ~Copyable {
     var trouble = troubles[index] ?? MemberTrouble(incarnation: record(index).incarnation)
     change(&trouble)
     troubles[index] = trouble
+    revision += 1
   }
 
   /// - Parameter isLiving: whether the member is living, so that its record counts in the fingerprints.
   private mutating func replace(_ newer: Record, at index: SlotIndex, isLiving: Bool) {
+    revision += 1
     let older = record(index)
     let isRenamed = !newer.hasName(of: older)
     if isRenamed, status(index) != .left { names.remove(index, hash: older.nameHash) }
@@ -364,7 +371,8 @@ struct MemberTable: ~Copyable {
 
   private mutating func enterName(_ index: SlotIndex) {
     if names.insert(index, hash: record(index).nameHash) { return }
-    names.reset(for: records.count - free.count)
+    // The extra room makes this look-up grow at other moments than `handles`, so that one step seldom rebuilds both.
+    names.reset(for: (records.count - free.count) * 17 / 16)
     for position in records.indices {
       guard let record = records[position], standings[position].status != .left else { continue }
       _ = names.insert(SlotIndex(position), hash: record.nameHash)

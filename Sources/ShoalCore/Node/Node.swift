@@ -16,8 +16,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   package private(set) var broadcaster: Broadcaster
   private var broadcasts = BroadcastOutbox()
   private var components: ComponentHost
-  /// All living members except this one, sorted by NodeID; nil when they have to be looked up anew.
-  private var peers: [NodeID]?
+  private var peers = PeerList()
 
   /// - Parameters:
   ///   - identity: the engine's NodeID.
@@ -182,8 +181,8 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   private mutating func followEngine(now: Now, into outbox: inout Outbox) {
     guard outbox.hasNewsOfEngine else { return }
     let instant = noteReign(at: now)
+    for event in outbox.newEvents { peers.follow(event) }
     while let event = outbox.nextEvent() {
-      peers = nil
       messenger.follow(event, now: instant, into: &outbox)
       broadcaster.follow(event, now: instant, into: &broadcasts)
       if !components.isEmpty { components.follow(event, peers: livingPeers(), seats: engine.seatHolders, now: instant) }
@@ -268,12 +267,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     }
   }
 
-  private mutating func livingPeers() -> [NodeID] {
-    if let peers { return peers }
-    let found = engine.livingPeers()
-    peers = found
-    return found
-  }
+  private mutating func livingPeers() -> [NodeID] { peers.current(in: engine) }
 
   /// Tells components and the broadcaster whether this member is the coordinator now. Returns the monotonic time.
   private mutating func noteReign(at now: Now) -> Instant {

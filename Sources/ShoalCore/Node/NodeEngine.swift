@@ -12,6 +12,8 @@ package protocol NodeEngine: ~Copyable {
   func ownEpoch(at instant: Instant) -> UInt64?
   /// All living members except this one, sorted by NodeID.
   func livingPeers() -> [NodeID]
+  /// Whether `livingPeers()` lists a process.
+  func isOtherLiving(_ id: NodeID) -> Bool
   /// Members that vote for coordinators; nil without a quorum.
   var seatHolders: SeatHolders? { get }
   /// Rises when a vote goes to another member.
@@ -35,10 +37,10 @@ extension Engine: NodeEngine {
 
   package func livingPeers() -> [NodeID] {
     let me = context.members.me.id
-    var found: [NodeID] = []
-    forEachMember { if $0.status.isLiving, $0.id != me { found.append($0.id) } }
-    return found.sorted()
+    return context.members.table.sortedByID(context.members.living[...]).compactMap { $0.id == me ? nil : $0.id }
   }
+
+  package func isOtherLiving(_ id: NodeID) -> Bool { id != context.members.me.id && context.members.isLiving(id) }
 
   package var seatChanges: UInt32 { coordination.vote.seats?.change ?? 0 }
 
@@ -58,6 +60,7 @@ extension ClientEngine: NodeEngine {
   package func takesBroadcasts(from peer: NodeID) -> Bool { false }
   package func ownEpoch(at instant: Instant) -> UInt64? { nil }
   package func livingPeers() -> [NodeID] { [] }
+  package func isOtherLiving(_ id: NodeID) -> Bool { false }
   package var seatHolders: SeatHolders? { nil }
   package var seatChanges: UInt32 { 0 }
   package mutating func clientGone(_ peer: NodeID) {}

@@ -1,7 +1,7 @@
 /// Limits how often something may be done: once in each interval, and `burst` times at once after a rest.
 package struct TokenBucket: Sendable, BitwiseCopyable {
   private let burst: UInt64
-  private let interval: Nanoseconds
+  private var interval: Nanoseconds
   private var tokens: UInt64
   private var filledAt: Instant
 
@@ -16,6 +16,9 @@ package struct TokenBucket: Sendable, BitwiseCopyable {
   package init(perSecond: UInt64, burst: UInt64) {
     self.init(every: Nanoseconds.seconds(1) / max(1, perSecond), burst: burst)
   }
+
+  /// Changes the time in which one token grows back.
+  mutating func refill(every interval: Nanoseconds) { self.interval = max(1, interval) }
 
   /// Adds a token, unless the bucket is full.
   package mutating func add() { tokens = min(burst, tokens + 1) }

@@ -85,6 +85,7 @@ extension AntiEntropy {
   /// Writes one page of the list of living members, limited to some buckets (groups by NodeID) unless `buckets` is nil.
   /// `cursor` is where the page before ended.
   mutating func writePage(from cursor: UInt32, on id: StreamID, of buckets: BucketSet?, in context: inout Context) {
+    if cursor != 0 { context.streams.notePage(on: id) }
     let start = context.outbox.bytes.count
     context.members.writePage(from: cursor, of: buckets, to: &context.outbox.bytes)
     context.outbox.streamActions.append(.write(id, start..<context.outbox.bytes.count))

@@ -6,7 +6,8 @@ public struct MemberFlags: OptionSet, Sendable, Hashable, BitwiseCopyable {
 
   /// The member's configuration excludes it from coordinating, as long as its process lives.
   public static let notEligible = MemberFlags(rawValue: 1 << 0)
-  /// An operator has told the member not to coordinate, until the drain is taken back.
+  /// The member takes no new work and does not coordinate. An operator has drained it, or it has drained itself because
+  /// its health check, its disk or its network fails.
   public static let draining = MemberFlags(rawValue: 1 << 1)
   /// The member stepped down as coordinator on an operator's request. It does not coordinate again until the next
   /// coordinator has stopped.
@@ -20,6 +21,8 @@ public struct MemberFlags: OptionSet, Sendable, Hashable, BitwiseCopyable {
   static let takesAES = MemberFlags(rawValue: 1 << 4)
   /// The member reaches some other member only through a helper. `Member.flags` leaves this flag out.
   static let hasBrokenLink = MemberFlags(rawValue: 1 << 5)
+  /// The member has found that most of its packets get lost. `Member.flags` leaves this flag out.
+  static let losesPackets = MemberFlags(rawValue: 1 << 6)
 
   /// The flags that keep a member from coordinating.
   static let excluding: MemberFlags = [.notEligible, .draining, .abdicated]

@@ -20,6 +20,34 @@ import Testing
     #expect(most < 700_000)
   }
 
+  @Test("the seed of a large cluster redirects most members that join one by one, so that it seldom sends the list")
+  func gradual() {
+    let world = World(seed: 1, checks: .off)
+    world.startFormed(640)
+    for number in 0..<60 {
+      world.join("late-\(number)", through: ["node-0"])
+      world.run(for: .seconds(1))
+    }
+    #expect(world.run(until: { $0.isOneView && $0.admittedCount == 700 }, limit: .seconds(10)) != nil)
+    // It admits sixteen after its rest, and then one in ten seconds.
+    #expect((16...23).contains(world.nodes[0].engine.counters.joinsAdmitted))
+  }
+
+  @Test("a member list that takes longer than joinTimeout on a slow link arrives whole, on its first connection")
+  func slowLink() throws {
+    var conditions = NetworkConditions()
+    conditions.bytesPerSecond = 100_000
+    var configuration = CoreConfiguration.lan
+    configuration.membership.joinTimeout = .seconds(1)
+    let world = World(seed: 1, configuration: configuration, network: conditions, checks: .off)
+    world.startFormed(2_500)
+    world.join("late", through: ["node-0"])
+    let late = try #require(world.node(named: "late"))
+    let time = world.run(until: { _ in late.engine.livingCount == 2_501 }, limit: .seconds(4))
+    #expect(time.map { $0 > .seconds(1) } == true, "\(String(describing: time))")
+    #expect(late.engine.counters.streamsFailed == 0 && late.engine.counters.repairsStarted == 0)
+  }
+
   @Test("a hundred that join at once wait no longer than so few need: one view after 0.3 s", arguments: 1...3)
   func small(seed: UInt64) {
     let world = World(seed: seed, checks: .off)

@@ -198,7 +198,10 @@ extension Broadcaster {
     _ report: SpreadReport, from child: NodeID, now: Instant, into outbox: inout BroadcastOutbox
   ) {
     guard let id = spreadOf[report.key] else { return }
-    for member in report.acknowledged { acknowledge(member, in: id, now: now) }
+    if let settled = spreads[id]?.settle(report.acknowledged), !settled.isEmpty {
+      spreads[id]?.acknowledged += settled
+      self.report(id, now: now)
+    }
     for member in report.failed where spreads[id]?.isPending(member) == true {
       if spreads[id]?.isOwn == true {
         // The publisher itself tries a member that a relay could not reach.

@@ -66,6 +66,23 @@ struct Spread {
     return false
   }
 
+  /// Notes the outcomes of many members in one pass over the branches.
+  ///
+  /// - Returns: the members whose outcomes were unknown before, in the given order.
+  mutating func settle(_ ids: [NodeID]) -> [NodeID] {
+    let named = Set(ids)
+    var settled: Set<NodeID> = []
+    for position in branches.indices {
+      let child = branches[position].child.id
+      if !branches[position].isChildSettled, named.contains(child), settled.insert(child).inserted {
+        branches[position].isChildSettled = true
+      }
+      branches[position].rest.removeAll { named.contains($0.id) && settled.insert($0.id).inserted }
+    }
+    branches.removeAll(where: \.isSettled)
+    return ids.filter { settled.remove($0) != nil }
+  }
+
   /// Removes and returns the members to which a direct receiver was to relay the publication. They now get it another
   /// way.
   mutating func takeRest(ofBranch position: Int) -> [SpreadTarget] {
@@ -75,9 +92,13 @@ struct Spread {
     return rest
   }
 
-  /// Divides members into at most `fanOut` groups. The first member of each group relays to the others.
+  /// The most members in one group. The envelope that lists them must stay below `PublicationEnvelope.limit`.
+  private static let arcLimit = 8_192
+
+  /// Divides members into at most `fanOut` groups, or more if these would exceed `arcLimit`. The first member of each
+  /// group relays to the others.
   static func arcs(of targets: [SpreadTarget], fanOut: Int) -> [(child: SpreadTarget, rest: [SpreadTarget])] {
-    let count = min(fanOut, targets.count)
+    let count = max(min(fanOut, targets.count), (targets.count + arcLimit - 1) / arcLimit)
     return (0..<count).map { arc in
       let start = arc * targets.count / count
       let end = (arc + 1) * targets.count / count

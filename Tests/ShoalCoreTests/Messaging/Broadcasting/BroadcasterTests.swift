@@ -16,6 +16,27 @@ import Testing
     for index in 0...members { #expect(net.spreads(at: index) == 0) }
   }
 
+  @Test("each relay can read a publication to 100,000 members, and all are served", arguments: [2, 32])
+  func largeCluster(fanOut: Int) {
+    var configuration = MessagingConfiguration()
+    configuration.broadcastFanOut = fanOut
+    let publisher = NodeID(high: 1, low: 0)
+    var (broadcaster, outbox) = (Broadcaster(identity: publisher, configuration: configuration), BroadcastOutbox())
+    broadcaster.publish(
+      [7], message: 2, to: .everybody, correlation: CorrelationID(high: 1, low: 1),
+      members: (1...100_000).map { NodeID(high: 2, low: $0) }, now: .zero, into: &outbox)
+    var readers = 0
+    let actions = outbox.takeAll().actions
+    for case .send(let message, let peer, let lane) in actions {
+      var relay = Broadcaster(identity: peer, configuration: configuration)
+      let origin = MessengerEvent.Origin(peer: publisher, generation: 0, lane: lane)
+      relay.received(message, from: origin, isMember: { _ in true }, now: .zero, into: &outbox)
+      readers += relay.spreadCount
+    }
+    #expect(readers == actions.count && readers >= fanOut)
+    #expect(broadcaster.progress(ofMessage: 2)?.pending.count == 100_000)
+  }
+
   @Test(
     "a publication of a member that becomes known a minute later arrives, or is reported as missed if it is too long",
     arguments: [(1, [1, 1, 2]), (2 << 20, [2])] as [(Int, [UInt8])])
