@@ -115,7 +115,7 @@ extension ClusterPicture {
       case .suspect: ("?", "suspect", Paint.Tint.yellow, process.why ?? "it has not answered so far")
       case .silent: ("…", "silent", .magenta, "it does not answer the agent that is asked")
       case .dead: ("✕", "dead", .red, process.why ?? "the agent does not know why")
-      case .draining, .alive, .left: ("‖", "draining", .cyan, "an operator drains it")
+      case .draining, .alive, .left: ("‖", "draining", .cyan, "it takes no new work")
       }
     let star = status?.coordinator?.name == process.member.name ? " ★" : ""
     let time = agentTime(now: now)

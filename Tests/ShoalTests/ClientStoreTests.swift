@@ -81,11 +81,11 @@ import Testing
         try await store.set(key, number)
         try await cluster.run(for: .milliseconds(10))
       }
-      cluster.setLink(from: client, to: home, delay: .milliseconds(200))
+      cluster.setLink(from: "client", to: home, delay: .milliseconds(200))
       let start = cluster.elapsed
       try await store.set(key, 5)
       #expect(cluster.elapsed - start < .milliseconds(10))
-      cluster.setLink(from: client, to: home)
+      cluster.setLink(from: "client", to: home)
       async let departure: Void = cluster.leave(owner)
       for number in 6..<200 {
         try await store.set(key, number)
@@ -99,7 +99,7 @@ import Testing
   @Test("a client that cannot reach an owner writes through its home, without a failure or a wait")
   func unreachableOwner() async throws {
     try await runCallingOwners { cluster, client, key, owner in
-      cluster.partition([client], from: [owner])
+      cluster.partition(["client"], from: [owner])
       for number in 0..<120 {
         let start = cluster.elapsed
         try await client.store("numbers", of: Int.self).set(key, number)

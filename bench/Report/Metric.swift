@@ -61,7 +61,8 @@ package struct Metric: Sendable, Hashable {
 
   /// Members that every healthy member considers dead in the end.
   package static let removed = Metric("removed", "1")
-  /// Time from a fault until the last member under it is unavailable or dead for every healthy member.
+  /// Time from a fault until all members under it stay unavailable or dead for every healthy member; at most the
+  /// duration of the fault.
   package static let timeToUnavailable = Metric("time_to_unavailable", "s")
   /// Healthy members that took themselves for unavailable at any time.
   package static let wronglyUnavailable = Metric("wrongly_unavailable", "1")

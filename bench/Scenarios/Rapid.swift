@@ -81,18 +81,18 @@ struct Rapid: SimulatedScenario {
   private func watchAvailability(of names: [String], in world: World) -> Samples {
     let healthy = world.nodes.filter { !names.contains($0.name) }
     let faulty = world.nodes.filter { names.contains($0.name) }.map(\.id)
-    var avoidedAfter: Int?
+    var avoidedAfter = 0
     var drained: Set<String> = []
     for second in 1...duration {
+      // A faulty member that is available again later counts as never avoided until then.
+      if healthy.contains(where: { node in faulty.contains { node.engine.member($0)?.isAvailable == true } }) {
+        avoidedAfter = second
+      }
       world.run(for: .seconds(1))
       for node in healthy where node.engine.myself.flags.contains(.draining) { drained.insert(node.name) }
-      guard avoidedAfter == nil else { continue }
-      let isAvoided = healthy.allSatisfy { node in faulty.allSatisfy { node.engine.member($0)?.isAvailable != true } }
-      if isAvoided { avoidedAfter = second }
     }
     var samples = Samples()
-    // A fault that ends first has no such time.
-    if let avoidedAfter { samples.add(.timeToUnavailable, avoidedAfter) }
+    samples.add(.timeToUnavailable, avoidedAfter)
     samples.add(.wronglyUnavailable, drained.count)
     return samples
   }

@@ -6,14 +6,11 @@ package struct Goal: Sendable {
   package let title: String
   package let command: String
   package let bounds: [String]
-  /// Why Shoal misses a bound, where the cause is known.
-  let reason: String?
 
-  init(_ title: String, _ command: String, _ bounds: String..., because reason: String? = nil) {
+  init(_ title: String, _ command: String, _ bounds: String...) {
     self.title = title
     self.command = command
     self.bounds = bounds
-    self.reason = reason
   }
 
   package static let all: [Goal] =
@@ -132,7 +129,7 @@ struct GoalsCommand: ParsableCommand {
         rows.append([
           goal.title, expectation.title,
           Text.figure(figures[expectation.figure], unit: figures.unit), expectation.boundText,
-          isMet ? "met" : "missed\(goal.reason.map { ": \($0)" } ?? "")", "`shoal-bench \(command)`",
+          isMet ? "met" : "missed", "`shoal-bench \(command)`",
         ])
         Terminal.note(rows[rows.count - 1].joined(separator: "  "))
       }

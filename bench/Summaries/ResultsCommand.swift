@@ -101,6 +101,9 @@ struct ResultsCommand: ParsableCommand {
         "join-1000", "1,000 real members join within 30 seconds",
         "converge --nodes 1000 --over 30 --runs 5 --transport loopback --expect time_to_one_view.p50<=1"),
       SeriesEntry(
+        "join-5000", "5,000 simulated members join within ten minutes",
+        "converge --nodes 5000 --over 600 --runs 1 --expect seed_bytes.p50<=10000000"),
+      SeriesEntry(
         "rest-1000", "1,000 idle real members",
         "steady --nodes 1000 --duration 60 --runs 1 --transport loopback "
           + "--expect cpu_seconds_per_node_second.p50<=0.00005 --expect bytes_per_node_second.mean<=190 "

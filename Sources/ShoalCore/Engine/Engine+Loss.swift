@@ -1,35 +1,40 @@
 /// Drains this member while it loses most of its packets; see `LossWatch`.
 extension Engine {
-  /// Number of members whose flags show whether the loss is widespread.
-  private static let lossSample = 64
+  /// The flags of about this many members show whether the loss is widespread.
+  private static let lossSample = 2_048
 
   mutating func watchLoss() {
-    guard context.uses(.adaptiveTimeout), let verdict = detector.loss.beginPeriod(in: &context) else { return }
+    guard context.uses(.adaptiveTimeout), mayChangeRecord, let verdict = detector.loss.beginPeriod(in: &context) else {
+      return
+    }
     var flags = context.members.me.flags
     if verdict == .cleared { flags.remove(.losesPackets) } else { flags.insert(.losesPackets) }
     coordination.change(flags: flags, in: &context)
-    guard verdict == .confirmed, !isLossWidespread() else {
-      guard detector.loss.isDraining else { return }
+    if verdict == .confirmed, !isLastCandidate, !isLossWidespread {
+      guard !flags.contains(.draining) else { return }
+      detector.loss.isDraining = true
+      context.outbox.notices.append(.losesPackets)
+      coordination.drain(for: 0, in: &context)
+    } else if detector.loss.isDraining {
       detector.loss.isDraining = false
       context.outbox.notices.append(.packetLossEnded)
-      return coordination.undrain(in: &context)
+      coordination.undrain(in: &context)
     }
-    let isLastCandidate =
-      CoordinatorCandidate.isEligible(context.members.me) && !coordination.isAnotherEligible(in: context)
-    guard !flags.contains(.draining), !isLastCandidate else { return }
-    detector.loss.isDraining = true
-    context.outbox.notices.append(.losesPackets)
-    coordination.drain(for: 0, in: &context)
   }
 
-  /// Whether more than an eighth of the other members say that they lose most of their packets, too.
-  private mutating func isLossWidespread() -> Bool {
-    let count = context.members.livingCount
-    let first = context.random.below(count)
-    let sample = (0..<min(count, Self.lossSample)).map {
-      context.members.living[(first + $0 * max(1, count / Self.lossSample)) % count]
-    }
-    let others = sample.filter { $0 != context.members.myIndex }
-    return 8 * others.count { context.members.record($0).flags.contains(.losesPackets) } > others.count
+  /// Whether the cluster has no coordinator while this member drains.
+  private var isLastCandidate: Bool {
+    context.members.me.role == .member && !context.members.me.flags.contains(.notEligible) && !isAnotherEligible
+  }
+
+  /// Whether more than an eighth of the other members in this region say that they lose many packets, too. True as well
+  /// when fewer than two of them run a release that would say so.
+  private var isLossWidespread: Bool {
+    var home = context.hasRegions ? [] : context.members.living
+    if context.hasRegions { context.members.locations.forEachMember(ofRegion: context.myRegion) { home.append($0) } }
+    let others = stride(from: 0, to: home.count, by: max(1, home.count / Self.lossSample))
+      .filter { home[$0] != context.members.myIndex }.map { context.members.record(home[$0]) }
+      .filter { !$0.predatesRelays }
+    return others.count < 2 || 8 * others.count { $0.flags.contains(.losesPackets) } > others.count
   }
 }

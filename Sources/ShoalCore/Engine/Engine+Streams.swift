@@ -135,7 +135,8 @@ extension Engine {
   mutating func streamExpired(_ id: StreamID) {
     guard let role = context.streams[id] else { return }
     if case .tunnel(let peer) = role { return context.tunnelDue(id, peer: peer) }
-    if context.streams.extend(id) {
+    // A joiner that wants to leave waits only briefly for the member list.
+    if farewell == nil, context.streams.extend(id) {
       return context.timers.set(.stream, key: id.raw, at: context.now + context.settings.joinTimeout)
     }
     context.counters.streamsFailed += 1

@@ -4,9 +4,9 @@
 /// are slow all the same. So it tests itself, and drains until the loss has ended.
 ///
 /// ```
-/// calm ── most first pings unanswered ─▶ testing ── bad test ─▶ flagged ── bad test, few others flagged ─▶ drained
-///   ▲──────────────── good test ───────────┴──────────────────────┘                                          │
-///   └───────────────────────────────────── three good tests in a row ────────────────────────────────────────┘
+/// calm ── most first pings unanswered ─▶ test ── bad ─▶ flagged ── two very bad tests, few others flagged ─▶ drained
+///   ▲─────────────────────────────────────┘ else           │                                                  │
+///   └──────────────────────────── three good tests in a row ┴──────────────────────────────────────────────────┘
 /// ```
 /// A test pings the last members that have answered directly, and counts only members that answer at least once. So
 /// dead members, broken links and blocked UDP do not look like loss. If many members have the flag, the network is at
@@ -14,10 +14,11 @@
 struct LossWatch {
   /// What a finished test has shown.
   enum Verdict {
-    /// This member has lost most packets in one test.
+    /// This member loses many packets, and says so in its record.
     case suspected
-    /// This member has lost most packets in two tests in a row.
+    /// This member has lost most packets in two tests together.
     case confirmed
+    /// The loss has ended, or cannot be measured any more.
     case cleared
   }
 
@@ -32,10 +33,13 @@ struct LossWatch {
   private static let periodsPerTest = 4
   private static let pingsPerPeriod = 4
   /// A test is bad when at most this share of its pings is answered, in percent.
-  private static let badPercent = 35
+  private static let badPercent = 40
+  /// The loss is confirmed when two tests in a row average at most this share of answers, in percent. It lies well below
+  /// `badPercent`, so that a lossy network flags many members before it confirms the loss of one.
+  private static let confirmingPercent = 30
   /// A test is good when more than this share of its pings is answered, in percent.
   private static let goodPercent = 50
-  /// Good tests in a row that end a confirmed loss.
+  /// Good tests in a row that remove the flag.
   private static let goodTestsToClear = 3
 
   /// One bit for each of the last eight periodic probes, set if its first ping got no answer.
@@ -48,6 +52,8 @@ struct LossWatch {
   private var periods = 0
   private var verdict = Verdict.cleared
   private var goodTests = 0
+  /// The share of answers in the previous test, in percent; nil when it had no result, or this member was calm.
+  private var lastPercent: Int?
   /// Whether this member has drained itself because of its loss, and no operator has decided since.
   var isDraining = false
 
@@ -73,7 +79,7 @@ struct LossWatch {
   /// - Returns: the result of a test that has ended now; nil when there is nothing to do.
   mutating func beginPeriod(in context: inout Context) -> Verdict? {
     // Two members cannot tell which of them loses packets.
-    guard context.members.livingCount >= 3 else { return clear() }
+    guard context.homeCount >= 3 else { return clear() }
     // A process that runs late reads its answers late, although none is lost.
     guard context.patience == 0 else {
       (misses, targets) = (0, [])
@@ -105,22 +111,18 @@ struct LossWatch {
     let sent = reached * Self.periodsPerTest * Self.pingsPerPeriod
     let percent = reached < 2 ? nil : 100 * targets.reduce(0) { $0 + $1.answers } / sent
     targets = []
-    if let percent, percent <= Self.badPercent {
-      (verdict, goodTests) = (verdict == .cleared ? .suspected : .confirmed, 0)
-      return verdict
-    }
-    guard verdict == .confirmed else {
-      // Too few answers say nothing. The next test follows at once, if first pings still get lost.
-      let recent = misses
-      defer { if percent == nil { misses = recent } }
-      return clear()
-    }
-    goodTests = percent.map { $0 > Self.goodPercent } == true ? goodTests + 1 : 0
-    return goodTests < Self.goodTestsToClear ? nil : clear()
+    guard verdict != .cleared || percent ?? 100 <= Self.badPercent else { return clear() }
+    // A test without a result counts as good, so that a drain ends when fewer than two members answer directly.
+    goodTests = percent ?? 100 > Self.goodPercent ? goodTests + 1 : 0
+    guard goodTests < Self.goodTestsToClear else { return clear() }
+    if verdict == .cleared { verdict = .suspected }
+    if let percent, let lastPercent, percent + lastPercent <= 2 * Self.confirmingPercent { verdict = .confirmed }
+    lastPercent = percent
+    return verdict
   }
 
   private mutating func clear() -> Verdict? {
-    defer { (verdict, misses, targets) = (.cleared, 0, []) }
+    defer { (verdict, misses, targets, lastPercent) = (.cleared, 0, [], nil) }
     return verdict == .cleared ? nil : .cleared
   }
 }

@@ -39,12 +39,12 @@ struct AdmissionDesk {
 
   /// How many of the waiting newcomers may be admitted at once.
   mutating func allowed(of waiting: Int, members: Int, at now: Instant) -> Int {
-    allowance.refill(every: Self.interval(members: members))
+    allowance.setInterval(Self.interval(members: members))
     return min(waiting, Int(allowance.available(at: now)))
   }
 
   /// The time between two admissions by a busy member: one second for each 64 members, from one second to one minute.
-  /// Each newcomer fetches the member list from the member that admits it, so a longer list is sent less often.
+  /// The admitting member sends the whole member list, so in a larger cluster it must admit fewer newcomers.
   private static func interval(members: Int) -> Nanoseconds { .seconds(UInt64(min(60, max(1, members / 64)))) }
 
   mutating func takeAllowance(at now: Instant) { _ = allowance.take(at: now) }

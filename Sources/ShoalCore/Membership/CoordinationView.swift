@@ -40,7 +40,7 @@ struct CoordinationView {
   /// Capacity of `newcomers`. With more candidates, all members are compared. A page of the member list must fit, or a
   /// joiner would compare all members again for each page.
   private static let newcomerLimit = 1_024
-  /// Capacity of `newcomers` that stays allocated.
+  /// The memory of `newcomers` is freed after use if it has room for more members than this.
   private static let keptCapacity = 64
 
   init() {}

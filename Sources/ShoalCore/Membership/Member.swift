@@ -89,7 +89,7 @@ extension Member {
 
   /// Whether the member reaches some other member only through a helper.
   package var hasBrokenLink: Bool { record.flags.contains(.hasBrokenLink) }
-  /// Whether the member has found that most of its packets get lost.
+  /// Whether the member has found that many of its packets get lost.
   package var losesPackets: Bool { record.flags.contains(.losesPackets) }
   /// The earlier process of the same name that this member replaces; nil if there was none.
   package var supersedes: NodeID? { record.supersedes }

@@ -7,7 +7,7 @@ struct PeerList {
   /// Members that may have come or gone since `sorted` was last read.
   private var changed: [NodeID] = []
 
-  /// Changes that may wait, besides one for each member. With more, the list is dropped until it is needed again.
+  /// The list is dropped, until it is needed again, when the pending changes exceed its length by this number.
   private static let spareChanges = 4_096
 
   mutating func follow(_ event: Event) {

@@ -18,7 +18,7 @@ package struct TokenBucket: Sendable, BitwiseCopyable {
   }
 
   /// Changes the time in which one token grows back.
-  mutating func refill(every interval: Nanoseconds) { self.interval = max(1, interval) }
+  mutating func setInterval(_ interval: Nanoseconds) { self.interval = max(1, interval) }
 
   /// Adds a token, unless the bucket is full.
   package mutating func add() { tokens = min(burst, tokens + 1) }

@@ -21,7 +21,7 @@ public struct MemberFlags: OptionSet, Sendable, Hashable, BitwiseCopyable {
   static let takesAES = MemberFlags(rawValue: 1 << 4)
   /// The member reaches some other member only through a helper. `Member.flags` leaves this flag out.
   static let hasBrokenLink = MemberFlags(rawValue: 1 << 5)
-  /// The member has found that most of its packets get lost. `Member.flags` leaves this flag out.
+  /// The member has found that many of its packets get lost. `Member.flags` leaves this flag out.
   static let losesPackets = MemberFlags(rawValue: 1 << 6)
 
   /// The flags that keep a member from coordinating.

@@ -41,8 +41,19 @@ import Testing
     #expect(draining(in: world, at: "node-7") == ["node-3"])
   }
 
+  @Test("a drain ends with the loss, although only one member still answers directly")
+  func fewAnswers() {
+    let world = formed(3, seed: 1)
+    world.schedule([.from(world.now, for: .seconds(40), .loss(.from(.named(["node-2"])), percent: 80))])
+    world.run(for: .seconds(40))
+    #expect(draining(in: world, at: "node-2") == ["node-2"])
+    world.schedule([.from(world.now, for: .seconds(60), .cut(.between(.named(["node-2"]), and: .named(["node-1"]))))])
+    world.run(for: .seconds(30))
+    #expect(draining(in: world, at: "node-0").isEmpty)
+  }
+
   enum OtherFault: CaseIterable {
-    case someLossEverywhere, heavyLossEverywhere, partition, brokenLinks, blockedDatagrams
+    case someLossEverywhere, aThirdLostEverywhere, heavyLossEverywhere, partition, brokenLinks, blockedDatagrams
   }
 
   @Test("faults that are not one member's loss drain no member", arguments: OtherFault.allCases, 1...2)
@@ -52,14 +63,15 @@ import Testing
     let fault: Fault =
       switch kind {
       case .someLossEverywhere: .loss(.from(.everyone), percent: 25)
+      case .aThirdLostEverywhere: .loss(.from(.everyone), percent: 33)
       case .heavyLossEverywhere: .loss(.from(.everyone), percent: 50)
       case .partition: .split([(0..<5).map { "node-\($0)" }, most])
       case .brokenLinks: .cut(.between(.named(["node-0"]), and: .named(most)))
       case .blockedDatagrams: .loss(.touching(.named(["node-0"])), percent: 100)
       }
-    world.schedule([.from(world.now, for: .seconds(120), fault)])
+    world.schedule([.from(world.now, for: .seconds(300), fault)])
     var drained: Set<String> = []
-    for _ in 0..<120 {
+    for _ in 0..<300 {
       world.run(for: .seconds(1))
       drained.formUnion(world.nodes.filter { $0.engine.myself.flags.contains(.draining) }.map(\.name))
     }

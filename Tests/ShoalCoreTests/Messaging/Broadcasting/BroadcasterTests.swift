@@ -21,7 +21,8 @@ import Testing
     var configuration = MessagingConfiguration()
     configuration.broadcastFanOut = fanOut
     let publisher = NodeID(high: 1, low: 0)
-    var (broadcaster, outbox) = (Broadcaster(identity: publisher, configuration: configuration), BroadcastOutbox())
+    var broadcaster = Broadcaster(identity: publisher, configuration: configuration)
+    var outbox = BroadcastOutbox()
     broadcaster.publish(
       [7], message: 2, to: .everybody, correlation: CorrelationID(high: 1, low: 1),
       members: (1...100_000).map { NodeID(high: 2, low: $0) }, now: .zero, into: &outbox)
