@@ -33,6 +33,8 @@ package final class Subject {
   }
 
   private var helpersAsked = 0
+  /// The sequence number of the engine's last ping.
+  private var lastPing: UInt32?
 
   private static let origin = Now(
     monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_700_000_000_000)
@@ -170,6 +172,10 @@ package final class Subject {
     for position in 1...4 { sequence = sequence << 8 | UInt32(outgoing.bytes[start + position]) }
     switch (DatagramType(rawValue: outgoing.bytes[start]), script) {
     case (.ping, .answer): respond(.ack, sequence: sequence, as: transmit.receiver)
+    case (.ping, .answerThroughHelpers), (.ping, .nack), (.ping, .answerStreams):
+      // Only the engine's test for packet loss repeats a number. It gets answers, so that the engine does not drain.
+      if sequence == lastPing { respond(.ack, sequence: sequence, as: transmit.receiver) }
+      lastPing = sequence
     case (.pingRequest, .nack), (.pingRequest, .answerStreams):
       respond(.nack, sequence: sequence, as: transmit.receiver)
     case (.pingRequest, .answerThroughHelpers):

@@ -41,11 +41,13 @@ extension Mesh {
     facts.dead = Set(dead.map(\.name)).sorted()
     let mismatches = driver.publisher.read { $0.mismatches }
     for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
-    facts.brokenLinks = driver.brokenLinks.compactMap { member($0) }.filter { !cutRegions.contains($0.region) }.map(
+    facts.links.broken = driver.brokenLinks.compactMap { member($0) }.filter { !cutRegions.contains($0.region) }.map(
       \.name
     ).sorted()
-    if cutRegions.isEmpty { facts.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name) }
-    facts.lossy = living.filter { $0.losesPackets && $0.flags.contains(.draining) }.map(\.name)
+    if cutRegions.isEmpty {
+      facts.links.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name)
+    }
+    facts.links.lossy = living.filter { $0.losesPackets && $0.flags.contains(.draining) }.map(\.name)
     // A zone with a single dead member need not be down, so only zones with two or more count.
     let deaths = Dictionary(grouping: dead.compactMap(\.zoneTitle)) { $0 }.filter { $0.value.count > 1 }
     facts.lostZones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()

@@ -71,6 +71,16 @@ public struct ClusterHealth: Sendable, Hashable {
 
 /// The facts from which a member judges the health of its cluster.
 package struct HealthFacts: Sendable {
+  /// Trouble on the network between living members.
+  package struct Links: Sendable {
+    /// The members that this one reaches only through others.
+    package var broken: [String] = []
+    /// All members that report a broken link.
+    package var brokenEnds: [String] = []
+    /// The members that drain while they lose most of their packets.
+    package var lossy: [String] = []
+  }
+
   package struct Quorum: Sendable {
     package var size: Int
     /// Absent voters of the quorum, by name if it is known.
@@ -125,12 +135,7 @@ package struct HealthFacts: Sendable {
   package var dead: [String] = []
   /// The dead members that still run, each with what it differs in from this one, such as `key`.
   package var mismatches: [String: String] = [:]
-  /// The members that this one reaches only through others.
-  package var brokenLinks: [String] = []
-  /// All members that report a broken link.
-  package var brokenEnds: [String] = []
-  /// The members that drain while they lose most of their packets.
-  package var lossy: [String] = []
+  package var links = Links()
   /// Zones without a living member, in which at least two members died.
   package var lostZones: [String] = []
   var regions = RegionFacts()
@@ -306,11 +311,11 @@ package struct HealthFacts: Sendable {
           level: .degraded, cause: "\(Self.list(silent)) \(silent.count == 1 ? "does" : "do") not answer.",
           effect: "Calls to \(silent.count == 1 ? "it" : "them") wait.", remedy: "Run \"shoal why \(silent[0])\"."))
     }
-    if !brokenLinks.isEmpty || !brokenEnds.isEmpty { findings.append(linkFinding) }
-    if !lossy.isEmpty {
+    if !links.broken.isEmpty || !links.brokenEnds.isEmpty { findings.append(linkFinding) }
+    if !links.lossy.isEmpty {
       findings.append(
         Finding(
-          level: .degraded, cause: "Most packets of \(Self.list(lossy)) get lost.",
+          level: .degraded, cause: "Most packets of \(Self.list(links.lossy)) get lost.",
           effect: "Other members get the work until the loss has ended.",
           remedy: "Check the network card, the cable and the switch port there."))
     }
@@ -344,11 +349,11 @@ package struct HealthFacts: Sendable {
 
   private var linkFinding: ClusterHealth.Finding {
     let cause =
-      switch (brokenLinks.count, brokenEnds.count) {
-      case (1, _): "The link between \(name) and \(brokenLinks[0]) is broken."
-      case (2..., _): "The links between \(name) and \(Self.list(brokenLinks)) are broken."
-      case (_, 2): "The link between \(brokenEnds[0]) and \(brokenEnds[1]) is broken."
-      default: "Links of \(Self.list(brokenEnds)) are broken; \"shoal status\" there names the other ends."
+      switch (links.broken.count, links.brokenEnds.count) {
+      case (1, _): "The link between \(name) and \(links.broken[0]) is broken."
+      case (2..., _): "The links between \(name) and \(Self.list(links.broken)) are broken."
+      case (_, 2): "The link between \(links.brokenEnds[0]) and \(links.brokenEnds[1]) is broken."
+      default: "Links of \(Self.list(links.brokenEnds)) are broken; \"shoal status\" there names the other ends."
       }
     return Finding(
       level: .degraded, cause: cause, effect: "Other members relay their messages.",

@@ -1,7 +1,7 @@
 /// Drains this member while it loses most of its packets; see `LossWatch`.
 extension Engine {
   /// The flags of about this many members show whether the loss is widespread.
-  private static let lossSample = 2_048
+  private static let lossSample = 512
 
   mutating func watchLoss() {
     guard context.uses(.adaptiveTimeout), mayChangeRecord, let verdict = detector.loss.beginPeriod(in: &context) else {
@@ -12,11 +12,11 @@ extension Engine {
     coordination.change(flags: flags, in: &context)
     if verdict == .confirmed, !isLastCandidate, !isLossWidespread {
       guard !flags.contains(.draining) else { return }
-      detector.loss.isDraining = true
+      detector.loss.note(isDraining: true)
       context.outbox.notices.append(.losesPackets)
       coordination.drain(for: 0, in: &context)
     } else if detector.loss.isDraining {
-      detector.loss.isDraining = false
+      detector.loss.note(isDraining: false)
       context.outbox.notices.append(.packetLossEnded)
       coordination.undrain(in: &context)
     }

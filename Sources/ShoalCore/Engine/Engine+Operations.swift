@@ -9,10 +9,10 @@ extension Engine {
     defer { end(&outbox) }
     switch operation {
     case .drain(let timeout):
-      detector.loss.isDraining = false
+      detector.loss.note(isDraining: false)
       coordination.drain(for: timeout, in: &context)
     case .undrain:
-      detector.loss.isDraining = false
+      detector.loss.note(isDraining: false)
       coordination.undrain(in: &context)
     case .abdicate: try coordination.abdicate(in: &context)
     case .elect: try coordination.elect(in: &context)

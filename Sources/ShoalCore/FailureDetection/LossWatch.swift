@@ -55,9 +55,14 @@ struct LossWatch {
   /// The share of answers in the previous test, in percent; nil when it had no result, or this member was calm.
   private var lastPercent: Int?
   /// Whether this member has drained itself because of its loss, and no operator has decided since.
-  var isDraining = false
+  private(set) var isDraining = false
 
-  init() { answerers.reserveCapacity(Self.targetCount) }
+  init() {
+    answerers.reserveCapacity(Self.targetCount)
+    targets.reserveCapacity(Self.targetCount)
+  }
+
+  mutating func note(isDraining: Bool) { self.isDraining = isDraining }
 
   mutating func noteFirstPing(isAnswered: Bool) { misses = misses << 1 | (isAnswered ? 0 : 1) }
 
@@ -82,12 +87,14 @@ struct LossWatch {
     guard context.homeCount >= 3 else { return clear() }
     // A process that runs late reads its answers late, although none is lost.
     guard context.patience == 0 else {
-      (misses, targets) = (0, [])
+      misses = 0
+      targets.removeAll(keepingCapacity: true)
       return nil
     }
     let result = !targets.isEmpty && periods == Self.periodsPerTest ? conclude() : nil
     if targets.isEmpty, answerers.count >= 2, verdict != .cleared || misses.nonzeroBitCount >= Self.missLimit {
-      (targets, sequence, periods) = (answerers.map { Target(id: $0) }, context.drawSequence(), 0)
+      for id in answerers { targets.append(Target(id: id)) }
+      (sequence, periods) = (context.drawSequence(), 0)
     }
     if !targets.isEmpty { ping(in: &context) }
     return result
@@ -110,7 +117,7 @@ struct LossWatch {
     let reached = targets.count { $0.answers > 0 }
     let sent = reached * Self.periodsPerTest * Self.pingsPerPeriod
     let percent = reached < 2 ? nil : 100 * targets.reduce(0) { $0 + $1.answers } / sent
-    targets = []
+    targets.removeAll(keepingCapacity: true)
     guard verdict != .cleared || percent ?? 100 <= Self.badPercent else { return clear() }
     // A test without a result counts as good, so that a drain ends when fewer than two members answer directly.
     goodTests = percent ?? 100 > Self.goodPercent ? goodTests + 1 : 0
@@ -122,7 +129,8 @@ struct LossWatch {
   }
 
   private mutating func clear() -> Verdict? {
-    defer { (verdict, misses, targets, lastPercent) = (.cleared, 0, [], nil) }
+    targets.removeAll(keepingCapacity: true)
+    defer { (verdict, misses, lastPercent) = (.cleared, 0, nil) }
     return verdict == .cleared ? nil : .cleared
   }
 }

@@ -72,7 +72,7 @@ struct ScenarioRun {
     }
     world.run(for: scenario.quietTime + (isReaped ? lifetime : .zero))
     // A coordinator that has begun late still waits until the permissions of absent owners have run out.
-    if hasStores, healedAfter != nil { world.run(until: { !Self.awaitsEligibleReplica($0) }, limit: .seconds(16)) }
+    if hasStores, healedAfter != nil { world.run(until: { !awaitsAbsentReplica($0) }, limit: .seconds(16)) }
     // Members that had the same view must still have it after a quiet time.
     if healedAfter != nil {
       report(LivenessChecker.check(world))
@@ -88,10 +88,13 @@ struct ScenarioRun {
     return outcome(world.verify())
   }
 
-  /// Whether a partition without a holder still waits for replicas that had all its writes.
-  private static func awaitsEligibleReplica(_ world: World) -> Bool {
+  /// Whether a partition without a holder still waits for replicas that had all its writes. The wait for replicas on
+  /// disk has no end, and does not count.
+  private func awaitsAbsentReplica(_ world: World) -> Bool {
     guard let name = world.coordinators.first, let map = world.placement(at: name) else { return false }
-    return map.partitions.contains { $0.holders.isEmpty && !$0.eligible.isEmpty }
+    return map.partitions.contains {
+      $0.holders.isEmpty && (!$0.eligible.isEmpty || scenario.placement?.isOnDisk == false && !$0.away.isEmpty)
+    }
   }
 
   private var hasStores: Bool { scenario.placement.map { $0.hasStores } ?? false }
