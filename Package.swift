@@ -176,6 +176,7 @@ let package = Package(
       name: "ShoalAdmin",
       dependencies: [
         "Shoal", "ShoalCore", "ShoalRecipes", "ShoalStore",
+        .product(name: "HeapModule", package: "swift-collections"),
         .product(name: "Hummingbird", package: "hummingbird", condition: tools),
         .product(name: "HummingbirdCore", package: "hummingbird", condition: tools),
         .product(name: "NIOSSL", package: "swift-nio-ssl", condition: tools),

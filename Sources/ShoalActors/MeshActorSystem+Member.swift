@@ -39,8 +39,9 @@ extension MeshActorSystem: ActorHost {
     let watch = clock.runtime.task { [self] in
       while !isStandalone, (try? await clock.sleep(for: Self.outageInterval)) != nil { noteOutage(mesh.outage) }
     }
-    for await _ in mesh.events {
-      receptionist.note(living: Set(mesh.members.map(\.id)), departed: Set(mesh.departed.map(\.id)))
+    for await event in mesh.events {
+      if case .snapshot(let members) = event { receptionist.note(living: members.map(\.id)) }
+      if let id = event.member?.id { receptionist.follow(id, in: mesh) }
       noteOutage(mesh.outage)
     }
     watch.cancel()

@@ -175,15 +175,25 @@ final class Receptionist: Sendable {
     }
   }
 
-  /// Records which members live now, and which have departed but may return. The lists of actors of all other members
-  /// are forgotten.
-  func note(living: Set<NodeID>, departed: Set<NodeID>) {
+  /// Records the members that live when this member starts.
+  func note(living: [NodeID]) {
     state.withLock { state in
-      guard living != state.living else { return }
-      state.living = living
-      state.desks = state.desks.filter { $0.key == id || living.contains($0.key) || departed.contains($0.key) }
+      state.living.formUnion(living)
       state.tell()
     }
+  }
+
+  /// Records whether a member lives now. The list of a departed member's actors is kept until the member is forgotten,
+  /// since it may return.
+  func follow(_ member: NodeID, in mesh: Mesh) {
+    let status = mesh.member(member)?.status
+    let absent = state.withLock { state -> [NodeID] in
+      let isNews =
+        status?.isLiving == true ? state.living.insert(member).inserted : state.living.remove(member) != nil
+      if isNews, state.desks[member] != nil { state.tell() }
+      return status == nil ? state.desks.keys.filter { $0 != id && !state.living.contains($0) } : []
+    }
+    for forgotten in absent where mesh.member(forgotten) == nil { state.withLock { $0.desks[forgotten] = nil } }
   }
 
   /// Ends all streams of actor lists, and releases this member's checked-in actors, because the member has stopped.

@@ -9,17 +9,17 @@ import ShoalCore
 struct ClusterPicture {
   /// One run of a member. Each restart under its name is a new process.
   struct Process {
-    var member: MemberReport
+    let member: MemberReport
+    /// Read once, because sorting a large cluster compares each name many times.
+    let name: String
+    let standing: Standing
     /// Since when the member has its present state, by the agent's clock; nil if no event has told.
     var since: UInt64?
     /// The evidence for a suspicion or a death.
     var why: String?
 
-    var standing: Standing { Standing(member) }
-
-    /// Whether this process still counts as living, though `other` has taken over its name.
-    fileprivate func isPredecessor(of other: MemberReport) -> Bool {
-      member.name == other.name && member.id != other.id && member.status.isLiving
+    init(member: MemberReport, since: UInt64? = nil) {
+      (self.member, name, standing, self.since) = (member, member.name, Standing(member), since)
     }
 
     /// Takes over from `before` when and why the process came to its state, unless the state has changed.
@@ -62,6 +62,8 @@ struct ClusterPicture {
   private var isArranged = true
 
   private var processes: [NodeID: Process] = [:] { didSet { isArranged = false } }
+  /// The processes of each member name.
+  private var namesakes: [String: [NodeID]] = [:]
   private(set) var story = ClusterStory()
   private(set) var status: EventReport?
   /// When the agent was last heard, by the clock of this machine.
@@ -136,6 +138,7 @@ extension ClusterPicture {
       return (member.id, process)
     }
     processes = Dictionary(present) { $1 }
+    namesakes = Dictionary(processes.map { ($0.value.name, [$0.key]) }, uniquingKeysWith: +)
   }
 
   private mutating func takeChange(_ event: EventReport) {
@@ -143,17 +146,24 @@ extension ClusterPicture {
     guard let member = event.member else { return story.tell(event) }
     let before = processes[member.id]
     let isNew = event.kind == "joined" || event.kind == "admitted"
-    let hasPredecessor = isNew && processes.values.contains { $0.isPredecessor(of: member) }
+    // A process that the new one replaces may still count as living.
+    let name = member.name
+    let hasPredecessor = isNew && namesakes[name]?.contains { $0 != member.id && isLiving($0) } == true
     story.tell(event, before: before?.member, hasPredecessor: hasPredecessor)
     guard event.kind != "forgotten" else {
       processes[member.id] = nil
+      namesakes[name]?.removeAll { $0 == member.id }
+      if namesakes[name]?.isEmpty == true { namesakes[name] = nil }
       return
     }
+    if before == nil { namesakes[name, default: []].append(member.id) }
     var process = Process(member: member, since: event.time)
     process.keepReason(of: before)
     process.why = event.why ?? process.why
     processes[member.id] = process
   }
+
+  private func isLiving(_ id: NodeID) -> Bool { processes[id]?.member.status.isLiving ?? false }
 
   // MARK: Explanations of members in trouble
 
@@ -187,15 +197,15 @@ extension ClusterPicture {
     members = all.filter { wanted.isEmpty || Self.contains($0.member.member, wanted) }.sorted { one, other in
       guard one.standing == other.standing else { return one.standing < other.standing }
       if one.standing < .alive, one.since != other.since { return one.since ?? 0 > other.since ?? 0 }
-      return one.member.member.name < other.member.member.name
+      return one.name < other.name
     }
     isArranged = true
   }
 
   /// One process for each member name: a living one, or else the latest to join. Members that left are not included.
   private var newest: [Process] {
-    let all = processes.values.map { ($0.member.member.name, $0) }
-    return Dictionary(all) { Self.rank($0) > Self.rank($1) ? $0 : $1 }.values.filter { $0.standing != .left }
+    namesakes.values.compactMap { ids in ids.lazy.compactMap { processes[$0] }.max { Self.rank($0) < Self.rank($1) } }
+      .filter { $0.standing != .left }
   }
 
   private static func rank(_ process: Process) -> (Int, UInt64, NodeID) {

@@ -94,6 +94,7 @@ private struct Monitor {
   private var screen = Screen()
   private var hasTerminal = false
   private var isDrawingPlanned = false
+  private var drawingTime = Duration.zero
 
   init(agent: AdminOptions) {
     self.agent = agent
@@ -185,8 +186,9 @@ private struct Monitor {
     }
     guard !isDrawingPlanned else { return true }
     isDrawingPlanned = true
-    Task { [sender] in
-      try? await Task.sleep(for: Self.drawingDelay)
+    // Drawing a large cluster takes long. It gets a fifth of the time at most.
+    Task { [sender, delay = max(Self.drawingDelay, drawingTime * 4)] in
+      try? await Task.sleep(for: delay)
       sender.yield(.redraw)
     }
     return true
@@ -195,7 +197,10 @@ private struct Monitor {
   private mutating func draw() throws {
     guard hasTerminal else { return }
     picture.size = Terminal.size
-    try screen.draw(picture.lines(now: Self.now), size: picture.size)
+    let start = ContinuousClock.now
+    let lines = picture.lines(now: Self.now)
+    drawingTime = ContinuousClock.now - start
+    try screen.draw(lines, size: picture.size)
   }
 
   // MARK: Requests to the agent

@@ -18,6 +18,8 @@ public final class SQLiteStorage: EntryStorage {
   private static let format = 1
   /// The columns of the table. Keys have an index of their own, so that a search never reads long values.
   private static let columns = "(key BLOB NOT NULL UNIQUE, value BLOB NOT NULL)"
+  /// Unlike INSERT OR REPLACE, this leaves the index of keys unchanged when the key exists, and so writes fewer pages.
+  private static let upsert = "INSERT INTO record VALUES (?, ?) ON CONFLICT (key) DO UPDATE SET value = excluded.value"
 
   /// Makes a storage for a file. The file is opened when the member starts, or created with access for this user only.
   /// Its folder must exist.
@@ -34,7 +36,7 @@ public final class SQLiteStorage: EntryStorage {
       try database.transaction { () throws(SQLiteConnection.Failure) in
         for record in records {
           if let value = record.value {
-            try database.run("INSERT OR REPLACE INTO record VALUES (?, ?)", record.key, value)
+            try database.run(Self.upsert, record.key, value)
           } else {
             try database.run("DELETE FROM record WHERE key = ?", record.key)
           }

@@ -1,5 +1,7 @@
 import Foundation
+import Logging
 import Programs
+import Shoal
 import ShoalAdmin
 import Testing
 
@@ -126,6 +128,63 @@ extension FieldTests {
           #expect(
             counters(at: name, show: ".channel_fault_unknown_kind == 0 and .channel_fault_malformed == 0"), "\(name)")
         }
+      }
+    }
+
+    @Test("agents of the last release see that a lossy agent drains")
+    func loss() async throws {
+      let former = try #require(BuiltPrograms.lastRelease)
+      try await FieldNetwork.run { network in
+        for (number, name) in Self.names.enumerated() {
+          try network.addMachine(name, "10.77.0.\(number + 1)")
+          let seeds = name == "n1" ? [] : ["--seed", FieldNetwork.seed]
+          try network.startAgent(on: name, seeds, program: number < 2 ? former : BuiltPrograms.shoal)
+          try await network.until("\(name) is a member") { network.living(at: name) == number + 1 }
+        }
+        func drains() -> Bool {
+          let flags =
+            "curl --silent http://127.0.0.1:7947/v1/members | jq -c '.members[] | select(.name == \"n5\").flags'"
+          return network.succeeds("\(flags) | grep -q draining", on: "n1")
+        }
+        try await network.pass(seconds: 2)
+        let rule = "udp sport 7946 numgen random mod 10 < 8 drop"
+        try network.on("n5", "nft 'table inet wall { chain out { type filter hook output priority 0; \(rule); }; }'")
+        try await network.until("n1 sees that n5 drains") { drains() }
+        try network.on("n5", "nft flush ruleset")
+        try await network.until("n1 sees that n5 is back") { !drains() && network.living(at: "n1") == 5 }
+      }
+    }
+
+    @Test("a client that calls owners writes and reads entries at agents of the last release")
+    func owners() async throws {
+      let former = try #require(BuiltPrograms.lastRelease)
+      try await withFolder { folder in
+        let first = 20_000 + 3 * Int.random(in: 0..<3_000)
+        let addresses = (first..<first + 3).map { "127.0.0.1:\($0)" }
+        let agents = try addresses.enumerated().map { number, address in
+          try StartedProgram(
+            [former, "agent", "--name", "n\(number)", "--insecure", "--preset", "local", "--bind", address]
+              + ["--admin", "127.0.0.1:0", "--copies", "2", "--store-limit", "16", "--partitions", "16"]
+              + (number == 0 ? [] : ["--seed", addresses[0]]), environment: ["HOME": "\(folder)/\(number)"],
+            output: .null, errors: .null)
+        }
+        defer { for agent in agents { agent.send(SIGKILL) } }
+        var configuration = MeshClientConfiguration()
+        configuration.insecure = true
+        configuration.client.callsOwners = true
+        configuration.logger.logLevel = .error
+        var client: MeshClient?
+        let end = ContinuousClock.now + .seconds(90)
+        while (try? await client?.members())?.count != 3 {
+          try #require(ContinuousClock.now < end, "the agents did not form a cluster")
+          if client == nil {
+            client = try? await MeshClient.connect(to: addresses, key: nil, configuration: configuration)
+          }
+        }
+        let store = try #require(client).store("numbers", of: Int.self)
+        for number in 0..<200 { try await store.set("key-\(number)", number) }
+        for number in 0..<200 { #expect(try await store.get("key-\(number)")?.value == number) }
+        await client?.close()
       }
     }
 

@@ -29,5 +29,6 @@ import Testing
     let figure = try await scale(100_000)
     #expect((5e6...25e6).contains(try figure("memory_bytes")))
     #expect(try figure("join_bytes") < 100 * 100_000)
+    #expect(try figure("repair_bytes") < 2_000_000)
   }
 }

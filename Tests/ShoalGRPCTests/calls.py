@@ -62,6 +62,18 @@ class Calls(unittest.TestCase):
         self.assertEqual([member.name for member in next(events).members], ["a", "b"])
         events.cancel()
 
+    def test_member_pages(self):
+        """Members and the first events come in pages."""
+        first = a.ListMembers(pb.ListMembersRequest(page_size=1))
+        second = a.ListMembers(pb.ListMembersRequest(page_size=1, page_token=first.next_page_token))
+        self.assertEqual(sorted(member.name for member in [*first.members, *second.members]), ["a", "b"])
+        self.assertEqual(second.next_page_token, "")
+        self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.ListMembers, pb.ListMembersRequest(page_token="next"))
+        events = a.WatchEvents(pb.WatchEventsRequest(page_size=1))
+        pages = [next(events), next(events)]
+        self.assertEqual([(page.members[0].name, page.more) for page in pages], [("a", True), ("b", False)])
+        events.cancel()
+
     def test_tokens(self):
         """A call without a token is refused, and so are a wrong one and one of too low a role."""
         request = pb.GetEntryRequest(store="s", key="k")

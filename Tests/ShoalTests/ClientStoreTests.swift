@@ -109,6 +109,24 @@ import Testing
     }
   }
 
+  @Test("when the link to an owner breaks in use, failed writes say that they may be applied, and later ones succeed")
+  func ownerLinkBreaks() async throws {
+    try await runCallingOwners { cluster, client, key, owner in
+      let store = client.store("numbers", of: Int.self)
+      var failures: [Int] = []
+      for number in 0..<200 {
+        if number == 20 { cluster.partition(["client"], from: [owner]) }
+        do throws(StoreError) { try await store.set(key, number) } catch {
+          #expect(error.mayBeApplied)
+          failures.append(number)
+        }
+        try await cluster.run(for: .milliseconds(100))
+      }
+      #expect(failures.allSatisfy { $0 == 20 }, "\(failures)")
+      #expect(try await owner.store("numbers", of: Int.self).get(key)?.value == 199)
+    }
+  }
+
   @Test("a client's changes all succeed while its home leaves, and each is made once")
   func leavingHome() async throws {
     try await run(3) { cluster, client in

@@ -23,22 +23,32 @@ import Testing
     }
   }
 
-  @Test("a member that loses most of its packets is not picked, and the health of the others names it")
-  func lossyMember() async throws {
-    try await withCluster(6) {
-      $0.settings = .lan
+  @Test("the coordinator sends no partition map to members without placement, and does not wait for them")
+  func withoutPlacement() async throws {
+    try await withCluster(6) { configuration in
+      if configuration.name < "node-3" { configuration.placement = PlacementConfiguration() }
     } test: { cluster in
-      try await cluster.settle()
-      try await cluster.run(for: .seconds(10))
-      let (observer, lossy) = (cluster[0], cluster[3])
-      for other in cluster.members(except: lossy.id) { cluster.setLink(from: lossy, to: other, loss: 0.8) }
-      try await cluster.wait {
-        observer.health.findings.contains { $0.cause == "Most packets of \(lossy.myself.name) get lost." }
-      }
-      #expect((0..<20).allSatisfy { _ in observer.pick().map { $0.id != lossy.id } == true })
-      #expect(cluster.logCount(with: "loses most of its packets") == 1)
-      for other in cluster.members(except: lossy.id) { cluster.setLink(from: lossy, to: other) }
-      try await cluster.wait { observer.member(lossy.id)?.isAvailable == true && observer.health.level == .well }
+      func owners(at member: Mesh) -> Set<NodeID?> { Set(member.placement.map.partitions.map(\.owner)) }
+      try await cluster.wait { cluster.isSettled && owners(at: cluster[1]).count == 3 }
+      let (first, second, third, others) = (cluster[0], cluster[1], cluster[2], cluster.members[3...])
+      await cluster.crash(first)
+      try await cluster.wait { second.isCoordinator }
+      let start = cluster.elapsed
+      try await cluster.wait { owners(at: third) == [second.id, third.id] }
+      #expect(cluster.elapsed - start < .milliseconds(500))
+      for other in others { #expect(other.counters.first { $0.name == "messages_received" }?.value == 0) }
+    }
+  }
+
+  @Test("a founder with stores waits for members of an earlier cluster, also when a member without placement joins")
+  func founderWaits() async throws {
+    try await withCluster(2) { configuration in
+      guard configuration.name == "node-0" else { return }
+      configuration.placement = PlacementConfiguration()
+      configuration.placement?.storeMemoryLimit = 1 << 20
+    } test: { cluster in
+      try await cluster[0].store("numbers", of: Int.self).set("key", 1)
+      #expect(cluster.elapsed >= .seconds(2))
     }
   }
 }

@@ -86,12 +86,15 @@ struct ResultsCommand: ParsableCommand {
           + "--expect restart_cpu_share.p50<=0.01 --expect longest_step.p50<=0.02"),
       SeriesEntry(
         "message", "Messages beside SwiftNIO with TLS",
-        "message --rounds 7 --expect messages_per_second_100_over_tls.p50>=0.35 "
-          + "--expect request_p50_1_over_tls.p50<=1.6 --expect request_p50_64_over_tls.p50<=1.8"
+        "message --rounds 7 --expect messages_per_second_100_over_tls.p50>=0.5 "
+          + "--expect request_p50_1_over_tls.p50<=1.5 --expect request_p50_64_over_tls.p50<=1.8"
       ),
       SeriesEntry(
         "store", "Stores beside other systems",
         "store --beside disk --beside redis --beside etcd --beside nats", hasReport: false),
+      SeriesEntry(
+        "store-owner", "Writes that only the owner confirms", "store --confirmation owner --beside redis",
+        hasReport: false),
     ]
     + [
       SeriesEntry(
@@ -118,7 +121,7 @@ struct ResultsCommand: ParsableCommand {
         "memberlist-100", "100 real members beside memberlist",
         "compare memberlist --nodes 100 --pairs 3 --expect mute_dead_everywhere_over_memberlist.p50<=0.286 "
           + "--expect converge_time_to_one_view_over_memberlist.p50<=0.333 "
-          + "--expect steady_cpu_seconds_per_node_second_over_memberlist.p50<=0.125 "
+          + "--expect steady_cpu_seconds_per_node_second_over_memberlist.p50<=0.08 "
           + "--expect steady_rss_bytes_per_node_over_memberlist.p50<=0.333")
     ]
 

@@ -18,6 +18,7 @@ final class ClientDriver: @unchecked Sendable {
   let directOwners = DirectOwners()
   let unreadableEntries = UnreadableEntries()
 
+  private let lists = MemberLists()
   private var knownHome: NodeID?
   /// The task that waits in `start`. It gets nil once a member has accepted the client, or the reasons why none did.
   private var starter: CheckedContinuation<[JoinFailure]?, Never>?
@@ -106,6 +107,12 @@ final class ClientDriver: @unchecked Sendable {
   }
 
   // MARK: Following the home member
+
+  /// The members that the home member has listed last, sorted by name. Call it from any thread.
+  var members: [Member] {
+    let (members, revision) = read { ($0.members, $0.membersRevision) }
+    return lists.members(living: true, revision: revision) ?? lists.keep(members, living: true, revision: revision)
+  }
 
   private func noteHome() {
     let home = read { $0.home }

@@ -104,14 +104,11 @@ public final class MeshClient: MessageSender, ClockedSender {
   /// - Throws: `MeshError`: `.unreachable` while there is no home, `.stopped` after `close()`.
   public func members() async throws(MeshError) -> [Member] {
     await driver.refresh()
-    let members = driver.read { engine in
-      engine.phase != .stopped && engine.home != nil ? engine.members : nil
-    }
-    guard let members else {
+    guard driver.read({ $0.phase != .stopped && $0.home != nil }) else {
       guard !outlet.isStopped() else { throw MeshError(.stopped, "the client was closed already") }
       throw MeshError(.unreachable, "no member answers at present; the client goes on looking for one")
     }
-    return members.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
+    return driver.members
   }
 
   /// Chooses a member for a request, as `Mesh.pick` does, among the members that `home` has listed last. Costs no
@@ -120,7 +117,7 @@ public final class MeshClient: MessageSender, ClockedSender {
   /// - Parameter tags: tags that the member must have.
   /// - Returns: the chosen member; nil when no member matches.
   public func pick(_ rule: PickRule = .roundRobin, tagged tags: [String: String] = [:]) -> Member? {
-    let members = driver.read { $0.members }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
+    let members = driver.members
     return rule.pick(from: members, tagged: tags, avoiding: driver.failedCalls, by: driver.gate) {
       let home = driver.read { $0.home }
       return members.first { $0.id == home }.map { Nearness(origin: $0.location) }

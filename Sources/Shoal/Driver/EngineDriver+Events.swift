@@ -22,9 +22,6 @@ extension EngineDriver {
   private func publish(_ events: [Event]) {
     for event in events { times.observe(event, at: runtime.monotonic) }
     publisher.publish(events.isEmpty ? [] : events.map { MeshEvent($0, judged: judged) }) { state in
-      state.core = engine.counters
-      state.messaging = loop.node.messenger.counters
-      state.broadcasting = loop.node.broadcaster.counters
       state.security = datagrams.counters
       state.transport = reporter.counters
       state.times = times.totals

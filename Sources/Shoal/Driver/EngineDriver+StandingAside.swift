@@ -13,7 +13,7 @@ extension EngineDriver {
 
   func noteStateFailure(_ failure: String?, of consequence: String) {
     publisher.publish([]) { $0.stateFailures[consequence] = failure }
-    if failure != nil, selfWatch == nil { watchSelf(SelfWatch(), in: .zero) }
+    if failure != nil, !isWatchingSelf { watchSelf() }
   }
 
   /// Records why this member's service is unhealthy; nil when it is healthy.
@@ -26,54 +26,35 @@ extension EngineDriver {
     if let failure, before == nil { logger.error("the service is sick: \(failure)") }
     if failure == nil { logger.notice("the service is well again") }
     eventLoop.execute { [self] in
-      if failure != nil, selfWatch == nil { watchSelf(SelfWatch(), in: .zero) }
+      if failure != nil, !isWatchingSelf { watchSelf() }
     }
     return true
   }
 
-  /// Forgets that this member drained itself when its disk or service failed. An operator has drained or undrained the
-  /// member since, and the end of the failure must not undo that.
-  func forgetStandingAside() { selfWatch?.standsAside = false }
-
-  private func watchSelf(_ watch: SelfWatch, in delay: TimeAmount = lookInterval) {
-    selfWatch = watch
+  /// Checks disk and service again and again, until both have been well for long enough.
+  ///
+  /// - Parameter soundLooks: the number of checks in a row that have found disk and service well.
+  private func watchSelf(soundLooks: Int = 0, in delay: TimeAmount = .zero) {
+    isWatchingSelf = true
     eventLoop.assumeIsolated().scheduleTask(in: delay) { [self] in
-      guard !loop.isClosed, var watch = selfWatch else { return }
+      guard !loop.isClosed else { return }
       let isFailing = publisher.read { !$0.stateFailures.isEmpty || $0.serviceFailure != nil }
-      watch.soundLooks = isFailing ? 0 : watch.soundLooks + 1
-      if isFailing, !watch.standsAside, mayBeReplaced {
-        logger.warning("another member coordinates, and owns keys, until this one is well again")
-        watch.standsAside = perform(.drain(timeout: 0))
+      if isFailing, !engine.isStandingAside {
+        standAside(isFailing: true)
+        if engine.isStandingAside {
+          logger.warning("another member coordinates, and owns keys, until this one is well again")
+        }
       }
-      if watch.soundLooks < (watch.standsAside ? Self.soundLooks : 1) { return watchSelf(watch) }
-      selfWatch = nil
-      if watch.standsAside { _ = perform(.undrain) }
+      let soundLooks = isFailing ? 0 : soundLooks + 1
+      guard soundLooks >= (engine.isStandingAside ? Self.soundLooks : 1) else {
+        return watchSelf(soundLooks: soundLooks, in: Self.lookInterval)
+      }
+      isWatchingSelf = false
+      standAside(isFailing: false)
     }
   }
 
-  /// Whether this member may coordinate, and another member could do so instead.
-  private var mayBeReplaced: Bool {
-    engine.myself.isEligible && engine.isAnotherEligible
+  private func standAside(isFailing: Bool) {
+    step { node, now, outbox in node.engine.standAside(isFailing: isFailing, now: now, into: &outbox) }
   }
-
-  /// Performs an operation on this member's protocol engine, such as draining the member. Returns whether it succeeded.
-  private func perform(_ operation: ShoalCore.Operation) -> Bool {
-    let now = runtime.now
-    let isDone = loop.change { node, outbox in
-      do throws(OperationRefusal) {
-        try node.engine.perform(operation, now: now, into: &outbox)
-        return true
-      } catch { return false }
-    }
-    loop.carryOut()
-    return isDone
-  }
-}
-
-/// The state of the checks while the disk or the service fails.
-struct SelfWatch {
-  /// Whether this member has drained itself because its disk or its service has failed.
-  var standsAside = false
-  /// The number of checks in a row that found disk and service well.
-  var soundLooks = 0
 }

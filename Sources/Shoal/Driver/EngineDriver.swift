@@ -34,8 +34,8 @@ final class EngineDriver: @unchecked Sendable {
   /// Writes the state that survives restarts; nil without a state file.
   private(set) var files: MemberFiles?
   private(set) var attachment: (any DriverAttachment)?
-  /// The checks that run while the disk or the service fails; nil while both are well.
-  var selfWatch: SelfWatch?
+  /// Whether the checks run that follow a failure of the disk or the service.
+  var isWatchingSelf = false
   /// Set after a stall, until the waiting datagrams have been read. Meanwhile the engine does not advance.
   var catchUp: CatchUp?
   var addressWatch = AddressWatch()

@@ -100,6 +100,7 @@ final class MessageDriver: @unchecked Sendable {
   /// handled messages.
   private func commands(for intake: MessageGate.Intake) -> [MessageCommand] {
     var commands = subscription()
+    commands.reserveCapacity(intake.submissions.count + intake.handled.consumed.count)
     for submission in intake.submissions {
       if let deadline = submission.deadline { deadlines.add(submission.message.number, at: deadline) }
       if let topic = submission.topic {

@@ -64,6 +64,8 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   private var timer: LoopTimer?
   /// True while the output of the `Node` is carried out.
   private var isRunning = false
+  /// True while output waits for the end of the event loop's reads.
+  private var isGathering = false
   private var closed: EventLoopFuture<Void>?
 
   /// How many times in a row the output is carried out before other work on the event loop runs.
@@ -224,7 +226,17 @@ extension NodeLoop: ConnectionsOwner, MessageLoop where Membership: ~Copyable {
     change { $0.streamReceived(id, frame: frame, now: now, into: &$1) }
   }
 
-  func streamsRead() { carryOut() }
+  /// With several peers, the output waits until the event loop has read all their connections. Messages to one peer
+  /// then share a system call.
+  func streamsRead() {
+    guard node.messenger.connectionCount > 1 else { return carryOut() }
+    guard !isGathering else { return }
+    isGathering = true
+    reporter.eventLoop.execute {
+      self.isGathering = false
+      self.carryOut()
+    }
+  }
 
   func streamWritable(_ id: StreamID, _ isWritable: Bool) {
     lock.withLock { _ in node.streamWritable(id, isWritable) }
@@ -232,6 +244,8 @@ extension NodeLoop: ConnectionsOwner, MessageLoop where Membership: ~Copyable {
   }
 
   func streamEnded(_ connection: StreamConnection, failure: StreamFailure) {
+    // The last frames may have passed the connection from the engine to the messenger, which must then hear of its end.
+    if isGathering { carryOut() }
     let id = connection.id
     owner?.streamFailed(connection, failure)
     step { node, now, outbox in node.streamClosed(id, failure: failure, now: now, into: &outbox) }

@@ -5,11 +5,8 @@ import Synchronization
 /// The counters and events of a member, for readers on any thread.
 final class Publisher: Sendable {
   struct State: Sendable {
-    var core = Counters()
     var security = SecurityCounters()
     var transport = TransportCounters()
-    var messaging = MessagingCounters()
-    var broadcasting = BroadcastCounters()
     var times = ObservedTimes.Totals()
     /// Why the latest attempt to join failed; nil once this process is a member.
     var joinFailure: String?

@@ -15,6 +15,14 @@ extension Mesh {
     return NodeFigures(transport: driver.reporter.counters, engine: driver.engine.counters)
   }
 
+  /// Adds members that exist only as records, for tests of large clusters. No other member is told of them.
+  package func addStandIns(_ records: [Record]) async {
+    eventLoop.execute { [driver] in
+      driver.step { node, now, outbox in node.engine.add(records, now: now, into: &outbox) }
+    }
+    await turn()
+  }
+
   /// Reads the state of this member's protocol engine.
   package func readEngine<Value: Sendable>(_ body: (borrowing Engine) -> Value) -> Value { driver.read(body) }
 }

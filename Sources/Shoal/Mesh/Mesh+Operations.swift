@@ -118,10 +118,6 @@ extension Mesh {
           outcome.succeed(.notMember)
           return outcome.futureResult
         }
-        switch operation {
-        case .drain, .undrain: driver.forgetStandingAside()
-        default: break
-        }
         driver.step { node, now, outbox in
           do throws(OperationRefusal) {
             try node.engine.perform(operation, now: now, into: &outbox)

@@ -67,7 +67,8 @@ extension Mesh {
       id: configuration.runtime.randomID(), name: configuration.name, endpoint: advertised,
       followsSeenAddress: configuration.advertise == nil && bound.isUnspecified,
       salt: configuration.runtime.randomNumber(), role: configuration.role, tags: configuration.tags,
-      metadata: configuration.metadata, takesAES: NoiseCipher.Function.aesGCM.isAvailable)
+      metadata: configuration.metadata, takesAES: NoiseCipher.Function.aesGCM.isAvailable,
+      lacksPlacement: configuration.placement == nil)
     do { try identity.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
     for case .endpoint(let seed) in seeds where seed.family != bound.family {
       throw MeshError(

@@ -65,8 +65,9 @@ public final class Mesh: MessageSender {
   /// All counters of the engine, encryption, sockets and messages.
   public var counters: [(name: String, value: UInt64)] {
     // The event loop waits while its counters are copied, but not while they get their names.
-    let (core, security, transport, messaging, broadcasting) = publisher.read {
-      ($0.core, $0.security, $0.transport, $0.messaging, $0.broadcasting)
+    let (security, transport) = publisher.read { ($0.security, $0.transport) }
+    let (core, messaging, broadcasting) = driver.loop.read {
+      ($0.engine.counters, $0.messenger.counters, $0.broadcaster.counters)
     }
     return core.all + security.all + transport.all + messaging.all + broadcasting.all + [
       ("messages_unhandled", driver.gate.unhandled), ("clients", UInt64(driver.read { $0.clientCount })),

@@ -70,7 +70,9 @@ final class HandlerRegistry: Sendable {
   }
 
   func sendHandler(_ name: String) -> MessageHandlers.SendHandler? {
-    state.withLock { Self.both($0.observers.sendHandler(name), $0.handlers.sendHandler(name)) }
+    let (observer, handler) = state.withLock { ($0.observers.sendHandler(name), $0.handlers.sendHandler(name)) }
+    guard let observer else { return handler }
+    return Self.both(observer.handle, handler?.handle).map(MessageHandlers.SendHandler.init)
   }
   func sendHandler(_ name: String, latest: inout LatestHandler) -> MessageHandlers.SendHandler? {
     let current = version.load(ordering: .acquiring)

@@ -138,7 +138,7 @@ final class MessageGate: Sendable {
   /// - Parameter handled: messages that handlers have finished, to report in the same step if the new message is
   ///   accepted.
   func submit(_ draft: Draft, handled: Handled = Handled()) throws(MessageError) {
-    if let error = enqueue(draft, accepted: { $0.intake.handled.add(handled) }) { throw error }
+    if let error = enqueue(draft, accepted: { if !handled.isEmpty { $0.intake.handled.add(handled) } }) { throw error }
   }
 
   /// Submits a message, and waits until the peer has acknowledged it or will never get it.

@@ -15,11 +15,15 @@ import Synchronization
 /// This is a value type: a copy has handlers of its own. A later handler for the same messages replaces the earlier
 /// one.
 public struct MessageHandlers: Sendable {
-  typealias SendHandler = @Sendable (ReceivedMessage) async throws -> Void
   typealias TopicHandler = @Sendable (TopicMessage) async throws -> Void
   typealias OrderHandler = @Sendable (TopicPosition) async -> Void
   typealias UpdateHandler = @Sendable (inout StoredBytes, [UInt8]) throws -> [UInt8]
   typealias SessionHandler = @Sendable (NodeID, SessionEnd) -> Void
+
+  /// A struct, because each pass of a bare closure through generic code wraps it in two more asynchronous calls.
+  struct SendHandler: Sendable {
+    let handle: @Sendable (ReceivedMessage) async throws -> Void
+  }
 
   struct RequestHandler: Sendable {
     let answer: @Sendable (ReceivedMessage) async throws -> [UInt8]
@@ -78,7 +82,7 @@ public struct MessageHandlers: Sendable {
     named name: String = "", _ handler: @escaping @Sendable (ReceivedMessage) async -> Void
   ) {
     check(name)
-    sends[name] = Entry(handler)
+    sends[name] = Entry(SendHandler(handle: handler))
   }
 
   /// Answers requests that are sent as bytes. An error that the handler throws reaches the sender as `.remoteFailure`;
@@ -161,9 +165,8 @@ public struct MessageHandlers: Sendable {
     _ type: Value.Type, named name: String? = nil, _ handler: @escaping @Sendable (Value, ReceivedMessage) async -> Void
   ) {
     let serializer = serializer
-    sends[resolve(name, of: type)] = Entry { message in
-      await handler(try Self.decode(type, from: message.bytes, by: serializer), message)
-    }
+    sends[resolve(name, of: type)] = Entry(
+      SendHandler { message in await handler(try Self.decode(type, from: message.bytes, by: serializer), message) })
   }
 
   /// Answers requests of one type with values of another. An error that the handler throws reaches the sender as

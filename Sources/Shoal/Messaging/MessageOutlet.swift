@@ -13,7 +13,19 @@ struct MessageOutlet: Sendable {
   var firstRelease = FirstReleaseMembers()
   let failedCalls: FailedCalls
 
+  /// Most one-way messages are accepted at once. They then skip the asynchronous calls, which cost more than the rest.
+  @inline(__always)
   func deliver(_ message: OutgoingMessage) async throws(MessageError) -> [UInt8] {
+    acceptsAtOnce(message) ? [] : try await deliverWaiting(message)
+  }
+
+  private func acceptsAtOnce(_ message: OutgoingMessage) -> Bool {
+    guard message.timeout == nil, message.options.completion == .accepted, !tracing.isActive else { return false }
+    return (try? gate.submit(draft(message))) != nil
+  }
+
+  @inline(never)
+  private func deliverWaiting(_ message: OutgoingMessage) async throws(MessageError) -> [UInt8] {
     if let lookUp, !canSend(message.receiver), !isStopped() { await lookUp() }
     var draft = try draft(message)
     guard let span = begin(&draft) else { return try await deliver(draft, message) }
@@ -24,6 +36,7 @@ struct MessageOutlet: Sendable {
     }
   }
 
+  @inline(__always)
   private func deliver(_ draft: MessageGate.Draft, _ message: OutgoingMessage) async throws(MessageError) -> [UInt8] {
     if let timeout = message.timeout {
       do throws(MessageError) { return try await gate.ask(draft, timeout: timeout) } catch {

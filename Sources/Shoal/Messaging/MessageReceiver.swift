@@ -327,6 +327,7 @@ final class MessageReceiver: Sendable {
     for waiter in waiters { waiter.resume() }
   }
 
+  @inline(__always)
   private func handle(
     _ item: Item, at node: (any ReceivingNode)?, isTraced: Bool, latest: inout HandlerRegistry.LatestHandler
   ) async {
@@ -338,15 +339,23 @@ final class MessageReceiver: Sendable {
     do {
       guard isTraced else {
         return try await ReceivedMessage.$currentCorrelation.withValue(message.correlation) {
-          try await handler(message)
+          try await handler.handle(message)
         }
       }
-      try await tracing.handling(message, under: item.message.context) {
-        try await ReceivedMessage.$currentCorrelation.withValue(message.correlation) { try await handler(message) }
-      }
+      try await handleTraced(message, under: item.message.context, by: handler)
     } catch { noteUnhandled(message, "could not decode the message as the handler's type", "\(error)") }
   }
 
+  @inline(never)
+  private func handleTraced(
+    _ message: ReceivedMessage, under context: MessageContext, by handler: MessageHandlers.SendHandler
+  ) async throws {
+    try await tracing.handling(message, under: context) {
+      try await ReceivedMessage.$currentCorrelation.withValue(message.correlation) { try await handler.handle(message) }
+    }
+  }
+
+  @inline(never)
   private func handle(_ published: Published, at node: (any ReceivingNode)?) async {
     let publication = published.publication
     let message = ReceivedMessage(publication, at: node)
@@ -366,7 +375,7 @@ final class MessageReceiver: Sendable {
       }
       handler = { try await handle(TopicMessage(publication, missed: published.missed, at: node)) }
     } else {
-      guard let handle = handlers.sendHandler(publication.name) else {
+      guard let handle = handlers.sendHandler(publication.name)?.handle else {
         return noteUnhandled(message, "no handler for a broadcast")
       }
       handler = { try await handle(message) }

@@ -18,7 +18,7 @@ struct MessageTracing: Sendable {
   private var instrument: (any Instrument)? {
     if let tracer { return tracer }
     let instrument = InstrumentationSystem.instrument
-    return instrument is NoOpInstrument ? nil : instrument
+    return type(of: instrument) == NoOpInstrument.self ? nil : instrument
   }
 
   var isActive: Bool { instrument != nil }

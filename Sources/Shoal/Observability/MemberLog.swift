@@ -94,7 +94,7 @@ final class MemberLog {
         "this node lets another member coordinate, since its links to most voters are broken; look at its network")
     case .losesPackets:
       reporter.complain("this member loses most of its packets, and drains until that ends; check its network")
-    case .packetLossEnded: logger.notice("this member no longer drains because of lost packets")
+    case .packetLossEnded: logger.notice("lost packets are no longer a reason for this member to drain")
     case .clustersMet(let ours, let theirs):
       reporter.complain(
         "two clusters that did not know each other have become one, since their name and key are the same; if they should be two, give one of them another name (--cluster)",

@@ -22,6 +22,8 @@ package final class EventFeed: Sendable {
   private static let readerLimit = 16
   /// Maximum number of events that wait for one reader. A reader that falls further behind is disconnected.
   private static let bufferLimit = 2_000
+  /// The most events that list the members. They must leave room in the reader's buffer.
+  private static let pageLimit = bufferLimit / 2
 
   private let mesh: Mesh
   private let state = Mutex(State())
@@ -61,17 +63,16 @@ package final class EventFeed: Sendable {
 
   /// Streams all members with the latest events, and then each new event.
   ///
+  /// - Parameter pageSize: the most members in one event, unless that makes more than 1,000 events; nil for no limit.
   /// - Throws: `AdminFailure` when too many clients watch, or when the member has stopped.
-  package func open() throws(AdminFailure) -> AsyncStream<EventReport> {
+  package func open(pageSize: Int? = nil) throws(AdminFailure) -> AsyncStream<EventReport> {
     let (stream, reader) = AsyncStream.makeStream(
       of: EventReport.self, bufferingPolicy: .bufferingOldest(Self.bufferLimit))
     let number = state.withLock { state -> Int? in
       guard !state.isOver, state.readers.count < Self.readerLimit else { return nil }
-      var report = EventReport("members")
-      let members = MembersReport(mesh).members
-      report.members = members + state.day.missing(besides: Set(members.map(\.name)))
-      report.history = state.history
-      reader.yield(report)
+      var members = MembersReport(mesh).members
+      members += state.day.missing(besides: Set(members.map(\.name)))
+      for page in Self.pages(of: members, size: pageSize, history: state.history) { reader.yield(page) }
       if let status = state.status { reader.yield(status) }
       state.readers[state.nextReader] = reader
       state.nextReader += 1
@@ -82,6 +83,16 @@ package final class EventFeed: Sendable {
     }
     reader.onTermination = { [weak self] _ in self?.state.withLock { _ = $0.readers.removeValue(forKey: number) } }
     return stream
+  }
+
+  private static func pages(of members: [MemberReport], size: Int?, history: [EventReport]) -> [EventReport] {
+    let size = min(max(size ?? .max, (members.count + pageLimit - 1) / pageLimit), max(1, members.count))
+    return stride(from: 0, to: max(1, members.count), by: size).map { start in
+      var report = EventReport("members")
+      report.members = Array(members[start..<min(start + size, members.count)])
+      if start + size < members.count { report.more = true } else { report.history = history }
+      return report
+    }
   }
 
   /// The events of the last 24 hours that are later than a time, in milliseconds since 1970.

@@ -44,8 +44,25 @@ package struct AdminClient: Sendable {
     return report.error
   }
 
+  /// Fetches all members. In pages, so that no answer of a large cluster takes too long.
   package func members() async throws(AdminError) -> MembersReport {
-    try await ask("GET", "/v1/members", for: MembersReport.self)
+    let path = "/v1/members?pageSize=\(Self.membersPerPage)"
+    var page: MembersReport
+    do { page = try await ask("GET", path, for: MembersReport.self) } catch {
+      // Agents before 0.4 refuse the parameter.
+      guard error.code == .refused, !error.mayPass else { throw error }
+      return try await ask("GET", "/v1/members", for: MembersReport.self)
+    }
+    var all = page
+    all.members = []
+    while true {
+      all.append(page)
+      guard let token = page.nextPageToken else { return all }
+      page = try await ask("GET", "\(path)&pageToken=\(Self.encoded(token))", for: MembersReport.self)
+      guard page.nextPageToken.map({ $0 > token }) ?? true, all.members.count < Self.memberLimit else {
+        throw notAnAgent
+      }
+    }
   }
 
   /// Asks how the member with this name, and former members with this name, came to their status.
@@ -339,25 +356,41 @@ package struct AdminClient: Sendable {
   ///
   /// - Throws: `AdminError`, with `.noAgent` when the agent has stopped; `CancellationError`; what `body` throws.
   package func watch(_ body: (EventReport) async throws -> Void) async throws {
-    let answer: HTTPAnswer
+    var answer = try await watch("/v1/events?pageSize=\(Self.membersPerPage)", body)
+    // Agents before 0.4 refuse the parameter.
+    if answer.status == 400 { answer = try await watch("/v1/events", body) }
+    guard answer.status == 200 else { throw refusal(answer) }
+    throw AdminError(.noAgent, "The agent at \(address) has stopped.")
+  }
+
+  private func watch(_ path: String, _ body: (EventReport) async throws -> Void) async throws -> HTTPAnswer {
+    var members: [MemberReport] = []
     do {
-      answer = try await HTTPExchange(address: address, timeout: timeout, silenceLimit: silenceLimit, tls: tls)
-        .performStreaming("GET", "/v1/events", headers: headers) { line in
+      return try await HTTPExchange(address: address, timeout: timeout, silenceLimit: silenceLimit, tls: tls)
+        .performStreaming("GET", path, headers: headers) { line in
           let prefix = Data("data: ".utf8)
           guard line.starts(with: prefix) else { return }
-          guard let event = try? ReportCoding.decode(EventReport.self, from: Data(line.dropFirst(prefix.count))) else {
+          guard var event = try? ReportCoding.decode(EventReport.self, from: Data(line.dropFirst(prefix.count))) else {
             throw notAnAgent
+          }
+          if let page = event.members {
+            members += page
+            guard members.count <= Self.memberLimit else { throw notAnAgent }
+            guard event.more != true else { return }
+            (event.members, members) = (members, [])
           }
           try await body(event)
         }
     } catch let error as HTTPExchange.Failure {
       throw Self.failure(error, at: address)
     }
-    guard answer.status == 200 else { throw refusal(answer) }
-    throw AdminError(.noAgent, "The agent at \(address) has stopped.")
   }
 
   // MARK: Helpers
+
+  private static let membersPerPage = 5_000
+  /// More members than any agent knows, living and departed together.
+  private static let memberLimit = 4_000_000
 
   private static func query(_ topics: [Topic]) -> String {
     guard let order = topics.first?.order else { return "" }

@@ -29,7 +29,7 @@ function findLostZones() {
   for (const [zone, members] of groupBy(expected(), ({ process: { member } }) =>
     member.tags.zone && placeOf(member.tags))) {
     const isEmpty = zone && members.every(entry => entry.process.standing === 'dead');
-    const last = isEmpty ? Math.max(...members.map(entry => entry.process.since)) : 0;
+    const last = isEmpty ? members.reduce((latest, entry) => Math.max(latest, entry.process.since), 0) : 0;
     const together = members.filter(({ process }) =>
       isEmpty && process.since > last - 2000 && causeOf(process).startsWith('no answer'));
     for (const entry of members) {

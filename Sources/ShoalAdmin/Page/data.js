@@ -76,7 +76,13 @@ function take(event) {
   else takeChange(event);
 }
 
-function takeMembers({ members, history }) {
+// The pages of the member list that have come so far.
+let arriving = [];
+
+function takeMembers({ members: page, more, history }) {
+  arriving.push(page);
+  if (more) return;
+  const members = arriving.splice(0).flat();
   const known = new Set(members.map(member => member.id));
   for (const [id, { member }] of [...processes]) if (!known.has(id)) forget(member);
   members.forEach(put);
@@ -141,6 +147,7 @@ async function loadDetails() {
   if (!answer) return;
   const known = new Map(answer.members.map(one => [one.id, one]));
   for (const process of processes.values()) {
+    if (!known.has(process.member.id) && !Object.keys(process.details).length) continue;
     const details = Object.entries(known.get(process.member.id) ?? {}).filter(([, value]) => value !== null);
     process.details = Object.fromEntries(details);
     touch(entries.get(process.member.name));
@@ -175,12 +182,13 @@ document.addEventListener('visibilitychange', loadDetails);
 
 // MARK: Drawing
 
-// Plans one redraw of the page, at most five times a second, however many events come.
-let isPlanned = false, drawnAt = 0;
+// Plans one redraw of the page, at most five times a second, however many events come. Drawing a large cluster
+// takes long, and gets a fifth of the time at most.
+let isPlanned = false, drawnAt = 0, drawingTime = 0;
 function refresh() {
   if (isPlanned) return;
   isPlanned = true;
-  setTimeout(() => requestAnimationFrame(draw), Math.max(0, drawnAt + 200 - Date.now()));
+  setTimeout(() => requestAnimationFrame(draw), Math.max(0, drawnAt + Math.max(200, 5 * drawingTime) - Date.now()));
 }
 
 function draw() {
@@ -194,4 +202,5 @@ function draw() {
   drawDetails();
   drawDay();
   changed.clear();
+  drawingTime = Date.now() - drawnAt;
 }

@@ -41,10 +41,11 @@ async function connect() {
   const controller = new AbortController();
   attempt = { controller, began: Date.now() };
   try {
-    const answer = await request('v1/events', { signal: controller.signal });
+    const answer = await request('v1/events?pageSize=2000', { signal: controller.signal });
     needsToken = answer.status === 401;
     if (!answer.ok) return await refused(answer);
     isOpen = true;
+    arriving = [];
     await read(answer.body);
     trouble = 'The agent has ended the connection.';
   } catch (error) {
@@ -76,6 +77,8 @@ async function read(body) {
 
 function receive(event) {
   take(event);
+  // The list of a large cluster takes a while, and the first status follows it.
+  if (event.kind === 'members' && attempt) attempt.began = Date.now();
   if (event.kind !== 'status') return;
   heardAt = Date.now();
   hasAnswered = true;

@@ -42,6 +42,8 @@ function isShown({ process: { member, standing, since } }, words) {
 
 // More members than this are shown as small squares.
 const tileLimit = 200;
+// The most members that are shown at once. More elements would make the browser slow.
+const shownLimit = 2000;
 let view = '', arrangedAt = 0;
 
 function drawMembers() {
@@ -59,15 +61,20 @@ function arrangeMembers() {
   isRearranged = false;
   arrangedAt = now();
   const words = (choices.find ?? '').toLowerCase().split(/\s+/).filter(Boolean);
-  const shown = [...entries.values()].filter(entry => isShown(entry, words));
+  const found = [...entries.values()].filter(entry => isShown(entry, words));
+  const shown = found.length > shownLimit ? mostNotable(found) : found;
+  const [part, all] = [shown, found].map(list => list.length.toLocaleString('en'));
+  setText($('some'), part === all ? '' : `${part} of ${all} members are shown, with those in trouble. Search for others.`);
   const next = choices.table ? 'rows' : shown.length > tileLimit ? 'squares' : 'tiles';
   // Tiles, squares and table differ in what they show of a member, so all members are drawn again.
   if (view !== next) for (const entry of entries.values()) changed.add(entry);
   view = next;
   label(shown);
   shown.sort(choices.table ? compareRows : (first, second) => compareNames(first.name, second.name));
-  const groups = groupBy(shown, entry => choices.group ? entry.process.member.tags[choices.group] ?? '' : '');
-  const boxes = [...groups].sort(([first], [second]) => compareNames(first, second)).map(drawGroup);
+  const groupOf = entry => choices.group ? entry.process.member.tags[choices.group] ?? '' : '';
+  const groups = groupBy(found, groupOf);
+  const boxes = [...groupBy(shown, groupOf)].sort(([first], [second]) => compareNames(first, second))
+    .map(([title, members]) => drawGroup(title, members, groups.get(title)));
   const box = $('members');
   setClass(box, view);
   box.role = choices.table ? 'table' : 'group';
@@ -75,6 +82,13 @@ function arrangeMembers() {
   $('none').hidden = shown.length > 0;
   if (!shown.some(entry => entry.button === tabStop)) moveTabStop(shown[0]?.button);
   offerGroups();
+}
+
+// Chooses the members to show of too many: the coordinator, those in trouble, and then others.
+function mostNotable(found) {
+  const ranks = groupBy(found, entry => isChief(entry) ? 0 : urgency.indexOf(entry.process.standing) + 1 || 9);
+  return [...ranks].sort(([first], [second]) => first - second).flatMap(([, members]) => members.slice(0, shownLimit))
+    .slice(0, shownLimit);
 }
 
 function label(shown) {
@@ -88,13 +102,13 @@ function label(shown) {
 }
 
 const groupBoxes = new Map();
-function drawGroup([title, members]) {
+function drawGroup(title, shown, members) {
   const key = JSON.stringify([choices.table, choices.group, title]);
   if (!groupBoxes.has(key)) groupBoxes.set(key, makeGroup());
   const { box, head, list } = groupBoxes.get(key);
   box.firstElementChild.hidden = !choices.group;
   setText(head, `${visible(title || `no ${choices.group}`)}: ${tally(members)}`);
-  arrange(list, members.map(elementOf));
+  arrange(list, shown.map(elementOf));
   return box;
 }
 

@@ -17,6 +17,8 @@ package struct EventReport: Codable, Sendable, Hashable {
   /// All known members. Comes with the event `members`, together with the latest events in `history`.
   package var members: [MemberReport]?
   package var history: [EventReport]?
+  /// True when another event `members` follows with further members, and with the history.
+  package var more: Bool?
 
   /// A hash of the living members. Comes with the event `status`, like all fields below.
   package var fingerprint: String?

@@ -1,3 +1,4 @@
+import HeapModule
 package import Shoal
 import ShoalCore
 
@@ -49,18 +50,33 @@ package struct MembersReport: Codable, Sendable, Hashable {
 
   package init(_ mesh: Mesh) { self.init(mesh, listing: mesh.members + mesh.departed) }
 
-  /// One page of the members, sorted by NodeID. A change of status does not move a member to another page.
+  /// One page of the members, sorted by NodeID, or all members when neither size nor token is given. A change of status
+  /// does not move a member to another page.
   ///
-  /// - Parameter token: the `nextPageToken` of the previous page; empty for the first page.
-  init(_ mesh: Mesh, pageSize: Int?, after token: String) throws(AdminFailure) {
+  /// - Parameter token: the `nextPageToken` of the previous page; nil or empty for the first page.
+  package init(_ mesh: Mesh, pageSize: Int?, after token: String?) throws(AdminFailure) {
+    guard pageSize != nil || token != nil else {
+      self.init(mesh)
+      return
+    }
+    let token = token ?? ""
     let last = token.isEmpty ? NodeID.unknown : NodeID(token)
     guard let last else {
       throw AdminFailure(.invalid, "pageToken is \(token.debugDescription), but must be the nextPageToken of a page.")
     }
-    let rest = mesh.readEngine { $0.members(living: true) + $0.members(living: false) }.map(\.id).filter { $0 > last }
-    let page = rest.sorted().prefix(pageSize ?? Self.usualPageSize)
+    var rest = Heap(mesh.readEngine { $0.knownIDs }.filter { $0 > last })
+    let page = (0..<min(pageSize ?? Self.usualPageSize, rest.count)).compactMap { _ in rest.popMin() }
     self.init(mesh, listing: page.compactMap { mesh.member($0) })
-    if page.count < rest.count { nextPageToken = page.last?.description }
+    if !rest.isEmpty { nextPageToken = page.last?.description }
+  }
+
+  /// Adds the next page. After the last one, the members are in the order of a report without pages.
+  mutating func append(_ page: MembersReport) {
+    members += page.members
+    nextPageToken = page.nextPageToken
+    guard nextPageToken == nil else { return }
+    let keys = members.map { ($0.status.isLiving ? 0 : 1, $0.name, $0.id) }
+    members = members.indices.sorted { keys[$0] < keys[$1] }.map { members[$0] }
   }
 
   private init(_ mesh: Mesh, listing listed: [Member]) {

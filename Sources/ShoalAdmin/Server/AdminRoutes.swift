@@ -21,8 +21,7 @@ enum AdminRoutes {
       let parameters = try QueryParameters(of: request, texts: ["pageSize", "pageToken"])
       try mesh.requireJoined()
       let (size, token) = (try parameters.count("pageSize"), parameters.text("pageToken"))
-      guard size != nil || token != nil else { return try answer(MembersReport(mesh)) }
-      return try answer(try MembersReport(mesh, pageSize: size, after: token ?? ""))
+      return try answer(try MembersReport(mesh, pageSize: size, after: token))
     }
     router.get("v1/members/:name") { request, context in
       try QueryParameters(of: request)

@@ -25,8 +25,7 @@ struct EventRoutes: Sendable {
       return try AdminRoutes.answer(feed.history(after: time))
     }
     router.get("v1/events") { request, _ in
-      try QueryParameters(of: request)
-      let events = try feed.open()
+      let events = try feed.open(pageSize: try QueryParameters(of: request, texts: ["pageSize"]).count("pageSize"))
       return AdminRoutes.events {
         var events = events.makeAsyncIterator()
         return try await events.next().map(AdminRoutes.event)

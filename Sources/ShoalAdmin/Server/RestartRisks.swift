@@ -10,8 +10,9 @@ package struct RestartRisks: Codable, Sendable, Hashable {
   init(in mesh: Mesh) {
     all = mesh.phase == .admitted ? Self.commonRisk(in: mesh) : "the node that was asked is \(mesh.phase)"
     let partitions = mesh.placement.isEnabled ? mesh.placement.partitionsAtRisk : [:]
-    let ends = mesh.members.filter(\.hasBrokenLink).map(\.name)
-    for member in mesh.members {
+    let living = mesh.members
+    let ends = living.filter(\.hasBrokenLink).map(\.name)
+    for member in ends.count >= 2 ? living : partitions.keys.compactMap({ mesh.member($0) }).filter(\.status.isLiving) {
       let others = ends.filter { $0 != member.name }
       if others.count >= 2 {
         members[member.name] = "it may be relaying around broken links of \(others.prefix(5).joined(separator: ", "))"

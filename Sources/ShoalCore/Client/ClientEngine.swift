@@ -70,7 +70,7 @@ package struct ClientEngine {
   /// Request for the list of members that is not answered yet.
   private var query: RosterQuery?
   private var pendingQuery: RosterQuery?
-  /// Whether to request the whole list of members again, once the pending request is answered.
+  /// Whether to bring the list of members up to date again, once the pending request is answered.
   private var isStale = false
 
   private let answerTimeout: Nanoseconds
@@ -100,6 +100,9 @@ package struct ClientEngine {
   package var nextDeadline: Instant? { timers.nextDeadline }
   /// Members in the latest list that the client has received, sorted by NodeID.
   package var members: [Member] { roster.members }
+
+  /// Rises with each change of `members`.
+  package var membersRevision: UInt64 { roster.revision }
 
   /// Whether the client waits for the list of members.
   package var isRefreshing: Bool { query != nil }
@@ -137,11 +140,10 @@ package struct ClientEngine {
     dial(member.endpoint, expected: peer, for: .channel(peer), now: now, into: &outbox)
   }
 
-  /// Requests the whole list of members again, even if nothing has changed. The list is complete when `isRefreshing` is
-  /// false.
+  /// Brings the list of members up to date, including suspicions. That is done when `isRefreshing` is false.
   package mutating func refresh() {
     guard home != nil else { return }
-    if query == nil { ask(RosterQuery(cursor: 0, fingerprint: 0)) } else { isStale = true }
+    if query == nil { ask(RosterQuery(cursor: 0, fingerprint: 0, position: roster.position)) } else { isStale = true }
   }
 
   package mutating func stop(into outbox: inout Outbox) {
@@ -316,11 +318,10 @@ package struct ClientEngine {
   package mutating func answered(_ answer: RawSpan, from peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard phase != .stopped, peer == home, let query else { return }
     do throws(WireError) {
-      switch try roster.take(answer, isFirst: query.cursor == 0) {
+      switch try roster.take(answer, to: query, from: peer) {
       case .more(let cursor): ask(RosterQuery(cursor: cursor, fingerprint: 0))
-      case .unchanged: settle(now: now)
-      case .whole:
-        let (gone, isLeaving) = roster.adopt(from: peer)
+      case .taken(let gone, let isLeaving, let isBehind):
+        isStale = isStale || isBehind
         for id in gone where id != home { outbox.handovers.append(.gone(id)) }
         settle(now: now)
         // A member that is leaving answers no more queries, so look for another member that lists the members. The
@@ -338,7 +339,7 @@ package struct ClientEngine {
     backoff = retryInterval
     if isStale {
       isStale = false
-      ask(RosterQuery(cursor: 0, fingerprint: 0))
+      ask(RosterQuery(cursor: 0, fingerprint: 0, position: roster.position))
       return
     }
     nextRefresh = now + refreshInterval
@@ -375,7 +376,7 @@ package struct ClientEngine {
         search(now: now, into: &outbox)
       case .refresh:
         guard home != nil, query == nil, nextRefresh == timer.deadline else { continue }
-        ask(RosterQuery(cursor: 0, fingerprint: roster.fingerprint))
+        ask(RosterQuery(cursor: 0, fingerprint: roster.fingerprint, position: roster.position))
       case .homeless:
         guard let since = homelessSince, since + clientTimeout <= now else { continue }
         for id in roster.removeAll() { outbox.handovers.append(.gone(id)) }

@@ -27,8 +27,8 @@ enum StreamRole {
   /// known.
   case dialingRepair(peer: NodeID)
   /// Both members exchange their member lists in pages. `pulled`: this member has all pages; `served`: the peer has.
-  /// With `buckets`, only these parts are sent, because the rest is equal.
-  case repairing(peer: NodeID, dialled: Bool, pulled: Bool, served: Bool, buckets: BucketSet?)
+  /// With `groups`, only these parts are sent, because the rest is equal.
+  case repairing(peer: NodeID, dialled: Bool, pulled: Bool, served: Bool, groups: GroupSet?)
   /// This member has sent a digest of its member list. The peer answers which parts differ.
   case comparing(peer: NodeID)
   /// A TCP connection that probes whether a member is alive.

@@ -16,13 +16,29 @@ extension Coordination {
   }
 
   mutating func undrain(in context: inout Context) {
-    operators.drainDue = nil
+    (operators.drainDue, operators.drainCauses) = (nil, [])
     change(flags: context.members.me.flags.subtracting(.draining), in: &context)
+  }
+
+  /// Drains this member for a cause of its own, unless an operator has drained it. Returns whether the cause is new.
+  mutating func drain(because cause: DrainCause, in context: inout Context) -> Bool {
+    if operators.drainCauses.isEmpty {
+      guard !context.members.me.flags.contains(.draining) else { return false }
+      drain(for: 0, in: &context)
+    }
+    return operators.drainCauses.insert(cause).inserted
+  }
+
+  /// Ends one cause of this member's drain, and the drain with the last one. Returns whether the cause had applied.
+  mutating func undrain(after cause: DrainCause, in context: inout Context) -> Bool {
+    guard operators.drainCauses.remove(cause) != nil else { return false }
+    if operators.drainCauses.isEmpty { undrain(in: &context) }
+    return true
   }
 
   mutating func drain(for timeout: Nanoseconds, in context: inout Context) {
     let due = context.now + timeout
-    operators.drainDue = due
+    (operators.drainDue, operators.drainCauses) = (due, [])
     armCoordination(at: due, in: &context)
     change(flags: context.members.me.flags.union(.draining), in: &context)
   }

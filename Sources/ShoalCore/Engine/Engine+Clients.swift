@@ -40,7 +40,7 @@ extension Engine {
       return
     }
     context.streams[id] = nil
-    if clients.insert(peer).inserted { context.counters.clientsAccepted += 1 }
+    if clients.insert(peer) { context.counters.clientsAccepted += 1 }
     let start = context.outbox.bytes.count
     context.outbox.bytes.write(hello)
     context.outbox.handovers.append(.accepted(id, peer, hello: start..<context.outbox.bytes.count, isClient: true))
@@ -56,13 +56,22 @@ extension Engine {
   /// Whether this member has just been admitted, and still fetches the list of members.
   package var isFetchingMembers: Bool { context.pullingTable != nil }
 
-  /// Returns one page of the list of living members for a client. Returns only the fingerprint of the list if the
-  /// client's copy is up to date.
+  /// Answers a client's query: with the changes since its copy of the list, or else with one page of the living
+  /// members. The answer is the fingerprint of the list alone if the copy is up to date.
   package func rosterPage(for query: RosterQuery) -> [UInt8] {
     var bytes: [UInt8] = []
     bytes.write(context.members.fingerprint)
-    guard query.cursor != 0 || query.fingerprint != context.members.fingerprint else { return bytes }
+    if query.cursor == 0 {
+      if let position = query.position {
+        if position == clients.position || clients.writeChanges(since: position, of: context.members, to: &bytes) {
+          return bytes
+        }
+      } else if query.fingerprint == context.members.fingerprint {
+        return bytes
+      }
+    }
     context.members.writePage(from: query.cursor, of: nil, to: &bytes)
+    if query.cursor == 0 { ClientDesk.write(position: clients.position, left: 0, to: &bytes) }
     return bytes
   }
 }

@@ -37,6 +37,13 @@ package struct FormedView: ~Copyable {
 }
 
 extension Engine {
+  /// Adds members as if a page of the member list had brought them, for tests of large clusters.
+  package mutating func add(_ records: [Record], now: Now, into outbox: inout Outbox) {
+    begin(at: now, &outbox)
+    defer { end(&outbox) }
+    for record in records { _ = merge(.alive(record), from: NewsOrigin(source: .page)) }
+  }
+
   /// Enters a cluster that has formed already, as if this member had joined and heard of all others. For simulations of
   /// large clusters, where real joins would take longer than the simulated run.
   ///

@@ -72,6 +72,13 @@ extension Engine {
     }
   }
 
+  /// The NodeIDs of all members, living or not, in no particular order. O(members).
+  package var knownIDs: [NodeID] {
+    (0..<context.members.table.slotCount).compactMap {
+      context.members.isOccupied(SlotIndex($0)) ? context.members.id(SlotIndex($0)) : nil
+    }
+  }
+
   /// Whether a process is a member, or a remembered former member.
   package func knows(_ id: NodeID) -> Bool { context.members.find(id) != nil }
 

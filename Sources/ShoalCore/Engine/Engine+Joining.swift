@@ -58,6 +58,15 @@ extension Engine {
     if case .pulling = context.streams[id] { context.write(.pageRequest(cursor: 0), on: id) }
   }
 
+  /// Makes room for the whole member list, if this page tells its length. Growing step by step would rebuild the
+  /// look-ups twenty times.
+  mutating func makeRoom(forPagesAfter page: ByteReader) throws(WireError) {
+    var reader = page
+    guard let field = try reader.nextField(), field.tag == FieldTag.memberCount else { return }
+    var content = ByteReader(field.bytes)
+    context.members.reserve(min(Int(clamping: try content.readVarint()), context.settings.memberLimit))
+  }
+
   /// Completes this process's join when all pages of the member list have arrived, or the stream has ended. If the
   /// stream has ended early, a comparison of member lists brings the missing members.
   mutating func joinEnded(_ id: StreamID) {

@@ -11,14 +11,9 @@ extension Engine {
     if verdict == .cleared { flags.remove(.losesPackets) } else { flags.insert(.losesPackets) }
     coordination.change(flags: flags, in: &context)
     if verdict == .confirmed, !isLastCandidate, !isLossWidespread {
-      guard !flags.contains(.draining) else { return }
-      detector.loss.note(isDraining: true)
-      context.outbox.notices.append(.losesPackets)
-      coordination.drain(for: 0, in: &context)
-    } else if detector.loss.isDraining {
-      detector.loss.note(isDraining: false)
+      if coordination.drain(because: .packetLoss, in: &context) { context.outbox.notices.append(.losesPackets) }
+    } else if coordination.undrain(after: .packetLoss, in: &context) {
       context.outbox.notices.append(.packetLossEnded)
-      coordination.undrain(in: &context)
     }
   }
 

@@ -8,15 +8,27 @@ extension Engine {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     switch operation {
-    case .drain(let timeout):
-      detector.loss.note(isDraining: false)
-      coordination.drain(for: timeout, in: &context)
-    case .undrain:
-      detector.loss.note(isDraining: false)
-      coordination.undrain(in: &context)
+    case .drain(let timeout): coordination.drain(for: timeout, in: &context)
+    case .undrain: coordination.undrain(in: &context)
     case .abdicate: try coordination.abdicate(in: &context)
     case .elect: try coordination.elect(in: &context)
     case .evict(let id): try evict(id)
+    }
+  }
+
+  /// Whether this member drains because its disk or its health check fails.
+  package var isStandingAside: Bool { coordination.operators.drainCauses.contains(.failure) }
+
+  /// Drains this member because its disk or its health check fails, if another member could coordinate instead.
+  /// A member that may not coordinate anyway begins no such drain. With `isFailing` false, ends that drain.
+  package mutating func standAside(isFailing: Bool, now: Now, into outbox: inout Outbox) {
+    guard context.phase == .admitted else { return }
+    begin(at: now, &outbox)
+    defer { end(&outbox) }
+    if !isFailing {
+      _ = coordination.undrain(after: .failure, in: &context)
+    } else if myself.isEligible || !coordination.operators.drainCauses.isEmpty, isAnotherEligible {
+      _ = coordination.drain(because: .failure, in: &context)
     }
   }
 

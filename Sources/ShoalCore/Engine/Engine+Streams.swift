@@ -162,9 +162,10 @@ extension Engine {
       try seeds.redirected(id, reader: &reader, in: &context)
       askNextSeed()
     case (.pageRequest(let cursor), .serving): antiEntropy.writePage(from: cursor, on: id, of: nil, in: &context)
-    case (.pageRequest(let cursor), .repairing(_, _, _, _, let buckets)):
-      antiEntropy.writePage(from: cursor, on: id, of: buckets, in: &context)
+    case (.pageRequest(let cursor), .repairing(_, _, _, _, let groups)):
+      antiEntropy.writePage(from: cursor, on: id, of: groups, in: &context)
     case (.page(let next), .pulling):
+      try makeRoom(forPagesAfter: reader)
       try takeUpdates(&reader, on: id, from: NewsOrigin(source: .page))
       if next != 0 {
         context.streams.notePage(on: id)
@@ -175,9 +176,11 @@ extension Engine {
       }
     case (.repair, .accepted(let peer)): antiEntropy.serveRepair(id, peer: peer, in: &context)
     case (.digest(let digest), .accepted(let peer)):
-      antiEntropy.serveRepair(id, peer: peer, digest: digest, in: &context)
+      let fine = reader.isAtEnd ? nil : try FineDigest(from: &reader)
+      antiEntropy.serveRepair(id, peer: peer, digest: digest, fine: fine, in: &context)
     case (.buckets(let set), .comparing(let peer)):
-      antiEntropy.repairBuckets(set, on: id, peer: peer, in: &context)
+      let groups = reader.isAtEnd ? GroupSet(set) : try GroupSet(from: &reader)
+      antiEntropy.repairGroups(groups, on: id, peer: peer, in: &context)
     case (.page(let next), .repairing):
       try takeUpdates(&reader, on: id, from: NewsOrigin(source: .repair, teller: role.peer))
       if next != 0 {

@@ -24,9 +24,7 @@ package struct Engine: ~Copyable {
   /// Admits newcomers, and limits how many join through this member at once.
   var desk = AdmissionDesk()
   var channelRelay = ChannelRelay()
-  /// Clients (processes that are no members) with a session on this member. Never iterated, since the order differs
-  /// from run to run.
-  var clients: Set<NodeID> = []
+  var clients = ClientDesk()
 
   /// The reason why this member is leaving, or will leave once it has the member list. Nil while it does not want to
   /// leave.
@@ -55,11 +53,12 @@ package struct Engine: ~Copyable {
     let metadataStamp = identity.metadata.isEmpty ? nil : MetadataStamp(version: 1, of: identity.metadata)
     var flags: MemberFlags = configuration.coordination.isEligible ? [] : .notEligible
     if identity.takesAES { flags.insert(.takesAES) }
-    let me = Record(
+    var me = Record(
       id: identity.id, incarnation: 1, seniority: 0, role: identity.role, versions: identity.versions,
       salt: identity.salt, endpoint: identity.endpoint, name: identity.name, tags: identity.tags, supersedes: nil,
       flags: flags, metadata: metadataStamp,
       rules: settings.coordinationRules, release: ShoalVersion.current)
+    if identity.lacksPlacement { me = me.withoutPlacement() }
     context = Context(
       settings: settings, me: me, followsSeenAddress: identity.followsSeenAddress, interner: interner,
       randomSeed: randomSeed, time: now)

@@ -16,12 +16,14 @@ package struct LocalIdentity: Sendable {
   package var versions: WireVersionRange
   /// Whether connections to this process may be sealed with AES-256-GCM. Default false.
   package var takesAES: Bool
+  /// Whether to tell other members that this one runs without placement. Default false.
+  package var lacksPlacement: Bool
 
   package init(
     id: NodeID, name: String, endpoint: Endpoint, followsSeenAddress: Bool = false, salt: UInt64,
     role: MemberRole = .member,
     tags: [String: String] = [:], metadata: [UInt8] = [], versions: WireVersionRange = .current,
-    takesAES: Bool = false
+    takesAES: Bool = false, lacksPlacement: Bool = false
   ) {
     self.id = id
     self.name = name
@@ -33,6 +35,7 @@ package struct LocalIdentity: Sendable {
     self.metadata = metadata
     self.versions = versions
     self.takesAES = takesAES
+    self.lacksPlacement = lacksPlacement
   }
 
   /// Throws when the name, tags, metadata or endpoint are not valid for a member.

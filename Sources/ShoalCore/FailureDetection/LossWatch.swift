@@ -54,15 +54,11 @@ struct LossWatch {
   private var goodTests = 0
   /// The share of answers in the previous test, in percent; nil when it had no result, or this member was calm.
   private var lastPercent: Int?
-  /// Whether this member has drained itself because of its loss, and no operator has decided since.
-  private(set) var isDraining = false
 
   init() {
     answerers.reserveCapacity(Self.targetCount)
     targets.reserveCapacity(Self.targetCount)
   }
-
-  mutating func note(isDraining: Bool) { self.isDraining = isDraining }
 
   mutating func noteFirstPing(isAnswered: Bool) { misses = misses << 1 | (isAnswered ? 0 : 1) }
 

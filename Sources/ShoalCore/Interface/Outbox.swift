@@ -110,6 +110,10 @@ package struct Outbox {
     let new = followed.messages..<messages.count
     defer { followed.messages = messages.count }
     guard messages[new].contains(where: \.isForNode) else { return [] }
+    guard followed.messages > 0 || !messages.allSatisfy(\.isForNode) else {
+      defer { messages = [] }
+      return messages
+    }
     let taken = messages[new].filter(\.isForNode)
     let kept = messages[new].filter { !$0.isForNode }
     messages.replaceSubrange(new, with: kept)

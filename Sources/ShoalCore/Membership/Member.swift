@@ -91,6 +91,8 @@ extension Member {
   package var hasBrokenLink: Bool { record.flags.contains(.hasBrokenLink) }
   /// Whether the member has found that many of its packets get lost.
   package var losesPackets: Bool { record.flags.contains(.losesPackets) }
+  /// Whether the member says that it runs without placement.
+  package var lacksPlacement: Bool { record.lacksPlacement }
   /// The earlier process of the same name that this member replaces; nil if there was none.
   package var supersedes: NodeID? { record.supersedes }
   /// A random number in the member's datagrams, which makes their nonces (numbers for encryption) unique.

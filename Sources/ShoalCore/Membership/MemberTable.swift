@@ -81,6 +81,8 @@ struct MemberTable: ~Copyable {
 
   var livingCount: Int { living.count }
 
+  private var occupiedCount: Int { records.count - free.count }
+
   /// The number of slots, occupied or not. Loops over the table end here.
   var slotCount: Int { records.count }
 
@@ -236,6 +238,17 @@ struct MemberTable: ~Copyable {
 
   // MARK: Changing members
 
+  /// Makes room for this number of members.
+  mutating func reserve(_ count: Int) {
+    guard count > records.capacity else { return }
+    records.reserveCapacity(count)
+    standings.reserveCapacity(count)
+    livingPositions.reserveCapacity(count)
+    living.reserveCapacity(count)
+    rebuildHandles(for: count)
+    rebuildNames(for: count)
+  }
+
   /// Adds a process that was unknown. Its status is alive.
   mutating func insert(_ record: Record, now: Now) -> SlotIndex {
     revision += 1
@@ -361,8 +374,11 @@ struct MemberTable: ~Copyable {
   }
 
   private mutating func enterHandle(_ index: SlotIndex) {
-    if handles.insert(index, hash: Self.hash(ofHandle: id(index).handle)) { return }
-    handles.reset(for: records.count - free.count)
+    if !handles.insert(index, hash: Self.hash(ofHandle: id(index).handle)) { rebuildHandles(for: occupiedCount) }
+  }
+
+  private mutating func rebuildHandles(for count: Int) {
+    handles.reset(for: count)
     for position in records.indices {
       guard let record = records[position] else { continue }
       _ = handles.insert(SlotIndex(position), hash: Self.hash(ofHandle: record.id.handle))
@@ -370,9 +386,12 @@ struct MemberTable: ~Copyable {
   }
 
   private mutating func enterName(_ index: SlotIndex) {
-    if names.insert(index, hash: record(index).nameHash) { return }
+    if !names.insert(index, hash: record(index).nameHash) { rebuildNames(for: occupiedCount) }
+  }
+
+  private mutating func rebuildNames(for count: Int) {
     // The extra room makes this look-up grow at other moments than `handles`, so that one step seldom rebuilds both.
-    names.reset(for: (records.count - free.count) * 17 / 16)
+    names.reset(for: count * 17 / 16)
     for position in records.indices {
       guard let record = records[position], standings[position].status != .left else { continue }
       _ = names.insert(SlotIndex(position), hash: record.nameHash)
@@ -435,38 +454,5 @@ extension MemberTable {
       if living[probedCount - 1] != myself { return living[probedCount - 1] }
     }
     return nil
-  }
-}
-
-extension MemberTable {
-  /// Whether encoded evidence names only accusers, witnesses and paths that are already known. False when it is
-  /// malformed, so that the decoder reads it and reports the error.
-  func knowsEvidence(_ bytes: RawSpan, at index: SlotIndex) -> Bool {
-    guard let held = evidence(index) else { return false }
-    var reader = ByteReader(bytes)
-    do throws(WireError) {
-      let accuser = try reader.readNodeID()
-      let paths = Evidence.Paths(rawValue: try reader.readUInt8())
-      guard held.names(accuser), held.paths.isSuperset(of: paths) else { return false }
-      for _ in 0..<(try reader.readUInt8()) {
-        guard held.names(try reader.readNodeID()) else { return false }
-      }
-      return true
-    } catch { return false }
-  }
-}
-
-extension MemberTable {
-  /// Writes the present status of a member in the form in which it is sent to others, without copying its record.
-  func writeUpdate(about index: SlotIndex, to bytes: inout [UInt8]) {
-    guard isOccupied(index) else { return }
-    let record = record(index)
-    let claim = Update.Claim(id: record.id, incarnation: incarnation(index))
-    switch status(index) {
-    case .alive: record.write(to: &bytes)
-    case .suspect: Update.suspect(claim, evidence(index) ?? Evidence(accuser: record.id, paths: [])).write(to: &bytes)
-    case .dead: Update.dead(claim, evidence(index) ?? Evidence(accuser: record.id, paths: [])).write(to: &bytes)
-    case .left: Update.left(claim, leaveReason(index) ?? .left).write(to: &bytes)
-    }
   }
 }

@@ -15,6 +15,15 @@ extension Members {
   var livingCount: Int { table.livingCount }
   var fingerprint: UInt64 { table.fingerprint.value }
 
+  /// Calls `body` with the record of each living member. O(members).
+  func forEachLivingRecord(_ body: (Record) -> Void) {
+    // In the order of the slots, the records lie in memory much as they are read.
+    for position in 0..<table.slotCount {
+      let index = SlotIndex(position)
+      if isOccupied(index), status(index).isLiving { body(record(index)) }
+    }
+  }
+
   /// Whether a process is a living member.
   func isLiving(_ id: NodeID) -> Bool { find(id).map { status($0).isLiving } ?? false }
 

@@ -2,6 +2,8 @@
 extension Members {
   /// The size of a page of the member table, in bytes. A page ends with the member that reaches this size.
   static let pageBytes = 32_768
+  /// From this number of members on, the first page tells how many follow, so that a joiner makes room for all at once.
+  private static let countedFrom = 256
 
   /// Writes a living member as one or two updates: its record, and the accusation if it is suspected.
   func writeEntry(_ index: SlotIndex, to bytes: inout [UInt8]) {
@@ -12,14 +14,17 @@ extension Members {
 
   /// Writes one page of living members. It begins at the slot `cursor`, where the previous page ended.
   ///
-  /// - Parameter buckets: the buckets (groups by NodeID) whose members are written; nil for all.
-  func writePage(from cursor: UInt32, of buckets: BucketSet?, to bytes: inout [UInt8]) {
+  /// - Parameter groups: the groups (by NodeID) whose members are written; nil for all.
+  func writePage(from cursor: UInt32, of groups: GroupSet?, to bytes: inout [UInt8]) {
     let start = bytes.count
     FrameHeader.page(next: 0).write(to: &bytes)
+    if cursor == 0, groups == nil, livingCount >= Self.countedFrom {
+      bytes.writeField(FieldTag.memberCount) { $0.writeVarint(UInt64(livingCount)) }
+    }
     var position = Int(cursor)
     while position < table.slotCount, bytes.count - start < Self.pageBytes {
       let index = SlotIndex(position)
-      if buckets?.contains(Digest.bucket(of: id(index))) ?? true { writeEntry(index, to: &bytes) }
+      if groups?.contains(id(index)) ?? true { writeEntry(index, to: &bytes) }
       position += 1
     }
     if position < table.slotCount, position <= Int(UInt32.max) {

@@ -66,6 +66,9 @@ struct Members: ~Copyable {
 
   // MARK: Other members
 
+  /// Makes room for this number of members.
+  mutating func reserve(_ count: Int) { table.reserve(count) }
+
   /// Adds a process that was unknown. Its status is alive.
   mutating func insert(_ record: Record, now: Now) -> SlotIndex {
     let index = table.insert(record, now: now)

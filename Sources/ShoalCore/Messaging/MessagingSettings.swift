@@ -12,6 +12,8 @@ struct MessagingSettings {
   let keepAliveTimeout: Nanoseconds
   let silenceTimeout: Nanoseconds
   let acknowledgementDelay: Nanoseconds
+  /// Whether a delayed acknowledgement may be taken for silence or for a broken link.
+  var acknowledgesLate: Bool { 4 * acknowledgementDelay > min(silenceTimeout, .milliseconds(500)) }
   let redialInterval: Nanoseconds
   let redialLimit: Nanoseconds
   let clientTimeout: Nanoseconds

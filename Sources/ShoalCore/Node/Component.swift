@@ -49,6 +49,9 @@ extension Component {
 }
 
 /// Component that saves single records, because its whole state is too large to write each time.
+///
+/// Its `finished` is called only for messages that may be lost. So receivers need not acknowledge its messages at once,
+/// and do it with their next frame.
 package protocol RecordKeeper: Component {
   /// Takes the records that this component had kept with `context.keep(_:under:)` before its process ended. Called
   /// after `restore(_:)`.

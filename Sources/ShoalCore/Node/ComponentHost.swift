@@ -3,8 +3,8 @@ struct ComponentHost {
   private struct Resident {
     var component: any Component
     let name: String
-    /// Whether to wake the component when its records have been written to disk.
-    let waitsForDisk: Bool
+    /// Whether the component is a `RecordKeeper`.
+    let keepsRecords: Bool
     var context: ComponentContext
 
     var hasUnwritten: Bool { context.unwritten != nil || !context.unwrittenRecords.isEmpty }
@@ -22,6 +22,8 @@ struct ComponentHost {
   }
 
   private var residents: [Resident]
+  /// The names of the residents, in their order. Searching the residents would copy each of them.
+  private var names: [String] = []
   private let identity: NodeID
   private let keepsStates: Bool
   /// Whether this member is the coordinator now. Each component learns it when it is called.
@@ -50,11 +52,12 @@ struct ComponentHost {
       }
       let number = Self.firstNumber + 1 + 2 * UInt64(index)
       return Resident(
-        component: component, name: type(of: component).name, waitsForDisk: component is any RecordKeeper,
+        component: component, name: type(of: component).name, keepsRecords: component is any RecordKeeper,
         context: ComponentContext(
           nodeID: identity, randomSeed: StableHash.combine(randomSeed, number), firstNumber: number,
           stride: 2 * UInt64(components.count)))
     }
+    names = residents.map(\.name)
   }
 
   var isEmpty: Bool { residents.isEmpty }
@@ -82,7 +85,7 @@ struct ComponentHost {
 
   /// Passes a message to the component that it names. Without that component, the message is dropped.
   mutating func received(_ message: Message, from sender: NodeID, now: Instant) {
-    guard let index = residents.firstIndex(where: { $0.name == message.name }) else { return }
+    guard let index = names.firstIndex(of: message.name) else { return }
     residents[index].call(now: now, isCoordinating: isCoordinating) {
       $0.receive(message.payload, from: sender, in: &$1)
     }
@@ -91,6 +94,7 @@ struct ComponentHost {
   mutating func finished(_ number: UInt64, to receiver: NodeID, _ outcome: MessageOutcome, now: Instant) {
     guard !residents.isEmpty else { return }
     let index = Int((number - Self.firstNumber) / 2 % UInt64(residents.count))
+    guard outcome != .delivered || !residents[index].keepsRecords else { return }
     residents[index].call(now: now, isCoordinating: isCoordinating) {
       $0.finished(number, to: receiver, outcome, in: &$1)
     }
@@ -121,15 +125,16 @@ struct ComponentHost {
   }
 
   /// Removes and returns the messages that components may send now, in order.
-  mutating func takeMessages() -> [(message: Message, receiver: NodeID)] {
-    var taken: [(Message, NodeID)] = []
-    for index in residents.indices {
+  mutating func takeMessages() -> [(message: Message, receiver: NodeID, awaitsOutcome: Bool)] {
+    var taken: [(Message, NodeID, Bool)] = []
+    for index in residents.indices where !residents[index].context.messages.isEmpty {
       let written = residents[index].context.writtenVersion
+      taken.reserveCapacity(taken.count + residents[index].context.messages.count)
       for (number, payload, receiver, after) in residents[index].context.messages where after <= written {
         let message = Message(
           .component, number: number, correlation: CorrelationID(high: identity.high, low: number),
           name: residents[index].name, payload: payload)
-        taken.append((message, receiver))
+        taken.append((message, receiver, !residents[index].keepsRecords))
       }
       residents[index].context.messages.removeAll { $0.after <= written }
     }
@@ -154,17 +159,18 @@ struct ComponentHost {
   /// Notes that a component's state is on disk, up to this version. A component that saves single records is woken, to
   /// continue what has waited for the disk.
   mutating func written(_ version: UInt64, of name: String, now: Instant) {
-    guard let index = residents.firstIndex(where: { $0.name == name }) else { return }
+    guard let index = names.firstIndex(of: name) else { return }
     let before = residents[index].context.writtenVersion
     residents[index].context.writtenVersion = max(before, version)
-    if residents[index].waitsForDisk, version > before {
-      // Wake the component at `now`, and not at an earlier time. A long overdue deadline would look as if the process
-      // had been stalled.
-      residents[index].context.wakeTime = .earlier(residents[index].context.wakeTime, now)
-    }
+    guard residents[index].keepsRecords, version > before else { return }
+    // Answers wait for the disk, and a timer would delay them by up to a millisecond more. But timeouts that are due
+    // already are left to the timer: after a stall of this process, the driver first reads what has arrived.
+    guard residents[index].context.wakeTime.map({ $0 > now }) ?? true else { return }
+    residents[index].context.wakeTime = nil
+    residents[index].call(now: now, isCoordinating: isCoordinating) { $0.wake(in: &$1) }
   }
 
-  mutating func stop() { residents = [] }
+  mutating func stop() { (residents, names) = ([], []) }
 }
 
 /// Takes a component's place in the list while the component itself is being called.

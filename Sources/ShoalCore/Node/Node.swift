@@ -129,7 +129,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Notes that the state of a component is on disk, up to this version.
   package mutating func written(_ version: UInt64, of component: String, now: Now) {
-    components.written(version, of: component, now: now.monotonic)
+    components.written(version, of: component, now: noteReign(at: now))
   }
 
   // MARK: Handling timeouts, and stopping
@@ -259,10 +259,11 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   private mutating func sendForComponents(now: Now, into outbox: inout Outbox) {
     outbox.states += components.takeStates(now: now.monotonic)
-    for (message, peer) in components.takeMessages() {
+    for (message, peer, awaitsOutcome) in components.takeMessages() {
+      let isPressing = awaitsOutcome || messenger.settings.acknowledgesLate
       do throws(SendRefusal) {
         guard engine.canSend(to: peer) else { throw .notMember }
-        try messenger.send(message, to: peer, lane: .messages, isPressing: true)
+        try messenger.send(message, to: peer, lane: .messages, isPressing: isPressing)
       } catch { components.finished(message.number, to: peer, .notDelivered, now: now.monotonic) }
     }
   }

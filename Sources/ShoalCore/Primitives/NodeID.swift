@@ -24,6 +24,13 @@ public struct NodeID: Hashable, Comparable, Sendable, BitwiseCopyable {
     (left.high, left.low) < (right.high, right.low)
   }
 
+  /// An unofficial hook of the standard library: sets and dictionaries call it instead of SipHash, which is slow for
+  /// several look-ups per message. SipHash guards against chosen keys, but only holders of the cluster key choose
+  /// NodeIDs.
+  public func _rawHashValue(seed: Int) -> Int {
+    Int(truncatingIfNeeded: StableHash.combine(StableHash.combine(UInt64(truncatingIfNeeded: seed), high), low))
+  }
+
   /// Draws an identity from the given generator.
   package init(drawnFrom random: inout PRNG) {
     self.init(high: random.next() | 1, low: random.next())

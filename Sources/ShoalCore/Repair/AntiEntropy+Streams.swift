@@ -16,25 +16,28 @@ extension AntiEntropy {
   mutating func beginRepair(_ id: StreamID, peer: NodeID, in context: inout Context) {
     guard !context.isComparing else {
       context.streams[id] = .comparing(peer: peer)
-      context.write(
-        .digest(context.members.table.digest.compact(salt: UInt32(truncatingIfNeeded: context.random.next()))), on: id)
+      let salt = UInt32(truncatingIfNeeded: context.random.next())
+      let fine = FineDigest.bits(forMembers: context.members.livingCount).map { bits in
+        FineDigest(bits: bits, salt: salt) { context.members.forEachLivingRecord($0) }
+      }
+      context.write(.digest(context.members.table.digest.compact(salt: salt)), on: id) { fine?.write(to: &$0) }
       return
     }
-    context.streams[id] = .repairing(peer: peer, dialled: true, pulled: false, served: false, buckets: nil)
+    context.streams[id] = .repairing(peer: peer, dialled: true, pulled: false, served: false, groups: nil)
     context.write(.repair, on: id)
     context.write(.pageRequest(cursor: 0), on: id)
   }
 
-  /// Exchanges only the members in the buckets (groups by NodeID) that differ, which the peer has named.
-  mutating func repairBuckets(_ set: BucketSet, on id: StreamID, peer: NodeID, in context: inout Context) {
-    context.streams[id] = .repairing(peer: peer, dialled: true, pulled: false, served: false, buckets: set)
+  /// Exchanges only the members in the groups (by NodeID) that differ, which the peer has named.
+  mutating func repairGroups(_ set: GroupSet, on id: StreamID, peer: NodeID, in context: inout Context) {
+    context.streams[id] = .repairing(peer: peer, dialled: true, pulled: false, served: false, groups: set)
     context.write(.pageRequest(cursor: 0), on: id)
   }
 
   /// Exchanges member lists with a peer that has asked for it. If the peer has sent a digest (hashes of its list), only
   /// the buckets (groups of members) that differ are exchanged.
   mutating func serveRepair(
-    _ id: StreamID, peer: NodeID, digest: CompactDigest? = nil, in context: inout Context
+    _ id: StreamID, peer: NodeID, digest: CompactDigest? = nil, fine: FineDigest? = nil, in context: inout Context
   ) {
     guard context.phase == .admitted, context.streams.servedRepairs < Self.servingLimit else {
       context.drop(id)
@@ -42,23 +45,25 @@ extension AntiEntropy {
     }
     context.counters.repairsServed += 1
     let buckets = digest.map { context.members.table.digest.differences(from: $0) }
-    context.streams[id] = .repairing(peer: peer, dialled: false, pulled: false, served: false, buckets: buckets)
-    if let buckets { context.write(.buckets(buckets), on: id) }
+    let groups = fine?.differences(salt: digest?.salt ?? 0) { context.members.forEachLivingRecord($0) }
+    context.streams[id] = .repairing(
+      peer: peer, dialled: false, pulled: false, served: false, groups: groups ?? buckets.map(GroupSet.init))
+    if let buckets { context.write(.buckets(buckets), on: id) { groups?.write(to: &$0) } }
     context.write(.pageRequest(cursor: 0), on: id)
   }
 
   /// Notes that this member has received the last page of the peer's member list.
   mutating func repairPulled(_ id: StreamID, in context: inout Context) {
-    guard case .repairing(let peer, let dialled, _, let served, let buckets) = context.streams[id] else { return }
-    context.streams[id] = .repairing(peer: peer, dialled: dialled, pulled: true, served: served, buckets: buckets)
+    guard case .repairing(let peer, let dialled, _, let served, let groups) = context.streams[id] else { return }
+    context.streams[id] = .repairing(peer: peer, dialled: dialled, pulled: true, served: served, groups: groups)
     context.write(.done, on: id)
     endRepairIfOver(id, in: &context)
   }
 
   /// Notes that the peer has received the last page of this member's member list.
   mutating func repairServed(_ id: StreamID, in context: inout Context) {
-    guard case .repairing(let peer, let dialled, let pulled, _, let buckets) = context.streams[id] else { return }
-    context.streams[id] = .repairing(peer: peer, dialled: dialled, pulled: pulled, served: true, buckets: buckets)
+    guard case .repairing(let peer, let dialled, let pulled, _, let groups) = context.streams[id] else { return }
+    context.streams[id] = .repairing(peer: peer, dialled: dialled, pulled: pulled, served: true, groups: groups)
     endRepairIfOver(id, in: &context)
   }
 
@@ -82,12 +87,12 @@ extension AntiEntropy {
     paceComparison(in: &context)
   }
 
-  /// Writes one page of the list of living members, limited to some buckets (groups by NodeID) unless `buckets` is nil.
+  /// Writes one page of the list of living members, limited to some groups (by NodeID) unless `groups` is nil.
   /// `cursor` is where the page before ended.
-  mutating func writePage(from cursor: UInt32, on id: StreamID, of buckets: BucketSet?, in context: inout Context) {
+  mutating func writePage(from cursor: UInt32, on id: StreamID, of groups: GroupSet?, in context: inout Context) {
     if cursor != 0 { context.streams.notePage(on: id) }
     let start = context.outbox.bytes.count
-    context.members.writePage(from: cursor, of: buckets, to: &context.outbox.bytes)
+    context.members.writePage(from: cursor, of: groups, to: &context.outbox.bytes)
     context.outbox.streamActions.append(.write(id, start..<context.outbox.bytes.count))
   }
 }

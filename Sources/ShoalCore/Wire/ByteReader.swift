@@ -101,6 +101,7 @@ package struct ByteReader: ~Escapable {
   mutating func readStringIfValid(limit: Int) throws(WireError) -> String? {
     let length = try readLength()
     guard length <= limit else { throw .malformed }
+    guard length > 0 else { return "" }
     let text = try readSpan(length)
     // Safe: the buffer is valid during the call, and the string copies its bytes.
     return text.isWireText ? unsafe text.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) } : nil

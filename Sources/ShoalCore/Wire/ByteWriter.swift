@@ -25,7 +25,7 @@ extension [UInt8] {
 
   package mutating func writeString(_ text: String) {
     writeVarint(UInt64(text.utf8.count))
-    append(contentsOf: text.utf8)
+    if !text.isEmpty { append(contentsOf: text.utf8) }
   }
 
   package mutating func write(_ span: RawSpan) {

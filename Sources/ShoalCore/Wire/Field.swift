@@ -19,6 +19,11 @@ package enum FieldTag {
   package static let answersChecks: UInt8 = 7
   /// Field of a refusal: the address and port at which the joiner was not reached.
   package static let endpoint: UInt8 = 6
+  /// Field of an answer to a `RosterQuery`: up to which of the member's changes the answer goes, counted from the
+  /// member's start, and how many are left to fetch. Both are varints.
+  package static let position: UInt8 = 12
+  /// First field of the first page of a long member list: the number (varint) of members in all pages.
+  package static let memberCount: UInt8 = 13
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
   /// `RecordLimits.tagCount`, sorted by name.
@@ -38,6 +43,8 @@ package enum FieldTag {
   package static let recordRelease: UInt8 = 7
   /// Field of a member's record: the number (varint) of its latest marker for tracing gossip; absent before the first.
   package static let recordMarker: UInt8 = 8
+  /// Empty field of a member's record: the member runs without placement, and needs no partition maps.
+  package static let recordNoPlacement: UInt8 = 9
 }
 
 extension [UInt8] {

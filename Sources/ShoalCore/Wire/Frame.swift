@@ -39,8 +39,8 @@
 /// | 6 | repair | |
 /// | 7 | updates | field 1 each: updates |
 /// | 8 | done | |
-/// | 9 | digest | `CompactDigest` (516): our views differ, take this instead of a `repair` |
-/// | 10 | buckets | `BucketSet` (32): pages from here on hold only these |
+/// | 9 | digest | `CompactDigest` (516): our views differ, take this instead of a `repair`; a `FineDigest` may follow |
+/// | 10 | buckets | `BucketSet` (32): pages from here on hold only these, or only the `GroupSet` that follows |
 /// | 11 | redirect | field 2 each: a member to ask instead |
 /// | 12 | metadataRequest | owner (16), version (8), offset (4), flags (1): bit 0 may wait |
 /// | 13 | metadataChunk | version (8), length of all (4), offset (4), then 1 to 32,768 bytes |

@@ -14,8 +14,8 @@
 /// | rest | fields |
 ///
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`ReignClaim`) · 5
-/// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint). A malformed field 1 or 2 makes the
-/// record malformed. Other fields that cannot be read count as absent.
+/// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty). A
+/// malformed field 1 or 2 makes the record malformed. Other fields that cannot be read count as absent.
 ///
 /// A `Record` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
@@ -127,6 +127,10 @@ package struct Record: Equatable, Sendable {
     bytes.append(contentsOf: body)
   }
 
+  /// Returns this record with the field that says that its member runs without placement. The field comes last, where
+  /// `with` and earlier releases keep the fields that they do not write themselves.
+  func withoutPlacement() -> Record { Record(bytes: bytes + [FieldTag.recordNoPlacement, 0]) }
+
   /// Returns a newer version of this record, which the member that it describes can publish. Fields that this version
   /// does not know are kept.
   package func with(
@@ -235,6 +239,13 @@ extension Record {
   package var marker: UInt64 {
     var found: UInt64 = 0
     eachField(FieldTag.recordMarker) { field throws(WireError) in found = try field.readVarint() }
+    return found
+  }
+
+  /// Whether the member says that it runs without placement. Members of releases before 0.4 never do.
+  var lacksPlacement: Bool {
+    var found = false
+    eachField(FieldTag.recordNoPlacement) { _ throws(WireError) in found = true }
     return found
   }
 

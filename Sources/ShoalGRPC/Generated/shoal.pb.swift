@@ -264,6 +264,13 @@ nonisolated struct Shoal_V1_ListMembersRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// The most members in the response, which are then sorted by ID. 0 and no `page_token` ask for all members at once.
+  /// Clients refuse responses over 4 MiB by default, which is about 30,000 members.
+  var pageSize: UInt32 = 0
+
+  /// The `next_page_token` of the previous page; empty for the first page.
+  var pageToken: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -282,6 +289,9 @@ nonisolated struct Shoal_V1_ListMembersResponse: Sendable {
   /// The ID of the coordinator (leader). Empty while there is none.
   var coordinator: String = String()
 
+  /// Where the next page begins. Empty on the last page, and without paging.
+  var nextPageToken: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -291,6 +301,9 @@ nonisolated struct Shoal_V1_WatchEventsRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  /// The most members in one event `members`. Further events of that kind bring the rest. 0 asks for a single event.
+  var pageSize: UInt32 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -327,6 +340,9 @@ nonisolated struct Shoal_V1_Event: Sendable {
 
   /// All known members, in the event `members`.
   var members: [Shoal_V1_Member] = []
+
+  /// Whether another event `members` follows with further members. Only with `page_size`.
+  var more: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1305,18 +1321,34 @@ nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListMembersRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.pageSize) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.pageToken) }()
+      default: break
+      }
+    }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.pageSize != 0 {
+      try visitor.visitSingularUInt32Field(value: self.pageSize, fieldNumber: 1)
+    }
+    if !self.pageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.pageToken, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: Shoal_V1_ListMembersRequest, rhs: Shoal_V1_ListMembersRequest) -> Bool {
+    if lhs.pageSize != rhs.pageSize {return false}
+    if lhs.pageToken != rhs.pageToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1324,7 +1356,7 @@ nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListMembersResponse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}members\0\u{1}agent\0\u{1}coordinator\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}members\0\u{1}agent\0\u{1}coordinator\0\u{3}next_page_token\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1335,6 +1367,7 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.agent) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.coordinator) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
       default: break
       }
     }
@@ -1350,6 +1383,9 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
     if !self.coordinator.isEmpty {
       try visitor.visitSingularStringField(value: self.coordinator, fieldNumber: 3)
     }
+    if !self.nextPageToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1357,6 +1393,7 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
     if lhs.members != rhs.members {return false}
     if lhs.agent != rhs.agent {return false}
     if lhs.coordinator != rhs.coordinator {return false}
+    if lhs.nextPageToken != rhs.nextPageToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1364,18 +1401,29 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Shoal_V1_WatchEventsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".WatchEventsRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.pageSize) }()
+      default: break
+      }
+    }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.pageSize != 0 {
+      try visitor.visitSingularUInt32Field(value: self.pageSize, fieldNumber: 1)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: Shoal_V1_WatchEventsRequest, rhs: Shoal_V1_WatchEventsRequest) -> Bool {
+    if lhs.pageSize != rhs.pageSize {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1383,7 +1431,7 @@ nonisolated extension Shoal_V1_WatchEventsRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Shoal_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Event"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}time\0\u{1}member\0\u{1}why\0\u{1}coordinator\0\u{1}members\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}time\0\u{1}member\0\u{1}why\0\u{1}coordinator\0\u{1}members\0\u{1}more\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1397,6 +1445,7 @@ nonisolated extension Shoal_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 4: try { try decoder.decodeSingularStringField(value: &self.why) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.coordinator) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.more) }()
       default: break
       }
     }
@@ -1425,6 +1474,9 @@ nonisolated extension Shoal_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.members.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 6)
     }
+    if self.more != false {
+      try visitor.visitSingularBoolField(value: self.more, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1435,6 +1487,7 @@ nonisolated extension Shoal_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.why != rhs.why {return false}
     if lhs.coordinator != rhs.coordinator {return false}
     if lhs.members != rhs.members {return false}
+    if lhs.more != rhs.more {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

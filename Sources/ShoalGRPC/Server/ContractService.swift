@@ -21,9 +21,12 @@
       request: ServerRequest<Calls.ListMembers.Input>, context: ServerContext
     ) async throws -> ServerResponse<Calls.ListMembers.Output> {
       let mesh = try admin.calls.mesh
+      let (size, token) = (Int(request.message.pageSize), request.message.pageToken)
+      let report = try MembersReport(mesh, pageSize: size == 0 ? nil : size, after: token.isEmpty ? nil : token)
       return ServerResponse(
         message: .with { answer in
-          answer.members = (mesh.members + mesh.departed).map { Shoal_V1_Member($0) }
+          answer.members = report.members.map { Shoal_V1_Member($0.member) }
+          answer.nextPageToken = report.nextPageToken ?? ""
           answer.agent = mesh.id.description
           answer.coordinator = mesh.coordinator?.coordinator.description ?? ""
         })
@@ -32,7 +35,8 @@
     func watchEvents(
       request: ServerRequest<Calls.WatchEvents.Input>, context: ServerContext
     ) async throws -> StreamingServerResponse<Calls.WatchEvents.Output> {
-      let events = try admin.calls.feed.open()
+      let size = Int(request.message.pageSize)
+      let events = try admin.calls.feed.open(pageSize: size == 0 ? nil : size)
       return stream { writer in
         for await event in events where event.kind != "status" { try await writer.write(Shoal_V1_Event(event)) }
       }
@@ -118,6 +122,7 @@
       why = event.why ?? ""
       coordinator = event.coordinator?.id ?? ""
       members = event.members?.map { Shoal_V1_Member($0.member) } ?? []
+      more = event.more ?? false
     }
   }
 #endif

@@ -67,6 +67,8 @@ struct Charter {
   /// Highest known epoch. Messages from coordinators of lower epochs are ignored.
   private var epoch: UInt64 = 0
   private var reign: Reign?
+  /// Members that say that they run without placement. They get no messages, so they may be very many.
+  private var outsiders: Set<NodeID> = []
   /// The latest partition map is on this member's disk once the node's `writtenVersion` has reached this number.
   private var keptVersion: UInt64 = 0
   /// A bug that tests plant: a new coordinator does not ask other members for their maps.
@@ -105,6 +107,24 @@ struct Charter {
   /// When `advance` stops waiting for members' partition maps, or asks for them again; nil while it does not wait for
   /// any.
   var nextDeadline: Duration? { reign.flatMap { $0.isReady ? nil : $0.readingUntil } }
+
+  // MARK: Members that take part
+
+  /// The other living members, sorted by NodeID, except those that say that they run without placement.
+  func peers(in context: borrowing ComponentContext) -> [NodeID] {
+    outsiders.isEmpty ? context.peers : context.peers.filter { !outsiders.contains($0) }
+  }
+
+  /// Notes that a member runs without placement.
+  mutating func exclude(_ member: NodeID) { outsiders.insert(member) }
+
+  /// Drops the note on a member that has been removed from the member list.
+  mutating func forget(_ member: NodeID) { outsiders.remove(member) }
+
+  private func sendToPeers(_ message: CharterMessage, in context: inout ComponentContext) {
+    let bytes = message.bytes
+    for peer in peers(in: context) { context.send(bytes, to: peer) }
+  }
 
   // MARK: Restoring the partition map after a restart
 
@@ -179,7 +199,7 @@ struct Charter {
     reign?.participants.insert(context.nodeID)
     reign?.lossEnd = lossTime.map { context.now + $0 }
     if latest.version.epoch == 0 { reign?.blank.insert(context.nodeID) }
-    if waitsAsFounder, !knowsOfMap, context.seats == nil, context.peers.isEmpty {
+    if waitsAsFounder, !knowsOfMap, context.seats == nil, peers(in: context).isEmpty {
       reign?.foundingEnd = context.now + Self.foundingTime
     }
     ask(in: &context)
@@ -205,7 +225,7 @@ struct Charter {
     reign?.behind = []
     keep(in: &context)
     let holds = context.seats == nil
-    context.sendToAll(CharterMessage.offer(latest, holds: holds).bytes)
+    sendToPeers(.offer(latest, holds: holds), in: &context)
     return holds ? hold() : holdIfKept(in: &context)
   }
 
@@ -270,10 +290,11 @@ struct Charter {
   /// Asks members for their partition maps again, or goes on without the missing answers.
   mutating func advance(in context: inout ComponentContext) -> News? {
     if let end = reign?.foundingEnd {
-      if !context.peers.isEmpty || context.now >= end { reign?.foundingEnd = nil }
-      if context.now < end || !context.peers.isEmpty {
+      let isAlone = peers(in: context).isEmpty
+      if !isAlone || context.now >= end { reign?.foundingEnd = nil }
+      if context.now < end || !isAlone {
         ask(in: &context)
-        if context.peers.isEmpty { reign?.readingUntil = end }
+        if isAlone { reign?.readingUntil = end }
         return nil
       }
     }
@@ -303,23 +324,23 @@ struct Charter {
     self.reign?.answers.insert(context.nodeID)
     self.reign?.readingUntil = context.now + Self.patience
     let question = CharterMessage.latest(epoch: reign.version.epoch, hasMap: knowsOfMap).bytes
-    for peer in context.peers where !reign.answers.contains(peer) { context.send(question, to: peer) }
+    for peer in peers(in: context) where !reign.answers.contains(peer) { context.send(question, to: peer) }
   }
 
   /// Whether enough members have answered: most voters, or without a quorum all members. This member's own vote counts
   /// once its disk has the partition map.
   private func hasEnoughAnswers(in context: borrowing ComponentContext) -> Bool {
     guard let reign else { return false }
-    guard let seats = context.seats else { return context.peers.allSatisfy(reign.answers.contains) }
+    guard let seats = context.seats else { return peers(in: context).allSatisfy(reign.answers.contains) }
     let isKept = context.writtenVersion >= keptVersion
     return seats.living.count { reign.answers.contains($0) && (isKept || $0 != context.nodeID) } >= seats.majority
   }
 
   private mutating func beginIfKnown(in context: borrowing ComponentContext) -> News? {
+    guard reign?.isReady == false, reign?.foundingEnd == nil else { return nil }
     // Members without a vote are asked as well: most voters may have lost their disks, and the partition map with them.
-    let haveAllAnswered = context.peers.allSatisfy { reign?.answers.contains($0) ?? false }
-    guard reign?.isReady == false, reign?.foundingEnd == nil,
-      haveAllAnswered && hasEnoughAnswers(in: context) || asksNobody,
+    let haveAllAnswered = peers(in: context).allSatisfy { reign?.answers.contains($0) ?? false }
+    guard haveAllAnswered && hasEnoughAnswers(in: context) || asksNobody,
       !awaitsClaims(at: context.now), !awaitsVoters(in: context)
     else { return nil }
     reign?.isReady = true
@@ -328,7 +349,7 @@ struct Charter {
 
   private mutating func holdIfKept(in context: inout ComponentContext) -> News? {
     guard reign?.isOffering == true, hasEnoughAnswers(in: context) else { return nil }
-    context.sendToAll(CharterMessage.holds(latest.version).bytes)
+    sendToPeers(.holds(latest.version), in: &context)
     return hold()
   }
 

@@ -25,7 +25,7 @@ package struct PlacementComponent: RecordKeeper {
   private var noMapAt: Duration?
   /// This member's work as the coordinator; nil while another member coordinates.
   private var coordinator: PlacementCoordinator?
-  /// All present and former members, so that returning members are recognized.
+  /// All present and former members that may run placement, so that returning members are recognized.
   private var members: [NodeID: Member] = [:]
   private var moves = OwnMoves()
   /// Records that an earlier process has left on disk, until the stores have taken them.
@@ -81,9 +81,12 @@ package struct PlacementComponent: RecordKeeper {
     case .coordinatorChanged(let reign): follow(reign, in: &context)
     case .reaped(let member):
       members[member.id] = nil
+      charter.forget(member.id)
+      guard !member.lacksPlacement else { return }
       stores?.forget(member.id)
     default:
       guard let member = event.member else { return }
+      guard !member.lacksPlacement else { return charter.exclude(member.id) }
       members[member.id] = member
       if case .joined = event {
         charter.missed(member.id)
@@ -205,7 +208,8 @@ package struct PlacementComponent: RecordKeeper {
   private mutating func plan(in context: inout ComponentContext) {
     guard charter.mayWrite,
       var next = coordinator?.nextMap(
-        after: charter.latest, members: members, participants: charter.participants, in: context),
+        after: charter.latest, members: members, peers: charter.peers(in: context), participants: charter.participants,
+        in: context),
       // A new coordinator always offers a first partition map, even without changes, so that all members have one
       // version.
       next != charter.latest || !charter.isOfThisReign

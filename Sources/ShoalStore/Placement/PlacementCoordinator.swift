@@ -122,9 +122,10 @@ struct PlacementCoordinator {
   ///
   /// - Parameters:
   ///   - members: all present and former members.
+  ///   - peers: the other living members that may run placement.
   ///   - participants: members that have answered this coordinator, so that they can take partitions.
   mutating func nextMap(
-    after latest: PlacementMap, members: [NodeID: Member], participants: Set<NodeID>,
+    after latest: PlacementMap, members: [NodeID: Member], peers: [NodeID], participants: Set<NodeID>,
     in context: borrowing ComponentContext
   ) -> PlacementMap {
     let now = context.now
@@ -135,7 +136,7 @@ struct PlacementCoordinator {
       if tracksEligible { ReplicaRules.begin(&next.partitions[number]) } else { next.partitions[number].eligible = [] }
     }
     endMoves(in: &next)
-    let living = Set(context.peers.filter { !isSilent($0, at: now) } + [context.nodeID])
+    let living = Set(peers.filter { !isSilent($0, at: now) } + [context.nodeID])
     let replaced = reclaim(&next, members, among: living, at: context.nodeID)
     let nodes = nodes(living.sorted(), at: context.nodeID, for: next, members, participants)
     let staying = Set(nodes.filter { !$0.isLeaving }.map(\.id))

@@ -1,0 +1,40 @@
+import Foundation
+import Logging
+import Shoal
+import ShoalCore
+import Testing
+
+/// A seed node that knows 100,000 members, which exist only as records. It is a process of the test program in which
+/// this is the only test.
+@Suite(.timeLimit(.minutes(10))) struct CrowdProcess {
+  private static let variable = "SHOAL_CROWD"
+
+  /// The command that starts such a process.
+  static func command() throws -> [String] {
+    let program = try #require(Bundle.main.executablePath)
+    return ["env", "\(variable)=1", program, "--testing-library", "swift-testing", "--filter", "CrowdProcess"]
+  }
+
+  @Test(
+    "a seed node lists 100,000 members until it is killed",
+    .enabled(if: ProcessInfo.processInfo.environment[CrowdProcess.variable] != nil, "LargeClusterTests starts it"))
+  func run() async throws {
+    var configuration = MeshConfiguration(name: "seed", key: nil, bind: FieldNetwork.seed, seeds: [])
+    configuration.insecure = true
+    // The stand-ins would not answer probes.
+    configuration.detection.probeInterval = .seconds(3_600)
+    configuration.logger.logLevel = .error
+    let mesh = try await Mesh.start(configuration)
+    try await mesh.waitUntilAdmitted()
+    await mesh.addStandIns(
+      (0..<UInt64(100_000)).map { number in
+        // The test's network has no route to these addresses.
+        Record(
+          id: NodeID(high: StableHash.finalize(number + 1), low: number), incarnation: 1, seniority: number + 2,
+          role: .member, versions: .current, salt: 1, endpoint: Endpoint(v4: 0x0A80_0001 + UInt32(number), port: 7946),
+          name: "member-\(number)", tags: ["service": "web"], supersedes: nil, release: ShoalVersion.current)
+      })
+    FileHandle.standardError.write(Data("the crowd is here\n".utf8))
+    for await _ in mesh.events {}
+  }
+}
