@@ -28,6 +28,8 @@ struct MembersCommand: AsyncParsableCommand {
   @Flag(help: "Print the agent's answer as JSON, including dead and left members.")
   var json = false
 
+  private static let deadShown = 50
+
   func run() async throws {
     let report = try await agent.client().members()
     guard !json else { return try StandardOutput.say(jsonText(report)) }
@@ -38,7 +40,10 @@ struct MembersCommand: AsyncParsableCommand {
     )
     let names = Set(living.map(\.name))
     let dead = report.members.filter { $0.status == .dead && !names.contains($0.name) }.map(\.name)
-    if !dead.isEmpty { try StandardOutput.say("\(dead.count) dead: \(dead.joined(separator: ", "))") }
+    if !dead.isEmpty {
+      let rest = dead.count > Self.deadShown ? ", and more; --all lists them" : ""
+      try StandardOutput.say("\(dead.count) dead: \(dead.prefix(Self.deadShown).joined(separator: ", "))\(rest)")
+    }
     if report.isolated {
       try StandardOutput.say("isolated: this agent hears nobody, and what it says of the others may be old")
     }

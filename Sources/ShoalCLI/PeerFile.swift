@@ -32,10 +32,12 @@ struct PeerFile {
     var events = mesh.events.makeAsyncIterator()
     var kept: [Member] = []
     var written = read()
+    var revision: UInt64?
     repeat {
-      if kept.count < Self.limit || kept.contains(where: { mesh.member($0.id)?.status.isLiving != true }) {
-        kept = Self.peers(of: mesh)
-      }
+      // Choosing takes a pass over all members, so events that have waited together get one choice.
+      let present = mesh.readEngine { $0.membersRevision }
+      let isIncomplete = kept.count < Self.limit || kept.contains { mesh.member($0.id)?.status.isLiving != true }
+      if isIncomplete, kept.isEmpty || revision != present { (kept, revision) = (Self.peers(of: mesh), present) }
       let addresses = kept.map(\.endpoint)
       // An agent that has met no member yet keeps the addresses from before its start.
       guard addresses != written, !addresses.isEmpty else { continue }

@@ -24,6 +24,9 @@ struct PlacementCommand: AsyncParsableCommand {
   @Flag(help: "Print the agent's answer as JSON.")
   var json = false
 
+  /// In larger clusters, members without partitions are only counted.
+  private static let allShownUpTo = 1_000
+
   func validate() throws {
     if key == nil, store != nil { throw ValidationError("--store does nothing without a key.") }
     if key == "" { throw ValidationError("The key is empty; give one, or nothing for all partitions.") }
@@ -37,7 +40,11 @@ struct PlacementCommand: AsyncParsableCommand {
     }
     let report = try await client.placement()
     guard !json else { return try StandardOutput.say(jsonText(report)) }
-    let rows = try await client.members().members.filter(\.status.isLiving).map { member in
+    var members = try await client.members().members.filter(\.status.isLiving)
+    let (count, placed) = (members.count, Set(report.members))
+    if count > Self.allShownUpTo { members.removeAll { !placed.contains($0.id.description) } }
+    let rest = members.count < count ? "\n\(count - members.count) members without partitions are not listed" : ""
+    let rows = members.map { member in
       let counts = report.counts(of: member.id)
       return [member.name, member.id.short, "\(counts.owned)", "\(counts.held)", "\(counts.coming)"]
     }
@@ -47,6 +54,6 @@ struct PlacementCommand: AsyncParsableCommand {
       return "\n" + ShownText.line("\(home.partitions.count) more \(place), for \(home.stores.joined(separator: ", "))")
     }
     try StandardOutput.say(
-      "\(table)\n\n\(report.partitions.count) partitions, version \(report.version)\(homes.joined())")
+      "\(table)\n\n\(report.partitions.count) partitions, version \(report.version)\(homes.joined())\(rest)")
   }
 }

@@ -71,15 +71,15 @@ package struct MemberOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Number of replicas per key; must match on all agents. Default: keys are not assigned to members.",
+      "Number of replicas per key; must match on all agents that have it. Default: keys are not assigned to members.",
       valueName: "1...16"))
   package var copies: Int?
 
   @Option(
     help: ArgumentHelp(
       """
-      With --copies: this agent's memory limit for key-value stores, in MiB. Set it on all agents or none. Default: \
-      no stores.
+      With --copies: this agent's memory limit for key-value stores, in MiB. Set it on all agents with --copies \
+      or none. Default: no stores.
       """,
       valueName: "number"))
   package var storeLimit: Int?

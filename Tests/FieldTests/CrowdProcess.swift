@@ -1,3 +1,4 @@
+import Dispatch
 import Foundation
 import Logging
 import Shoal
@@ -35,6 +36,15 @@ import Testing
           name: "member-\(number)", tags: ["service": "web"], supersedes: nil, release: ShoalVersion.current)
       })
     FileHandle.standardError.write(Data("the crowd is here\n".utf8))
-    for await _ in mesh.events {}
+    // An agent that hears from no member for 30 s would declare all of them dead.
+    let (ticks, ticking) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let timer = DispatchSource.makeTimerSource()
+    timer.schedule(deadline: .now(), repeating: .seconds(1))
+    timer.setEventHandler { ticking.yield() }
+    timer.activate()
+    for await _ in ticks {
+      if let agent = mesh.member(named: "n2") { _ = try? await mesh.ping(agent.id) }
+    }
+    withExtendedLifetime(timer) {}
   }
 }

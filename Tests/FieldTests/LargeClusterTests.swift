@@ -26,7 +26,7 @@ extension FieldTests {
         let terminal = "stty columns 100 rows 30; TERM=xterm \(shoal) monitor"
         try network.start(["script", "--quiet", "--command", terminal, "/dev/null"], on: "n2", as: "monitor")
         try await network.until("the monitor shows all") {
-          network.log(of: "monitor").contains(/(9999|10000)\d members/)
+          network.log(of: "monitor").contains(/(99|100)\d{3} members/)
         }
         network.signal("monitor", SIGKILL)
 

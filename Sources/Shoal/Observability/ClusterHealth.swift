@@ -239,7 +239,8 @@ package struct HealthFacts: Sendable {
         Finding(
           level: keys.byteLimit > 0 ? .failing : .degraded, cause: "Keys are not placed yet.",
           effect: "Stores do not answer.",
-          remedy: "It takes a few seconds after the start. If it lasts, start all agents with --copies.")
+          remedy:
+            "It takes a few seconds after the start. If it lasts, start each agent with --copies or --not-eligible.")
       ]
     }
     var findings: [Finding] = []

@@ -52,7 +52,8 @@ public struct StoreError: Error, Sendable, Hashable, CustomStringConvertible {
 extension StoreError {
   static func noStores(at member: String) -> StoreError {
     StoreError(
-      .noStores, "\(member) keeps no stores; set placement.storeMemoryLimit (--store-limit) on all members")
+      .noStores,
+      "\(member) keeps no stores; set placement.storeMemoryLimit (--store-limit), or ask a member that has it")
   }
 
   init(_ refusal: StoreRefusal, key: String) {

@@ -72,7 +72,7 @@ extension StoreDriver {
         "this cluster has other homes of stores than this node's settings, and keeps them for its whole life")
     case .noMap(let coordinator):
       reporter.complain(
-        "keys have no places, since the coordinator does not place them; set MeshConfiguration.placement (--copies) on all members",
+        "keys have no places, since the coordinator does not place them; set MeshConfiguration.placement (--copies) on all members that may coordinate",
         ["coordinator": "\(name(coordinator))"])
     }
   }

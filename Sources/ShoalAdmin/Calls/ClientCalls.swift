@@ -73,7 +73,8 @@ package struct ClientCalls: Sendable {
   func requirePlacement() throws {
     try mesh.requireJoined()
     guard mesh.placement.isEnabled else {
-      throw AdminFailure(.notFound, "Keys are not placed in this cluster; start its agents with --copies.")
+      throw AdminFailure(
+        .notFound, "Keys are not placed at this agent; start it with --copies, or ask an agent that has that option.")
     }
   }
 }

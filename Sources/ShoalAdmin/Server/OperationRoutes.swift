@@ -31,6 +31,7 @@ struct OperationRoutes: Sendable {
         let timeout = isDrain ? try Self.timeout(of: request) : .zero
         if !isDrain { try QueryParameters(of: request) }
         let member = try mesh.livingMember(try AdminRoutes.name(in: context))
+        if isDrain { try requirePartitions(of: member) }
         try await orRefuse { () async throws(MeshError) in
           switch (isDrain, member.id == mesh.id) {
           case (true, true): try await mesh.drain(timeout: timeout)
@@ -45,6 +46,7 @@ struct OperationRoutes: Sendable {
     router.get("v1/members/:name/drain") { request, context in
       try QueryParameters(of: request)
       let member = try mesh.livingMember(try AdminRoutes.name(in: context))
+      try requirePartitions(of: member)
       return try AdminRoutes.answer(report(on: member, isDraining: member.flags.contains(.draining)))
     }
     router.post("v1/abdicate") { request, _ in
@@ -108,6 +110,12 @@ struct OperationRoutes: Sendable {
       }
       return try AdminRoutes.answer(EvictionReport(evicted))
     }
+  }
+
+  /// Throws when this agent cannot tell whether a member has handed over its partitions.
+  private func requirePartitions(of member: Member) throws(AdminFailure) {
+    guard member.runsPlacement, !mesh.placement.isEnabled else { return }
+    throw AdminFailure(.refused, "\(member.name) cannot be drained from here: \(RestartRisks.unknownPartitions).")
   }
 
   private func report(on member: Member, isDraining: Bool) -> RemoteDrainReport {

@@ -7,6 +7,10 @@ package struct RestartRisks: Codable, Sendable, Hashable {
   /// Reasons why single members should not be restarted, by the members' names.
   package var members: [String: String] = [:]
 
+  /// Why an agent without placement cannot judge a member with it.
+  static let unknownPartitions =
+    "it may hold partitions, which the asked agent does not know because it runs without placement; ask its own agent"
+
   init(in mesh: Mesh) {
     all = mesh.phase == .admitted ? Self.commonRisk(in: mesh) : "the node that was asked is \(mesh.phase)"
     let partitions = mesh.placement.isEnabled ? mesh.placement.partitionsAtRisk : [:]
@@ -20,6 +24,9 @@ package struct RestartRisks: Codable, Sendable, Hashable {
       if let count = partitions[member.id] {
         members[member.name] = "\(count) of its partitions are not whole at other members"
       }
+    }
+    if !mesh.placement.isEnabled {
+      for member in living where member.runsPlacement { members[member.name] = Self.unknownPartitions }
     }
     for (id, region) in mesh.placement.neededByRegion {
       guard let name = mesh.member(id)?.name else { continue }

@@ -7,7 +7,7 @@ extension Engine {
   /// Pings an unknown process that others report, up to three times. One ping may not be enough: if both sides have
   /// forgotten each other, the protection against replays drops the first ping and the first ack.
   mutating func verify(_ stranger: Record) {
-    guard !context.pings.isVerifying(stranger.id),
+    guard !context.pings.isFull, !context.pings.isVerifying(stranger.id),
       let sequence = context.expectAck(
         stranger.id, for: .hearsay(stranger), timeout: context.settings.probeTimeout, retries: 2)
     else { return }
@@ -20,7 +20,7 @@ extension Engine {
   mutating func askAccused(
     _ index: SlotIndex, claim: Update.Claim, evidence: Evidence
   ) {
-    guard !context.pings.isAsking(claim.id),
+    guard !context.pings.isFull, !context.pings.isAsking(claim.id),
       let sequence = context.expectAck(
         claim.id, for: .accused(claim, evidence), timeout: context.roundTripTimeout(toMember: index),
         retries: Self.accusedRetries)

@@ -265,7 +265,7 @@ nonisolated struct Shoal_V1_ListMembersRequest: Sendable {
   // methods supported on all messages.
 
   /// The most members in the response, which are then sorted by ID. 0 and no `page_token` ask for all members at once.
-  /// Clients refuse responses over 4 MiB by default, which is about 30,000 members.
+  /// Large clusters need pages, because clients refuse responses over 4 MiB by default.
   var pageSize: UInt32 = 0
 
   /// The `next_page_token` of the previous page; empty for the first page.
@@ -303,6 +303,7 @@ nonisolated struct Shoal_V1_WatchEventsRequest: Sendable {
   // methods supported on all messages.
 
   /// The most members in one event `members`. Further events of that kind bring the rest. 0 asks for a single event.
+  /// The agent raises a size that would take more than a thousand events.
   var pageSize: UInt32 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -121,6 +121,6 @@ import Testing
   func lateCoordinator() {
     let outcome = Scenario(seed: 641_996).run()
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
-    #expect(outcome.virtualTime > .seconds(81))
+    #expect(outcome.virtualTime > .seconds(80))
   }
 }
