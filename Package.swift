@@ -280,7 +280,10 @@ let package = Package(
       path: "Examples/Nightly", swiftSettings: exampleSettings
     ),
     .executableTarget(
-      name: "KeyValue", dependencies: ["Shoal"], path: "Examples/KeyValue", swiftSettings: exampleSettings),
+      name: "StoreService",
+      dependencies: ["Shoal", "ShoalAdmin", .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")],
+      path: "Examples/StoreService", swiftSettings: exampleSettings
+    ),
     .executableTarget(
       name: "Training", dependencies: ["Shoal"], path: "Examples/Training", swiftSettings: exampleSettings),
     .executableTarget(
@@ -380,6 +383,7 @@ let package = Package(
         "Programs", "Shoal", "ShoalActors", "ShoalAdmin", "ShoalCore", "ShoalRecipes",
         .product(name: "Logging", package: "swift-log"),
       ],
+      exclude: ["consul.py"],
       swiftSettings: testSettings),
     .testTarget(
       name: "ShoalGRPCTests", dependencies: ["Programs", "ShoalAdmin"],
@@ -389,8 +393,8 @@ let package = Package(
     .testTarget(
       name: "ShoalAdminTests",
       dependencies: [
-        "ShoalActors", "ShoalAdmin", "Shoal", "ShoalConfiguration", "ShoalCore", "ShoalDisk", "ShoalRecipes",
-        "ShoalTesting", "PlayedFaults",
+        "ShoalActors", "ShoalAdmin", "Shoal", "ShoalConfiguration", "ShoalCore", "ShoalDisk", "ShoalOptions",
+        "ShoalRecipes", "ShoalTesting", "PlayedFaults",
         "Programs",
         .product(name: "Configuration", package: "swift-configuration", condition: configuration),
         .product(name: "Logging", package: "swift-log"),

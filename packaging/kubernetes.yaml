@@ -67,6 +67,10 @@ spec:
             - {name: shoal, containerPort: 7946, protocol: TCP}
             - {name: gossip, containerPort: 7946, protocol: UDP}
             - {name: admin, containerPort: 7947, protocol: TCP}
+          # With SHOAL_STORE_LIMIT, add 1.1 times that size to both memory figures.
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {cpu: "1", memory: 256Mi}
           livenessProbe:
             httpGet: {path: /live, port: admin}
           readinessProbe:

@@ -37,11 +37,24 @@ struct AgentCommand: AsyncParsableCommand {
   @Option(
     help: ArgumentHelp(
       """
-      File of access tokens for the HTTP API. Each line holds a role (read, operate or admin), then a token. \
+      File of access tokens for the HTTP API. Each line holds a role (read, operate, admin or stores:NAME,NAME), then a token. \
       Required if the API listens on a non-loopback address.
       """,
       valueName: "path"))
   var adminTokenFile: String?
+
+  @Option(
+    name: .customLong("admin-allow-origin"), parsing: .singleValue,
+    help: ArgumentHelp(
+      "Origin of web pages that may call the HTTP API with a token, as in https://app.example.com; repeatable. Default: none.",
+      valueName: "origin"),
+    transform: { text in
+      guard let origin = CrossOrigin.origin(text) else {
+        throw ValidationError("write a scheme and a host without a path, as in https://app.example.com")
+      }
+      return origin
+    })
+  var adminOrigins: [String] = []
 
   @Option(help: ArgumentHelp("Server certificate; enables TLS for the HTTP API.", valueName: "path"))
   var adminTlsCert: String?
@@ -62,7 +75,7 @@ struct AgentCommand: AsyncParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "OpenTelemetry collector (HTTP) for metrics and message spans, as in http://127.0.0.1:4318.",
+      "OpenTelemetry collector (HTTP) for metrics and spans, as in http://127.0.0.1:4318.",
       valueName: "url"))
   var otlp: String?
 
@@ -181,7 +194,7 @@ struct AgentCommand: AsyncParsableCommand {
   var warnings: [String] {
     [
       member.keyFile.flatMap { KeySource.file($0).warning }, tls?.warning,
-      member.storeLimit.flatMap { MemoryLimit.warning(storeLimit: $0) },
+      member.storeLimit.flatMap { MemoryLimit.warning(storeLimit: Int($0)) },
       member.coordination.voters.first { $0.contains(" ") }.map {
         "the voter \"\($0)\" is one name; separate several by commas"
       },
@@ -208,8 +221,10 @@ struct AgentCommand: AsyncParsableCommand {
   }
 
   private func adminConfiguration(logger: Logger) throws -> AdminServer.Configuration {
-    AdminServer.Configuration(
+    var configuration = AdminServer.Configuration(
       address: try AdminAddress(admin), tokenFile: adminTokenFile, tls: tls, logger: logger)
+    configuration.origins = Set(adminOrigins)
+    return configuration
   }
 
   /// The place of the cluster's keys; nil when neither an option nor the environment names one.
@@ -227,7 +242,7 @@ struct AgentCommand: AsyncParsableCommand {
     }
     do {
       var configuration = try member.configuration(keys: keys, logger: logger)
-      configuration.secureReader = { try await SecurePage.read($0) }
+      configuration.secureSender = { try await SecurePage.send($0) }
       return configuration
     } catch { throw Agent.explained(error) }
   }

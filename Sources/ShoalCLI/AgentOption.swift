@@ -35,13 +35,13 @@ struct Setting {
   /// Where the setting comes from: a file, a variable, or the option itself.
   let source: String
 
-  private var isSecret: Bool { name == "otlp-header" }
+  private var isSecret: Bool { name.hasSuffix("-header") }
 
   /// The values as people see them. Secrets are not shown.
   var values: [String] {
     words.isEmpty
       ? [AgentOption.named(name)?.isFlag == true ? "false" : "(none)"]
       : words.map { word in word.firstIndex(of: "=").map { String(word[word.index(after: $0)...]) } ?? "true" }
-        .map { isSecret ? String($0.prefix { $0 != "=" }) + "=(not shown)" : $0 }
+        .map { isSecret ? HeaderOption(argument: $0).name + "=(not shown)" : $0 }
   }
 }

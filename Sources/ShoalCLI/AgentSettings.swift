@@ -123,7 +123,9 @@ extension Setting {
 
   /// A warning if the value names a shell variable, since variables are not replaced in files; nil otherwise.
   fileprivate var warning: String? {
-    guard let value = values.first(where: { $0.contains(/\$\{?[A-Za-z_]/) }), !value.hasPrefix("exec:") else {
+    guard let value = values.first(where: { $0.contains(/\$\{?[A-Za-z_]/) }), !value.hasPrefix("exec:"),
+      name != "register-command"
+    else {
       return nil
     }
     return

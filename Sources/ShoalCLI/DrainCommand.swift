@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import ShoalAdmin
+import ShoalOptions
 
 struct DrainCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -24,7 +25,9 @@ struct DrainCommand: AsyncParsableCommand {
 
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("How long fencing tokens in use may delay the step-down: 0 to 3600.", valueName: "seconds"))
+    help: ArgumentHelp(
+      "How long fencing tokens in use may delay the step-down: 0 to 3600; default: 30.", valueName: "seconds"),
+    transform: Units.seconds)
   var timeout = DrainReport.standardTimeout / .seconds(1)
 
   @Flag(help: "Print the agent's last answer as JSON.")

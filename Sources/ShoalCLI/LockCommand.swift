@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import ShoalAdmin
+import ShoalOptions
 
 struct LockCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -22,7 +23,7 @@ struct LockCommand: AsyncParsableCommand {
     parsing: .unconditional,
     help: ArgumentHelp(
       "How long to wait for the lock or for an unreachable agent; default: no limit, if the agent answers the first request.",
-      valueName: "seconds"))
+      valueName: "seconds"), transform: Units.seconds)
   var wait: Double?
 
   @OptionGroup var lock: LockArguments
@@ -47,8 +48,8 @@ struct LockArguments: ParsableArguments {
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp(
-      "How long the lock stays taken if this machine dies: 2 to 86400. The lock survives an agent outage of up to 40 % of this time.",
-      valueName: "seconds"))
+      "How long the lock stays taken if this machine dies: 2 to 86400; default: 30. The lock survives an agent outage of up to 40 % of this time.",
+      valueName: "seconds"), transform: Units.seconds)
   var lease = 30.0
 
   @Argument(help: "The lock's name, the same on all machines; up to 500 bytes.")

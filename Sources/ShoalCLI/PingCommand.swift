@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import ShoalAdmin
 import Synchronization
+import ShoalOptions
 
 struct PingCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -22,7 +23,8 @@ struct PingCommand: AsyncParsableCommand {
 
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("Delay between an answer and the next ping: 0 to 3600.", valueName: "seconds"))
+    help: ArgumentHelp("Delay between an answer and the next ping: 0 to 3600; default: 0.2.", valueName: "seconds"),
+    transform: Units.seconds)
   var interval = 0.2
 
   @Flag(help: "Print the figures as JSON; times are nanoseconds.")

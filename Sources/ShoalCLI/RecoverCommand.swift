@@ -4,9 +4,10 @@ import ShoalAdmin
 struct RecoverCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "recover",
-    abstract: "Show which store partitions lost entries or wait for absent members, and resume without those members.",
+    abstract: "Recover from a lost quorum, lost partitions, and entries that were set aside.",
     discussion: """
-      Without a flag it changes nothing. The flags need an admin token.
+      Without a flag it changes nothing, and shows what --accept-data-loss would do and what may be lost. The flags \
+      need an admin token.
 
         shoal recover
         shoal recover --accept-data-loss
@@ -14,7 +15,7 @@ struct RecoverCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Restart the partitions that wait for absent members. Writes that only those members have are lost.")
+  @Flag(help: "Go on without the absent members. Writes that only those members have are lost.")
   var acceptDataLoss = false
 
   @Flag(help: "Clear the health finding about restarted partitions that may have lost entries.")
@@ -24,10 +25,14 @@ struct RecoverCommand: AsyncParsableCommand {
   var json = false
 
   func run() async throws {
-    var report =
-      acceptDataLoss
-      ? try await agent.ask("to accept a loss", timeout: .seconds(40)) { try await $0.recover("accept-data-loss") }
-      : try await agent.client().recovery()
+    var report = try await agent.client(timeout: .seconds(15)).recover(nil)
+    if acceptDataLoss {
+      StandardError.hint("Recovering; this may take a minute.")
+      report = try await agent.ask("to accept a loss", timeout: .seconds(240)) {
+        try await $0.recover("accept-data-loss")
+      }
+      if !json { try StandardOutput.say("The cluster goes on without the absent members; see \"shoal status\".") }
+    }
     if acknowledge {
       let count = report.restarted.count
       report = try await agent.ask("to acknowledge a loss", timeout: .seconds(15)) {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ShoalAdmin
+import ShoalOptions
 
 struct SafeCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -21,7 +22,7 @@ struct SafeCommand: AsyncParsableCommand {
   @Flag(help: "Wait until the restart is safe.")
   var wait = false
 
-  @Option(help: ArgumentHelp("How long to wait.", valueName: "seconds"))
+  @Option(help: ArgumentHelp("How long to wait; default: 600.", valueName: "seconds"), transform: Units.seconds)
   var timeout = 600.0
 
   /// How long a restart must have been safe before `--wait` ends. Members take a moment to notice a crash.

@@ -24,7 +24,7 @@ struct ShoalCommand: AsyncParsableCommand {
       WhyCommand.self, MetadataCommand.self, CoordinatorCommand.self, PlacementCommand.self, ActorsCommand.self,
       EntriesCommand.self, GetCommand.self, SetCommand.self, RemoveCommand.self, LockCommand.self, OnceCommand.self,
       TagsCommand.self, ReloadCommand.self, ConfigCommand.self, DrainCommand.self, UndrainCommand.self,
-      RecoverCommand.self,
+      BackupCommand.self, RestoreCommand.self, RecoverCommand.self, JoinCommand.self, LogCommand.self,
       AbdicateCommand.self, ElectCommand.self, EvictCommand.self,
       SendCommand.self, BroadcastCommand.self, ListenCommand.self, PingCommand.self, RoundTripsCommand.self,
       TraceCommand.self, LeaveCommand.self,

@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import Shoal
 import ShoalAdmin
+import ShoalOptions
 
 struct EntriesCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -117,7 +118,8 @@ struct SetCommand: AsyncParsableCommand {
 
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("TTL: the entry expires after this time; default: never.", valueName: "seconds"))
+    help: ArgumentHelp("TTL: the entry expires after this time; default: never.", valueName: "seconds"),
+    transform: Units.seconds)
   var ttl: Double?
 
   @OptionGroup var change: ChangeOptions

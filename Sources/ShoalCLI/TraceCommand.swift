@@ -3,6 +3,7 @@ import Foundation
 import Shoal
 import ShoalAdmin
 import ShoalCharts
+import ShoalOptions
 
 struct TraceCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -23,7 +24,9 @@ struct TraceCommand: AsyncParsableCommand {
 
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("How long to wait for members that lack the marker: 1 to 120.", valueName: "seconds"))
+    help: ArgumentHelp(
+      "How long to wait for members that lack the marker: 1 to 120; default: \(TraceReport.standardTimeout).",
+      valueName: "seconds"), transform: { Int(exactly: try Units.seconds($0).rounded(.up)) ?? 0 })
   var timeout = TraceReport.standardTimeout
 
   @Option(help: ArgumentHelp("Write an HTML page with the convergence curve and the gossip tree.", valueName: "path"))

@@ -38,12 +38,12 @@ package struct AgentOption: Decodable {
   /// - Parameter isVariable: whether the text comes from an environment variable, where only commas can separate
   ///   values. Elsewhere, the commas in a command or URL belong to it.
   package func values(in text: String, isVariable: Bool = false) -> [String] {
-    guard isRepeating, isVariable || !["exec:", "http:", "https:"].contains(where: text.hasPrefix) else {
+    guard isRepeating, isVariable || !Self.sources.contains(where: text.hasPrefix) else {
       return [text]
     }
     var values: [String] = []
     for part in text.split(separator: ",") {
-      if let last = values.last, !beginsValue(part) {
+      if let last = values.last, !beginsValue(part, after: last) {
         values[values.count - 1] = "\(last),\(part)"
       } else {
         values.append(part.trimmingCharacters(in: .whitespaces))
@@ -52,8 +52,12 @@ package struct AgentOption: Decodable {
     return values.filter { !$0.isEmpty }
   }
 
-  private func beginsValue(_ part: Substring) -> Bool {
-    hasNames ? part.contains("=") : name == "seed" ? part.contains(":") : true
+  /// The beginnings of seeds that may have commas.
+  private static let sources = ["exec:", "http:", "https:", "consul:http"]
+
+  private func beginsValue(_ part: Substring, after last: String) -> Bool {
+    if hasNames { return part.contains("=") }
+    return name != "seed" || part.contains(":") || !(Self.sources + ["file:"]).contains(where: last.hasPrefix)
   }
 
   /// Returns the words that give the option this value on a command line.

@@ -29,7 +29,7 @@ package struct CoordinationOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "With --voter or --expected-size: seconds that the coordinator may act without hearing from its voters, 0.2 to 60. Default 2.",
-      valueName: "seconds"))
+      valueName: "seconds"), transform: Units.seconds)
   package var lease: Double?
 
   @Option(

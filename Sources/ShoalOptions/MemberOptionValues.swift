@@ -6,6 +6,8 @@ package enum RoleOption: String, ExpressibleByArgument, CaseIterable {
   case member
   case observer
 
+  package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+
   var role: MemberRole {
     switch self {
     case .member: .member
@@ -20,6 +22,8 @@ package enum PresetOption: String, ExpressibleByArgument, CaseIterable {
   case lan
   case wan
 
+  package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+
   var preset: MeshConfiguration.Preset {
     switch self {
     case .local: .local
@@ -33,6 +37,8 @@ package enum PresetOption: String, ExpressibleByArgument, CaseIterable {
 package enum TransportOption: String, ExpressibleByArgument, CaseIterable {
   case sockets
   case tcp
+
+  package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
 
   var transport: any Transport {
     switch self {
@@ -49,12 +55,14 @@ package struct PolicyOption: ExpressibleByArgument {
   init(policy: CoordinatorPolicy) { self.policy = policy }
 
   package init?(argument: String) {
-    switch argument {
+    switch argument.lowercased() {
     case "oldest": policy = .oldest
-    case "highestID": policy = .highestID
-    case "lowestID": policy = .lowestID
+    case "highestid": policy = .highestID
+    case "lowestid": policy = .lowestID
     default:
-      guard argument.hasPrefix("rendezvous="), argument.utf8.count > "rendezvous=".utf8.count else { return nil }
+      guard argument.lowercased().hasPrefix("rendezvous="), argument.utf8.count > "rendezvous=".utf8.count else {
+        return nil
+      }
       policy = .rendezvous(key: String(argument.dropFirst("rendezvous=".count)))
     }
   }

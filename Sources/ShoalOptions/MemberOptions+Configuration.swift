@@ -27,6 +27,8 @@ extension MemberOptions {
       name: memberName, clusterID: cluster, key: keys.first, bind: bind, seeds: seeds,
       preset: preset.preset)
     configuration.insecure = insecure
+    configuration.seedHeaders = Dictionary(seedHeaders.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 })
+    configuration.registerCommand = registerCommand
     configuration.acceptedKeys = Array(keys.dropFirst())
     if let source { configuration.persistKeys = { try source.store($0, logger: logger) } }
     configuration.advertise = advertise
@@ -48,8 +50,10 @@ extension MemberOptions {
       var placement = PlacementConfiguration()
       placement.copies = copies
       placement.partitions = partitions ?? placement.partitions
-      placement.storeMemoryLimit = storeLimit.map { $0 << 20 }
-      if let lostPartitionWait { placement.lostPartitionWait = Double(lostPartitionWait).map { .seconds($0) } }
+      placement.storeMemoryLimit = storeLimit.map { Int($0 * 1_048_576) }
+      if let lostPartitionWait {
+        placement.lostPartitionWait = lostPartitionWait.isFinite ? .seconds(lostPartitionWait) : nil
+      }
       placement.home = sharedHome?.home
       placement.storeHomes = Dictionary(storeHomes.map { ($0.store, $0.home) }, uniquingKeysWith: { $1 })
       configuration.placement = placement

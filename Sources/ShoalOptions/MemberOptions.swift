@@ -27,9 +27,20 @@ package struct MemberOptions: ParsableArguments {
   @Option(
     name: .customLong("seed"), parsing: .singleValue,
     help: ArgumentHelp(
-      "Address of a seed node to join through, or a discovery source: file:PATH, exec:COMMAND, srv:NAME, multicast:GROUP:PORT, http://…, https://…; repeatable.",
+      "Address of a seed node to join through (default port 7946), or a discovery source: file:PATH, exec:COMMAND, srv:NAME, multicast:GROUP:PORT, http://…, https://…, consul:URL/SERVICE; repeatable.",
       valueName: "host:port"))
   package var seeds: [String] = []
+
+  @Option(
+    name: .customLong("seed-header"), parsing: .singleValue,
+    help: ArgumentHelp("HTTP header for all discovery sources that are URLs; repeatable.", valueName: "key=value"))
+  package var seedHeaders: [HeaderOption] = []
+
+  @Option(
+    help: ArgumentHelp(
+      "Shell command that enters this member into a registry, and removes it at a graceful leave.", valueName: "command"
+    ))
+  package var registerCommand: String?
 
   @Option(help: "Name of the cluster. Members of other clusters are refused.")
   package var cluster = "shoal"
@@ -64,7 +75,7 @@ package struct MemberOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Start a new cluster if no seed has answered for this many seconds. Default: never; keep looking.",
-      valueName: "seconds"))
+      valueName: "seconds"), transform: Units.seconds)
   package var foundAloneAfter: Double?
 
   @OptionGroup package var coordination: CoordinationOptions
@@ -78,11 +89,11 @@ package struct MemberOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       """
-      With --copies: this agent's memory limit for key-value stores, in MiB. Set it on all agents with --copies \
-      or none. Default: no stores.
+      With --copies: this agent's memory limit for key-value stores: MiB, or a size such as 1GB. Set it on all agents \
+      with --copies or none. Default: no stores.
       """,
-      valueName: "number"))
-  package var storeLimit: Int?
+      valueName: "size"), transform: Units.mebibytes)
+  package var storeLimit: Double?
 
   @Option(
     help: ArgumentHelp(
@@ -96,8 +107,8 @@ package struct MemberOptions: ParsableArguments {
       With --store-file: seconds to wait when all replicas of a partition are down, before restarting it without \
       their data. The value "never" leaves the restart to an operator. Values below 30 count as 30. Default 3600.
       """,
-      valueName: "seconds"))
-  package var lostPartitionWait: String?
+      valueName: "seconds"), transform: { $0.lowercased() == "never" ? .infinity : try Units.seconds($0) })
+  package var lostPartitionWait: Double?
 
   @Option(
     help: ArgumentHelp(
@@ -124,19 +135,19 @@ package struct MemberOptions: ParsableArguments {
       Seconds before an unresponsive machine is declared dead, 0.1 to 60. Raise it if your machines often freeze \
       briefly. Default: set by the preset, 2 for lan.
       """,
-      valueName: "seconds"))
+      valueName: "seconds"), transform: Units.seconds)
   package var toleratedFreeze: Double?
 
   @Option(
     help: ArgumentHelp(
       "Seconds before a paused process is declared dead, if its machine still answers. Default: set by the preset, 10 for lan.",
-      valueName: "seconds"))
+      valueName: "seconds"), transform: Units.seconds)
   package var toleratedPause: Double?
 
   @Option(
     help: ArgumentHelp(
       "Seconds before the members of another region are declared dead, if that whole region is silent. 0.1 to 3600. Default 10.",
-      valueName: "seconds"))
+      valueName: "seconds"), transform: Units.seconds)
   package var crossRegionTimeout: Double?
 
   @Flag(help: "Compress messages and store entries above 1 KiB if both members set this option. For slow links.")
@@ -152,6 +163,9 @@ package struct MemberOptions: ParsableArguments {
       if let text, let fault = Quotes.fault(in: text) {
         throw ValidationError("The value '\(text)' is invalid for '--\(option)': it \(fault); leave that out.")
       }
+    }
+    guard seedHeaders.allSatisfy(\.isValid) else {
+      throw ValidationError("A value is invalid for '--seed-header': write NAME=VALUE, as in X-Consul-Token=3f6a.")
     }
     let names = Dictionary(grouping: tags, by: \.name)
     if let twice = names.first(where: { $0.value.count > 1 }) {
@@ -170,14 +184,15 @@ package struct MemberOptions: ParsableArguments {
     }
     if let lostPartitionWait {
       if storeFile == nil { throw ValidationError("--lost-partition-wait does nothing without --store-file.") }
-      guard lostPartitionWait == "never" || (0...31_536_000).contains(Double(lostPartitionWait) ?? -1) else {
+      guard lostPartitionWait == .infinity || (0...31_536_000).contains(lostPartitionWait) else {
         throw ValidationError(
           "--lost-partition-wait is \(lostPartitionWait), but must be 0 to 31536000 seconds, or never.")
       }
     }
     if storeLimit != nil, copies == nil { throw ValidationError("--store-limit does nothing without --copies.") }
     if let storeLimit, !(1...1_048_576).contains(storeLimit) {
-      throw ValidationError("--store-limit is \(storeLimit), but must be 1 to 1048576 MiB.")
+      throw ValidationError(
+        "--store-limit is \("\(storeLimit)".replacing(/\.0$/, with: "")), but must be 1 to 1048576 MiB.")
     }
     if partitions != nil, copies == nil { throw ValidationError("--partitions does nothing without --copies.") }
     if sharedHome != nil, copies == nil { throw ValidationError("--shared-home does nothing without --copies.") }

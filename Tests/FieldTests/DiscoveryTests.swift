@@ -20,6 +20,55 @@ extension FieldTests {
       }
     }
 
+    @Test(
+      "agents register themselves, find each other, and withdraw when they leave",
+      arguments: [
+        (
+          "--seed consul:http://127.0.0.1:8500/shoal --seed-header X-Consul-Token=secret",
+          "curl -sf -H X-Consul-Token:secret '127.0.0.1:8500/v1/health/service/shoal?passing=true'"
+        ),
+        (
+          #"--seed 'exec:cat members/*' --register-command 'rm -f members/$MEMBER_NAME; [ $MEMBER_EVENT = withdraw ] || echo $MEMBER_ADDRESS > members/$MEMBER_NAME'"#,
+          "cat members/*"
+        ),
+      ])
+    func registration(options: String, listing: String) async throws {
+      try await FieldNetwork.run { network in
+        try network.addMachine("n1", "10.77.0.1")
+        try network.startScript(
+          "exec python \(FieldNetwork.project)/Tests/FieldTests/consul.py", on: "n1", as: "consul")
+        try await network.until("the mock answers") { network.succeeds("curl -s 127.0.0.1:8500", on: "n1") }
+        for (name, port) in [("a", 7946), ("b", 7956)] {
+          try network.startScript(
+            "mkdir -p members; exec shoal agent --insecure --name \(name) --bind 127.0.0.1:\(port) --admin 127.0.0.1:\(port + 1) \(options)",
+            on: "n1", as: name)
+          try await network.until("\(name) is a member") { network.living(at: "n1") == (name == "a" ? 1 : 2) }
+        }
+        func isListed(_ port: Int) -> Bool {
+          network.succeeds("cd \(network.folder); \(listing) | grep \(port)", on: "n1")
+        }
+        #expect(isListed(7946) && isListed(7956))
+        network.signal("b", SIGTERM)
+        #expect(try await network.ending(of: "b") == .success)
+        #expect(isListed(7946) && !isListed(7956) && !network.log(of: "b").contains("secret"))
+      }
+    }
+
+    @Test("shoal join merges two running agents, by an address without a port, and says why it cannot")
+    func join() async throws {
+      try await FieldNetwork.run { network in
+        for number in 1...3 {
+          try network.addMachine("n\(number)", "10.77.0.\(number)")
+          try network.startAgent(on: "n\(number)", number == 3 ? ["--cluster", "other"] : [])
+          try await network.until("n\(number) runs") { network.living(at: "n\(number)") == 1 }
+        }
+        #expect(try network.shoal("n2", "join", "10.77.0.1").text.contains("n2 is in one cluster with n1"))
+        try await network.until("n1 sees both") { network.living(at: "n1") == 2 }
+        let refusal = try network.shoal("n2", "join", "10.77.0.3")
+        #expect(!refusal.isSuccess && refusal.text.contains("another cluster"), "\(refusal.text)")
+      }
+    }
+
     /// Uses the settings of `packaging/kubernetes.yaml` for pods that have only IPv6 addresses.
     @Test("agents form a cluster and answer probes on machines with IPv6 alone, without settings of their own for that")
     func newAddresses() async throws {

@@ -136,24 +136,14 @@ extension FieldTests {
 
     // MARK: Behind a proxy
 
-    /// A usual configuration of nginx: a path without a slash at its end, and compression of all content.
-    private static func proxy(in folder: String) -> String {
-      let folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map { "\($0)_temp_path \(folder)/\($0);" }
-      return """
-        user root; daemon off; master_process off; pid \(folder)/pid; error_log \(folder)/nginx.log; events {}
-        http {
-          access_log off; gzip on; gzip_types *; \(folders.joined(separator: " "))
-          server { listen 127.0.0.1:8080; location /shoal { proxy_pass http://127.0.0.1:7947/; } }
-        }
-        """
-    }
-
     @Test("behind nginx, under a path, the page shows at once who dies, stalls and returns, with the evidence")
     func proxied() async throws {
       try await FieldNetwork.run { network in
         let browser = try await Self.openPage(of: ["n1", "n2", "n3", "n4"], in: network)
-        try Data(Self.proxy(in: network.folder).utf8).write(to: URL(fileURLWithPath: "\(network.folder)/nginx.conf"))
-        try network.start(["nginx", "-c", "\(network.folder)/nginx.conf"], on: "n1", as: "nginx")
+        // A usual configuration: a path without a slash at its end, and compression of all content.
+        try network.startNginx(
+          "gzip on; gzip_types *; server { listen 127.0.0.1:8080; location /shoal { proxy_pass http://127.0.0.1:7947/; } }",
+          on: "n1")
         try await network.until("nginx answers") { (try? browser.open("http://127.0.0.1:8080/shoal")) != nil }
         try await browser.until("document.querySelectorAll('.member').length === 4")
         network.signal("n2", SIGSTOP)

@@ -11,11 +11,12 @@ struct OperatedCluster {
 
   let network: FieldNetwork
 
-  /// Starts an agent whenever `systemctl start` writes to the pipe, and answers with the agent's process ID.
+  /// Starts an agent whenever `systemctl start` writes to the pipe, and answers with the agent's process ID. The agent
+  /// has its host's name, unless the file `name` has another.
   private static let supervisor = """
     echo $$ > ~/supervisor
     while read < ~/pipe; do
-      shoal agent --name "$(basename ~)" --config ~/agent.yaml &
+      shoal agent --name "$(cat ~/name 2> /dev/null || basename ~)" --config ~/agent.yaml &
       echo $! > ~/pipe
       wait $! || true
     done

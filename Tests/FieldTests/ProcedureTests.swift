@@ -7,6 +7,8 @@ import Testing
 /// The suite mostly waits, so it runs beside `FieldTests`.
 @Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) struct ProcedureTests {
   private static let hosts = OperatedCluster.hosts
+  /// Leaves a machine as it was before its first start.
+  private static let wipe = "find ~/.local/state/shoal -type f ! -name cluster.key -delete"
 
   @Test("every section with commands has a test here")
   func coverage() throws {
@@ -51,55 +53,64 @@ import Testing
     }
   }
 
-  @Test("a restored backup has every earlier write and no later one, also without its partition map")
+  @Test("a restored backup has every earlier write and no later one; damaged files and full stores are refused")
   func backup() async throws {
     try await OperatedCluster.run { cluster in
-      try await cluster.follow("Back up", in: "OPERATIONS", on: Self.hosts)
-      for loss in ["true", "rm ~/.local/state/shoal/state.shoal.placement"] {
-        try await cluster.awaitHealth(of: Self.hosts)
-        try await cluster.shell("shoal remove box key-1; shoal set box later 1", on: ["db-1"])
-        try await cluster.stop(Self.hosts)
-        try await cluster.follow("Restore", in: "OPERATIONS", on: Self.hosts)
-        try await cluster.shell("\(loss); systemctl start shoal", on: Self.hosts)
-        try await cluster.awaitEntries(at: "db-2")
-        let entries = try cluster.network.shoal("db-2", "entries", "box")
-        #expect(entries.isSuccess && !entries.text.contains("later"), "\(entries.text)")
-      }
+      try await cluster.follow("Back up", in: "OPERATIONS", on: ["db-1"])
+      try await cluster.shell(
+        """
+        [ "$(stat -c %a shoal.backup)" = 600 ]
+        shoal remove box key-1; shoal set box later 1
+        shoal restore shoal.backup 2>&1 | grep 'the store box has entries'
+        head -c -1 shoal.backup > short; shoal restore short 2>&1 | grep 'short is not complete'
+        LC_ALL=C sed s/key-2/key-9/ shoal.backup > altered; shoal restore altered 2>&1 | grep 'altered is damaged'
+        shoal backup - | cat > piped; shoal restore --check piped | grep '8 entries'
+        curl -sSf -H "Authorization: Bearer $(cat .local/state/shoal/admin-7947.token)" -o fetched 127.0.0.1:7947/v1/backup
+        shoal restore --check fetched
+        """, on: ["db-1"])
+      try await cluster.stop(Self.hosts)
+      try await cluster.shell("\(Self.wipe); systemctl start shoal", on: Self.hosts)
+      try await cluster.awaitHealth(of: Self.hosts)
+      try await cluster.follow("Restore", in: "OPERATIONS", on: ["db-1"])
+      try await cluster.awaitEntries(at: "db-2")
+      #expect(try !cluster.network.shoal("db-2", "entries", "box").text.contains("later"))
+
+      // A backup that waits for a paused owner is interrupted. The older file stays, and no other is left.
+      try await cluster.shell(
+        """
+        cp shoal.backup older; kill -STOP $(cat ~/../db-[23]/pid)
+        shoal backup shoal.backup & until ls shoal.backup.partial-*; do sleep 0.05; done
+        kill $!; wait $! && exit 1
+        cmp shoal.backup older; [ "$(echo shoal.backup*)" = shoal.backup ]
+        """, on: ["db-1"])
     }
   }
 
-  @Test("one survivor of three voters forms a new quorum with all entries, and grows back to three")
-  func lostQuorum() async throws {
+  @Test(
+    "after two of three voters are gone, the advice of shoal status brings the cluster back with all entries",
+    arguments: ["same names", "random names", "restarted survivor"])
+  func lostQuorum(circumstances: String) async throws {
     try await OperatedCluster.run { cluster in
-      let (heading, page) = ("Recover from a lost quorum", "TROUBLESHOOTING")
-      let steps = try OperatedCluster.blocks("sh", under: heading, in: page)
-      let settings = try OperatedCluster.blocks("yaml", under: heading, in: page).joined()
-      try #require(steps.count == 3)
-      try await cluster.stop(["db-1", "db-2"], by: "KILL")
-      try await cluster.shell("find ~/.local/state/shoal -type f ! -name cluster.key -delete", on: ["db-1", "db-2"])
+      let (network, lost) = (cluster.network, ["db-1", "db-2"])
+      try await cluster.stop(circumstances == "restarted survivor" ? Self.hosts : lost, by: "KILL")
+      try await cluster.shell(Self.wipe, on: lost)
+      if circumstances == "restarted survivor" { try await cluster.shell("systemctl start shoal", on: ["db-3"]) }
+      if circumstances == "random names" {
+        try await cluster.shell("echo $RANDOM$RANDOM > name; systemctl start shoal", on: lost)
+      }
+      try await network.until("status points to shoal recover") {
+        try network.shoal("db-3", "status").text.contains(#"gone for good, run "shoal recover""#)
+      }
+      #expect(try network.shoal("db-3", "recover").text.contains("shoal recover --accept-data-loss"))
+      #expect(try !network.shoal("db-3", "coordinator").text.contains("epoch"))
 
-      try await cluster.shell(steps[0], on: ["db-3"])
-      for host in Self.hosts {
-        try cluster.configure(host) { $0.replacing(/(?m)^(expected-size|voter|seed):.*\n/, with: "") + settings }
-      }
-      try await cluster.shell(steps[1], on: ["db-3"])
-      try await cluster.network.until("db-3 coordinates") {
-        try cluster.network.shoal("db-3", "coordinator").text.contains("epoch")
-      }
-      try await cluster.shell(steps[2], on: ["db-3"])
+      try await cluster.follow("Recover from a lost quorum", in: "TROUBLESHOOTING", on: ["db-3"])
       try await cluster.awaitEntries(at: "db-3")
-
-      try await cluster.shell("systemctl start shoal", on: ["db-1", "db-2"])
-      try await cluster.awaitHealth(of: Self.hosts)
-      for host in Self.hosts {
-        try cluster.configure(host) {
-          $0.replacing("voter: [db-3]", with: "voter: [db-1, db-2, db-3]")
-            .replacing("seed: [", with: "seed: [10.0.0.5:7946, 10.0.0.6:7946, ")
-        }
-        try await cluster.shell("systemctl restart shoal", on: [host])
-        try await cluster.awaitEntries(at: host)
+      if circumstances != "random names" {
+        #expect(try network.shoal("db-3", "status").text.contains("Start more agents."))
+        try await cluster.shell("systemctl start shoal", on: lost)
       }
-      try await cluster.shell("shoal safe db-3 --wait --timeout 90", on: ["db-1"])
+      try await cluster.awaitHealth(of: Self.hosts)
       try await cluster.stop(["db-3"], by: "KILL")
       try await cluster.awaitEntries(at: "db-1")
     }

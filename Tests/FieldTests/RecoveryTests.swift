@@ -69,7 +69,9 @@ extension FieldTests {
       }
     }
 
-    @Test("an operator gives up a lost member, acknowledges the loss, and finds its entries in a file when it returns")
+    @Test(
+      "an operator gives up a lost member, acknowledges the loss, and gets its entries back from a file when it returns"
+    )
     func loss() async throws {
       try await FieldNetwork.run { network in
         try await begin(in: network)
@@ -105,7 +107,10 @@ extension FieldTests {
         #expect(try network.shoal("n1", "recover").text.contains("Entries are set aside at n2"))
         #expect(try network.shoal("n2", "status").text.contains("n2 has set aside entries"))
         #expect(api(at: "n2", "metrics", shows: "^shoal_store_set_aside_files [1-9]", in: network))
-        for file in try files() { try FileManager.default.removeItem(atPath: file) }
+        let newer = try #require(lost.min())
+        #expect(try network.shoal("n1", "set", "s", newer, "newer").isSuccess)
+        #expect(try network.shoal("n1", "recover", "--accept-data-loss").isSuccess)
+        #expect(try missing(in: network) == [newer] && files() == [])
         #expect(try network.shoal("n2", "status").isSuccess)
       }
     }

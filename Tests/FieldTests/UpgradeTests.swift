@@ -11,6 +11,37 @@ extension FieldTests {
   struct UpgradeTests {
     private static let names = (1...5).map { "n\($0)" }
 
+    @Test("a cluster with members of the last release is backed up and restored, and recovers from a lost quorum")
+    func repairs() async throws {
+      let former = try #require(BuiltPrograms.lastRelease)
+      try await FieldNetwork.run { network in
+        let (backup, keys) = ("\(network.folder)/backup", (1...12).map { "key-\($0)" })
+        for (number, name) in Self.names.prefix(4).enumerated() {
+          try network.addMachine(name, "10.77.0.\(number + 1)")
+          let options = ["--voter", "n1,n2,n3", "--copies", "4", "--store-limit", "16", "--partitions", "16"]
+          try network.startAgent(
+            on: name, options + ["--seed", FieldNetwork.seed], program: number == 0 ? BuiltPrograms.shoal : former)
+        }
+        try await network.until("all are healthy") {
+          try network.living(at: "n1") == 4 && network.shoal("n1", "status").isSuccess
+        }
+        for key in keys { #expect(try network.shoal("n2", "set", "s", key, "1").isSuccess) }
+        #expect(try network.shoal("n2", "backup", backup).text.contains("runs a release before 0.4"))
+        #expect(try network.shoal("n1", "backup", backup).text.contains("12 entries"))
+        for key in keys { #expect(try network.shoal("n2", "remove", "s", key).isSuccess) }
+        let restore = try network.shoal("n1", "restore", backup)
+        #expect(restore.isSuccess, "\(restore.text)")
+
+        for name in ["n2", "n3"] { network.signal(name, SIGKILL) }
+        try await network.until("the quorum is lost") { try network.shoal("n1", "recover").text.contains("is lost") }
+        let recovery = try network.shoal("n1", "recover", "--accept-data-loss")
+        #expect(recovery.isSuccess, "\(recovery.text)")
+        try await network.until("n4 reads all") {
+          try keys.allSatisfy { try network.shoal("n4", "get", "s", $0).text == "1" }
+        }
+      }
+    }
+
     @Test(
       "five agents are updated one after the other, and taken back: all the time one of them coordinates, and no message and no entry is lost",
       arguments: [["--expected-size", "3"], ["--voter", "n3", "--voter", "n4", "--voter", "n5"]])

@@ -25,6 +25,8 @@ struct AccessTests {
       ("PUT", "/v1/locks/{name}", .operate), ("POST", "/v1/limits/{name}/take", .operate),
       ("PUT", "/v1/jobs/{scheduler}/{id}", .operate), ("GET", "/v1/stores/{store}/changes", .operate),
       ("POST", "/v1/keys", .admin), ("POST", "/v1/leave", .admin),
+      ("GET", "/v1/backup", .operate), ("HEAD", "/v1/backup", .operate), ("POST", "/v1/restore/entries", .admin),
+      ("POST", "/v1/log", .operate), ("POST", "/v1/join", .admin), ("GET", "/v1/pick", .read),
       ("POST", "/v1/news", .admin), ("POST", "NotFound", .admin),
     ])
   func needed(method: String, route: String, role: AccessRole) {

@@ -62,9 +62,17 @@ struct ExampleTests {
   @Test("no accepted mail is lost when a relay is killed")
   func mail() async throws { try await Self.run("Mail", ["300"], signal: nil) {} }
 
-  @Test(
-    "values outlive a member, a model is learned, and questions are answered",
-    arguments: ["KeyValue", "Training", "Inference"])
+  @Test("a client of ten servers loses no write that a majority has, while servers are added and killed")
+  func storeService() async throws {
+    let result = try await FinishedProgram.run([BuiltPrograms.path(of: "StoreService")])
+    #expect(result.status == 0, "\(result)")
+    for mode in ["majority", "any node"] {
+      #expect(result.text.contains(try Regex("\(mode): [1-9][0-9]* writes, .* 0 lost")), "\(result)")
+    }
+    #expect(result.text.contains("owner only: ") && result.text.contains("server-13 has started: http://"))
+  }
+
+  @Test("a model is learned, and questions are answered", arguments: ["Training", "Inference"])
   func stores(_ name: String) async throws { try await Self.run(name, [], signal: nil) {} }
 
   @Test("what is typed into the chat reaches the room, and its end is a goodbye")

@@ -22,6 +22,8 @@ import Testing
       "{\"name\": \"007\", \"lease\": 2.5, \"voter\": [\"a\", \"b\", \"c\"], \"insecure\": false}",
       "name: &me a\nvoter: [*me, b, c]\n",
       "name: -a\ninsecure: yes\nfound-alone-after: 5\n",
+      "preset: LAN\nlog-level: warn\nseed: db-1,10.0.0.6\nvoter: a\nlease: 1500ms\ntolerated-pause: 1m30s\npolicy: HighestID\n",
+      "copies: 3\nstore-limit: 64MB\nadmin-allow-origin: https://App.example.com/\nseed-header: {X-Key: k}\n",
     ])
   func accepted(text: String) async throws {
     let output = try await check(text)
@@ -33,6 +35,8 @@ import Testing
     arguments: [
       ("sead: 10.0.0.5:7946", "mean seed"), ("help: true", "no setting"), ("name:", "no value"),
       ("bind: [10.0.0.5:1, 10.0.0.5:2]", "one value"), ("bind: nowhere", "HOST:PORT"), ("seed: x:y", "HOST:PORT"),
+      ("tolerated-freeze: 2x", "500ms"), ("store-limit: 1XB", "512MiB"), ("seed-header: secret", "NAME=VALUE"),
+      ("admin-allow-origin: '*'", "https://app.example.com"),
       ("key-file: /nonexistent", "/nonexistent"), ("admin: 0.0.0.0:7947", "token"), ("expected-size: 99", "1 to 31"),
       ("role: boss", "observer"),
       ("insecure: perhaps", "true or false"), ("tag: {role: {a: b}}", "tag"),
@@ -122,7 +126,7 @@ import Testing
     arguments: [
       ("--config /nonexistent/agent.yaml", 1), ("--insecure --state /nonexistent/state", 1),
       ("--insecure --admin-token-file /nonexistent/tokens", 1), ("--key-file /nonexistent/key", 1),
-      ("--insecure --name 'a '", 64), ("--insecure --seed nowhere", 64),
+      ("--insecure --name 'a '", 64), ("--insecure --seed no/where", 64),
     ])
   func statuses(options: String, status: Int32) async throws {
     let agent = "exec \"$0\" agent --bind 127.0.0.1:0 --admin 127.0.0.1:0 \(options)"

@@ -52,6 +52,24 @@ struct TelemetryTests {
     await answering.shutdown()
   }
 
+  @Test("OTEL_METRIC_EXPORT_INTERVAL sets how often metrics are sent, and spans keep their own interval")
+  func interval() async throws {
+    let collector = try await Collector.start()
+    let exporter = try #require(
+      try OTLPExporter(
+        endpoint: "http://127.0.0.1:\(collector.port)", environment: ["OTEL_METRIC_EXPORT_INTERVAL": "100"],
+        logger: AgentHarness.silent))
+    let mesh = try await AgentHarness.mesh(tracer: exporter.tracer)
+    let exporting = Task { await exporter.run(for: mesh) }
+    for await path in collector.arrivals where path == "/v1/traces" { break }
+    // With the default interval, there would be one report.
+    #expect(collector.count("/v1/metrics") > 2)
+    exporting.cancel()
+    await exporting.value
+    await mesh.shutdown()
+    await collector.close()
+  }
+
   @Test("spans arrive where metrics are refused; what is too long is dropped, and what comes too early is sent again")
   func refusals() async throws {
     let collector = try await Collector.start { path, number in

@@ -13,7 +13,7 @@ import Testing
     "ShoalStore": ["Map", "Messages", "Charter", "Partition", "Stores", "Placement"],
     "Shoal": [
       "Primitives", "Runtime", "Observability", "Disk", "Transport", "Links", "Discovery", "Messaging", "Configuration",
-      "Driver", "Stores", "Mesh", "Client",
+      "Driver", "Stores", "Backup", "Mesh", "Client",
     ],
   ]
   /// The parts of an engine, each with the folder that alone may write its state.

@@ -8,7 +8,8 @@ import Testing
   func calls() async throws {
     try await withFolder { folder in
       let (token, reader) = (String(repeating: "t", count: 32), String(repeating: "r", count: 32))
-      try "operate \(token)\nread \(reader)\n".write(toFile: "\(folder)/tokens", atomically: true, encoding: .utf8)
+      try "operate \(token)\nread \(reader)\nstores:mine \(reader)-of-mine\n".write(
+        toFile: "\(folder)/tokens", atomically: true, encoding: .utf8)
       let options = ["--admin-token-file", "\(folder)/tokens"]
       try await AgentProcess.run(named: "a", in: "\(folder)/a", options) { a in
         try await AgentProcess.run(named: "b", in: "\(folder)/b", options + ["--seed", a.endpoint]) { b in

@@ -51,6 +51,20 @@ class Calls(unittest.TestCase):
         self.assertEqual(caught.exception.code(), code, caught.exception.details())
         return caught.exception
 
+    def test_limited_token(self):
+        """A token for one store opens that store, and nothing else."""
+        token = [("authorization", READER[0][1] + "-of-mine")]
+        a.SetEntry(pb.SetEntryRequest(store="mine", key="k", value=b"1"), metadata=token)
+        a.FindKey(pb.FindKeyRequest(key="k"), metadata=token)
+        for call, request in [
+                (a.GetEntry, pb.GetEntryRequest(store="mine2", key="k")),
+                (a.SetEntry, pb.SetEntryRequest(store="mine2", key="k")),
+                (a.RemoveEntry, pb.RemoveEntryRequest(store="mine2", key="k")),
+                (a.ListEntries, pb.ListEntriesRequest(store="mine2")),
+                (a.WatchEntries, pb.WatchEntriesRequest(store="mine2")),
+                (a.AcquireLock, pb.AcquireLockRequest(name="mine"))]:
+            self.fails(grpc.StatusCode.PERMISSION_DENIED, call, request, token)
+
     def test_members(self):
         """Members are listed, and events begin with them."""
         answer = a.ListMembers(pb.ListMembersRequest())

@@ -258,7 +258,7 @@ struct StoreTable {
     case .update(var update):
       update.isAnsweredByMajority = false
       return .update(update)
-    case .get, .getNearest, .list, .compare, .merge: return operation
+    case .get, .getNearest, .list, .compare, .merge, .raise: return operation
     }
   }
 

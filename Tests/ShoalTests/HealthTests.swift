@@ -29,7 +29,7 @@ struct HealthTests {
     #expect(failing.level == .failing)
     #expect(
       failing.summary
-        == "2 of 3 voters are away: db-2, db-3 (no member has this name; did you mean db3?). Nobody coordinates, and stores do not answer. Start one of them."
+        == "2 of 3 voters are away: db-2, db-3 (no member has this name; did you mean db3?). Nobody coordinates, and stores do not answer. Start one of them. If they are gone for good, run \"shoal recover\"."
     )
     let degraded = Self.health { $0.quorum?.missing = ["db-2"] }
     #expect(degraded.level == .degraded && degraded.summary.contains("One more, and nobody coordinates."))

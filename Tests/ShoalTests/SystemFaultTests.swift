@@ -185,6 +185,7 @@ private struct FailingDisk: Disk {
   func target(of path: String) -> String { disk.target(of: path) }
   func files(beginningWith prefix: String) -> [String] { disk.files(beginningWith: prefix) }
   func read(_ path: String, limit: Int) throws(DiskFailure) -> [UInt8]? { try disk.read(path, limit: limit) }
+  func move(_ path: String, to other: String) throws(DiskFailure) { try disk.move(path, to: other) }
   func lock(_ path: String) throws(DiskFailure) -> (@Sendable () -> Void)? { try disk.lock(path) }
   func makeThread() -> any DiskThread { disk.makeThread() }
 }

@@ -19,8 +19,8 @@ struct TracingTests {
   private func spans(_ tracer: InMemoryTracer, _ count: Int, in cluster: TestCluster) async throws
     -> [FinishedInMemorySpan]
   {
-    try await cluster.wait { tracer.finishedSpans.count >= count }
-    return tracer.finishedSpans
+    try await cluster.wait { tracer.messageSpans.count >= count }
+    return tracer.messageSpans
   }
 
   private func attribute(_ name: String, of span: FinishedInMemorySpan) -> String? {
@@ -106,8 +106,15 @@ struct TracingTests {
       await #expect(throws: MessageError.self) {
         try await sender.send([1], to: receiver.myself.id, options: options)
       }
-      #expect(here.finishedSpans.count == 2)
-      #expect(here.finishedSpans.allSatisfy { $0.errors.count == 1 })
+      #expect(here.messageSpans.count == 2)
+      #expect(here.messageSpans.allSatisfy { $0.errors.count == 1 })
     }
+  }
+}
+
+extension InMemoryTracer {
+  /// The finished spans, without those about membership.
+  fileprivate var messageSpans: [FinishedInMemorySpan] {
+    finishedSpans.filter { !["join", "member joined", "coordinator changed"].contains($0.operationName) }
   }
 }

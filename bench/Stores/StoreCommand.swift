@@ -87,11 +87,19 @@ struct StoreCommand: ParsableCommand {
   )
   var load = false
 
+  @Option(
+    help: ArgumentHelp(
+      "Measure backups instead: back up five agents with this many entries under writes, and restore them into three; repeatable.",
+      valueName: "entries"))
+  var backup: [Int] = []
+
   func validate() throws {
-    if load, faults != nil { throw ValidationError("--load and --faults are two stories; give one.") }
-    if confirmation != .all, load || faults != nil {
-      throw ValidationError("--load and --faults always wait for all replicas; leave out --confirmation.")
+    let stories = [load, faults != nil, !backup.isEmpty].count { $0 }
+    if stories > 1 { throw ValidationError("--backup, --load and --faults are different stories; give one.") }
+    if confirmation != .all, stories > 0 {
+      throw ValidationError("--backup, --load and --faults always wait for all replicas; leave out --confirmation.")
     }
+    for count in backup { try check("--backup", count, in: 1...2_000_000) }
     if let faults { try check("--faults", faults, in: 5...86_400, " seconds") }
     try check("--seconds", seconds, in: 0.1...60, " seconds")
     try check("--bytes", bytes, in: 8...ByteStore.valueLimit)
@@ -106,6 +114,7 @@ struct StoreCommand: ParsableCommand {
       return
     }
     if load { return try Self.inFolder { try await LoadStory().play(in: $0) } }
+    if !backup.isEmpty { return try measureBackups() }
     let systems = [.shoal] + beside.filter { $0 != .shoal }
     let answers = try systems.map { system in
       Terminal.note(system.name)
@@ -121,6 +130,17 @@ struct StoreCommand: ParsableCommand {
         + (confirmation == .all ? ":\n" : ", Shoal with --confirmation \(confirmation.rawValue):\n")
     )
     Terminal.say(Text.markdown([[""] + systems.map(\.name)] + rows))
+  }
+
+  private func measureBackups() throws {
+    let results = try backup.map { [bytes] count in
+      try Self.inFolder { try await BackupStory(entryCount: count, bytes: bytes).play(in: $0) }
+    }
+    Terminal.say(
+      "Five agents backed up and three restored, on one machine (\(Machine.description)), Shoal \(ShoalVersion.current), three replicas, values of \(bytes) B:\n"
+    )
+    Terminal.say(Text.markdown([BackupStory.titles] + results.map(\.cells)))
+    if results.contains(where: { $0.missing > 0 }) { throw ExitCode.failure }
   }
 
   /// Starts the servers of a system, measures one part, and ends the servers.

@@ -95,6 +95,7 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(
         "store-owner", "Writes that only the owner confirms", "store --confirmation owner --beside redis",
         hasReport: false),
+      SeriesEntry("backup", "Backup and restore", "store --backup 20000 --backup 200000", hasReport: false),
     ]
     + [
       SeriesEntry(

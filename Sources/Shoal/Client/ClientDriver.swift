@@ -42,7 +42,7 @@ final class ClientDriver: @unchecked Sendable {
       messages: MessageDriver(
         nodeID: id, messaging, handlers: HandlerRegistry(configuration.handlers, topicLimit: TopicQuery.topicLimit),
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
-      seeds: SeedFinder(clusterID: clusterID, keys: keys, secureReader: nil, reporter: reporter))
+      seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery(), reporter: reporter))
     self.configuration = configuration
     failedCalls = FailedCalls(runtime)
     follower = TopicFollower(clock: runtime.clock)

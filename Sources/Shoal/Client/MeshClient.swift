@@ -54,7 +54,7 @@ public final class MeshClient: MessageSender, ClockedSender {
     guard key != nil || configuration.insecure else {
       throw MeshError(.noKey, "no key: a client needs the cluster's, or insecure to run without one")
     }
-    guard !seeds.isEmpty else {
+    guard !seeds.isEmpty || !configuration.seedProviders.isEmpty else {
       throw MeshError(.invalidConfiguration, "seeds is empty, but a client needs the HOST:PORT of one member at least")
     }
     let topicCount = configuration.handlers.subscriptions.count
@@ -63,8 +63,7 @@ public final class MeshClient: MessageSender, ClockedSender {
         .invalidConfiguration,
         "handlers subscribe to \(topicCount) topics, but a client can follow \(TopicQuery.topicLimit); remove some")
     }
-    var addresses: [SeedAddress] = []
-    for seed in seeds { addresses.append(try HostPort.seed(seed)) }
+    let addresses = try configuration.discovery(seeds: seeds).addresses()
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
     let (id, keyring) = (configuration.runtime.randomID(), Keyring(try ClusterKey.sealing(key)))
     let reporter = Reporter(

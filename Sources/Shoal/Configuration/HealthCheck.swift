@@ -15,6 +15,9 @@ public struct HealthCheck: Sendable {
   public var timeout: Duration
   /// How many checks in a row must fail before the member steps aside, that is, stops being `isAvailable`. Default 3.
   public var failuresToStepAside: Int
+  /// How many checks in a row must succeed before the member is available again. Default nil: the checks of ten
+  /// seconds, whatever their `interval`.
+  public var successesToReturn: Int?
 
   /// - Parameter check: checks the service, and throws when it is unhealthy.
   public init(
@@ -79,11 +82,12 @@ public struct HealthCheck: Sendable {
   func run(on runtime: any Runtime, _ note: @escaping @Sendable (String?) -> Bool) {
     let questions = Questions()
     runtime.task {
-      var failures = 0
+      var (failures, successes) = (0, 0)
       while true {
         let reason = await questions.ask(self, on: runtime)
-        failures = reason == nil ? 0 : failures + 1
-        guard reason != nil && failures < failuresToStepAside || note(reason) else { return }
+        (failures, successes) = reason == nil ? (0, successes + 1) : (failures + 1, 0)
+        let isUndecided = reason == nil ? successes < successesToReturn ?? 0 : failures < failuresToStepAside
+        guard isUndecided || note(reason) else { return }
         try? await runtime.clock.sleep(for: interval)
       }
     }

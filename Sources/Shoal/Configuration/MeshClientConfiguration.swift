@@ -8,6 +8,10 @@ public struct MeshClientConfiguration: Sendable {
   public var clusterID = "shoal"
   /// Runs without a secret key, to connect to a cluster that has none. Default false.
   public var insecure = false
+  /// Your own sources of seeds, which are asked beside the seeds of `MeshClient.connect`. Default none.
+  public var seedProviders: [any SeedProvider] = []
+  /// HTTP headers for all `http://` and `consul:` seeds, such as `X-Consul-Token`. Default none.
+  public var seedHeaders: [String: String] = [:]
   /// Handlers for messages from members. Default: none, so requests are refused.
   public var handlers = MessageHandlers()
   /// Timings with which the client searches for a member that accepts it, and asks that member for the list of all
@@ -29,6 +33,10 @@ public struct MeshClientConfiguration: Sendable {
 
   /// Configures a client of the cluster with this id.
   public init(clusterID: String = "shoal") { self.clusterID = clusterID }
+
+  func discovery(seeds: [String] = []) -> SeedSettings {
+    SeedSettings(seeds: seeds, providers: seedProviders, headers: seedHeaders)
+  }
 
   /// Throws an error for the first invalid setting, with its value and what to do.
   public func validate() throws(MeshError) {

@@ -46,11 +46,12 @@ public struct MeshConfiguration: Sendable {
   /// bound port.
   public var advertise: String?
   /// `HOST:PORT` of seed nodes: the members to join through. Names are resolved at every attempt. If the list is empty,
-  /// this member founds the cluster.
+  /// and there are no `seedProviders`, this member founds the cluster. A seed without a port has port 7946.
   ///
   /// A seed can also be a source of addresses, which is read at every attempt. `file:PATH` has one address per line,
   /// `exec:COMMAND` prints them, and `srv:NAME` is a DNS service record. `multicast:GROUP:PORT` asks this machine's
-  /// networks. `http://…` is a page with lines, a JSON list, or services of Consul. Sources only add addresses to try;
+  /// networks. `http://…` is a page with lines, a JSON list, or services of Consul. With
+  /// `consul:http://HOST:PORT/SERVICE`, this member also registers itself in Consul. Sources only add addresses to try;
   /// they cannot remove a member.
   ///
   /// Seeds may list each other: when two of them have met, one founds the cluster. For a seed that stays alone, see
@@ -58,6 +59,16 @@ public struct MeshConfiguration: Sendable {
   public var seeds: [String] {
     get { discovery.seeds }
     set { discovery.seeds = newValue }
+  }
+  /// Your own sources of seeds, which are asked beside `seeds`, and in which this member announces itself. Default none.
+  public var seedProviders: [any SeedProvider] {
+    get { discovery.providers }
+    set { discovery.providers = newValue }
+  }
+  /// HTTP headers for all `http://`, `https://` and `consul:` seeds, such as `X-Consul-Token`. Default none.
+  public var seedHeaders: [String: String] {
+    get { discovery.headers }
+    set { discovery.headers = newValue }
   }
   /// The member's role. Default `member`.
   public var role = MemberRole.member
@@ -135,16 +146,21 @@ public struct MeshConfiguration: Sendable {
     get { discovery.formerPeers }
     set { discovery.formerPeers = newValue }
   }
-  /// Downloads web pages that list seeds, over TLS. With nil, `https://` seeds fail.
-  package var secureReader: SeedSource.SecureReader? {
-    get { discovery.secureReader }
-    set { discovery.secureReader = newValue }
+  /// Makes the requests of sources of seeds over TLS. With nil, `https://` seeds fail.
+  package var secureSender: WebClient.SecureSender? {
+    get { discovery.secureSender }
+    set { discovery.secureSender = newValue }
+  }
+  /// A shell command that enters this member into a registry, and removes it.
+  package var registerCommand: String? {
+    get { discovery.registerCommand }
+    set { discovery.registerCommand = newValue }
   }
   /// The member's clock, threads, random numbers and disk.
   package var runtime: any Runtime = SystemRuntime()
 
   private var keys = Keys()
-  private var discovery = Discovery()
+  private(set) var discovery = SeedSettings()
   private var telemetry = Telemetry()
 
   private struct Keys {
@@ -152,12 +168,6 @@ public struct MeshConfiguration: Sendable {
     var acceptedKeys: [ClusterKey] = []
     var persistKeys: (@Sendable ([ClusterKey]) throws -> Void)?
     var insecure = false
-  }
-
-  private struct Discovery {
-    var seeds: [String] = []
-    var formerPeers: [Endpoint] = []
-    var secureReader: SeedSource.SecureReader?
   }
 
   private struct Telemetry {
@@ -233,7 +243,7 @@ public struct MeshConfiguration: Sendable {
         .invalidConfiguration,
         "advertise \"\(advertise)\" is no address of one machine; give one by which others reach it")
     }
-    for seed in seeds { _ = try HostPort.seed(seed) }
+    _ = try discovery.addresses()
     // The member's endpoint is not known yet, so any valid one stands in for it while the other values are checked.
     let draft = LocalIdentity(
       id: .unknown, name: name, endpoint: Endpoint(v4: 0x7F00_0001, port: 1), salt: 0, role: role, tags: tags,

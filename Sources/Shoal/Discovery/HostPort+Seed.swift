@@ -1,20 +1,22 @@
 import ShoalCore
 
 extension HostPort {
-  /// Parses a seed: an address, or a source of addresses.
-  static func seed(_ text: String) throws(MeshError) -> SeedAddress {
-    if SeedSource(text) != nil || NetworkSearch(text) != nil { return .host(text, port: 0) }
-    guard !text.hasPrefix(NetworkSearch.prefix) else {
-      throw MeshError(
-        .invalidConfiguration,
-        "seed \"\(text)\" is not multicast:GROUP:PORT with an IPv4 group, as in multicast:239.255.79.46:7948")
+  /// The port of a seed that names none.
+  private static let usualPort: UInt16 = 7_946
+
+  /// Parses the address of a seed: `HOST:PORT`, or a host alone.
+  init(seed text: String) throws(MeshError) {
+    do { self = try HostPort(text, setting: "seed") } catch {
+      let host = text.hasPrefix("[") && text.hasSuffix("]") ? String(text.dropFirst().dropLast()) : text
+      let isName =
+        text.contains(where: \.isLetter) && text.allSatisfy { $0.isLetter || $0.isNumber || "-._".contains($0) }
+      guard isName || Endpoint(address: host, port: Self.usualPort) != nil else { throw error }
+      self = HostPort(host: host, port: Self.usualPort)
     }
-    let place = try HostPort(text, setting: "seed")
-    guard place.port != 0 else {
+    guard port != 0 else {
       throw MeshError(.invalidConfiguration, "seed \"\(text)\" has port 0; give the port that the seed listens on")
     }
-    return place.seed
   }
 
-  fileprivate var seed: SeedAddress { endpoint.map { .endpoint($0) } ?? .host(host, port: port) }
+  var seedAddress: SeedAddress { endpoint.map { .endpoint($0) } ?? .host(host, port: port) }
 }

@@ -1,21 +1,25 @@
 import Logging
 import NIOCore
+import NIOPosix
 import ShoalCore
 import ShoalSecurity
 
 /// Finds the addresses of seeds, and answers other processes that search by multicast. Confined to the event loop.
 final class SeedFinder: @unchecked Sendable {
+  /// Longest wait for a call of a `SeedProvider`. After it, the call is cancelled and counts as failed.
+  static let providerPatience = Duration.seconds(10)
+
+  let answers = SeedAnswers()
   private let reporter: Reporter
   private let keys: NodeKeys
   private let clusterID: String
-  /// Downloads web pages that list seeds, over TLS; nil when the program cannot do that.
-  private let secureReader: SeedSource.SecureReader?
+  private let discovery: SeedSettings
   /// By multicast group, the sockets that answer processes which search the network for members.
   private var beacons: [Endpoint: any Channel] = [:]
   private var isClosed = false
 
-  init(clusterID: String, keys: NodeKeys, secureReader: SeedSource.SecureReader?, reporter: Reporter) {
-    (self.clusterID, self.keys, self.secureReader, self.reporter) = (clusterID, keys, secureReader, reporter)
+  init(clusterID: String, keys: NodeKeys, discovery: SeedSettings, reporter: Reporter) {
+    (self.clusterID, self.keys, self.discovery, self.reporter) = (clusterID, keys, discovery, reporter)
   }
 
   /// Resolves a seed to addresses; nil when its name does not resolve, or when a source of seeds lists none.
@@ -61,7 +65,30 @@ final class SeedFinder: @unchecked Sendable {
 
   private func find(_ host: String, port: UInt16, on eventLoop: any EventLoop) -> EventLoopFuture<[Endpoint]?> {
     if port == 0, let search = NetworkSearch(host) { return search.ask(cluster, on: eventLoop).map { $0 } }
-    if port == 0, let source = SeedSource(host) { return source.resolve(on: eventLoop, by: secureReader).map { $0 } }
+    if port == 0, let provider = discovery.provider(named: host) {
+      let (promise, runtime) = (eventLoop.makePromise(of: [Endpoint]?.self), reporter.runtime)
+      runtime.task {
+        do { promise.succeed(try await Self.endpoints(from: provider, on: runtime)) } catch { promise.fail(error) }
+      }
+      return promise.futureResult
+    }
     return HostResolver.resolve(host, port: port, on: eventLoop).map { $0.isEmpty ? nil : $0 }
+  }
+
+  /// Asks a provider for its addresses, and resolves host names. Throws the reason when there are none.
+  private static func endpoints(from provider: any SeedProvider, on runtime: any Runtime) async throws -> [Endpoint] {
+    var endpoints: [Endpoint] = []
+    for address in try await runtime.attempt(within: providerPatience, { try await provider.addresses() }) {
+      guard let place = try? HostPort(seed: address) else { continue }
+      if let endpoint = place.endpoint {
+        endpoints.append(endpoint)
+      } else {
+        endpoints += try await HostResolver.threads.runIfActive {
+          HostResolver.addresses(of: place.host, port: place.port)
+        }
+      }
+    }
+    guard !endpoints.isEmpty else { throw SeedFailure("its answer holds no HOST:PORT") }
+    return endpoints
   }
 }

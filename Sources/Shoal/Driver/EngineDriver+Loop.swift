@@ -12,6 +12,7 @@ extension EngineDriver: TransportReceiver {
     let isKeyKnown = datagrams.open(datagram, from: source, at: now) {
       engine.peer(handle: $0)
     } deliver: { plaintext, sender in
+      if reporter.debug.isAnyOn { logDatagram(plaintext, "received", peer: sender) }
       loop.change { $0.engine.receive(plaintext, from: sender, now: now, into: &$1) }
     }
     if !isKeyKnown { unknownKeyReceived(from: source, at: now.monotonic) }
@@ -35,10 +36,14 @@ extension EngineDriver: NodeLoopOwner {
     for transmit in outbox.transmits {
       let plaintext = bytes.rawSpan.extracting(transmit.range)
       observer?.sends(datagram: plaintext)
+      if reporter.debug.isAnyOn { logDatagram(plaintext, "sent", peer: transmit.receiver) }
       datagrams.send(plaintext, to: transmit.receiver, at: transmit.endpoint, over: distance(to: transmit.receiver))
     }
     if let observer {
       for case .write(_, let range) in outbox.streamActions { observer.sends(frame: bytes.rawSpan.extracting(range)) }
+    }
+    if reporter.debug.isOn(.repair) {
+      for case .write(let id, let range) in outbox.streamActions { logFrame(bytes.rawSpan.extracting(range), on: id) }
     }
     if let memory = outbox.memory { files?.write(memory.content, version: memory.version) }
     for state in outbox.states { files?.write(state) }
@@ -81,6 +86,7 @@ extension EngineDriver: NodeLoopOwner {
   func streamOpened(_ connection: StreamConnection, peer: NodeID) {
     let (id, isInbound) = (connection.id, connection.dialled == nil)
     let path = isInbound ? connection.path : nil
+    if let dialled = connection.dialled { loop.seeds.answers.note(.reached(peer), at: dialled) }
     step { node, now, outbox in
       node.engine.streamOpened(id, peer: peer, inbound: isInbound, path: path, now: now, into: &outbox)
     }
@@ -97,6 +103,7 @@ extension EngineDriver: NodeLoopOwner {
   /// Advances the engine's time, unless the process was paused. After a pause, waiting datagrams are read first.
   func timerFired() {
     let now = runtime.monotonic
+    publisher.load.sample(at: now, of: runtime)
     let received = engine.counters.datagramsReceived
     let lag = loop.deadline.map { now.since($0) }
     if let lag { times.noteTimer(lag: lag) }

@@ -16,6 +16,7 @@ extension EngineDriver {
 
   /// Handles a connection whose handshake has failed. A joiner reports its own attempts as `joinFailed`.
   func streamFailed(_ connection: StreamConnection, _ failure: StreamFailure) {
+    if let dialled = connection.dialled { loop.seeds.answers.note(.failed(failure), at: dialled) }
     guard failure.mismatch != nil, engine.phase == .admitted,
       let endpoint = connection.dialled ?? connection.path?.remote,
       rejectionChecks.take(at: runtime.monotonic)

@@ -33,21 +33,24 @@ extension EngineDriver {
 
   /// Checks disk and service again and again, until both have been well for long enough.
   ///
-  /// - Parameter soundLooks: the number of checks in a row that have found disk and service well.
-  private func watchSelf(soundLooks: Int = 0, in delay: TimeAmount = .zero) {
+  /// - Parameter looksLeft: the number of checks that must still find disk and service well.
+  private func watchSelf(looksLeft: Int = 0, in delay: TimeAmount = .zero) {
     isWatchingSelf = true
     eventLoop.assumeIsolated().scheduleTask(in: delay) { [self] in
       guard !loop.isClosed else { return }
-      let isFailing = publisher.read { !$0.stateFailures.isEmpty || $0.serviceFailure != nil }
+      let (hasDiskFailed, hasServiceFailed) = publisher.read { (!$0.stateFailures.isEmpty, $0.serviceFailure != nil) }
+      let isFailing = hasDiskFailed || hasServiceFailed
       if isFailing, !engine.isStandingAside {
         standAside(isFailing: true)
         if engine.isStandingAside {
           logger.warning("another member coordinates, and owns keys, until this one is well again")
         }
       }
-      let soundLooks = isFailing ? 0 : soundLooks + 1
-      guard soundLooks >= (engine.isStandingAside ? Self.soundLooks : 1) else {
-        return watchSelf(soundLooks: soundLooks, in: Self.lookInterval)
+      // With `successesToReturn`, the health check reports the end of a failure only after these successes.
+      let waits = hasDiskFailed || hasServiceFailed && configuration.healthCheck?.successesToReturn == nil
+      let looksLeft = waits ? Self.soundLooks : max(0, looksLeft - 1)
+      guard !isFailing, looksLeft == 0 || !engine.isStandingAside else {
+        return watchSelf(looksLeft: looksLeft, in: Self.lookInterval)
       }
       isWatchingSelf = false
       standAside(isFailing: false)

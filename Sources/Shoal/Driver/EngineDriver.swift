@@ -85,11 +85,11 @@ final class EngineDriver: @unchecked Sendable {
       messages: MessageDriver(
         nodeID: identity.id, messaging, handlers: HandlerRegistry(configuration.handlers),
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
-      seeds: SeedFinder(clusterID: clusterID, keys: keys, secureReader: configuration.secureReader, reporter: reporter))
+      seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery, reporter: reporter))
     datagrams = Datagrams(port, identity: identity, clusterID: clusterID, keyring: keyring, reporter: reporter)
     publisher = Publisher(startedAt: runtime.now.wallMilliseconds)
     executor = LoopExecutor(reporter.eventLoop, afterwards: runtime.executor)
-    log = MemberLog(reporter)
+    log = MemberLog(reporter, name: identity.name, tracer: configuration.tracer)
     outcome = JoinOutcome(promise: reporter.eventLoop.makePromise())
     (self.configuration, self.identity, self.observer) = (configuration, identity, observer)
     files = stateFile.map { MemberFiles($0, records: records, owner: self) }
@@ -135,6 +135,7 @@ final class EngineDriver: @unchecked Sendable {
     let closed = loop.close(afterWrites: false)
     if !wasClosed {
       pings.close()
+      log.stop()
       attachment.take()?.stop()
       publisher.publish(engine.phase == .stopped ? [] : [.stopped(reason)]) { $0.isStopped = true }
       publisher.finish()

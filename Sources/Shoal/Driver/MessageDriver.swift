@@ -18,6 +18,8 @@ protocol MessageLoop: AnyObject {
 protocol MemberServices: AnyObject {
   /// Records that a peer is silent although this process waits for it, or that it has answered again.
   func noteSilence(of peer: NodeID, _ isSilent: Bool)
+  /// A member's name, or the first digits of the NodeID of any other process.
+  func name(of id: NodeID) -> String
   /// Whether this member has just been admitted, and still fetches the list of members.
   var isFetchingMembers: Bool { get }
   /// Returns the answer to a query for members; nil for a malformed query.
@@ -80,6 +82,8 @@ final class MessageDriver: @unchecked Sendable {
     takeIntake()
   }
 
+  func name(of id: NodeID) -> String { member?.name(of: id) ?? id.short }
+
   // MARK: Messages that tasks submit
 
   /// Passes on everything that tasks have submitted: messages, publications, and reports of handled messages.
@@ -99,6 +103,7 @@ final class MessageDriver: @unchecked Sendable {
   /// Returns the commands with which the `Node` sends and publishes what tasks have submitted, and frees the room of
   /// handled messages.
   private func commands(for intake: MessageGate.Intake) -> [MessageCommand] {
+    if reporter.debug.isOn(.messages) { log(sent: intake.submissions) }
     var commands = subscription()
     commands.reserveCapacity(intake.submissions.count + intake.handled.consumed.count)
     for submission in intake.submissions {
@@ -155,6 +160,7 @@ final class MessageDriver: @unchecked Sendable {
   func take(
     _ messages: [MessengerEvent], _ publications: [BroadcastEvent], holdsIntake: Bool = true
   ) -> [MessageCommand] {
+    if reporter.debug.isOn(.messages) { log(received: messages, publications) }
     var commands: [MessageCommand] = []
     var arrivals = MessageReceiver.Arrivals()
     var finished: [MessageGate.Finished] = []

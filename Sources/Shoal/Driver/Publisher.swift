@@ -33,6 +33,7 @@ final class Publisher: Sendable {
   /// When this process began to look for its cluster, in milliseconds since 1970.
   let startedAt: UInt64
   let memberLists = MemberLists()
+  let load = LoadMeter()
   private let state = Mutex(State())
 
   init(startedAt: UInt64) { self.startedAt = startedAt }

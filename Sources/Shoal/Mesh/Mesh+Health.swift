@@ -1,10 +1,29 @@
 import ShoalCore
 import ShoalStore
+import Synchronization
 
 extension Mesh {
   /// Whether the cluster is healthy, as this member sees it now, and what to do if it is not. Costs a pass over the
   /// members and the partitions.
   public var health: ClusterHealth { ClusterHealth(healthFacts) }
+
+  /// The cluster's health now, and again whenever its level changes. This member checks once a second while the stream
+  /// is read. The stream ends when this member stops, and when the service whose task reads it shuts down gracefully.
+  ///
+  /// ```swift
+  /// for await health in mesh.healthChanges where health.level == .failing { await page(health.summary) }
+  /// ```
+  public var healthChanges: AsyncStream<ClusterHealth> {
+    let last = Mutex<ClusterHealth.Level?>(nil)
+    return AsyncStream { [self] in
+      while phase != .stopped {
+        let health = health
+        if last.withLock({ exchange(&$0, with: health.level) }) != health.level { return health }
+        guard (try? await clock.sleep(for: .seconds(1))) != nil else { break }
+      }
+      return nil
+    }.endingAtGracefulShutdown
+  }
 
   /// Places in the quorum whose voters are absent or do not answer.
   ///
@@ -54,6 +73,8 @@ extension Mesh {
     let seats = seats
     if !seats.isEmpty {
       facts.quorum = .init(size: seats.count, missing: missingVoters().map(\.description))
+      facts.quorum?.wantedSize = quorum.seatCount
+      facts.quorum?.isRemembered = mayFoundAgain
     }
     if case .expectedSize(let size) = quorum {
       facts.quorum?.isOpen = true

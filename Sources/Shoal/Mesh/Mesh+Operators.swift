@@ -16,6 +16,8 @@ import ShoalStore
 /// operator ── POST …/db-3/evict ─────▶ member ── evict ──▶ another member, when the first does not know db-3
 /// operator ── POST /v1/trace ────────▶ member ── marker ─▶ each other member
 /// operator ── GET /v1/rtt ───────────▶ member ── roundTrips ▶ one member of each zone
+/// operator ── POST …/accept-data-loss ▶ member ── formQuorum ▶ the member that should coordinate
+///                                       member ── writeBack ─▶ each member that has set entries aside
 /// a member that has just started ───────────── history ──▶ another member
 /// ```
 enum PeerQuestion: Codable {
@@ -26,6 +28,8 @@ enum PeerQuestion: Codable {
   case evict(name: String)
   case marker(UInt64, origin: NodeID)
   case roundTrips([[NodeID]])
+  case formQuorum
+  case writeBack
 }
 
 /// Facts about one member that others do not see in its record.
@@ -43,6 +47,18 @@ package struct PeerFacts: Codable, Sendable, Hashable {
   package var actors: [ActorFacts]?
   /// A hash of the living members and their records, as the member knows them; nil from members of Shoal 0.3.
   package var fingerprint: UInt64?
+  /// Nil from members of Shoal 0.3.
+  package var load: MemberLoad?
+}
+
+/// How busy a member is.
+package struct MemberLoad: Codable, Sendable, Hashable {
+  /// Processor time of the member's process for each second, over the last five to ten seconds: 1 is one busy core.
+  package var cpu: Double?
+  /// Resident memory of the member's process, in bytes.
+  package var memoryBytes: Int?
+  /// Requests that the member is answering, and calls to stores for which it waits.
+  package var openCalls: Int
 }
 
 /// The outcome of an operation that an operator has requested, and that another member was to carry out.
@@ -64,7 +80,10 @@ extension Mesh {
       started: driver.publisher.startedAt, clock: driver.runtime.now.wallMilliseconds,
       storeBytes: limit.map { _ in placement.board.usage }, storeLimit: limit,
       setAsideFiles: placement.setAsideFiles.count,
-      actors: driver.publisher.read { $0.actors }?.facts, fingerprint: driver.read { $0.fingerprint })
+      actors: driver.publisher.read { $0.actors }?.facts, fingerprint: driver.read { $0.fingerprint },
+      load: MemberLoad(
+        cpu: driver.publisher.load.cores(of: driver.runtime), memoryBytes: driver.runtime.residentBytes,
+        openCalls: driver.messages.receiver.openRequestCount + placement.board.openCallCount))
   }
 
   /// Lets operators see the actors of this process, and `leave` wait for their calls.
@@ -130,7 +149,7 @@ extension Mesh {
     return nil
   }
 
-  private func operate(_ question: PeerQuestion, on member: Member) async throws(MeshError) {
+  func operate(_ question: PeerQuestion, on member: Member) async throws(MeshError) {
     guard member.release != nil else {
       throw MeshError(.operationRefused, "\(member.name) runs a release before 0.3; ask its own agent")
     }
@@ -172,6 +191,11 @@ extension Mesh {
         }
         try await drain(timeout: .seconds(seconds))
       }
+    case .formQuorum: return await outcome { () throws(MeshError) in try await perform(.formQuorum) }
+    case .writeBack:
+      // This may take longer than the asking member waits for an answer.
+      driver.runtime.task { _ = try? await self.stores.writeBackSetAside() }
+      return encoded(PeerOutcome())
     case .undrain: return await outcome { () throws(MeshError) in try await undrain() }
     case .evict(let name):
       guard let member = latestMember(named: name) else { return encoded(PeerOutcome()) }

@@ -32,7 +32,9 @@ extension Mesh {
     let reporter = Reporter(
       configuration.logger, metadata: ["self": "\(configuration.name)"], runtime: configuration.runtime, on: loop)
     let bind = try HostPort(configuration.bind, setting: "bind")
-    let others = (configuration.seeds + [configuration.advertise].compactMap(\.self)).compactMap { Endpoint($0) }
+    let others = (configuration.seeds + [configuration.advertise].compactMap(\.self)).compactMap {
+      Endpoint($0) ?? (try? HostPort(seed: $0))?.endpoint
+    }
     let address = try await HostResolver.endpoint(
       of: HostPort(host: ListeningHost.found(for: bind.host, with: others), port: bind.port), setting: "bind", on: loop)
     let port = try await configuration.transport.open(at: address, reporter: reporter)
@@ -50,7 +52,11 @@ extension Mesh {
       try? await loop.flatSubmit { port.close() }.get()
       throw error
     }
-    try await mesh.join(through: seeds)
+    await mesh.announcer.start { mesh.phase == .stopped ? nil : mesh.myself }
+    do { try await mesh.join(through: seeds) } catch {
+      await mesh.announcer.stop(within: .seconds(5))
+      throw error
+    }
     MetricsReporter.begin(for: mesh, factory: configuration.metrics)
     configuration.healthCheck?.run(on: configuration.runtime) { mesh.driver.noteServiceFailure($0) }
     return mesh
@@ -60,8 +66,7 @@ extension Mesh {
   private static func introduce(
     _ configuration: MeshConfiguration, bound: Endpoint, on loop: any EventLoop
   ) async throws(MeshError) -> (LocalIdentity, [SeedAddress]) {
-    var seeds: [SeedAddress] = []
-    for seed in configuration.seeds { seeds.append(try HostPort.seed(seed)) }
+    let seeds = try configuration.discovery.addresses()
     let advertised = try await advertisedEndpoint(configuration, bound: bound, seeds: seeds, on: loop)
     let identity = LocalIdentity(
       id: configuration.runtime.randomID(), name: configuration.name, endpoint: advertised,

@@ -22,10 +22,13 @@ public final class Mesh: MessageSender {
   let outlet: MessageOutlet
   let driver: EngineDriver
   let stores: StoreDriver
+  let announcer: SeedAnnouncer
   private var publisher: Publisher { driver.publisher }
 
   init(driver: EngineDriver, stores: StoreDriver, boundEndpoint: Endpoint) {
     (self.driver, self.stores, self.boundEndpoint) = (driver, stores, boundEndpoint)
+    announcer = SeedAnnouncer(
+      driver.configuration.discovery.registries(of: driver.configuration.clusterID), reporter: driver.reporter)
     outlet = MessageOutlet(
       nodeID: driver.identity.id, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { [id = driver.identity.id] peer in
@@ -61,6 +64,13 @@ public final class Mesh: MessageSender {
   public var stateFailure: String? { publisher.read { $0.stateFailures.values.min() } }
   /// Lifeguard's score of this member's own health: 0 is healthy.
   public var localHealthScore: Int { driver.read { $0.localHealthScore } }
+
+  /// The parts of its work that this member logs step by step. Default none. The lines have the level `debug`, and are
+  /// written whatever the logger's level, 1,000 a second at most. A topic that is off costs nothing measurable.
+  public var logTopics: Set<LogTopic> {
+    get { driver.reporter.debug.topics }
+    set { driver.reporter.debug.select(newValue) }
+  }
 
   /// All counters of the engine, encryption, sockets and messages.
   public var counters: [(name: String, value: UInt64)] {
@@ -196,7 +206,7 @@ public final class Mesh: MessageSender {
     try await perform(.setMetadata(metadata))
   }
 
-  private func perform(_ command: Command) async throws(MeshError) {
+  func perform(_ command: Command) async throws(MeshError) {
     let isDone = try? await driver.eventLoop.submit { [driver] in
       guard driver.engine.phase != .stopped else { return false }
       driver.step { node, now, outbox in node.engine.perform(command, now: now, into: &outbox) }
@@ -238,6 +248,7 @@ public final class Mesh: MessageSender {
       let now = driver.runtime.monotonic
       return .nanoseconds(Int64(clamping: end > now ? end.since(now) : 0))
     }
+    await announcer.stop(within: timeLeft() / 5)
     let keepsData = driver.configuration.placement?.hasData ?? false
     if phase == .admitted, members.count > 1,
       driver.handlers.answersRequests || keepsData || handover(of: myself).hasVote

@@ -41,7 +41,7 @@ extension Placement {
   ) async throws(MeshError) {
     guard isEnabled else { throw MeshError(.operationRefused, "\(driver.identity.name) does not place keys") }
     guard coordinator != nil else {
-      throw MeshError(.operationRefused, "nobody coordinates; start most voters first")
+      throw MeshError(.operationRefused, "there is no coordinator; run \"shoal status\"")
     }
     let clock = driver.runtime.clock
     let end = clock.now + limit

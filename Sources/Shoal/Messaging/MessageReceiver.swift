@@ -132,6 +132,9 @@ final class MessageReceiver: Sendable {
   /// Most bytes of requests that are answered outside of their senders' flow-control windows.
   private let runningLimit: Int
 
+  /// The number of requests that wait for a handler, or are being answered.
+  var openRequestCount: Int { state.withLock { $0.requests.count } }
+
   /// Bytes of messages that a flow (an ordered queue) handles before it reports them as handled. The report lets their
   /// senders send more.
   private static let reportBytes = 65_536

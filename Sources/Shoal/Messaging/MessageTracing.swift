@@ -86,6 +86,21 @@ struct MessageTracing: Sendable {
     return try await ServiceContext.$current.withValue(context) { try await body() }
   }
 
+  // MARK: Trace IDs for the log
+
+  /// The ID of a message's trace, if its tracer uses W3C's Trace Context.
+  static func traceID(in context: MessageContext) -> String? {
+    context["traceparent"]?.split(separator: "-").dropFirst().first.map(String.init)
+  }
+
+  /// The ID of the trace that the calling task is part of.
+  var currentTraceID: String? {
+    guard let instrument, let current = ServiceContext.current else { return nil }
+    var context = MessageContext()
+    instrument.inject(current, into: &context, using: ContextCarrier())
+    return Self.traceID(in: context)
+  }
+
   // MARK: Names and attributes of spans
 
   private static func title(of draft: MessageGate.Draft) -> String {

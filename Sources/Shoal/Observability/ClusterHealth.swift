@@ -87,6 +87,10 @@ package struct HealthFacts: Sendable {
     package var missing: [String]
     /// Whether another member can replace a voter that is gone.
     package var isOpen = false
+    /// The number of voters in this member's settings. After `shoal recover`, `size` is lower.
+    package var wantedSize = 0
+    /// Whether this process has been a member before its restart, and knows the voters from then.
+    package var isRemembered = false
 
     package init(size: Int, missing: [String]) { (self.size, self.missing) = (size, missing) }
   }
@@ -160,13 +164,16 @@ package struct HealthFacts: Sendable {
       findings.append(
         Finding(
           level: .failing, cause: "\(name) has not joined its cluster yet: \(joinFailure).",
-          effect: "It knows nothing about the cluster.", remedy: "It goes on trying; start a seed, or correct --seed."))
+          effect: "It knows nothing about the cluster.",
+          remedy: "It goes on trying; start a seed, or give it another with \"shoal join\"."
+            + (quorum?.isRemembered == true ? " If all other members are gone for good, run \"shoal recover\"." : "")))
     }
     if isIsolated {
       findings.append(
         Finding(
           level: .failing, cause: "\(name) hears no other member.", effect: "What it says about the others may be old.",
-          remedy: "Look at the network of its machine. If that works, all others have stopped: start them."))
+          remedy: "Look at the network of its machine. If that works, all others have stopped: start them."
+            + (quorum == nil ? "" : " \(Self.recoveryHint)")))
     }
     if isHeldDead {
       findings.append(
@@ -196,7 +203,14 @@ package struct HealthFacts: Sendable {
         level: .failing, cause: "\(living) of \(awaitedVoters) expected members have started.",
         effect: "Nobody coordinates before all \(awaitedVoters) have been there once.", remedy: "Start the others.")
     }
-    guard let quorum, !quorum.missing.isEmpty else { return nil }
+    guard let quorum else { return nil }
+    guard !quorum.missing.isEmpty else {
+      guard quorum.size < quorum.wantedSize else { return nil }
+      return Finding(
+        level: .degraded, cause: "The quorum has \(quorum.size) of \(quorum.wantedSize) voters.",
+        effect: "It tolerates fewer failures than configured.",
+        remedy: quorum.isOpen ? "Start more agents." : "Start the agents that --voter names.")
+    }
     let (missing, majority) = (quorum.missing.count, quorum.size / 2 + 1)
     let present = quorum.size - missing
     let areAway = missing == 1 ? "voters is away" : "voters are away"
@@ -213,8 +227,12 @@ package struct HealthFacts: Sendable {
     return Finding(
       level: .failing, cause: cause,
       effect: keys?.byteLimit ?? 0 > 0 ? "Nobody coordinates, and stores do not answer." : "Nobody coordinates.",
-      remedy: missing == 1 ? "Start it." : needed == 1 ? "Start one of them." : "Start \(needed) of them.")
+      remedy: missing == 1
+        ? "Start it. If it is gone for good, run \"shoal recover\"."
+        : "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)")
   }
+
+  private static let recoveryHint = "If they are gone for good, run \"shoal recover\"."
 
   fileprivate var coordinatorFinding: ClusterHealth.Finding? {
     guard !hasCoordinator, (seatFinding?.level ?? .well) < .failing else { return nil }
@@ -275,7 +293,7 @@ package struct HealthFacts: Sendable {
       findings.append(
         Finding(
           level: .degraded, cause: "\(name) has set aside entries that the other members do not have.",
-          effect: "Stores do not return them.", remedy: "Run \"shoal recover\" at \(name)."))
+          effect: "Stores do not return them.", remedy: "Run \"shoal recover\"."))
     }
     if keys.copies == 1, keys.wantedCopies > 1, keys.byteLimit > 0 {
       findings.append(

@@ -1,20 +1,30 @@
 import Logging
 import NIOCore
 import ShoalCore
+import Tracing
 
-/// Logs the events and notices of a member's engine. Confined to the event loop.
+/// Logs and traces the events and notices of a member's engine. Confined to the event loop.
 final class MemberLog {
   private let reporter: Reporter
+  private let ownName: String
+  private var spans: MembershipSpans
   private var memberNews = MemberNews()
   /// Whether a log line that sums up events about many members is scheduled.
   private var isSummingUp = false
   private var logger: Logger { reporter.logger }
 
-  init(_ reporter: Reporter) { self.reporter = reporter }
+  init(_ reporter: Reporter, name: String, tracer: (any Tracer)?) {
+    (self.reporter, ownName, spans) = (reporter, name, MembershipSpans(tracer: tracer))
+  }
+
+  func stop() { spans.stop() }
 
   func write(_ event: Event) {
+    spans.observe(event, at: reporter.runtime.monotonic)
     switch event {
-    case .joined(let member): note(.info, "member joined", member)
+    case .joined(let member):
+      note(.info, "member joined", member)
+      compareName(with: member)
     case .updated(let member): note(.debug, "member updated its record", member)
     case .metadataChanged(let member): note(.debug, "member's metadata changed", member)
     case .suspected(let member): note(.info, "member is suspected", member)
@@ -104,6 +114,16 @@ final class MemberLog {
         "most members were started with another policy, other voters or another lease than this node; theirs hold until more agents are restarted"
       )
     }
+  }
+
+  /// Warns of a member whose name differs from this member's only in case, or in its Unicode form.
+  private func compareName(with member: Member) {
+    guard member.name.lowercased() == ownName.lowercased(), !member.name.utf8.elementsEqual(ownName.utf8) else {
+      return
+    }
+    reporter.complain(
+      "another member's name differs from this member's only in case, and they count as two; rename one of them",
+      ["name": "\(member.name)", "address": "\(member.endpoint)"])
   }
 
   private func note(_ level: Logger.Level, _ message: Logger.Message, _ member: Member) {

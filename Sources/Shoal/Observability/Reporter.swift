@@ -7,6 +7,7 @@ final class Reporter: @unchecked Sendable {
   let eventLoop: any EventLoop
   let runtime: any Runtime
   let logger: Logger
+  let debug: DebugLog
   private(set) var counters = TransportCounters()
   private var complaints = Complaints()
 
@@ -16,6 +17,7 @@ final class Reporter: @unchecked Sendable {
     var logger = runtime.executor == nil ? RelayedLogHandler.relaying(logger) : logger
     for (key, value) in metadata { logger[metadataKey: key] = value }
     (self.logger, self.runtime, self.eventLoop) = (logger, runtime, eventLoop)
+    debug = DebugLog(logger, runtime: runtime)
   }
 
   func count(_ change: (inout TransportCounters) -> Void) { change(&counters) }

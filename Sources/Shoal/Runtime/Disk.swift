@@ -10,6 +10,8 @@ package protocol Disk: Sendable {
   func read(_ path: String, limit: Int) throws(DiskFailure) -> [UInt8]?
   /// Replaces the content of a file. Returns when the new content is safe from a crash.
   func replace(_ path: String, with bytes: [UInt8]) throws(DiskFailure)
+  /// Gives a file another path, and replaces a file that has this path.
+  func move(_ path: String, to other: String) throws(DiskFailure)
   /// Keeps other processes from locking a path, until the returned function is called. Nil when another process has the
   /// lock.
   func lock(_ path: String) throws(DiskFailure) -> (@Sendable () -> Void)?

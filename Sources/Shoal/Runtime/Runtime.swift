@@ -13,6 +13,10 @@ package protocol Runtime: AnyObject, Sendable {
   var executor: (any TaskExecutor)? { get }
   var disk: any Disk { get }
   var activity: ProcessActivity { get }
+  /// The processor time that this process has used; nil in virtual time.
+  var processorTime: Duration? { get }
+  /// The resident memory of this process in bytes; nil in virtual time, and on systems that do not tell.
+  var residentBytes: Int? { get }
 
   /// Reads a monotonic clock that is only good for measuring how long a call takes.
   ///
@@ -26,6 +30,8 @@ package protocol Runtime: AnyObject, Sendable {
 }
 
 extension Runtime {
+  package var processorTime: Duration? { nil }
+  package var residentBytes: Int? { nil }
   package var clock: MeshClock { MeshClock(self) }
   package var generator: RuntimeGenerator { RuntimeGenerator(runtime: self) }
 
@@ -52,11 +58,36 @@ extension Runtime {
     Task(executorPreference: executor, operation: body)
   }
 
+  /// Runs `body` in a task of its own, and throws after `limit` without waiting for that task, which is cancelled.
+  func attempt<Value: Sendable>(
+    within limit: Duration, _ body: @escaping @Sendable () async throws -> Value
+  ) async throws -> Value {
+    let (outcomes, outcome) = AsyncStream.makeStream(of: Result<Value, any Error>.self)
+    let work = task {
+      do { outcome.yield(.success(try await body())) } catch { outcome.yield(.failure(error)) }
+    }
+    let timer = task { [clock] in
+      if (try? await clock.sleep(for: limit)) != nil { outcome.yield(.failure(Overdue(limit: limit))) }
+    }
+    defer {
+      work.cancel()
+      timer.cancel()
+    }
+    for await first in outcomes { return try first.get() }
+    throw CancellationError()
+  }
+
   /// Starts a task without the task-local values of its creator, as `Task.detached` does.
   @discardableResult
   package func detachedTask(_ body: @escaping @Sendable @concurrent () async -> Void) -> Task<Void, Never> {
     Task.detached(executorPreference: executor, operation: body)
   }
+}
+
+private struct Overdue: Error, CustomStringConvertible {
+  let limit: Duration
+
+  var description: String { "it has not answered within \(limit)" }
 }
 
 /// The random numbers of a runtime, for functions of the standard library such as `shuffled(using:)`.

@@ -17,6 +17,8 @@ enum SystemClock {
 
   static var monotonic: UInt64 { nanoseconds(steadyClock) }
   static var wall: UInt64 { nanoseconds(CLOCK_REALTIME) }
+  /// The processor time that this process has used.
+  static var processor: UInt64 { nanoseconds(CLOCK_PROCESS_CPUTIME_ID) }
   static func stopwatch(isExact: Bool) -> UInt64 { nanoseconds(isExact ? stopwatches.exact : stopwatches.rough) }
 
   private static func nanoseconds(_ clock: clockid_t) -> UInt64 {

@@ -53,9 +53,14 @@ package struct SystemDisk: Disk {
     guard descriptor >= 0 else { throw Self.failure("cannot be written: \(draft) cannot be created") }
     let isWritten = Self.writeAll(bytes, to: descriptor) && fsync(descriptor) == 0
     close(descriptor)
-    guard isWritten, unsafe rename(draft, path) == 0 else { throw Self.failure("cannot be written") }
+    guard isWritten else { throw Self.failure("cannot be written") }
+    try move(draft, to: path)
+  }
+
+  package func move(_ path: String, to other: String) throws(DiskFailure) {
+    guard unsafe rename(path, other) == 0 else { throw Self.failure("cannot be written") }
     // The folder is synced as well, so that the rename survives a crash.
-    let folder = unsafe open(Self.parent(of: path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    let folder = unsafe open(Self.parent(of: other), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard folder >= 0 else { throw Self.failure("is in a folder that cannot be opened") }
     defer { close(folder) }
     guard fsync(folder) == 0 else { throw Self.failure("is in a folder that cannot be forced to disk") }

@@ -18,6 +18,14 @@ package final class SystemRuntime: Runtime {
   package var executor: (any TaskExecutor)? { nil }
   package var activity: ProcessActivity { .shared }
 
+  package var processorTime: Duration? { .nanoseconds(SystemClock.processor) }
+
+  package var residentBytes: Int? {
+    let status = String(decoding: (try? SystemDisk().read("/proc/self/status", limit: 65_536)) ?? [], as: UTF8.self)
+    let line = status.split(separator: "\n").first { $0.hasPrefix("VmRSS:") }
+    return line.flatMap { Int($0.filter(\.isNumber)) }.map { $0 << 10 }
+  }
+
   package func stopwatch(isExact: Bool) -> Duration { .nanoseconds(SystemClock.stopwatch(isExact: isExact)) }
 
   package func sleep(until deadline: Instant) async throws {

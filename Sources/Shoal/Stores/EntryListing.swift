@@ -70,7 +70,7 @@ package struct EntryListing<Digest: Sendable>: Sendable {
     var last: Cursor?
     while !rest.isEmpty {
       let group = rest.prefix(lanes)
-      let parts = try await Self.all(group) { [room] partition throws(StoreError) in
+      let parts = try await concurrently(group) { [room] partition throws(StoreError) in
         try await smallest(
           in: partition..<partition + 1, after: partition == partitions.first ? key : nil, within: room)
       }
@@ -96,7 +96,7 @@ package struct EntryListing<Digest: Sendable>: Sendable {
   ) async throws(StoreError) -> Page {
     let found = Smallest(room: room)
     let lanes = min(Self.laneLimit, partitions.count)
-    _ = try await Self.all(0..<lanes) { lane throws(StoreError) in
+    _ = try await concurrently(0..<lanes) { lane throws(StoreError) in
       for partition in stride(from: partitions.lowerBound + lane, to: partitions.upperBound, by: lanes) {
         try await store.read(partition, under: prefix) { items in
           found.add(items.compactMap { item($0, after: key) })
@@ -114,23 +114,6 @@ package struct EntryListing<Digest: Sendable>: Sendable {
   }
 
   private static func precedes(_ one: String, _ other: String) -> Bool { EntryKey(one) < EntryKey(other) }
-
-  /// Runs `body` for all numbers concurrently, and returns the results in order.
-  private static func all<Value: Sendable>(
-    _ numbers: Range<Int>, _ body: @escaping @Sendable (Int) async throws(StoreError) -> Value
-  ) async throws(StoreError) -> [Value] {
-    let results = await withTaskGroup(of: (Int, Result<Value, StoreError>).self) { group in
-      for number in numbers {
-        group.addTask {
-          do throws(StoreError) { return (number, .success(try await body(number))) } catch {
-            return (number, .failure(error))
-          }
-        }
-      }
-      return await group.reduce(into: []) { $0.append($1) }
-    }
-    return try results.sorted { $0.0 < $1.0 }.map { result throws(StoreError) in try result.1.get() }
-  }
 
   /// Collects the entries with the smallest keys, and drops the others whenever it has half as many again as fit.
   private final class Smallest: Sendable {

@@ -1,8 +1,32 @@
 import Logging
+import NIOCore
 import ShoalCore
 import ShoalStore
 
 extension StoreDriver {
+  /// Returns a function that writes a call's line of the log topic `stores`, and then passes the outcome to `body`.
+  func logging(
+    _ operation: StoreOperation, on key: String, partition: Int?, of store: String,
+    _ body: @escaping @Sendable (StoreOutcome) -> Void
+  ) -> @Sendable (StoreOutcome) -> Void {
+    let (map, clock) = (placements.map, reporter.runtime.clock)
+    let number = min(partition ?? map.partition(of: key, inStore: store), map.partitions.count - 1)
+    let (owner, begun, trace) = (map.partitions[number].owner, clock.now, member.messages.tracing.currentTraceID)
+    return { [self] outcome in
+      let milliseconds = ((clock.now - begun) / .microseconds(1)).rounded() / 1_000
+      // An outcome may come while the state machine is locked, and the owner's name is read from it.
+      eventLoop.execute { [self] in
+        reporter.debug.write(
+          .stores, "store call ended",
+          [
+            "call": operation.title, "store": store, "key": key, "partition": "\(number)", "trace": trace,
+            "owner": owner.map(member.name), "outcome": outcome.title, "ms": "\(milliseconds)",
+          ])
+      }
+      body(outcome)
+    }
+  }
+
   /// Logs the begin or the end of a rebalancing.
   func note(_ rebalancing: PlacementMap.Rebalancing) {
     var metadata: Logger.Metadata = ["partitions": "\(rebalancing.partitions)"]
@@ -74,6 +98,31 @@ extension StoreDriver {
       reporter.complain(
         "keys have no places, since the coordinator does not place them; set MeshConfiguration.placement (--copies) on all members that may coordinate",
         ["coordinator": "\(name(coordinator))"])
+    }
+  }
+}
+
+extension StoreOperation {
+  fileprivate var title: String {
+    switch self {
+    case .get, .getNearest: "get"
+    case .set(let value, _, _, _): value == nil ? "remove" : "set"
+    case .update(let update): "update \(update.name)"
+    case .list(_, let waits): waits ? "watch" : "list"
+    case .compare, .merge, .raise: "internal"
+    }
+  }
+}
+
+extension StoreOutcome {
+  fileprivate var title: String {
+    switch self {
+    case .found(let entry): entry.map { "version \($0.version)" } ?? "absent"
+    case .done(let version): "version \(version)"
+    case .replied: "applied"
+    case .listed(let page): "\(page.items.count) entries"
+    case .notApplied(let refusal): "\(refusal)"
+    case .unknown: "unknown"
     }
   }
 }

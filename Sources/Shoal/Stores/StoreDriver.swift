@@ -87,6 +87,7 @@ final class StoreDriver: StoreNode, DriverAttachment {
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration,
     _ body: @escaping @Sendable (StoreOutcome) -> Void
   ) {
+    let body = reporter.debug.isOn(.stores) ? logging(operation, on: key, partition: partition, of: store, body) : body
     let isFirst = placements.add(operation, on: key, partition: partition, of: store, timeout: timeout, body)
     if isFirst { eventLoop.execute { self.makeCalls() } }
   }

@@ -1,17 +1,17 @@
 import Shoal
 
-/// The tokens that an HTTP API accepts, each with the role of its holder.
+/// The tokens that an HTTP API accepts, each with what it allows.
 package struct AdminTokens: Sendable {
-  private let entries: [(role: AccessRole, token: AdminToken)]
+  private let entries: [(grant: Grant, token: AdminToken)]
 
   /// Accepts one token, whose holder may do everything.
-  package init(_ token: AdminToken) { entries = [(.admin, token)] }
+  package init(_ token: AdminToken) { entries = [(.role(.admin), token)] }
 
   /// Longest token file, in bytes. Longer ones are refused.
   private static let maximumBytes = 65_536
 
-  /// Reads a file of lines: `TOKEN` alone, or a role and a token, as in `read 5f3a…`. A line that begins with `#` is a
-  /// comment.
+  /// Reads a file of lines: `TOKEN` alone, or a `Grant` and a token, as in `read 5f3a…`. A line that begins with `#` is
+  /// a comment.
   ///
   /// - Throws: `.noToken` when the file cannot be read, has no token, or a line is wrong; the line is named, never
   ///   shown.
@@ -23,7 +23,7 @@ package struct AdminTokens: Sendable {
         "The token file \(FileFailure.name(path)) cannot be read: \(FileFailure.reason(for: error)). Let this user read it, or give another file.",
         mayPass: !(error is TextFile.Failure))
     }
-    var entries: [(role: AccessRole, token: AdminToken)] = []
+    var entries: [(grant: Grant, token: AdminToken)] = []
     let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     for (number, line) in lines.enumerated() where !["#", nil].contains(line.first { !$0.isWhitespace }) {
       entries.append(try entry(line, from: lines.count { !$0.isEmpty } == 1 ? path : "\(path), line \(number + 1),"))
@@ -32,26 +32,33 @@ package struct AdminTokens: Sendable {
     return AdminTokens(entries: entries)
   }
 
-  private init(entries: [(role: AccessRole, token: AdminToken)]) { self.entries = entries }
+  private init(entries: [(grant: Grant, token: AdminToken)]) { self.entries = entries }
 
   private static func entry(
     _ line: Substring, from source: String
-  ) throws(AdminError) -> (role: AccessRole, token: AdminToken) {
+  ) throws(AdminError) -> (grant: Grant, token: AdminToken) {
     let words = line.split(whereSeparator: \.isWhitespace)
-    if words.count == 1 { return (.admin, try AdminToken(String(words[0]), from: source)) }
-    guard words.count == 2, let role = AccessRole(rawValue: String(words[0])) else {
+    if words.count == 1 { return (.role(.admin), try AdminToken(String(words[0]), from: source)) }
+    guard words.count == 2, let grant = Grant(words[0]) else {
       throw AdminError(
-        .noToken, "The token in \(source) must stand alone, or behind its role: read, operate or admin.")
+        .noToken,
+        "The token in \(source) must stand alone, or behind its role: read, operate, admin, or stores:NAME,NAME.")
     }
-    return (role, try AdminToken(String(words[1]), from: source))
+    return (grant, try AdminToken(String(words[1]), from: source))
   }
 
-  /// The token with the highest role, for a client that can read the whole token file.
-  package var strongest: AdminToken? { entries.max { $0.role < $1.role }?.token }
-
-  /// The role that an `Authorization` header grants; nil for an unknown token. Compares with all tokens, so that the
-  /// time taken does not reveal which of them fits.
-  package func role(for authorization: String) -> AccessRole? {
-    entries.filter { $0.token.matches(authorization: authorization) }.map(\.role).max()
+  /// The token with the highest role, for a client that can read the whole token file. Tokens for stores come last.
+  package var strongest: AdminToken? {
+    let best = entries.compactMap(\.grant.role).max()
+    return entries.first { $0.grant.role == best }?.token
   }
+
+  /// What an `Authorization` header allows; empty for an unknown token. Compares with all tokens, so that the time
+  /// taken does not reveal which of them fits.
+  func grants(for authorization: String) -> [Grant] {
+    entries.filter { $0.token.matches(authorization: authorization) }.map(\.grant)
+  }
+
+  /// The role that an `Authorization` header grants; nil for an unknown token, and for a token for stores.
+  package func role(for authorization: String) -> AccessRole? { grants(for: authorization).compactMap(\.role).max() }
 }

@@ -68,6 +68,12 @@ package struct AdminFailure: Error {
     self.init(kind, "\(error)", mayBeApplied: error.mayBeApplied)
   }
 
+  /// Tells a client why a backup or a restore has failed.
+  init(_ error: BackupError) {
+    self.init(
+      error.cause.map { AdminFailure($0).kind } ?? (error.code == .invalidFile ? .invalid : .refused), "\(error).")
+  }
+
   /// Tells a client why its token or its origin is not accepted.
   package init(_ refusal: AdminGuard.Refusal) {
     self.init(refusal == .missingToken || refusal == .wrongToken ? .unauthenticated : .forbidden, refusal.message)

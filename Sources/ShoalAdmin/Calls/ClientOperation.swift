@@ -35,4 +35,9 @@ package enum ClientOperation: String, Sendable, CaseIterable {
     case .administer: (.admin, nil)
     }
   }
+
+  /// Whether a token that is limited to stores may allow the operation.
+  package var isAboutStores: Bool {
+    [.findKey, .getEntry, .setEntry, .removeEntry, .listEntries, .watchEntries].contains(self)
+  }
 }

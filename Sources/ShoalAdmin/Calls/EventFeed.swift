@@ -13,6 +13,8 @@ package final class EventFeed: Sendable {
     var history: [EventReport] = []
     var day = EventHistory()
     var status: EventReport?
+    /// The level of health that readers know.
+    var level: String?
     var readers: [Int: AsyncStream<EventReport>.Continuation] = [:]
     var nextReader = 0
     var isOver = false
@@ -70,6 +72,7 @@ package final class EventFeed: Sendable {
       of: EventReport.self, bufferingPolicy: .bufferingOldest(Self.bufferLimit))
     let number = state.withLock { state -> Int? in
       guard !state.isOver, state.readers.count < Self.readerLimit else { return nil }
+      if state.readers.isEmpty { state.level = mesh.health.level.name }
       var members = MembersReport(mesh).members
       members += state.day.missing(besides: Set(members.map(\.name)))
       for page in Self.pages(of: members, size: pageSize, history: state.history) { reader.yield(page) }
@@ -105,7 +108,7 @@ package final class EventFeed: Sendable {
     let readers = state.withLock { state in
       if report.kind == "status" {
         state.status = report
-      } else {
+      } else if report.kind != "health" {
         state.day.append(report)
         state.history.append(report)
         if state.history.count > Self.historyLimit { state.history.removeFirst() }
@@ -139,7 +142,16 @@ package final class EventFeed: Sendable {
       report.bytesPerSecond = now.bytes - before.bytes
       before = now
       put(report)
+      if let health = report.health { tellChange(of: health) }
     } while (try? await Task.sleep(for: .seconds(1))) != nil
+  }
+
+  /// Reports a new level of health. The history has no such events, because health is judged only for readers.
+  private func tellChange(of health: HealthReport) {
+    guard state.withLock({ exchange(&$0.level, with: health.level) }) != health.level else { return }
+    var report = EventReport("health")
+    (report.health, report.why) = (health, "\(health.level): \(health.summary)")
+    put(report)
   }
 
   private func tellRebalancings() async {

@@ -81,7 +81,7 @@ package struct AdminClient: Sendable {
   }
 
   /// Escapes a text for a path or a query, so that none of its characters has a special meaning.
-  private static func encoded(_ text: String) -> String {
+  static func encoded(_ text: String) -> String {
     // Never nil, since a String is valid Unicode.
     text.addingPercentEncoding(withAllowedCharacters: .alphanumerics) ?? text
   }
@@ -142,15 +142,6 @@ package struct AdminClient: Sendable {
 
   package func drainProgress(of name: String) async throws(AdminError) -> RemoteDrainReport {
     try await ask("GET", "/v1/members/\(Self.encoded(name))/drain", for: RemoteDrainReport.self)
-  }
-
-  package func recovery() async throws(AdminError) -> RecoveryReport {
-    try await ask("GET", "/v1/recovery", for: RecoveryReport.self)
-  }
-
-  /// - Parameter action: `acknowledge` or `accept-data-loss`.
-  package func recover(_ action: String) async throws(AdminError) -> RecoveryReport {
-    try await ask("POST", "/v1/recovery/\(action)", for: RecoveryReport.self)
   }
 
   /// - Parameter timeout: in seconds.
@@ -399,9 +390,9 @@ package struct AdminClient: Sendable {
     return "?" + (order == .fifo ? names : names + ["order=\(order)"]).joined(separator: "&")
   }
 
-  private var headers: [(String, String)] { token.map { [("Authorization", $0.bearer)] } ?? [] }
+  var headers: [(String, String)] { token.map { [("Authorization", $0.bearer)] } ?? [] }
 
-  private func ask<Report: Decodable>(
+  func ask<Report: Decodable>(
     _ method: String, _ path: String, body: Data = Data(), for type: Report.Type
   ) async throws(AdminError) -> Report {
     let answer = try await ask(method, path, body: body)
@@ -412,7 +403,7 @@ package struct AdminClient: Sendable {
     }
   }
 
-  private func ask(_ method: String, _ path: String, body: Data = Data()) async throws(AdminError) -> HTTPAnswer {
+  func ask(_ method: String, _ path: String, body: Data = Data()) async throws(AdminError) -> HTTPAnswer {
     let answer = try await perform(method, path, body: body)
     guard answer.status == 200 || answer.status == 204 else { throw refusal(answer) }
     return answer
@@ -426,7 +417,7 @@ package struct AdminClient: Sendable {
     } catch { throw Self.failure(error, at: address) }
   }
 
-  private func refusal(_ answer: HTTPAnswer) -> AdminError {
+  func refusal(_ answer: HTTPAnswer) -> AdminError {
     guard let report = try? ReportCoding.decode(ErrorReport.self, from: answer.body) else { return notAnAgent }
     switch answer.status {
     case 401:
@@ -445,7 +436,7 @@ package struct AdminClient: Sendable {
     AdminError(.notAnAgent, "What answers at \(address) is not a Shoal agent; check --admin or SHOAL_ADMIN.")
   }
 
-  private static func failure(_ error: HTTPExchange.Failure, at address: AdminAddress) -> AdminError {
+  static func failure(_ error: HTTPExchange.Failure, at address: AdminAddress) -> AdminError {
     switch error {
     case .unreachable(let reason):
       AdminError(

@@ -107,6 +107,18 @@ package struct HTTPExchange: Sendable {
   package func performStreaming(
     _ method: String, _ path: String, headers: [(String, String)] = [], onLine: (Data) async throws -> Void
   ) async throws -> HTTPAnswer {
+    var unread = Data()
+    return try await download(method, path, headers: headers) { bytes in
+      unread += bytes
+      if bytes.contains(0x0A) { try await Self.takeLines(of: &unread, onLine) }
+      guard unread.count <= Self.bodyLimit else { throw Failure.invalid }
+    }
+  }
+
+  /// Does what `performStreaming` does, but passes the bytes of the answer as they arrive.
+  func download(
+    _ method: String, _ path: String, headers: [(String, String)], onBytes: (Data) async throws -> Void
+  ) async throws -> HTTPAnswer {
     let loop = MultiThreadedEventLoopGroup.singleton.next()
     let limit = TimeAmount(timeout)
     let connection: NIOAsyncChannel<HTTPClientResponsePart, Never>
@@ -139,13 +151,13 @@ package struct HTTPExchange: Sendable {
           arrived = nil
         }
         guard let part = arrived else { break }
-        // While `onLine` works, the server's silence is not measured.
+        // While `onBytes` works, the server's silence is not measured.
         silence.cancel()
         switch part {
         case .head(let head): status = Int(head.status.code)
+        case .body(let bytes) where status == 200: try await onBytes(Data(bytes.readableBytesView))
         case .body(let bytes):
           body.append(contentsOf: bytes.readableBytesView)
-          if status == 200, bytes.readableBytesView.contains(0x0A) { try await Self.takeLines(of: &body, onLine) }
           guard body.count <= Self.bodyLimit else { throw Failure.invalid }
         case .end: return HTTPAnswer(status: status ?? 0, body: body)
         }

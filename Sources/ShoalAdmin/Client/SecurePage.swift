@@ -1,23 +1,21 @@
 import Foundation
 import NIOSSL
-import Shoal
+package import Shoal
 
-/// Reads pages over `https`, for members whose seeds (first contacts) a web server lists.
+/// Makes the requests of sources of seeds over `https`.
 package enum SecurePage {
-  /// Returns the page at a URL.
+  /// Returns the text of the answer.
   ///
-  /// - Throws: why the page cannot be read.
-  package static func read(_ text: String) async throws -> String {
-    guard let url = URLComponents(string: text), let host = url.host, !host.isEmpty,
+  /// - Throws: why the request has failed.
+  package static func send(_ request: WebClient.Request) async throws -> String {
+    guard let url = URLComponents(url: request.url, resolvingAgainstBaseURL: false), let host = url.host,
       let port = UInt16(exactly: url.port ?? 443)
     else { throw AdminError(.invalidAddress, "it is no URL") }
-    let query = url.percentEncodedQuery.map { "?\($0)" } ?? ""
     let exchange = HTTPExchange(
       address: try AdminAddress("\(host):\(port)"), timeout: .seconds(5),
       tls: try context(authorities: ProcessInfo.processInfo.environment["SSL_CERT_FILE"]))
     let answer = try await exchange.perform(
-      "GET", (url.percentEncodedPath.isEmpty ? "/" : url.percentEncodedPath) + query,
-      headers: [("Accept", "application/json, text/plain")])
+      request.method, request.target, headers: request.headers, body: request.body)
     guard answer.status == 200 else { throw AdminError(.refused, "the server answered \(answer.status)") }
     return String(decoding: answer.body, as: UTF8.self)
   }

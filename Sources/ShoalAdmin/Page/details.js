@@ -8,6 +8,8 @@ const propertiesOf = {
   Release: process =>
     (process.member.release ?? '') + (isReleaseOdd(process) ? `; most run ${commonRelease}` : ''),
   Clock: process => clockText(process) + (isClockOff(process) ? ' from this agent\'s: correct it' : ''),
+  Load: loadText,
+  'Process memory': ({ details: { load } }) => load?.memoryBytes && size(load.memoryBytes),
   Memory: memoryText,
   Partitions: ({ details }) => details.partitions,
   Actors: ({ details }) => details.actors?.map(({ type, running }) => `${type}: ${running}`).join('\n'),

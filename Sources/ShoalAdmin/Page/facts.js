@@ -82,7 +82,8 @@ const makeSeat = ({ name, present }) => make('span', { className: present ? '' :
 function spare(seats) {
   const present = seats.filter(seat => seat.present).length;
   const more = present - Math.floor(seats.length / 2) - 1;
-  const advice = more < 0 ? `${-more} more needed.` : more ? `Tolerates ${count(more, 'more failure')}.`
+  const advice = more < 0 ? `${-more} more needed; after a loss for good, run "shoal recover".`
+    : more ? `Tolerates ${count(more, 'more failure')}.`
     : 'Tolerates no more failures.';
   return `${present} of ${count(seats.length, 'voter')}. ${advice}`;
 }

@@ -25,6 +25,11 @@ function memoryText({ details: { storeBytes, storeLimit } }) {
   return size(storeBytes) + (storeLimit ? `, ${percent(storeBytes / storeLimit)}` : '');
 }
 
+function loadText({ details: { load } }) {
+  if (load?.cpu === undefined) return '';
+  return `${percent(load.cpu)} CPU, ${count(load.openCalls, 'call')}`;
+}
+
 // The columns: title, the process's value to sort by, the cell's text, and whether the cell is marked.
 const columns = [
   ['Name', ({ member }) => member.name],
@@ -36,6 +41,7 @@ const columns = [
     ({ details }) => details.roundTrip === undefined ? '' : `${details.roundTrip.toFixed(1)} ms`],
   ['Memory', ({ details }) => details.storeBytes, memoryText],
   ['Partitions', ({ details }) => details.partitions, ({ details }) => String(details.partitions ?? '')],
+  ['Load', ({ details }) => details.load?.cpu, loadText],
 ];
 
 // The number of the column to sort by, from 1; negative for descending order. Members without a value come last.

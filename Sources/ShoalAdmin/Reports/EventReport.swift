@@ -9,7 +9,8 @@ package struct EventReport: Codable, Sendable, Hashable {
   /// The kind of the event: `members` comes first and `status` every second; all others tell what has happened.
   package var kind: String
   package var member: MemberReport?
-  /// The evidence for a suspicion or a death, why an attempt to join has failed, or how many partitions move and why.
+  /// The evidence for a suspicion or a death, why an attempt to join has failed, how many partitions move and why, or
+  /// the new level of health with its summary.
   package var why: String?
   package var coordinator: ReignReport?
   package var rebalancing: RebalancingReport?

@@ -133,3 +133,27 @@ package struct TagsReport: Codable, Sendable, Hashable {
   /// All tags that the member has now.
   package var tags: [String: String]
 }
+
+/// Answer to `POST /v1/join`, once the agent and the seed node are in one cluster.
+package struct JoinReport: Codable, Sendable, Hashable {
+  package var name: String
+  package var seed: MemberReport
+}
+
+/// `GET /v1/log` and `POST /v1/log`: the log topics that are on at the agent.
+package struct LogReport: Codable, Sendable, Hashable {
+  package static let allTopics = LogTopic.allCases.map(\.rawValue).joined(separator: ", ")
+
+  package var name: String
+  package var topics: [String]
+
+  init(_ mesh: Mesh) {
+    (name, topics) = (mesh.myself.name, LogTopic.allCases.filter(mesh.logTopics.contains).map(\.rawValue))
+  }
+}
+
+/// Answer to `POST /v1/restore/entries`.
+package struct RestoreReport: Codable, Sendable, Hashable {
+  /// Number of entries that had not expired.
+  package var entries: Int
+}

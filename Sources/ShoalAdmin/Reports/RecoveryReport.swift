@@ -1,7 +1,7 @@
 package import Shoal
 import ShoalStore
 
-/// `GET /v1/recovery` and the requests under it: what stores have lost, and what they wait for.
+/// `GET /v1/recovery` and the requests under it: what the cluster has lost, and what it waits for.
 package struct RecoveryReport: Codable, Sendable, Hashable {
   /// The agent that was asked.
   package var name: String
@@ -19,18 +19,18 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package var setAside: [String]
   /// Names of the other members that have set entries aside.
   package var setAsideElsewhere: [String]
+  /// The voters that are absent, if they leave no majority.
+  package var lostVoters: [String]?
+  /// True when the agent has restarted, remembers a quorum, and finds no other member.
+  package var alone: Bool?
 
   package init(_ mesh: Mesh) async {
-    setAsideElsewhere = await withTaskGroup(of: String?.self) { group in
-      for member in mesh.members where member.id != mesh.id {
-        group.addTask { await mesh.facts(of: member)?.setAsideFiles ?? 0 > 0 ? member.name : nil }
-      }
-      return await group.compactMap(\.self).reduce(into: []) { $0.append($1) }.sorted()
-    }
+    setAsideElsewhere = await mesh.membersWithSetAsideEntries().map(\.name)
+    (lostVoters, alone) = (mesh.lostVoters?.map(\.description), mesh.mayFoundAgain ? true : nil)
     let facts = mesh.placement.keyFacts
     (name, waiting, awaited) = (mesh.myself.name, facts?.lost ?? 0, facts?.formerHolders ?? [])
     replaced = facts?.replacedHolders ?? []
-    let hasNoMap = mesh.placement.map.version.epoch < mesh.coordinator?.epoch ?? 0
+    let hasNoMap = mesh.placement.isEnabled && mesh.placement.map.version.epoch < mesh.coordinator?.epoch ?? 0
     awaitedVoters = hasNoMap ? mesh.missingVoters().map(\.description) : []
     (restarted, setAside) = (mesh.placement.map.unacknowledgedLosses, mesh.placement.setAsideFiles)
   }
@@ -38,6 +38,22 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   /// The report in plain sentences, for operators.
   package var text: String {
     var lines: [String] = []
+    if alone == true {
+      return """
+        \(name) has restarted, and finds no other member of its cluster.
+          Start the others, or name one with "shoal join". If all are gone for good, "shoal recover --accept-data-loss"
+          starts the cluster with \(name) as its only voter. Writes that only the others have are then lost.
+          \(Self.splitWarning)
+        """
+    }
+    if let lostVoters {
+      lines += [
+        "The quorum is lost: it lacks \(lostVoters.joined(separator: ", ")).",
+        "  Bring them back. If they are gone for good, \"shoal recover --accept-data-loss\" evicts them, and gives the",
+        "  votes to living members. Writes, locks and jobs that only the absent members have are then lost.",
+        "  \(Self.splitWarning)",
+      ]
+    }
     if !awaitedVoters.isEmpty {
       lines += [
         "The coordinator has made no partition map yet. If that lasts, it waits for \(awaitedVoters.joined(separator: ", ")).",
@@ -60,14 +76,19 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
     }
     if !setAside.isEmpty {
       lines += ["\(name) has set aside entries that the cluster does not have:"] + setAside.map { "  \($0)" }
-      lines.append(
-        "  Each line is an entry in JSON. Write those again that have no newer value, then remove the files.")
     }
     if !setAsideElsewhere.isEmpty {
-      lines.append(
-        "Entries are set aside at \(setAsideElsewhere.joined(separator: ", ")); run \"shoal recover\" there.")
+      lines.append("Entries are set aside at \(setAsideElsewhere.joined(separator: ", ")).")
+    }
+    if !setAside.isEmpty || !setAsideElsewhere.isEmpty {
+      lines += [
+        "  \"shoal recover --accept-data-loss\" writes those again whose keys have no value, so deleted keys may return.",
+        "  To choose by hand, edit or remove the files first; each line is an entry in JSON.",
+      ]
     }
     return lines.isEmpty
       ? "No partition waits or has lost entries, and none are set aside." : lines.joined(separator: "\n")
   }
+
+  private static let splitWarning = "Make sure that they do not run elsewhere, or there will be two clusters."
 }

@@ -34,7 +34,9 @@ package struct AdminAccess: Sendable {
   /// Returns a function that makes the guard for an address of this process. Each guard has the tokens that are
   /// accepted when it is made.
   package func makeGuard(at address: AdminAddress) -> @Sendable () -> AdminGuard {
-    { [isLoopback = address.isLoopback, tokens] in AdminGuard(isLoopback: isLoopback, tokens: tokens()) }
+    { [isLoopback = address.isLoopback, tokens, origins = configuration.origins] in
+      AdminGuard(isLoopback: isLoopback, tokens: tokens(), origins: origins)
+    }
   }
 
   /// Returns TLS contexts with the server's present certificate, for clients that choose a protocol by ALPN. Nil

@@ -18,6 +18,8 @@ final class AdminErrors: RouterMiddleware {
       return try Self.answer(failure)
     } catch let error as StoreError {
       return try Self.answer(AdminFailure(error))
+    } catch let error as BackupError {
+      return try Self.answer(AdminFailure(error))
     } catch let error as HTTPError where error.status == .notFound {
       let message = "There is no \(request.method) \(request.uri.path) here, but \(routes.withLock { $0 })."
       return try Self.answer(AdminFailure(.notFound, message))

@@ -56,16 +56,16 @@ enum AdminRoutes {
     }
     router.get("v1/access") { request, _ in
       try QueryParameters(of: request)
-      guard let role = makeGuard().role(of: request.headers[.authorization]) else {
-        throw AdminFailure(AdminGuard.Refusal.wrongToken)
-      }
-      return try answer(["role": role.rawValue])
+      return try answer(["role": try makeGuard().role(of: request.headers[.authorization]).rawValue])
     }
     MonitoringRoutes.add(to: router, for: mesh, tls: tls)
     EventRoutes(feed: calls.feed).add(to: router)
     DetailRoutes(mesh: mesh).add(to: router)
     OperationRoutes(mesh: mesh, reload: reload).add(to: router)
     KeyRoutes(mesh: mesh).add(to: router)
+    BackupRoutes(mesh: mesh).add(to: router)
+    RecoveryRoutes(mesh: mesh).add(to: router)
+    PickRoute(mesh: mesh).add(to: router)
     PlacementRoutes(calls: calls).add(to: router)
     StoreRoutes(calls: calls).add(to: router)
     LockRoutes(locks: calls.locks).add(to: router)

@@ -36,7 +36,11 @@ import Synchronization
 /// GET  /v1/coordinator/history       the latest coordinators
 /// GET  /v1/drain             how far a drain has come
 /// POST /v1/drain             stop coordinating, after ?timeout=30 seconds at most if fencing tokens are in use
-/// GET  /v1/recovery          what stores have lost or wait for; POST …/acknowledge and …/accept-data-loss act on it
+/// GET  /v1/pick              one available member with ?tag=KEY=VALUE, for proxies
+/// GET  /v1/log               the log topics that are on; POST selects them with ?topic=
+/// GET  /v1/backup            all stores, as a backup file; POST /v1/restore and the routes under it load one
+/// GET  /v1/recovery          what the cluster has lost or waits for; POST …/acknowledge and …/accept-data-loss act on it
+/// POST /v1/join              give this member a further ?seed=
 /// POST /v1/undrain           coordinate again
 /// POST /v1/abdicate          stop coordinating now; answers when the next term has started
 /// POST /v1/elect             elect the coordinator anew, under a higher epoch
@@ -71,6 +75,8 @@ public final class AdminServer: Service {
     /// The file for a generated token. Default: the path of `AdminTokenFile`.
     package var tokenPath: @Sendable (_ port: UInt16) -> String
     package var logger: Logger
+    /// The origins of other web pages that may send requests, as `CrossOrigin.origin` writes them.
+    package var origins: Set<String> = []
 
     package init(
       address: AdminAddress = .standard, tokenFile: String? = nil, tls: AdminTLS? = nil, logger: Logger,
@@ -159,7 +165,8 @@ public final class AdminServer: Service {
   ///   - logger: gets warnings and errors of the server.
   ///   - mesh: the member to ask.
   ///   - address: `HOST:PORT`, default `127.0.0.1:7947`. With port 0 the system chooses a port.
-  ///   - tokenFile: a file with a token per line, each behind its role: `read`, `operate` or `admin` (the default).
+  ///   - tokenFile: a file with a token per line, each behind its role: `read`, `operate` or `admin` (the default),
+  ///     or behind the only stores that it may use, as in `stores:orders,cache.*`.
   ///     Needed beyond loopback, where every request must carry a token. Default nil: a new token is written at each
   ///     start. On loopback, reads need no token.
   ///   - tls: the files for TLS. Default nil: plain HTTP.
@@ -327,7 +334,9 @@ public final class AdminServer: Service {
     let http = HTTP1Channel(
       responder: { request, writer, channel in
         let context = BasicRequestContext(source: ApplicationRequestContextSource(channel: channel, logger: logger))
-        let response = try await desk.respond(to: request, context: context)
+        let response = try await CrossOrigin.respond(to: request, allowing: configuration.origins) {
+          try await desk.respond(to: request, context: context)
+        }
         if desk.isClosing { try? await channel.parent?.closeFuture.get() }
         try await writer.write(response: response.head, body: response.body)
         if response.headers[.connection] == "close" { channel.close(mode: .output, promise: nil) }

@@ -53,7 +53,7 @@ struct DetailRoutes: Sendable {
       clockOffset: isSelf ? 0 : (Double(facts.clock) - clock - roundTrip / 2).rounded(),
       roundTrip: isSelf ? 0 : roundTrip,
       storeBytes: facts.storeBytes, storeLimit: facts.storeLimit, partitions: partitions,
-      actors: facts.actors, fingerprint: facts.fingerprint.map { Hexadecimal.digits($0) })
+      actors: facts.actors, fingerprint: facts.fingerprint.map { Hexadecimal.digits($0) }, load: facts.load)
   }
 }
 
@@ -78,6 +78,8 @@ package struct DetailsReport: Codable, Sendable, Hashable {
     package var actors: [ActorFacts]?
     /// A hash of the member's view: equal for members that agree. Nil for members of Shoal 0.3.
     package var fingerprint: String?
+    /// Nil for members of Shoal 0.3.
+    package var load: MemberLoad?
   }
 
   package var members: [Entry]

@@ -2,7 +2,7 @@ import Foundation
 import Hummingbird
 import Shoal
 
-/// Routes for operators: drain, abdicate, elect, trace, reload, change tags, evict.
+/// Routes for operators: drain, abdicate, elect, trace, reload, change tags, evict, join, select log topics.
 struct OperationRoutes: Sendable {
   let mesh: Mesh
   /// Reads the member's settings again; nil when there are none to read.
@@ -83,19 +83,30 @@ struct OperationRoutes: Sendable {
     }
     router.post("v1/tags") { request, _ in
       var tags = mesh.myself.tags
-      let changes = try QueryParameters(of: request, lists: ["set"]).list("set")
+      let changes = try QueryParameters(of: request, lists: ["set"]).pairs("set")
       guard !changes.isEmpty else { throw AdminFailure(.invalid, "There is no change; write ?set=KEY=VALUE.") }
-      for change in changes {
-        // Refuses changes that were not UTF-8, whose bytes arrive as U+FFFD.
-        guard let equals = change.firstIndex(of: "="), equals != change.startIndex, !change.contains("\u{FFFD}") else {
-          throw AdminFailure(.invalid, "\(change.debugDescription) is no change of a tag; write set=KEY=VALUE.")
-        }
-        let value = String(change[change.index(after: equals)...])
-        tags[String(change[..<equals])] = value.isEmpty ? nil : value
-      }
+      for (key, value) in changes { tags[key] = value.isEmpty ? nil : value }
       let changed = tags
       try await orRefuse { () async throws(MeshError) in try await mesh.setTags(changed) }
       return try AdminRoutes.answer(TagsReport(name: mesh.myself.name, tags: changed))
+    }
+    router.post("v1/join") { request, _ in
+      guard let seed = try QueryParameters(of: request, texts: ["seed"]).text("seed") else {
+        throw AdminFailure(.invalid, "There is no address; write ?seed=HOST:PORT.")
+      }
+      let member: Member
+      do throws(MeshError) { member = try await mesh.join(seed) } catch {
+        throw AdminFailure(error.code == .invalidConfiguration ? .invalid : .refused, "\(error).")
+      }
+      return try AdminRoutes.answer(JoinReport(name: mesh.myself.name, seed: MemberReport(member, myself: mesh.id)))
+    }
+    router.get("v1/log") { request, _ in
+      try QueryParameters(of: request)
+      return try AdminRoutes.answer(LogReport(mesh))
+    }
+    router.post("v1/log") { request, _ in
+      mesh.logTopics = Set(try QueryParameters(of: request, lists: ["topic"]).list("topic").map(Self.topic))
+      return try AdminRoutes.answer(LogReport(mesh))
     }
     router.post("v1/members/:name/evict") { request, context in
       try QueryParameters(of: request)
@@ -110,6 +121,13 @@ struct OperationRoutes: Sendable {
       }
       return try AdminRoutes.answer(EvictionReport(evicted))
     }
+  }
+
+  private static func topic(named name: String) throws -> LogTopic {
+    guard let topic = LogTopic(rawValue: name) else {
+      throw AdminFailure(.invalid, "\(name.debugDescription) is no log topic; there are \(LogReport.allTopics).")
+    }
+    return topic
   }
 
   /// Throws when this agent cannot tell whether a member has handed over its partitions.

@@ -30,21 +30,6 @@ struct PlacementRoutes: Sendable {
       let store = try QueryParameters(of: request, texts: ["store"]).text("store")
       return try AdminRoutes.answer(try calls.place(of: try AdminRoutes.text("key", in: context), inStore: store))
     }
-    router.get("v1/recovery") { request, _ in try await recover(request) {} }
-    router.post("v1/recovery/acknowledge") { request, _ in
-      try await recover(request) { () async throws(MeshError) in try await mesh.placement.acknowledgeLosses() }
-    }
-    router.post("v1/recovery/accept-data-loss") { request, _ in
-      try await recover(request) { () async throws(MeshError) in try await mesh.placement.giveUpAbsentMembers() }
-    }
-  }
-
-  /// Carries out an operator's request, and answers with what stores have lost or wait for afterwards.
-  private func recover(_ request: Request, _ body: () async throws(MeshError) -> Void) async throws -> Response {
-    try QueryParameters(of: request)
-    try calls.requirePlacement()
-    do { try await body() } catch { throw AdminFailure(.refused, "\(error).") }
-    return try AdminRoutes.answer(await RecoveryReport(mesh))
   }
 
   /// The present placement map. If the client knows it already, waits for the next one.

@@ -65,6 +65,25 @@ struct QueryParameters {
     return count
   }
 
+  /// A whole number that the request must have.
+  func number(_ name: String) throws -> UInt64 {
+    guard let number = text(name).flatMap({ UInt64($0) }) else {
+      throw AdminFailure(.invalid, "\(name) must be given, as a whole number.")
+    }
+    return number
+  }
+
+  /// The pairs in a parameter that is given any number of times, as in `tag=role=web`.
+  func pairs(_ name: String) throws -> [(key: String, value: String)] {
+    try list(name).map { pair in
+      // Refuses texts that were not UTF-8, whose bytes arrive as U+FFFD.
+      guard let equals = pair.firstIndex(of: "="), equals != pair.startIndex, !pair.contains("\u{FFFD}") else {
+        throw AdminFailure(.invalid, "\(pair.debugDescription) is no tag; write \(name)=KEY=VALUE.")
+      }
+      return (String(pair[..<equals]), String(pair[pair.index(after: equals)...]))
+    }
+  }
+
   /// The parameter `token`, by which the holder of a lock or a job is known; nil when it is missing.
   var token: UInt64? {
     get throws {

@@ -17,7 +17,8 @@ struct RequestGate: RouterMiddleware {
     let names = (request.uri.query ?? "").split(separator: "&").map { String($0.prefix { $0 != "=" }) }
     let operation = ClientOperation(method: request.method.rawValue, route: route, parameters: names)
     let facts = AdminGuard.Request(
-      role: operation.rule.role, host: host(of: request), origin: request.headers[.origin],
+      role: operation.rule.role, subject: try subject(of: route, in: context), host: host(of: request),
+      origin: request.headers[.origin],
       forwardedHost: HTTPField.Name("X-Forwarded-Host").flatMap { request.headers[$0] },
       authorization: request.headers[.authorization])
     if let refusal = makeGuard().refusal(for: facts) { throw AdminFailure(refusal) }
@@ -38,6 +39,11 @@ struct RequestGate: RouterMiddleware {
     return response
   }
 
+  private func subject(of route: String, in context: BasicRequestContext) throws -> Grant.Subject {
+    if route.hasPrefix("/v1/stores/{store}/") { return .store(try AdminRoutes.text("store", in: context)) }
+    return route.hasPrefix("/v1/placement") ? .anyStore : .cluster
+  }
+
   /// The only `Host` of a request. Nil when there is none, and when there is a second one, which another server might
   /// use instead.
   private func host(of request: Request) -> String? {
@@ -54,7 +60,7 @@ extension ClientOperation {
   package init(method: String, route: String, parameters: [String] = []) {
     self =
       switch (method == "HEAD" ? "GET" : method, route) {
-      case ("GET", "/v1/stores/{store}/entries"): .listEntries
+      case ("GET", "/v1/stores/{store}/entries"), ("GET", "/v1/backup"): .listEntries
       case ("GET", "/v1/stores/{store}/changes"): .watchEntries
       case ("GET", "/v1/stores/{store}/entries/{key}"): .getEntry
       case ("PUT", "/v1/stores/{store}/entries/{key}"): .setEntry
@@ -71,7 +77,7 @@ extension ClientOperation {
       case ("POST", "/v1/listen"): .receive
       case ("POST", "/v1/drain"), ("POST", "/v1/undrain"), ("POST", "/v1/abdicate"), ("POST", "/v1/elect"),
         ("POST", "/v1/tags"), ("POST", "/v1/reload"), ("POST", "/v1/trace"), ("POST", "/v1/members/{name}/ping"),
-        ("POST", "/v1/members/{name}/drain"), ("POST", "/v1/members/{name}/undrain"):
+        ("POST", "/v1/members/{name}/drain"), ("POST", "/v1/members/{name}/undrain"), ("POST", "/v1/log"):
         .maintain
       case ("GET", "/v1/placement/{key}"): .findKey
       // A query may be percent-encoded, so any parameter counts as a wait.

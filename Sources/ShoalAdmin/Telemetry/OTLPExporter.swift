@@ -3,13 +3,14 @@ import InMemoryTracing
 package import Logging
 package import Shoal
 
-/// Sends a member's metrics, and the spans of its messages, to a collector of OpenTelemetry, over HTTP in JSON.
+/// Sends a member's metrics, and its spans, to a collector of OpenTelemetry, over HTTP in JSON.
 package struct OTLPExporter: Sendable {
   /// The tracer to give to the member, so that its spans are exported.
   package let tracer = SpanCollector()
 
   private let metrics: OTLPLink.Target?
   private let traces: OTLPLink.Target?
+  private let metricInterval: Duration
   private let logger: Logger
   private let startedAt = Date()
 
@@ -49,6 +50,17 @@ package struct OTLPExporter: Sendable {
     traces = try target("traces")
     self.logger = logger
     if metrics == nil, traces == nil { return nil }
+    metricInterval = Self.interval(in: environment, logger: logger)
+  }
+
+  /// Reads the time between two reports of metrics. OpenTelemetry asks programs to warn of an invalid value, and go on.
+  private static func interval(in environment: [String: String], logger: Logger) -> Duration {
+    guard let text = environment["OTEL_METRIC_EXPORT_INTERVAL"], !text.isEmpty else { return OTLPLink.standardInterval }
+    if let count = Int(text), (100...86_400_000).contains(count) { return .milliseconds(count) }
+    logger.warning(
+      "OTEL_METRIC_EXPORT_INTERVAL is ignored; give a number of milliseconds from 100 to 86400000",
+      metadata: ["value": "\(text)"])
+    return OTLPLink.standardInterval
   }
 
   /// Reads headers from a text such as `api-key=3f,tenant=a%20b`.
@@ -70,7 +82,7 @@ package struct OTLPExporter: Sendable {
 
   private func sendMetrics(of mesh: Mesh, by report: OTLPReport) async {
     guard let metrics else { return }
-    var link = OTLPLink("metrics", to: metrics, logger: logger)
+    var link = OTLPLink("metrics", to: metrics, every: metricInterval, logger: logger)
     repeat {
       await link.wait()
       if let body = try? report.body(mesh.metrics, at: Date()) { _ = await link.send(body) }

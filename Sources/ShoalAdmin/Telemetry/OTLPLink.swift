@@ -16,8 +16,8 @@ struct OTLPLink {
     let authorities: String?
   }
 
-  /// Time between two reports to a collector.
-  static let interval = Duration.seconds(5)
+  /// Default time between two reports to a collector.
+  static let standardInterval = Duration.seconds(5)
   /// Longest pause after failures, which doubles up to this limit. A collector may ask for a longer one.
   static let longestPause = Duration.seconds(120)
   /// Status codes after which the collector may take the same report later. Any other refusal is final.
@@ -27,10 +27,12 @@ struct OTLPLink {
   private let target: Target
   private let logger: Logger
   private var tls: NIOSSLContext?
-  private var pause = interval
+  private let interval: Duration
+  private var pause: Duration
   private var isFailing = false
 
-  init(_ kind: String, to target: Target, logger: Logger) {
+  init(_ kind: String, to target: Target, every interval: Duration = standardInterval, logger: Logger) {
+    (self.interval, pause) = (interval, interval)
     self.kind = kind
     self.target = target
     self.logger = logger
@@ -55,15 +57,15 @@ struct OTLPLink {
     switch outcome {
     case .taken:
       if isFailing { logger.notice("the collector accepts \(kind) again", metadata: ["at": "\(target.address)"]) }
-      (pause, isFailing) = (Self.interval, false)
+      (pause, isFailing) = (interval, false)
       return true
     case .refused(let reason):
       report(reason)
-      pause = Self.interval
+      pause = interval
       return true
     case .failed(let reason, let earliest):
       report(reason)
-      pause = max(min(pause * 2, Self.longestPause), earliest)
+      pause = max(min(pause * 2, Self.longestPause), earliest, interval)
       return false
     }
   }

@@ -19,6 +19,28 @@ extension Coordination {
     armCoordination(at: context.now, in: &context)
   }
 
+  /// By how many changes a forced list of voters is ahead, so that it replaces all lists that the lost voters made.
+  private static let forcedLead: UInt32 = 1 << 16
+
+  /// Makes the living voters the only ones, or this member if none lives, without the consent of a majority.
+  ///
+  /// The lost voters can still elect a coordinator among themselves, so only an operator may ask for this. The other
+  /// members learn the list from this member's request for a lease.
+  mutating func formQuorum(in context: inout Context) throws(OperationRefusal) {
+    guard context.settings.isCoordinating else { throw .coordinationOff }
+    guard !context.isIsolated, !context.isProvingLinks else { throw .isolated }
+    guard let seats = seats(in: context), !hasLivingMajority(in: context) else { return }
+    let own = context.members.me.nameHash
+    let living = seats.names.filter { $0 == own || context.members.table.livingHolder(ofName: $0) != nil }
+    releaseLease(in: &context)
+    vote.adopt(
+      SeatList(
+        change: min(seats.change + Self.forcedLead, SeatList.changeLimit - 1), epoch: context.members.highestEpoch,
+        names: living.isEmpty ? [own] : living))
+    remember(in: &context)
+    armCoordination(at: context.now, in: &context)
+  }
+
   /// Records which voters are not running, and since when this coordinator has seen them missing.
   private mutating func noteMissingHolders(of lease: Lease, in context: borrowing Context) {
     var missing: [UInt64: Instant] = [:]
@@ -81,7 +103,12 @@ extension Coordination {
   private func nextSeats(after seats: SeatList, towards size: Int, in context: borrowing Context) -> (
     names: [UInt64], size: Int
   )? {
-    if seats.size < size { return (seats.names, seats.size + 1) }
+    if seats.size < size {
+      if livingCount(of: seats, in: context) > (seats.size + 1) / 2 { return (seats.names, seats.size + 1) }
+      // With one more free vote the living voters would be no majority, so a member must take a vote first.
+      guard let next = SeatZones(seats, in: context).next(in: context), !next.isLeaving else { return nil }
+      return (seats.names + [next.name], max(seats.size, seats.names.count + 1))
+    }
     if seats.size > size, seats.names.count < seats.size { return (seats.names, seats.size - 1) }
     if seats.size > size {
       // There are more voters than configured. Remove a missing voter first, if there is one.

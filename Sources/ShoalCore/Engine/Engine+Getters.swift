@@ -82,6 +82,16 @@ extension Engine {
   /// Whether a process is a member, or a remembered former member.
   package func knows(_ id: NodeID) -> Bool { context.members.find(id) != nil }
 
+  package func hasSeed(_ address: SeedAddress) -> Bool { seeds.addresses.contains(address) }
+
+  /// The member with which a stream repairs the member list; nil for streams with another purpose.
+  package func repairPeer(on stream: StreamID) -> NodeID? {
+    switch context.streams[stream] {
+    case .comparing(let peer), .repairing(let peer, _, _, _, _): peer
+    default: nil
+    }
+  }
+
   package func member(_ id: NodeID) -> Member? {
     context.members.find(id).map { context.members.member($0) }
   }

@@ -12,6 +12,10 @@ extension Engine {
     case .undrain: coordination.undrain(in: &context)
     case .abdicate: try coordination.abdicate(in: &context)
     case .elect: try coordination.elect(in: &context)
+    case .electAbove(let epoch):
+      context.members.note(epoch: epoch)
+      try coordination.elect(in: &context)
+    case .formQuorum: try coordination.formQuorum(in: &context)
     case .evict(let id): try evict(id)
     }
   }

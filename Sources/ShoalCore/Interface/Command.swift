@@ -4,6 +4,12 @@ package enum Command: Sendable {
   /// `formerPeers` are asked as well, but this node does not wait for them beyond one attempt. With a quorum,
   /// they may found the cluster among themselves while the seeds are down.
   case join(seeds: [SeedAddress], formerPeers: [Endpoint] = [])
+  /// Ask one more seed, now and in later rounds. A member merges its cluster with the seed's.
+  case addSeed(SeedAddress)
+  /// Stop asking a seed.
+  case removeSeed(SeedAddress)
+  /// Stop searching for a cluster, and found one.
+  case found
   /// Leave the cluster: tell all members, and stop. The event `stopped` follows after 0.6 s, once the members were
   /// told. In a newcomer without a member list, it may follow up to 2 s later.
   case leave

@@ -56,6 +56,8 @@ package struct JoinFailure: Sendable, Equatable {
   /// The seed as configured, or another member that was asked instead.
   package var seed: String
   package var cause: Cause
+
+  package init(seed: String, cause: Cause) { (self.seed, self.cause) = (seed, cause) }
 }
 
 package enum StopReason: Sendable, Equatable {

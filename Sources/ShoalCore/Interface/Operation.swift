@@ -9,6 +9,10 @@ package enum Operation: Sendable, Hashable {
   case abdicate
   /// Choose the coordinator anew, with a new epoch. The present coordinator may be chosen again.
   case elect
+  /// Choose the coordinator anew, with an epoch above this one.
+  case electAbove(UInt64)
+  /// Give up the voters that are gone, if the others are no majority. For the member that should coordinate.
+  case formQuorum
   /// Remove a member for good, whatever its status.
   case evict(NodeID)
 }

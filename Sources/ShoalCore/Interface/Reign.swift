@@ -18,3 +18,8 @@ public struct Reign: Sendable, Hashable {
     self.reason = reason
   }
 }
+
+extension Reign {
+  /// The highest epoch that a coordinator takes from its clock.
+  package static let highestClockEpoch = CoordinationView.clockLimit
+}

@@ -10,18 +10,29 @@ extension SeedSearch {
     else { return false }
     beginRound(now: context.now)
     if context.phase == .joining { context.counters.joinAttempts += 1 }
-    for address in addresses {
-      switch address {
-      case .endpoint(let endpoint): found(endpoint, seed: address.description, in: &context)
-      case .host(let host, let port):
-        let id = beginLookUp(of: address.description)
-        context.outbox.streamActions.append(.resolve(id, host: host, port: port))
-      }
-    }
+    for address in addresses { look(for: address, in: &context) }
     for endpoint in formerPeers where context.phase == .joining && isFormerPeer(endpoint) {
       dial(DialledSeed(address: endpoint.description, endpoint: endpoint), expected: .unknown, in: &context)
     }
     return endRound(in: &context)
+  }
+
+  private mutating func look(for address: SeedAddress, in context: inout Context) {
+    switch address {
+    case .endpoint(let endpoint): found(endpoint, seed: address.description, in: &context)
+    case .host(let host, let port):
+      let id = beginLookUp(of: address.description)
+      context.outbox.streamActions.append(.resolve(id, host: host, port: port))
+    }
+  }
+
+  /// Adds a seed, and asks it at once: in the round that is under way, or in a new round.
+  mutating func add(_ address: SeedAddress, in context: inout Context) -> Bool {
+    guard context.phase == .joining || context.phase == .admitted else { return false }
+    prepend(address)
+    guard !resolving.isEmpty || context.streams.isSearching else { return search(in: &context) }
+    look(for: address, in: &context)
+    return false
   }
 
   /// Looks for a seed soon after its member has died or left.

@@ -90,6 +90,14 @@ struct SeedSearch {
     (self.addresses, self.formerPeers) = (addresses, Array(formerPeers.prefix(Self.dialLimit)))
   }
 
+  /// Adds a seed before all others, so that `dialLimit` does not leave it out.
+  mutating func prepend(_ address: SeedAddress) {
+    remove(address)
+    addresses.insert(address, at: 0)
+  }
+
+  mutating func remove(_ address: SeedAddress) { addresses.removeAll { $0 == address } }
+
   /// Whether an address is only that of a former peer, so that its failure says nothing about the seeds.
   func isFormerPeer(_ endpoint: Endpoint) -> Bool { formerPeers.contains(endpoint) && !found.contains(endpoint) }
 

@@ -30,7 +30,9 @@
         ) async throws -> StreamingServerResponse<Output>
     ) async throws -> StreamingServerResponse<Output> {
       do {
-        let place = try budgets.admit(try operation(of: context.descriptor, request.metadata))
+        let operation = try operation(of: context.descriptor, request.metadata)
+        let place = try budgets.admit(operation)
+        let request = operation.isAboutStores ? checkingStores(in: request, for: operation) : request
         let response =
           if context.descriptor.service == Shoal_V1_Shoal.descriptor {
             try await admin.calls.mesh.continuingTrace(of: request.metadata.trace) { try await next(request, context) }
@@ -64,18 +66,45 @@
       // Reflection is a stream that its client may leave open.
       let operation =
         call.service == Shoal_V1_Shoal.descriptor ? ClientOperation(rawValue: call.method) ?? .administer : .awaitChange
+      try check(metadata, for: operation, on: operation.isAboutStores ? .anyStore : .cluster)
+      return operation
+    }
+
+    /// Returns a request whose message can be read only if the token allows the store that it names.
+    private func checkingStores<Input>(
+      in request: StreamingServerRequest<Input>, for operation: ClientOperation
+    ) -> StreamingServerRequest<Input> {
+      let messages = request.messages.map { [metadata = request.metadata] message throws in
+        if let named = message as? any StoreRequest {
+          try self.check(metadata, for: operation, on: .store(named.store))
+        }
+        return message
+      }
+      return StreamingServerRequest(metadata: request.metadata, messages: RPCAsyncSequence(wrapping: messages))
+    }
+
+    private func check(
+      _ metadata: Metadata, for operation: ClientOperation, on subject: Grant.Subject
+    ) throws(AdminFailure) {
       // The authority of a target with several addresses, as in `ipv4:127.0.0.1:7948,127.0.0.1:7958`, names them all.
       let hosts = metadata.text(":authority")?.removingPercentEncoding?.split(separator: ",").map(String.init) ?? []
       let guardian = makeGuard()
       for host in hosts.isEmpty ? [""] : hosts {
         let facts = AdminGuard.Request(
-          role: operation.rule.role, host: host, origin: metadata.text("origin"),
+          role: operation.rule.role, subject: subject, host: host, origin: metadata.text("origin"),
           authorization: metadata.text("authorization"))
         if let refusal = guardian.refusal(for: facts) { throw AdminFailure(refusal) }
       }
-      return operation
     }
   }
+
+  /// A request about the entries of one store.
+  private protocol StoreRequest { var store: String { get } }
+  extension Shoal_V1_GetEntryRequest: StoreRequest {}
+  extension Shoal_V1_SetEntryRequest: StoreRequest {}
+  extension Shoal_V1_RemoveEntryRequest: StoreRequest {}
+  extension Shoal_V1_ListEntriesRequest: StoreRequest {}
+  extension Shoal_V1_WatchEntriesRequest: StoreRequest {}
 
   extension Metadata {
     fileprivate func text(_ key: String) -> String? { self[stringValues: key].first { _ in true } }

@@ -125,7 +125,7 @@ public struct PlacementMap: Sendable, Hashable {
   }
 
   /// Whether both maps put each entry into the same partition.
-  func dividesKeys(as other: PlacementMap) -> Bool {
+  package func dividesKeys(as other: PlacementMap) -> Bool {
     partitions.count == other.partitions.count && homes == other.homes
   }
 

@@ -42,7 +42,7 @@ package struct ClientCall: Sendable {
       guard hasPartition == 0, isValid, value?.count ?? 0 <= 1 << 20 else { return nil }
     case .update: guard hasPartition == 0 else { return nil }
     case .get, .getNearest, .list: break
-    case .compare, .merge: return nil
+    case .compare, .merge, .raise: return nil
     }
     self.init(
       call.operation, on: call.key.name, partition: hasPartition == 0 ? nil : call.partition, of: call.key.store)

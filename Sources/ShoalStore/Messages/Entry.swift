@@ -57,11 +57,13 @@ package enum StoreOperation: Sendable, Hashable {
   case compare(Lineage)
   /// Merges an entry from another side of a split. Both sides have all changes up to the version `after` in common.
   case merge(Entry, after: UInt64)
+  /// Removes an entry under a version above this one, so that all later changes in the partition get higher versions.
+  case raise(above: UInt64)
 
   package var isChange: Bool {
     switch self {
     case .get, .getNearest, .list, .compare: false
-    case .set, .update, .merge: true
+    case .set, .update, .merge, .raise: true
     }
   }
 
@@ -70,7 +72,7 @@ package enum StoreOperation: Sendable, Hashable {
     switch self {
     case .set(_, _, let traits, _): traits.contains(.isAnsweredByMajority)
     case .update(let update): update.isAnsweredByMajority
-    case .get, .getNearest, .list, .compare, .merge: false
+    case .get, .getNearest, .list, .compare, .merge, .raise: false
     }
   }
 
@@ -82,7 +84,7 @@ package enum StoreOperation: Sendable, Hashable {
     case .update(var update):
       update.isAnsweredByMajority = true
       return .update(update)
-    case .get, .getNearest, .list, .compare, .merge: return self
+    case .get, .getNearest, .list, .compare, .merge, .raise: return self
     }
   }
 
@@ -90,7 +92,7 @@ package enum StoreOperation: Sendable, Hashable {
   var isOfOneEntry: Bool {
     switch self {
     case .get, .getNearest, .set, .update: true
-    case .list, .compare, .merge: false
+    case .list, .compare, .merge, .raise: false
     }
   }
 }

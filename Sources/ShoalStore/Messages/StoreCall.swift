@@ -28,6 +28,11 @@ package struct StoreCall {
     if operation.isAnsweredByMajority { bytes.write(1 as UInt8) }
     // They do not know this one either, and answer only as the owner.
     if operation == .getNearest { bytes.write(2 as UInt8) }
+    // Owners of earlier releases only remove the entry. The version in their answer tells the caller if that is enough.
+    if case .raise(let floor) = operation {
+      bytes.write(3 as UInt8)
+      bytes.writeVarint(floor)
+    }
   }
 
   private func writeOperation(to bytes: inout [UInt8]) {
@@ -52,6 +57,7 @@ package struct StoreCall {
         bytes.write(ConditionKind.hasVersion.rawValue)
         bytes.writeVarint(version)
       }
+    case .raise: bytes += [Kind.remove.rawValue, 0, 0, ConditionKind.always.rawValue]
     case .update(let update):
       bytes.write(Kind.update.rawValue)
       bytes.writeString(update.name)
@@ -103,6 +109,7 @@ extension StoreCall {
     let option = reader.remaining > 0 ? try reader.readUInt8() : 0
     if option == 1 { operation = operation.answeredByMajority }
     if option == 2, operation == .get { operation = .getNearest }
+    if option == 3, kind == .remove { operation = .raise(above: min(try reader.readVarint(), 1 << 60)) }
   }
 
   private static func readCondition(_ reader: inout ByteReader) throws(WireError) -> StoreCondition {

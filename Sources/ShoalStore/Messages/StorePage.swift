@@ -26,7 +26,7 @@ package struct StorePosition: Sendable, Hashable {
   /// Term of the partition's owner in which the change with the number `version` was made.
   let tenure: PlacementMap.Version
   /// The reader has seen all changes up to this version.
-  var version: UInt64
+  package var version: UInt64
   /// Only removals after this version are listed: the reader never saw entries that were removed before the first page.
   var start: UInt64
 }

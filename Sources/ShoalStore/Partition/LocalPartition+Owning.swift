@@ -42,6 +42,9 @@ extension LocalPartition {
       answer(id, outcome, verdict, after: observed(call.key, in: context), isReading: true, in: &context)
     case .set(let value, let life, let traits, let condition):
       set(call, to: value, life: life, traits: traits, condition, for: id, in: &context)
+    case .raise(let floor):
+      if refusal(of: nil, for: call.key, in: &context) == nil { replica.noteVersion(floor) }
+      set(call, to: nil, life: nil, traits: [], .always, for: id, in: &context)
     case .update(let update):
       wait(
         .init(call: id, sending: call.sending, answeredBelow: call.answeredBelow, update: update), of: call.key,

@@ -113,7 +113,7 @@ struct StoreContext {
   mutating func setAside(_ entries: [(key: EntryKey, value: Entry)], of partition: Int) {
     guard !entries.isEmpty else { return }
     for (key, entry) in entries {
-      let kept = SetAsideEntry(key: key, entry)
+      let kept = SetAsideEntry(key: key, entry, in: node)
       node.keep(kept.value, under: kept.recordKey)
     }
     observer?.fail(.setAside(partition: partition, entries: entries.count))

@@ -200,6 +200,9 @@ package final class PlacementBoard: PlacementObserver {
   /// The number of calls that `add` has accepted.
   package var callCount: UInt64 { state.withLock { $0.nextCall - 1 } }
 
+  /// The number of calls that wait for their outcomes, without those of watches.
+  package var openCallCount: Int { state.withLock { max(0, $0.calls.count - $0.listening.count) } }
+
   /// Refuses new calls. Returns a stream without elements, which ends when the calls under way have their outcomes.
   package func close() -> AsyncStream<Never> {
     let isQuiet = state.withLock { state in
@@ -318,6 +321,7 @@ package struct NewStoreCall: Sendable {
   /// Identifies the call when its outcome is reported.
   package let token: UInt64
   package let operation: StoreOperation
+  /// The store's name; empty to list the entries of all stores.
   package let store: String
   package let key: String
   /// The partition to call; nil for the partition in which the key lies.

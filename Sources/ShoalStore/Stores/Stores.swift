@@ -372,7 +372,7 @@ package struct Stores {
           at(known: number) { $0.proved(outcome, ticket: call.key, in: &$1) }
         } else {
           if case .merge(let entry, _) = call.operation, outcome == .notApplied(.full) {
-            context.setAside([(call.key, entry)], of: call.partition ?? 0)
+            context.setAside([(call.key, entry.arriving(at: context.now))], of: call.partition ?? 0)
           }
           merger.ended(call, outcome, at: context.now)
         }

@@ -27,6 +27,11 @@ final class MemoryDisk: Disk, DiskThread, EntryStorage {
   }
   func read(_ path: String, limit: Int) -> [UInt8]? { content.withLock { $0.files[path] } }
   func replace(_ path: String, with bytes: [UInt8]) { content.withLock { $0.files[path] = bytes } }
+  func move(_ path: String, to other: String) {
+    content.withLock { content in
+      if let bytes = content.files.removeValue(forKey: path) { content.files[other] = bytes }
+    }
+  }
   /// Always succeeds, because each process has a copy of the disk.
   func lock(_ path: String) -> (@Sendable () -> Void)? { {} }
   func makeThread() -> any DiskThread { self }

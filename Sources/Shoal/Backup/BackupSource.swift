@@ -1,0 +1,80 @@
+import ShoalCore
+import ShoalStore
+
+/// Makes the bytes of a backup from the entries of a running cluster, one page of one partition at a time.
+///
+/// Each page is a linearizable read at the partition's owner, so it has all writes that were acknowledged before. An
+/// entry that changes while its partition is read comes again, and only its first value is kept.
+package struct BackupSource: Sendable {
+  private let stores: StoreDriver
+  private let map: PlacementMap
+  /// The partition to read next; nil before the first block.
+  private var partition: Int?
+  private var position: StorePosition?
+  /// The keys of the present partition that the backup has.
+  private var keys: Set<EntryKey> = []
+  private var entryCount: UInt64 = 0
+  private var highestVersion: UInt64 = 0
+  private var checksum = [UInt8](repeating: 0, count: BackupBlock.checksumBytes)
+  private let began: UInt64
+
+  init(_ stores: StoreDriver) async throws(BackupError) {
+    (self.stores, began) = (stores, stores.reporter.runtime.now.wallMilliseconds)
+    // The number of partitions is certain only when an owner has answered.
+    _ = try await stores.pageOfAllStores(in: 0, after: nil)
+    map = stores.placements.map
+    guard try await !StoreRestore(stores: stores).isUnfinished else {
+      throw BackupError(.clusterFailed, "a restore of this cluster is unfinished; run \"shoal restore\" again first")
+    }
+  }
+
+  /// Returns the next bytes; nil after the last block.
+  package mutating func next() async throws(BackupError) -> [UInt8]? {
+    try BackupError.checkCancellation()
+    let count = map.partitions.count
+    guard let partition else {
+      self.partition = 0
+      let block = BackupBlock.begin(
+        id: stores.reporter.runtime.randomNumber(), time: began, partitions: UInt64(count),
+        cluster: stores.member.configuration.clusterID)
+      return BackupBlock.fileMark + [BackupBlock.formatVersion] + encode(block)
+    }
+    guard partition <= count else { return nil }
+    guard stores.placements.map.dividesKeys(as: map) else {
+      throw BackupError(.clusterFailed, "the cluster has merged with another one meanwhile; try again")
+    }
+    guard partition == count else { return encode(try await read(partition)) }
+    self.partition = count + 1
+    return encode(.end(entries: entryCount, version: highestVersion, epoch: stores.member.read { $0.highestEpoch }))
+  }
+
+  /// Returns the bytes that end a failed backup, so that its reader learns the reason.
+  package mutating func end(with error: BackupError) -> [UInt8] { encode(.failure(error.message)) }
+
+  private mutating func read(_ partition: Int) async throws(BackupError) -> BackupBlock {
+    let page = try await stores.pageOfAllStores(in: partition, after: position)
+    let now = stores.reporter.runtime.now.wallMilliseconds
+    var entries: [SavedEntry] = []
+    for item in page.items {
+      guard let value = item.entry.value, keys.insert(item.key).inserted else { continue }
+      entries.append(
+        SavedEntry(
+          store: item.key.store, key: item.key.name, value: value,
+          end: item.entry.end.map { max(1, now + Nanoseconds($0) / .milliseconds(1)) },
+          traits: item.entry.traits.intersection(BackupBlock.savedTraits)))
+    }
+    entryCount += UInt64(entries.count)
+    highestVersion = max(highestVersion, page.position.version)
+    position = page.isWhole ? nil : page.position
+    if page.isWhole { (self.partition, keys) = (partition + 1, []) }
+    return .entries(entries, partitionsDone: UInt64(page.isWhole ? partition + 1 : partition))
+  }
+
+  private mutating func encode(_ block: BackupBlock) -> [UInt8] {
+    let content = block.content
+    checksum = BackupBlock.checksum(of: content, after: checksum)
+    var bytes: [UInt8] = []
+    bytes.write(UInt32(content.count))
+    return bytes + content + checksum
+  }
+}

@@ -1,0 +1,72 @@
+import NIOCore
+public import ShoalCore
+
+extension Mesh {
+  /// Gives this running member a further seed node, and waits until both are in one cluster.
+  ///
+  /// A process that still searches joins the seed's cluster. A member merges its own cluster with the seed's, as after a
+  /// network partition. This member keeps the seed until it stops, unless the call fails.
+  ///
+  /// - Parameters:
+  ///   - seed: `HOST:PORT`, or a host alone for port 7946.
+  ///   - timeout: how long to wait for the seed. Default 10 s.
+  /// - Returns: the member at that address.
+  /// - Throws: `MeshError` with code `.invalidConfiguration` for an invalid address; `.wrongKey`, `.wrongCluster` or
+  ///   `.noCommonVersion`; `.unreachable` after the timeout; `.stopped` or `.cancelled`.
+  @discardableResult
+  public func join(_ seed: String, timeout: Duration = .seconds(10)) async throws(MeshError) -> Member {
+    let place = try HostPort(seed: seed)
+    var endpoints = place.endpoint.map { [$0] } ?? []
+    if endpoints.isEmpty {
+      endpoints = (try? await HostResolver.resolve(place.host, port: place.port, on: eventLoop).get()) ?? []
+      guard !endpoints.isEmpty else { throw MeshError(.unreachable, "the name \"\(place.host)\" does not resolve") }
+    }
+    endpoints.removeAll { $0 == endpoint || $0 == boundEndpoint }
+    guard !endpoints.isEmpty else { throw ownAddress(place) }
+    let (answers, isKnown) = (driver.loop.seeds.answers, driver.read { $0.hasSeed(place.seedAddress) })
+    answers.watch(endpoints)
+    defer { answers.unwatch(endpoints) }
+    do {
+      return try await member(of: place, at: endpoints, until: clock.now + timeout)
+    } catch {
+      if !isKnown { try? await perform(.removeSeed(place.seedAddress)) }
+      throw error
+    }
+  }
+
+  /// Asks a seed once a second until a living member is found at one of its addresses.
+  private func member(
+    of seed: HostPort, at endpoints: [Endpoint], until end: MeshClock.Instant
+  ) async throws(MeshError) -> Member {
+    var askAt = clock.now
+    while true {
+      if clock.now >= askAt {
+        try await perform(.addSeed(seed.seedAddress))
+        askAt = clock.now + .seconds(1)
+      }
+      var failures: [JoinFailure] = []
+      var found = members.first { endpoints.contains($0.endpoint) }
+      for endpoint in endpoints {
+        switch driver.loop.seeds.answers.answer(at: endpoint) {
+        case .reached(id): if endpoints.count == 1 { throw ownAddress(seed) }
+        case .reached(let peer): found = found ?? member(peer)
+        case .failed(let failure): failures.append(JoinFailure(seed: "\(seed)", cause: .stream(failure)))
+        case nil: break
+        }
+      }
+      if let found, found.status.isLiving, phase == .admitted { return found }
+      if failures.count == endpoints.count, let error = MeshError(failures) { throw error }
+      guard clock.now < end else {
+        throw MeshError(
+          .unreachable, failures.first?.explanation ?? joinFailure ?? "seed \(seed) did not answer in time")
+      }
+      do { try await clock.sleep(for: .milliseconds(50)) } catch {
+        throw MeshError(.cancelled, "the task that waited was cancelled")
+      }
+    }
+  }
+
+  private func ownAddress(_ seed: HostPort) -> MeshError {
+    MeshError(.invalidConfiguration, "\(seed) is the address of \(myself.name) itself; give that of another member")
+  }
+}

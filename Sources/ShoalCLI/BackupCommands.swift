@@ -1,0 +1,110 @@
+import ArgumentParser
+import Foundation
+import Shoal
+import ShoalAdmin
+import ShoalOptions
+
+struct BackupCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "backup",
+    abstract: "Write all stores of a running cluster into one file.",
+    discussion: """
+      Writes go on meanwhile. The file has every write that was acknowledged before the command began. It gets its \
+      name, and replaces an older file, only when it is complete. It is not encrypted. Needs the agent's access token.
+
+        shoal backup monday.backup
+        shoal backup - | gzip > monday.backup.gz
+      """)
+
+  @OptionGroup var agent: AdminOptions
+
+  @Argument(help: "The file to write, or - for standard output.")
+  var file: String
+
+  func run() async throws {
+    guard file != "-" || isatty(STDOUT_FILENO) == 0 else {
+      throw CommandFailure("Standard output is a terminal; name a file, or use a pipe.", status: .wrongUse)
+    }
+    let summary = try await reportingBackupErrors {
+      let writer = file == "-" ? BackupWriter(stream: .standardOutput) : try BackupWriter(path: file)
+      if let draft = writer.draft { Self.removeAtSignal(draft) }
+      try await agent.ask("for a backup", timeout: .seconds(90)) { client in
+        try await client.backup { show(try writer.write($0), "Backing up") }
+      }
+      return try writer.finish()
+    }
+    let line = "Backed up \(summary.entries) entries, \(summary.bytes) bytes."
+    if file == "-" { StandardError.say(line) } else { try StandardOutput.say(line) }
+  }
+
+  private static func removeAtSignal(_ path: String) {
+    CaughtSignals.handle([SIGINT, SIGTERM, SIGHUP].filter { !CaughtSignals.isIgnored($0) }) { number in
+      try? FileManager.default.removeItem(atPath: path)
+      CaughtSignals.raiseUncaught(number)
+    }
+  }
+}
+
+struct RestoreCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "restore",
+    abstract: "Load a backup into a cluster with empty stores.",
+    discussion: """
+      The cluster may have any size. A damaged file, or a store with entries, is refused before anything changes. \
+      Entries keep their expiry times, and fencing tokens never go back. If the command is interrupted, run it again. \
+      Start the cluster's clients only afterwards. Needs an admin token.
+
+        shoal restore monday.backup
+        shoal restore --check monday.backup
+      """)
+
+  @OptionGroup var agent: AdminOptions
+
+  @Argument(help: "The file that shoal backup has written.")
+  var file: String
+
+  @Flag(help: "Only check the file, and show what it contains. Needs no agent.")
+  var check = false
+
+  func run() async throws {
+    try StandardOutput.say(
+      await reportingBackupErrors {
+        let reader = try BackupReader(path: file)
+        let summary = reader.summary
+        let time = Date(timeIntervalSince1970: summary.time / .seconds(1)).formatted(.iso8601)
+        let origin = "of the cluster \(summary.cluster) from \(time)"
+        if check { return "\(file) is complete: \(summary.entries) entries \(origin)." }
+        let count = try await agent.ask("to restore", timeout: .seconds(120)) { try await load(reader, at: $0) }
+        let expired = summary.entries - count
+        return "Restored \(count) entries \(origin)\(expired > 0 ? "; \(expired) more had expired" : "")."
+      })
+  }
+
+  /// Returns the number of restored entries.
+  private func load(_ reader: BackupReader, at client: AdminClient) async throws -> Int {
+    let (mark, next) = (reader.summary.mark, try reader.blocks())
+    try await client.beginRestore(of: mark)
+    var count = 0
+    do {
+      while let (blocks, progress) = try next() {
+        for block in blocks { count += try await client.restore(block, of: mark) }
+        show(progress, "Restoring")
+      }
+      try await client.endRestore(of: mark)
+    } catch {
+      throw CommandFailure(
+        "\(error)\nThe restore is unfinished, after \(count) entries. Run this command again to complete it.")
+    }
+    return count
+  }
+}
+
+private func show(_ progress: BackupProgress, _ activity: String) {
+  StandardError.progress("\(activity): \(Int(progress.fraction * 100)) %, \(progress.entries) entries")
+}
+
+/// Turns a `BackupError` into a sentence, and removes the line of progress at the end.
+private func reportingBackupErrors<Result>(_ body: () async throws -> Result) async throws -> Result {
+  defer { StandardError.clear() }
+  do { return try await body() } catch let error as BackupError { throw CommandFailure("\(error).") }
+}

@@ -1,0 +1,28 @@
+import ArgumentParser
+import ShoalAdmin
+import ShoalCore
+
+struct JoinCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "join",
+    abstract: "Give a running agent a further seed node.",
+    discussion: """
+      An agent that still searches joins the seed's cluster. An agent that has a cluster merges it with the seed's. The \
+      agent forgets the seed when it stops, so add it to its settings too. Needs an admin token.
+
+        shoal join 10.0.0.5:7946
+      """)
+
+  @OptionGroup var agent: AdminOptions
+
+  @Argument(help: ArgumentHelp("Address of a member; the default port is 7946.", valueName: "host:port"))
+  var seed: String
+
+  @Flag(help: "Print the agent's answer as JSON.")
+  var json = false
+
+  func run() async throws {
+    let report = try await agent.ask("to join", timeout: .seconds(20)) { try await $0.join(seed) }
+    try StandardOutput.say(report, asJSON: json, or: "\(report.name) is in one cluster with \(report.seed.name).")
+  }
+}

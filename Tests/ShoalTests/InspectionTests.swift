@@ -1,0 +1,128 @@
+import InMemoryTracing
+import Shoal
+import ShoalTesting
+import Synchronization
+import Testing
+import Tracing
+
+/// What a member shows of its work: log topics, spans of membership, and changes of health. In virtual time.
+@Suite(.timeLimit(.minutes(5))) struct InspectionTests {
+  @Test(
+    "a log topic writes lines only while it is on, and only its own",
+    arguments: [
+      (LogTopic.probes, "sent ping"), (.gossip, "node-1:alive"), (.repair, "sent"), (.messages, "sent message"),
+      (.stores, "store call ended"),
+    ])
+  func topics(topic: LogTopic, words: String) async throws {
+    try await withStores(3) { cluster in
+      func work(_ round: Int) async throws {
+        cluster[1].handlers.onMessage { _ in }
+        try await cluster[0].send([1], to: cluster[1].id, options: .acknowledged)
+        try await cluster[0].store("s").set("k", Array("secret".utf8))
+        try await cluster[1].setTags(["round": "\(round)"])
+        // A member that has missed updates needs a repair.
+        cluster.partition([0], from: [1, 2])
+        try await cluster.run(for: .seconds(40))
+        cluster.heal()
+        try await cluster.wait(within: .seconds(120)) { cluster.isSettled }
+      }
+      try await work(1)
+      #expect(cluster.logCount(with: "topic=") == 0)
+      cluster[0].logTopics = [topic]
+      try await work(2)
+      cluster[0].logTopics = []
+      let count = cluster.logCount(with: "topic=")
+      #expect(cluster.logCount(with: "topic=\(topic)", words) > 0 && cluster.logCount(with: "topic=\(topic)") == count)
+      try await work(3)
+      #expect(cluster.logCount(with: "topic=") == count && cluster.logCount(with: "secret") == 0)
+    }
+  }
+
+  @Test("sender and receiver log a message under one message ID and one trace ID")
+  func identifiers() async throws {
+    let tracer = InMemoryTracer()
+    try await withCluster(2, configure: { $0.tracer = tracer }) { cluster in
+      let received = Mutex<MessageID?>(nil)
+      cluster[1].handlers.onMessage { message in received.withLock { $0 = message.id } }
+      for member in cluster.members { member.logTopics = [.messages] }
+      try await cluster[0].send([1], to: cluster[1].id, options: .acknowledged)
+      try await cluster.wait { received.withLock { $0 != nil } }
+      let id = try #require(received.withLock { $0 })
+      let span = try #require(tracer.finishedSpans.first { $0.kind == .producer })
+      #expect(cluster.logCount(with: "id=\(id)", "trace=\(span.traceID)") == 2)
+    }
+  }
+
+  @Test("joins, suspicions, deaths and changes of coordinator have spans, and a death belongs to its suspicion")
+  func spans() async throws {
+    let tracer = InMemoryTracer()
+    try await withCluster(3, configure: { if $0.name == "node-1" { $0.tracer = tracer } }) { cluster in
+      await cluster.powerOff(0)
+      try await cluster.wait { cluster[1].isCoordinator }
+      await cluster.leave(2)
+      try await cluster.wait { cluster[1].members.count == 1 }
+      func span(_ name: String, _ attribute: String, _ value: String) throws -> FinishedInMemorySpan {
+        try #require(
+          tracer.finishedSpans.first { $0.operationName == name && $0.attributes.get(attribute) == .string(value) })
+      }
+      _ = try span("join", "shoal.member.name", "node-1")
+      _ = try span("member joined", "shoal.member.name", "node-2")
+      _ = try span("member left", "shoal.member.name", "node-2")
+      _ = try span("coordinator changed", "shoal.coordinator.name", "node-1")
+      let suspicion = try span("suspicion", "shoal.outcome", "dead")
+      #expect(try span("member died", "shoal.member.name", "node-0").parentSpanID == suspicion.spanID)
+    }
+  }
+
+  @Test("each change of the health level is reported once, and the stream ends with the member")
+  func healthChanges() async throws {
+    try await withCluster(3, configure: { $0.coordination.quorum = .expectedSize(3) }) { cluster in
+      let (mesh, levels) = (cluster[0], Mutex<[ClusterHealth.Level]>([]))
+      let reading = cluster.task {
+        for await health in mesh.healthChanges { levels.withLock { $0.append(health.level) } }
+      }
+      for number in [2, 1] {
+        try await cluster.run(for: .seconds(10))
+        await cluster.crash(number)
+      }
+      try await cluster.run(for: .seconds(10))
+      await cluster.crash(0)
+      try await reading.value
+      #expect(levels.withLock { $0 } == [.well, .degraded, .failing])
+    }
+  }
+
+  @Test("a member returns after the set number of good health checks in a row", arguments: [2, 30])
+  func successesToReturn(count: Int) async throws {
+    struct Unwell: Error {}
+    let successes = Mutex<Int?>(nil)
+    try await withCluster(1) { configuration in
+      configuration.healthCheck = HealthCheck(interval: .seconds(1)) {
+        try successes.withLock { count in
+          guard let before = count else { throw Unwell() }
+          count = before + 1
+        }
+      }
+      configuration.healthCheck?.successesToReturn = count
+    } test: { cluster in
+      try await cluster.wait { !cluster[0].myself.isAvailable }
+      successes.withLock { $0 = 0 }
+      try await cluster.wait { cluster[0].myself.isAvailable }
+      #expect((count...count + 1).contains(successes.withLock { $0 } ?? 0))
+    }
+  }
+
+  @Test("two members whose names differ only in case both warn")
+  func capitals() async throws {
+    var members: [Mesh] = []
+    let (key, lines) = (try MeshHarness.key(), LogLines())
+    for name in ["db-1", "DB-1"] {
+      var configuration = MeshHarness.configuration(name, key: key)
+      (configuration.seeds, configuration.logger) = (members.map { "\($0.endpoint)" }, lines.logger)
+      members.append(try await Mesh.start(configuration))
+    }
+    for member in members { #expect(await member.sees(2)) }
+    await MeshHarness.shutdown(members)
+    #expect(lines.count(with: "warning", "only in case") == 2)
+  }
+}
