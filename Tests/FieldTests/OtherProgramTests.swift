@@ -20,7 +20,8 @@ extension FieldTests {
     func pick() async throws {
       try await FieldNetwork.run { network in
         try await network.startCluster(["n1", "n2", "n3", "n4"])
-        let proxy = try OperatedCluster.blocks("nginx", under: "Route requests through a proxy", in: "HTTP_API").joined()
+        let proxy = try OperatedCluster.blocks("nginx", under: "Route requests through a proxy", in: "HTTP_API")
+          .joined()
         let services = (1...3).map { "server { listen 127.0.0.1:900\($0); return 200 'n\($0)\\n'; }" }
         try await startNginx(proxy + services.joined(), in: network)
         for number in 1...3 {
@@ -51,7 +52,8 @@ extension FieldTests {
         let options = ["--admin-token-file", file, "--admin-allow-origin", "http://127.0.0.1:8080"]
         try await network.startCluster(["n1"], options + ["--copies", "1", "--store-limit", "16MiB"])
         try await startNginx(
-          "server { listen 127.0.0.1:8080; listen 127.0.0.1:8081; default_type text/html; return 200 page; }", in: network)
+          "server { listen 127.0.0.1:8080; listen 127.0.0.1:8081; default_type text/html; return 200 page; }",
+          in: network)
         let browser = try await Browser.start(on: "n1", in: network)
         /// The status of a request from the page, with its ETag if the page can read one; "blocked" without an answer.
         func ask(_ method: String, _ path: String, hasToken: Bool = true) throws -> String {
@@ -93,7 +95,7 @@ extension FieldTests {
         try await network.until("events come") { network.log(of: "events").contains(#""level":"well""#) }
         network.signal("n3", SIGKILL)
         try await network.until("health has changed") {
-          network.log(of: "events").contains(/"kind":"health".*"why":"degraded: /)
+          network.log(of: "events").contains(#/"kind":"health".*"why":"degraded/#)
         }
       }
     }
