@@ -1,4 +1,5 @@
 import Foundation
+import Programs
 import Testing
 
 extension FieldTests {
@@ -48,7 +49,7 @@ extension FieldTests {
     func browser() async throws {
       try await FieldNetwork.run { network in
         let (file, token) = ("\(network.folder)/tokens", "limited-0123456789")
-        try "stores:carts,cache.* \(token)\n".write(toFile: file, atomically: true, encoding: .utf8)
+        try "stores:carts,cache.*,s* \(token)\n".write(toFile: file, atomically: true, encoding: .utf8)
         let options = ["--admin-token-file", file, "--admin-allow-origin", "http://127.0.0.1:8080"]
         try await network.startCluster(["n1"], options + ["--copies", "1", "--store-limit", "16MiB"])
         try await startNginx(
@@ -67,7 +68,10 @@ extension FieldTests {
         try browser.open("http://127.0.0.1:8080/")
         for store in ["carts", "cache.a"] { #expect(try ask("PUT", "stores/\(store)/entries/k") == "204 ETag") }
         #expect(try ask("GET", "placement/k") == "200" && ask("GET", "members", hasToken: false) == "401")
-        for path in ["stores/carts2/entries/k", "stores/cache/entries", "stores/locks/changes", "backup", "members"] {
+        for path in [
+          "stores/carts2/entries/k", "stores/cache/entries", "stores/locks/changes", "stores/shoal.restore/entries",
+          "backup", "members",
+        ] {
           #expect(try ask("GET", path) == "403", "\(path)")
         }
         #expect(try ask("PUT", "locks/carts") == "403" && ask("POST", "leave") == "403")

@@ -33,7 +33,8 @@ import Testing
   func underWrites(fault: String) async throws {
     let expected = Mutex<[String: Int]>([:])
     try await withStores(5, copies: 3, configure: Self.voters(3)) { [path] cluster in
-      let (store, written) = (cluster[0].store("numbers", of: Int.self), Mutex<[String: Int]>([:]))
+      let store = cluster[0].store("numbers", of: Int.self)
+      let written = Mutex<[String: Int]>([:])
       let writing = cluster.task {
         for number in 0... {
           try Task.checkCancellation()
@@ -153,6 +154,38 @@ import Testing
       await #expect(throws: BackupError.self) { try await cluster[1].backup(to: path + "2") }
       try await cluster[1].restore(from: path)
       #expect(try await cluster[2].backup(to: path + "2").entries == Self.keys.count)
+    }
+  }
+
+  @Test("a restore that is given up no longer blocks backups once its note is removed")
+  func abandoned() async throws {
+    try await backUp()
+    try await withStores(2) { [path] cluster in
+      let first = cluster.task(on: 0) { mesh in
+        try await mesh.restore(from: path) { _ in unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } }
+      }
+      await #expect(throws: BackupError.self) { try await first.value }
+      try await cluster[1].store("shoal.restore").remove("backup")
+      #expect(try await cluster[1].backup(to: path + "2").entries < Self.keys.count)
+    }
+  }
+
+  @Test("a backup ends with an error if a partition changes faster than it can be read")
+  func outrun() async throws {
+    try await withStores(2, copies: 1, configure: { $0.placement?.partitions = 1 }) { [path] cluster in
+      let owner = cluster[0].placement.map.partitions[0].holders[0] == cluster[0].id ? 0 : 1
+      let (store, value) = (cluster[owner].store("s"), [UInt8](repeating: 1, count: 300_000))
+      for key in 0..<4 { try await store.set("\(key)", value) }
+      let writing = cluster.task(on: owner) { mesh in
+        for number in 0... {
+          try await store.set("\(number % 4)", value)
+          try await mesh.clock.sleep(for: .milliseconds(50))
+        }
+      }
+      defer { writing.cancel() }
+      cluster.delayLinks(of: 1 - owner, by: .milliseconds(100))
+      let error = await #expect(throws: BackupError.self) { try await cluster[1 - owner].backup(to: path) }
+      #expect(error?.message.contains("changes faster") == true)
     }
   }
 

@@ -77,7 +77,8 @@ import Tracing
   @Test("each change of the health level is reported once, and the stream ends with the member")
   func healthChanges() async throws {
     try await withCluster(3, configure: { $0.coordination.quorum = .expectedSize(3) }) { cluster in
-      let (mesh, levels) = (cluster[0], Mutex<[ClusterHealth.Level]>([]))
+      let mesh = cluster[0]
+      let levels = Mutex<[ClusterHealth.Level]>([])
       let reading = cluster.task {
         for await health in mesh.healthChanges { levels.withLock { $0.append(health.level) } }
       }

@@ -1,6 +1,7 @@
 import Shoal
 import ShoalRecipes
 import ShoalTesting
+import Synchronization
 import Testing
 
 /// `Mesh.acceptDataLoss()` after voters are gone for good, in virtual time.
@@ -79,6 +80,23 @@ import Testing
       try await survivor.acceptDataLoss()
       try await survivor.store("s").set("after", [1])
       #expect(survivor.isCoordinator && survivor.seats.count == 1)
+    }
+  }
+
+  @Test("a restarted voter that a running member refuses starts no cluster of its own")
+  func refused() async throws {
+    let advertised = Mutex<String?>(nil)
+    try await withStores(3, copies: 3) { configuration in
+      (configuration.coordination.quorum, configuration.stateFile) = (.expectedSize(3), "state")
+      if let address = advertised.withLock({ $0 }) { configuration.advertise = address }
+    } test: { cluster in
+      advertised.withLock { $0 = "192.0.2.1:7946" }
+      let restarted = try await cluster.restart(2)
+      for _ in 0..<20 {
+        await #expect(throws: MeshError.self) { try await restarted.acceptDataLoss() }
+        #expect(!pointsToRecover(restarted))
+        try await cluster.run(for: .seconds(3))
+      }
     }
   }
 

@@ -13,6 +13,8 @@ package struct BackupSource: Sendable {
   private var position: StorePosition?
   /// The keys of the present partition that the backup has.
   private var keys: Set<EntryKey> = []
+  /// Since when the pages of the present partition have only had changes from after its first page.
+  private var catchesUpSince: MeshClock.Instant?
   private var entryCount: UInt64 = 0
   private var highestVersion: UInt64 = 0
   private var checksum = [UInt8](repeating: 0, count: BackupBlock.checksumBytes)
@@ -66,7 +68,15 @@ package struct BackupSource: Sendable {
     entryCount += UInt64(entries.count)
     highestVersion = max(highestVersion, page.position.version)
     position = page.isWhole ? nil : page.position
-    if page.isWhole { (self.partition, keys) = (partition + 1, []) }
+    if page.isWhole { (self.partition, keys, catchesUpSince) = (partition + 1, [], nil) }
+    if !page.isWhole, page.position.version >= page.position.start {
+      let (now, since) = (stores.reporter.runtime.clock.now, catchesUpSince)
+      catchesUpSince = since ?? now
+      guard now < (since ?? now) + StoreDriver.bulkTimeout else {
+        throw BackupError(
+          .clusterFailed, "partition \(partition) changes faster than it is read; back up under fewer writes")
+      }
+    }
     return .entries(entries, partitionsDone: UInt64(page.isWhole ? partition + 1 : partition))
   }
 

@@ -4,7 +4,7 @@ import ShoalStore
 /// Loads the entries of a backup into a running cluster.
 ///
 /// ```
-/// begin: no entries? ─▶ note the backup's ID ─▶ higher versions ─▶ load, block by block ─▶ end: remove the note
+/// begin: no entries? ─▶ higher versions ─▶ note the backup's ID ─▶ load, block by block ─▶ end: remove the note
 /// ```
 /// While the note exists, only this backup can be restored, and the stores need not be empty for it. Entries are written
 /// only to absent keys. So an interrupted restore can be repeated.
@@ -24,8 +24,8 @@ package struct StoreRestore: Sendable {
 
   var isUnfinished: Bool { get async throws(BackupError) { try await note() != nil } }
 
-  /// Notes which backup is restored. Changes nothing, and throws, if the cluster has entries that are not from it.
-  func claim(for id: UInt64) async throws(BackupError) {
+  /// Throws if the cluster has entries that are not from this backup.
+  func requireNoEntries(besides id: UInt64) async throws(BackupError) {
     guard try await note() == nil else { return try await requireNote(of: id) }
     _ = try await concurrently(partitions, limit: Self.laneLimit) { partition throws(BackupError) in
       let page = try await stores.pageOfAllStores(in: partition, after: nil)
@@ -34,6 +34,10 @@ package struct StoreRestore: Sendable {
         .notEmpty,
         "the store \(item.key.store) has entries, and nothing was changed; restore into a cluster with empty stores")
     }
+  }
+
+  /// Notes which backup is restored.
+  func claim(for id: UInt64) async throws(BackupError) {
     do { try await notes.set(Self.noteKey, Array("\(id)".utf8), if: .isAbsent) } catch {
       guard error.code == .conditionFailed else { throw BackupError(error) }
       try await requireNote(of: id)

@@ -8,6 +8,8 @@ import ShoalSecurity
 final class SeedFinder: @unchecked Sendable {
   /// Longest wait for a call of a `SeedProvider`. After it, the call is cancelled and counts as failed.
   static let providerPatience = Duration.seconds(10)
+  /// Most addresses without a port that are taken from one answer of a provider.
+  private static let bareHostLimit = 64
 
   let answers = SeedAnswers()
   private let reporter: Reporter
@@ -75,14 +77,19 @@ final class SeedFinder: @unchecked Sendable {
     return HostResolver.resolve(host, port: port, on: eventLoop).map { $0.isEmpty ? nil : $0 }
   }
 
-  /// Asks a provider for its addresses, and resolves host names. Throws the reason when there are none.
+  /// Asks a provider for its addresses, and resolves host names. Begins no look-up after `providerPatience`.
+  ///
+  /// - Throws: the reason when there are no addresses.
   private static func endpoints(from provider: any SeedProvider, on runtime: any Runtime) async throws -> [Endpoint] {
+    let addresses = try await runtime.attempt(within: providerPatience) { try await provider.addresses() }
+    // Words without a port come last, since they may be no host names at all.
+    let ordered = addresses.filter { $0.contains(":") } + addresses.filter { !$0.contains(":") }.prefix(bareHostLimit)
+    let end = runtime.clock.now + providerPatience
     var endpoints: [Endpoint] = []
-    for address in try await runtime.attempt(within: providerPatience, { try await provider.addresses() }) {
-      guard let place = try? HostPort(seed: address) else { continue }
+    for place in ordered.lazy.compactMap({ try? HostPort(seed: $0) }) {
       if let endpoint = place.endpoint {
         endpoints.append(endpoint)
-      } else {
+      } else if runtime.clock.now < end {
         endpoints += try await HostResolver.threads.runIfActive {
           HostResolver.addresses(of: place.host, port: place.port)
         }

@@ -9,7 +9,7 @@ extension Mesh {
   /// encrypted, and only this user can read it.
   ///
   /// - Parameter progress: called after each part.
-  /// - Throws: `BackupError` when the file cannot be written, or a partition cannot be read for 30 s.
+  /// - Throws: `BackupError` when the file cannot be written, or a partition cannot be read, or changes faster than it is read, for 30 s.
   @discardableResult
   public func backup(
     to path: String, progress: (BackupProgress) -> Void = { _ in }
@@ -56,7 +56,7 @@ extension Mesh {
     guard epoch <= Reign.highestClockEpoch else {
       throw BackupError(.invalidFile, "the backup has an epoch or a version that is higher than any clock")
     }
-    try await restorer.claim(for: mark.id)
+    try await restorer.requireNoEntries(besides: mark.id)
     // Without a new term, the epoch could be lower than one that the old cluster began after the backup.
     let (events, before) = (events.makeAsyncIterator(), max(epoch, coordinator?.epoch ?? 0))
     do { try await perform(.electAbove(epoch)) } catch { throw BackupError(.clusterFailed, error.message) }
@@ -64,5 +64,6 @@ extension Mesh {
       throw BackupError(.clusterFailed, "no coordinator has begun a new term; run \"shoal status\"")
     }
     try await restorer.raiseVersions(above: mark.version)
+    try await restorer.claim(for: mark.id)
   }
 }

@@ -12,6 +12,8 @@ extension Mesh {
   /// 3. Partitions that wait for absent members restart; see `Placement.giveUpAbsentMembers()`.
   /// 4. Entries that members have set aside are written again, unless their keys have values. Deleted keys may return.
   ///
+  /// A member without placement takes only the first two steps.
+  ///
   /// Make sure that the absent members do not run. If they are only cut off, there are two clusters afterwards, each with
   /// a coordinator. Steps that are not needed are skipped, so the call can be repeated after an error.
   ///
@@ -29,8 +31,8 @@ extension Mesh {
   /// Longest wait for a coordinator, and for other members to write their entries again.
   private static let recoveryPatience = Duration.seconds(30)
 
-  /// Whether this process searches for its cluster, and remembers a quorum from before its restart.
-  package var mayFoundAgain: Bool { phase == .joining && quorum != .none && !reignHistory.isEmpty }
+  /// Whether this process finds no member of its cluster, and remembers a quorum from before its restart.
+  package var mayFoundAgain: Bool { quorum != .none && driver.read { $0.findsNoMember } && !reignHistory.isEmpty }
 
   /// The places in the quorum whose voters are absent or silent, if they leave no majority; otherwise nil.
   package var lostVoters: [Seat]? {

@@ -4,13 +4,19 @@ import ShoalStore
 
 extension StoreDriver {
   /// Writes the entries that this member has set aside again, unless they have expired or their keys have values.
+  /// Of several versions of a key, only the highest is written.
   ///
   /// - Throws: `MeshError` that names the file, which then stays. The error is logged too.
   func writeBackSetAside() async throws(MeshError) {
     guard let files = setAsideFiles else { return }
-    for path in files.paths {
+    let paths = files.paths
+    var newest: [EntryKey: UInt64] = [:]
+    for line in paths.flatMap({ (try? files.lines(of: $0)) ?? [] }) {
+      newest[line.entryKey] = max(newest[line.entryKey] ?? 0, line.number)
+    }
+    for path in paths {
       do {
-        let lines = try files.lines(of: path)
+        let lines = try files.lines(of: path).filter { $0.number >= newest[$0.entryKey] ?? 0 }
         _ = try await concurrently(lines.indices, limit: Self.loadLimit) { try await self.load(SavedEntry(lines[$0])) }
         try files.retire(path)
       } catch {
@@ -23,6 +29,11 @@ extension StoreDriver {
       }
     }
   }
+}
+
+extension SetAsideFiles.Line {
+  fileprivate var entryKey: EntryKey { EntryKey("\(store)/\(key)") }
+  fileprivate var number: UInt64 { UInt64(version) ?? 0 }
 }
 
 extension SavedEntry {

@@ -1,7 +1,7 @@
 /// What one token allows: a role for the whole cluster, or only the use of some stores.
 package enum Grant: Sendable, Hashable {
   case role(AccessRole)
-  /// Names of stores. A final `*` matches all stores that begin with the text before it.
+  /// Names of stores. A final `*` matches all stores that begin with the text before it, except Shoal's own.
   case stores([String])
 
   /// What a request is about.
@@ -37,7 +37,8 @@ package enum Grant: Sendable, Hashable {
     case (.stores(let names), .store(let store)):
       needed <= .operate
         && names.map(\.utf8).contains {
-          $0.last == UInt8(ascii: "*") ? store.utf8.starts(with: $0.dropLast()) : store.utf8.elementsEqual($0)
+          guard $0.last == UInt8(ascii: "*") else { return store.utf8.elementsEqual($0) }
+          return store.utf8.starts(with: $0.dropLast()) && !store.utf8.starts(with: "shoal.".utf8)
         }
     }
   }

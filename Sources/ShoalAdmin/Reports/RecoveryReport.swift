@@ -23,10 +23,13 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package var lostVoters: [String]?
   /// True when the agent has restarted, remembers a quorum, and finds no other member.
   package var alone: Bool?
+  /// A member to ask about partitions, if this agent runs no placement.
+  package var placedAt: String?
 
   package init(_ mesh: Mesh) async {
     setAsideElsewhere = await mesh.membersWithSetAsideEntries().map(\.name)
     (lostVoters, alone) = (mesh.lostVoters?.map(\.description), mesh.mayFoundAgain ? true : nil)
+    placedAt = mesh.otherMemberWithPlacement
     let facts = mesh.placement.keyFacts
     (name, waiting, awaited) = (mesh.myself.name, facts?.lost ?? 0, facts?.formerHolders ?? [])
     replaced = facts?.replacedHolders ?? []
@@ -86,6 +89,7 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
         "  To choose by hand, edit or remove the files first; each line is an entry in JSON.",
       ]
     }
+    if let placedAt { lines.append("\(name) knows no partitions; run \"shoal recover\" at \(placedAt), too.") }
     return lines.isEmpty
       ? "No partition waits or has lost entries, and none are set aside." : lines.joined(separator: "\n")
   }

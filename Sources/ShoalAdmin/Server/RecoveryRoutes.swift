@@ -21,7 +21,15 @@ struct RecoveryRoutes: Sendable {
   private func recover(_ request: Request, _ body: () async throws(MeshError) -> Void) async throws -> Response {
     try QueryParameters(of: request)
     if !mesh.mayFoundAgain { try mesh.requireJoined() }
+    if !mesh.mayFoundAgain, mesh.lostVoters == nil, let other = mesh.otherMemberWithPlacement {
+      throw AdminFailure(.notFound, "Keys are not placed at this agent; ask an agent with --copies, such as \(other).")
+    }
     do { try await body() } catch { throw AdminFailure(.refused, "\(error).") }
     return try AdminRoutes.answer(await RecoveryReport(mesh))
   }
+}
+
+extension Mesh {
+  /// The name of a member that runs placement, if this member does not.
+  var otherMemberWithPlacement: String? { placement.isEnabled ? nil : members.first { $0.runsPlacement }?.name }
 }

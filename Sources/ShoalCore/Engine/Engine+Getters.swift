@@ -82,6 +82,9 @@ extension Engine {
   /// Whether a process is a member, or a remembered former member.
   package func knows(_ id: NodeID) -> Bool { context.members.find(id) != nil }
 
+  /// Whether this process searches for its cluster, and no member has answered in a whole round.
+  package var findsNoMember: Bool { context.phase == .joining && seeds.findsNoMember }
+
   package func hasSeed(_ address: SeedAddress) -> Bool { seeds.addresses.contains(address) }
 
   /// The member with which a stream repairs the member list; nil for streams with another purpose.

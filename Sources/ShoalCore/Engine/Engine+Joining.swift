@@ -83,6 +83,7 @@ extension Engine {
   mutating func seedRefused(
     _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, endpoint: Endpoint?
   ) {
+    if refusal != .notAdmitted { seeds.noteRefusal() }
     let cause: JoinFailure.Cause =
       if refusal == .unreachable, let endpoint { .notReached(endpoint) } else { .refused(refusal) }
     if refusal.isFinal || !seeds.isFormerPeer(seed.endpoint) {

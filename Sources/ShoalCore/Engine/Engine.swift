@@ -109,7 +109,7 @@ package struct Engine: ~Copyable {
       if seeds.search(in: &context) { foundCluster() }
     case .addSeed(let address): if seeds.add(address, in: &context) { foundCluster() }
     case .removeSeed(let address): seeds.remove(address)
-    case .found: if context.phase == .joining, !isLeavingEarly { foundCluster() }
+    case .found: if findsNoMember, !isLeavingEarly { foundCluster() }
     case .announceLeave: coordination.change(flags: me.flags.union(.leaving), in: &context)
     case .leave: leave()
     case .renewSalt(let salt): context.publish(me.with(incarnation: me.incarnation + 1, salt: salt))

@@ -22,6 +22,8 @@ struct SeedSearch {
   /// Whether a seed of this round has turned this process away, because of another key, another cluster id, or no
   /// common version.
   private var isTurnedAway = false
+  /// The number of rounds that have begun since a running member last refused this process.
+  private var roundsSinceRefusal = 0
   /// When this process began to search.
   private var begunAt: Instant?
 
@@ -108,6 +110,7 @@ struct SeedSearch {
 
   mutating func beginRound(now: Instant) {
     begunAt = begunAt ?? now
+    roundsSinceRefusal += 1
     unresolved = 0
     isTurnedAway = false
     isSilentRound = false
@@ -161,8 +164,15 @@ struct SeedSearch {
   /// Notes which member is about to check this process's address.
   mutating func isChecked(by member: Record) { checker = member }
 
+  /// Notes that a running member has refused this process.
+  mutating func noteRefusal() { roundsSinceRefusal = 0 }
+
+  /// Whether a whole round has passed in which no seed and no former peer has answered.
+  var findsNoMember: Bool { roundsSinceRefusal > 1 }
+
   /// Notes that a connection to a seed has failed before admission.
   mutating func fails(_ endpoint: Endpoint, _ failure: StreamFailure) {
+    if failure == .unknownKey || failure == .noCommonVersion { noteRefusal() }
     // A seed that has asked this process for admission in the meantime is reachable.
     if founders.contains(endpoint), standings[endpoint] == nil { standings[endpoint] = .unreachable }
     guard !isFormerPeer(endpoint) else { return }

@@ -16,6 +16,8 @@ package struct StoreCall {
   let isRepeated: Bool
   /// Number of this attempt to make the call, from 1; 0 from members of version 0.2, which do not send it.
   let sending: UInt64
+  /// Whether a call that lists all stores is for a backup, and does not come from a new owner that fetches entries.
+  var needsOwner = false
 
   private static let repeatedFlag: UInt8 = 0x80
   private enum Kind: UInt8 { case get, set, remove, update, list, compare, merge }
@@ -33,6 +35,7 @@ package struct StoreCall {
       bytes.write(3 as UInt8)
       bytes.writeVarint(floor)
     }
+    if needsOwner { bytes.write(4 as UInt8) }
   }
 
   private func writeOperation(to bytes: inout [UInt8]) {
@@ -110,6 +113,7 @@ extension StoreCall {
     if option == 1 { operation = operation.answeredByMajority }
     if option == 2, operation == .get { operation = .getNearest }
     if option == 3, kind == .remove { operation = .raise(above: min(try reader.readVarint(), 1 << 60)) }
+    needsOwner = option == 4 && kind == .list
   }
 
   private static func readCondition(_ reader: inout ByteReader) throws(WireError) -> StoreCondition {

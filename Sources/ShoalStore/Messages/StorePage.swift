@@ -28,7 +28,7 @@ package struct StorePosition: Sendable, Hashable {
   /// The reader has seen all changes up to this version.
   package var version: UInt64
   /// Only removals after this version are listed: the reader never saw entries that were removed before the first page.
-  var start: UInt64
+  package var start: UInt64
 }
 
 extension StorePosition {

@@ -94,7 +94,7 @@ extension LocalPartition {
   ///
   /// - Returns: whether the call came from a new owner for this purpose.
   private mutating func tell(_ call: StoreCall, to owner: NodeID, in context: inout StoreContext) -> Bool {
-    guard case .list(let position, waits: false) = call.operation, call.key == "", self.owner == nil,
+    guard case .list(let position, waits: false) = call.operation, call.key == "", !call.needsOwner, self.owner == nil,
       holder.leader?.id == owner, holder.session != 0
     else { return false }
     let page = replica.page(of: call.key, after: position, at: context.now, withEnded: true)

@@ -141,7 +141,7 @@ struct StoreCaller {
     let message = StoreCall(
       number: number, answeredBelow: calls.findOldestChange(), map: map.version,
       partition: Self.partition(of: call, in: map), key: call.key, operation: call.operation,
-      isRepeated: call.isDoubtful, sending: call.sendings)
+      isRepeated: call.isDoubtful, sending: call.sendings, needsOwner: call.token != nil && call.key == "")
     guard owner != nodeID else { return message }
     context.send(StoreMessage.call(message).bytes, to: owner)
     return nil
