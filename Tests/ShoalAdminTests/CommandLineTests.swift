@@ -111,7 +111,7 @@ struct CommandLineTests {
   @Test(
     "an option that cannot work is refused with its value",
     arguments: [
-      ["--bind", "nonsense"], ["--admin", "nonsense"], ["--seed", "nonsense"], ["--advertise", "nonsense"],
+      ["--bind", "nonsense"], ["--admin", "nonsense"], ["--seed", "a:nonsense"], ["--advertise", "nonsense"],
       ["--role", "nonsense"], ["--preset", "nonsense"], ["--log-level", "nonsense"], ["--tag", "nonsense"],
       ["--admin-token-file", "/nonsense"], ["--metadata-file", "/nonsense"],
     ])

@@ -33,7 +33,7 @@ struct BadInputTests {
   @Test(
     "a setting that cannot work is named",
     arguments: [
-      ("bind", "nonsense"), ("bind", "127.0.0.1:99999"), ("seed", "10.0.0.5"), ("seed", "10.0.0.5:0"),
+      ("bind", "nonsense"), ("bind", "127.0.0.1:99999"), ("seed", "10.0.0.5:x"), ("seed", "10.0.0.5:0"),
       ("advertise", ":7946"), ("seed", "fe80::1"),
     ])
   func badSetting(setting: String, value: String) async throws {

@@ -41,7 +41,7 @@ import Tracing
   @Test("sender and receiver log a message under one message ID and one trace ID")
   func identifiers() async throws {
     let tracer = InMemoryTracer()
-    try await withCluster(2, configure: { $0.tracer = tracer }) { cluster in
+    try await withCluster(2, configure: { $0.tracer = W3CTracer(base: tracer) }) { cluster in
       let received = Mutex<MessageID?>(nil)
       cluster[1].handlers.onMessage { message in received.withLock { $0 = message.id } }
       for member in cluster.members { member.logTopics = [.messages] }
@@ -49,7 +49,7 @@ import Tracing
       try await cluster.wait { received.withLock { $0 != nil } }
       let id = try #require(received.withLock { $0 })
       let span = try #require(tracer.finishedSpans.first { $0.kind == .producer })
-      #expect(cluster.logCount(with: "id=\(id)", "trace=\(span.traceID)") == 2)
+      #expect(cluster.logCount(with: "id=\(id)", "trace=\(W3CTracer.traceID(of: span.context))") == 2)
     }
   }
 
@@ -97,7 +97,8 @@ import Tracing
   func successesToReturn(count: Int) async throws {
     struct Unwell: Error {}
     let successes = Mutex<Int?>(nil)
-    try await withCluster(1) { configuration in
+    try await withCluster(2) { configuration in
+      guard configuration.name == "node-0" else { return }
       configuration.healthCheck = HealthCheck(interval: .seconds(1)) {
         try successes.withLock { count in
           guard let before = count else { throw Unwell() }
@@ -125,5 +126,30 @@ import Tracing
     for member in members { #expect(await member.sees(2)) }
     await MeshHarness.shutdown(members)
     #expect(lines.count(with: "warning", "only in case") == 2)
+  }
+}
+
+/// Adds the header of W3C's Trace Context, as the tracers of OpenTelemetry do.
+private struct W3CTracer: Tracer {
+  let base: InMemoryTracer
+
+  static func traceID(of context: ServiceContext) -> String {
+    context.inMemorySpanContext?.traceID.filter { $0 != "-" } ?? ""
+  }
+
+  func startSpan<Instant: TracerInstant>(
+    _ name: String, context: @autoclosure () -> ServiceContext, ofKind kind: SpanKind,
+    at instant: @autoclosure () -> Instant, function: String, file: String, line: UInt
+  ) -> InMemorySpan {
+    base.startSpan(name, context: context(), ofKind: kind, at: instant(), function: function, file: file, line: line)
+  }
+
+  func forceFlush() {}
+
+  func inject<Writer: Injector>(_ context: ServiceContext, into carrier: inout Writer.Carrier, using writer: Writer) {
+    writer.inject("00-\(Self.traceID(of: context))-1-01", forKey: "traceparent", into: &carrier)
+  }
+
+  func extract<Reader: Extractor>(_ carrier: Reader.Carrier, into context: inout ServiceContext, using reader: Reader) {
   }
 }

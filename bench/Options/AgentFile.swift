@@ -17,9 +17,8 @@ struct AgentFile: Sendable {
   ]
   /// Options of an agent beyond those of its member.
   private static let ofAgentAlone: Set = [
-    "admin", "admin-token-file", "admin-tls-cert", "admin-tls-key", "admin-tls-client-ca", "grpc", "otlp",
-    "otlp-header",
-    "log-level",
+    "admin", "admin-token-file", "admin-tls-cert", "admin-tls-key", "admin-tls-client-ca", "admin-allow-origin",
+    "grpc", "otlp", "otlp-header", "log-level",
   ]
 
   init(_ path: String) throws {

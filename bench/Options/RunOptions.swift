@@ -110,6 +110,8 @@ package enum TransportName: String, ExpressibleByArgument, CaseIterable, Sendabl
 enum PresetName: String, ExpressibleByArgument, CaseIterable, Sendable {
   case lan, classic, local, wan
 
+  init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+
   var configuration: CoreConfiguration {
     switch self {
     case .lan: .lan
