@@ -10,7 +10,7 @@ struct BackupCommand: AsyncParsableCommand {
     abstract: "Write all stores of a running cluster into one file.",
     discussion: """
       Writes go on meanwhile. The file has every write that was acknowledged before the command began. It gets its \
-      name, and replaces an older file, only when it is complete. It is not encrypted. Needs the agent's access token.
+      name, and replaces an older backup, only when it is complete. It is not encrypted. Needs the agent's access token.
 
         shoal backup monday.backup
         shoal backup - | gzip > monday.backup.gz
@@ -60,7 +60,7 @@ struct RestoreCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Argument(help: "The file that shoal backup has written.")
+  @Argument(help: "The file that shoal backup has written; no pipe.")
   var file: String
 
   @Flag(help: "Only check the file, and show what it contains. Needs no agent.")
@@ -92,8 +92,9 @@ struct RestoreCommand: AsyncParsableCommand {
       }
       try await client.endRestore(of: mark)
     } catch {
+      let reason = (error as? AdminError)?.code == .notAnAgent ? "The agent has ended the connection." : "\(error)"
       throw CommandFailure(
-        "\(error)\nThe restore is unfinished, after \(count) entries. Run this command again to complete it.")
+        "\(reason)\nThe restore is unfinished, after \(count) entries. Run this command again to complete it.")
     }
     return count
   }

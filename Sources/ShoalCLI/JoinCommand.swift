@@ -7,8 +7,9 @@ struct JoinCommand: AsyncParsableCommand {
     commandName: "join",
     abstract: "Give a running agent a further seed node.",
     discussion: """
-      An agent that still searches joins the seed's cluster. An agent that has a cluster merges it with the seed's. The \
-      agent forgets the seed when it stops, so add it to its settings too. Needs an admin token.
+      An agent that still searches joins the seed's cluster. An agent that has a cluster merges it with the seed's, \
+      unless its cluster has a quorum, a coordinator and stores. The agent forgets the seed when it stops, so add it to \
+      its settings too. Needs an admin token.
 
         shoal join 10.0.0.5:7946
       """)

@@ -27,11 +27,12 @@ struct RecoverCommand: AsyncParsableCommand {
   func run() async throws {
     var report = try await agent.client(timeout: .seconds(15)).recover(nil)
     if acceptDataLoss {
+      let steps = report.steps
       StandardError.hint("Recovering; this may take a minute.")
       report = try await agent.ask("to accept a loss", timeout: .seconds(240)) {
         try await $0.recover("accept-data-loss")
       }
-      if !json { try StandardOutput.say("The cluster goes on without the absent members; see \"shoal status\".") }
+      if !json { try StandardOutput.say(steps.joined(separator: "\n")) }
     }
     if acknowledge {
       let count = report.restarted.count

@@ -176,4 +176,6 @@ struct ChangeOptions: ParsableArguments {
   var confirmation = ConfirmationName.all
 }
 
-extension ConfirmationName: ExpressibleByArgument {}
+extension ConfirmationName: ExpressibleByArgument {
+  package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+}

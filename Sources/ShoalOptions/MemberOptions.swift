@@ -192,7 +192,8 @@ package struct MemberOptions: ParsableArguments {
     if storeLimit != nil, copies == nil { throw ValidationError("--store-limit does nothing without --copies.") }
     if let storeLimit, !(1...1_048_576).contains(storeLimit) {
       throw ValidationError(
-        "--store-limit is \("\(storeLimit)".replacing(/\.0$/, with: "")), but must be 1 to 1048576 MiB.")
+        "--store-limit is \("\((storeLimit * 1_000).rounded() / 1_000)".replacing(/\.0$/, with: "")) MiB, but must be 1 to 1048576 MiB."
+      )
     }
     if partitions != nil, copies == nil { throw ValidationError("--partitions does nothing without --copies.") }
     if sharedHome != nil, copies == nil { throw ValidationError("--shared-home does nothing without --copies.") }

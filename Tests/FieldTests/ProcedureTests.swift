@@ -102,7 +102,9 @@ import Testing
         try network.shoal("db-3", "status").text.contains(#"gone for good, run "shoal recover""#)
       }
       #expect(try network.shoal("db-3", "recover").text.contains("shoal recover --accept-data-loss"))
-      #expect(try !network.shoal("db-3", "coordinator").text.contains("epoch"))
+      try await network.until("no member coordinates") {
+        try !network.shoal("db-3", "coordinator").text.contains("epoch")
+      }
 
       try await cluster.follow("Recover from a lost quorum", in: "TROUBLESHOOTING", on: ["db-3"])
       try await cluster.awaitEntries(at: "db-3")

@@ -97,6 +97,7 @@ struct AccessTests {
     arguments: [
       (["read secret-0123456789", "reed secret-0123456789"], "line 2,"), (["read secret-0123456789 x"], "role"),
       (["read secret-0123456789", "secret"], "line 2,"), (["# nobody"], "has no token"),
+      (["stores:secret,cache.sessions"], "no token behind"),
     ])
   func wrongFile(lines: [String], hint: String) async throws {
     try await withFolder { folder in

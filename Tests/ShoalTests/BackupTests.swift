@@ -127,6 +127,17 @@ import Testing
     }
   }
 
+  @Test("a backup replaces an empty file and an older backup, and no other file")
+  func otherFile() async throws {
+    try await withStores(1) { [path] cluster in
+      try "".write(toFile: path, atomically: true, encoding: .utf8)
+      for _ in 1...2 { try await cluster[0].backup(to: path) }
+      try "notes".write(toFile: path, atomically: true, encoding: .utf8)
+      let error = await #expect(throws: BackupError.self) { try await cluster[0].backup(to: path) }
+      #expect(try error?.code == .fileFailed && String(contentsOfFile: path, encoding: .utf8) == "notes")
+    }
+  }
+
   @Test("a cluster with an entry is refused, and stays as it is")
   func notEmpty() async throws {
     try await backUp()

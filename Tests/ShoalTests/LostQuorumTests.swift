@@ -83,6 +83,26 @@ import Testing
     }
   }
 
+  @Test("a survivor that has missed writes reports that entries may be lost, until an operator acknowledges it")
+  func missedWrites() async throws {
+    try await run(3, .expectedSize(3)) { cluster in
+      let survivor = cluster[2]
+      try await cluster[0].store("s").set("k", [1])
+      cluster.partition([2], from: [0, 1])
+      try await cluster.run(for: .seconds(15))
+      try await cluster[0].store("s").set("k", [2])
+      for number in 0...1 { await cluster.powerOff(number) }
+      try await cluster.wait { pointsToRecover(survivor) }
+      try await survivor.acceptDataLoss()
+      func isLossReported() -> Bool { survivor.health.findings.contains { $0.effect == "Entries may be lost." } }
+      #expect(try await survivor.store("s").get("k")?.value == [1])
+      #expect(isLossReported())
+      try await survivor.placement.acknowledgeLosses()
+      try await cluster.run(for: .seconds(30))
+      #expect(!isLossReported())
+    }
+  }
+
   @Test("a restarted voter that a running member refuses starts no cluster of its own")
   func refused() async throws {
     let advertised = Mutex<String?>(nil)

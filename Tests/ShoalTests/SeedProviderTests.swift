@@ -47,6 +47,28 @@ import Testing
     }
   }
 
+  @Test(
+    "join loses no entries: stores without a quorum merge, and those with one refuse",
+    arguments: [Quorum.none, .expectedSize(1)])
+  func joinWithEntries(quorum: Quorum) async throws {
+    try await withStores(1, copies: 2) { configuration in
+      (configuration.seeds, configuration.coordination.quorum) = ([], quorum)
+    } test: { cluster in
+      try await cluster[0].store("s").set("older", [1])
+      let younger = try await cluster.addMember()
+      try await younger.store("s").set("younger", [1])
+      if quorum == .none {
+        try await younger.join("\(cluster[0].endpoint)")
+      } else {
+        let error = await #expect(throws: MeshError.self) { try await younger.join("\(cluster[0].endpoint)") }
+        #expect(error?.code == .operationRefused)
+      }
+      try await cluster.run(for: .seconds(60))
+      let keys = try await cluster[0].store("s").entries().map(\.key)
+      #expect(keys.sorted() == (quorum == .none ? ["older", "younger"] : ["older"]))
+    }
+  }
+
   @Test("join merges two clusters, admits a process that searches, and says why it fails")
   func join() async throws {
     try await withCluster(1) {

@@ -24,7 +24,7 @@ struct SeedSettings: Sendable {
     let form =
       if seed.hasPrefix(NetworkSearch.prefix) {
         "multicast:GROUP:PORT with an IPv4 group, as in multicast:239.255.79.46:7948"
-      } else if seed.hasPrefix(ConsulService.prefix) {
+      } else if seed.hasPrefix(ConsulService.prefix) || seed.hasPrefix("consul:") && seed.contains("/") {
         "consul:URL/SERVICE, as in consul:http://127.0.0.1:8500/shoal"
       } else {
         ""

@@ -5,8 +5,8 @@ extension Mesh {
   /// Writes the entries of all stores into one file, without stopping writes.
   ///
   /// The file has every write that was acknowledged before the call, and may have later ones. It is no snapshot of one
-  /// instant across keys. The file gets its name when it is complete, and only then replaces an older file. It is not
-  /// encrypted, and only this user can read it.
+  /// instant across keys. The file gets its name when it is complete, and only then replaces an older backup. Any
+  /// other file at `path` is refused. The backup is not encrypted, and only this user can read it.
   ///
   /// - Parameter progress: called after each part.
   /// - Throws: `BackupError` when the file cannot be written, or a partition cannot be read, or changes faster than it is read, for 30 s.

@@ -7,12 +7,15 @@ extension Mesh {
   /// A process that still searches joins the seed's cluster. A member merges its own cluster with the seed's, as after a
   /// network partition. This member keeps the seed until it stops, unless the call fails.
   ///
+  /// A cluster with a quorum, a coordinator and stores refuses a seed that it does not know. If the seed had such a
+  /// cluster too, the entries and locks of one of them would be set aside.
+  ///
   /// - Parameters:
   ///   - seed: `HOST:PORT`, or a host alone for port 7946.
   ///   - timeout: how long to wait for the seed. Default 10 s.
   /// - Returns: the member at that address.
   /// - Throws: `MeshError` with code `.invalidConfiguration` for an invalid address; `.wrongKey`, `.wrongCluster` or
-  ///   `.noCommonVersion`; `.unreachable` after the timeout; `.stopped` or `.cancelled`.
+  ///   `.noCommonVersion`; `.unreachable` after the timeout; `.operationRefused`, `.stopped` or `.cancelled`.
   @discardableResult
   public func join(_ seed: String, timeout: Duration = .seconds(10)) async throws(MeshError) -> Member {
     let place = try HostPort(seed: seed)
@@ -23,6 +26,7 @@ extension Mesh {
     }
     endpoints.removeAll { $0 == endpoint || $0 == boundEndpoint }
     guard !endpoints.isEmpty else { throw ownAddress(place) }
+    try requireHarmlessMerge(with: place, at: endpoints)
     let (answers, isKnown) = (driver.loop.seeds.answers, driver.read { $0.hasSeed(place.seedAddress) })
     answers.watch(endpoints)
     defer { answers.unwatch(endpoints) }
@@ -32,6 +36,17 @@ extension Mesh {
       if !isKnown { try? await perform(.removeSeed(place.seedAddress)) }
       throw error
     }
+  }
+
+  private func requireHarmlessMerge(with seed: HostPort, at endpoints: [Endpoint]) throws(MeshError) {
+    let hasStores = driver.configuration.placement?.hasStores ?? members.contains(where: \.runsPlacement)
+    guard hasStores, quorum != .none, coordinator != nil,
+      !(members + departed).contains(where: { endpoints.contains($0.endpoint) })
+    else { return }
+    throw MeshError(
+      .operationRefused,
+      "\(myself.name) has a cluster with a quorum and stores, and a merge with \(seed) could set the entries of either side "
+        + "aside; let the new agent join from its side, or stop it, delete its files, and start it with a seed")
   }
 
   /// Asks a seed once a second until a living member is found at one of its addresses.

@@ -191,7 +191,7 @@ extension Mesh {
         }
         try await drain(timeout: .seconds(seconds))
       }
-    case .formQuorum: return await outcome { () throws(MeshError) in try await perform(.formQuorum) }
+    case .formQuorum: return await outcome { () throws(MeshError) in try await forceQuorum() }
     case .writeBack:
       // This may take longer than the asking member waits for an answer.
       driver.runtime.task { _ = try? await self.stores.writeBackSetAside() }

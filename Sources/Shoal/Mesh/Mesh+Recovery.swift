@@ -8,7 +8,8 @@ extension Mesh {
   ///
   /// 1. A restarted member of a quorum that finds no other member starts the cluster alone.
   /// 2. If the living voters are no majority, they become the only voters, and the dead voters are evicted. Further
-  ///    members get votes until the quorum has its configured size again.
+  ///    members get votes until the quorum has its configured size again. All partitions are reported as possibly
+  ///    incomplete, since the living members cannot know what they have missed.
   /// 3. Partitions that wait for absent members restart; see `Placement.giveUpAbsentMembers()`.
   /// 4. Entries that members have set aside are written again, unless their keys have values. Deleted keys may return.
   ///
@@ -67,15 +68,24 @@ extension Mesh {
       throw MeshError(.operationRefused, "\(named.name) would coordinate, but runs a release before 0.4; upgrade it")
     }
     let (events, before) = (events.makeAsyncIterator(), reignHistory.last?.reign.epoch ?? 0)
-    if named.id == id { try await perform(.formQuorum) } else { try await operate(.formQuorum, on: named) }
+    if named.id == id { try await forceQuorum() } else { try await operate(.formQuorum, on: named) }
     guard await reign(above: before, timeout: Self.recoveryPatience, in: events) != nil else {
       throw MeshError(.operationRefused, "the remaining voters have elected no coordinator; run \"shoal status\"")
     }
     let names = Set(lost.compactMap(\.name))
     driver.logger.warning(
       "an operator has given up lost voters; their machines must not return with their old files",
-      metadata: ["voters": "\(names.sorted().joined(separator: ", "))"])
+      metadata: ["voters": "\(lost.map(\.description).joined(separator: ", "))"])
     for member in departed where member.status == .dead && names.contains(member.name) { try? await evict(member.id) }
+  }
+
+  /// Makes the living voters the only ones. This member must be next to coordinate.
+  func forceQuorum() async throws(MeshError) {
+    placement.expectForcedQuorum(true)
+    do { try await perform(.formQuorum) } catch {
+      placement.expectForcedQuorum(false)
+      throw error
+    }
   }
 
   private func writeBackSetAside() async throws(MeshError) {

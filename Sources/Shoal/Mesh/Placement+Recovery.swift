@@ -31,6 +31,12 @@ extension Placement {
     }
   }
 
+  func expectForcedQuorum(_ isExpected: Bool) {
+    driver.eventLoop.execute { [driver] in
+      _ = driver.withComponent(PlacementComponent.self) { placement, _ in placement.expectForcedQuorum(isExpected) }
+    }
+  }
+
   private var coordinator: Reign? { driver.publisher.read { $0.isStopped } ? nil : driver.read { $0.coordinator } }
 
   /// Repeats a request to the coordinator until the partition map shows its effect.

@@ -258,7 +258,8 @@ package struct HealthFacts: Sendable {
           level: keys.byteLimit > 0 ? .failing : .degraded, cause: "Keys are not placed yet.",
           effect: "Stores do not answer.",
           remedy:
-            "It takes a few seconds after the start. If it lasts, start each agent with --copies or --not-eligible.")
+            "It takes a few seconds after the start. If it lasts although a member coordinates, start each agent with --copies or --not-eligible."
+        )
       ]
     }
     var findings: [Finding] = []

@@ -90,7 +90,8 @@ extension MeshError {
     case .unknownKey:
       self.init(.wrongKey, "the seed \(seeds) does not hold this key; every node of a cluster needs the same one")
     case .wrongCluster:
-      self.init(.wrongCluster, "the seed \(seeds) holds this key, but its cluster id is another; check the cluster id")
+      self.init(
+        .wrongCluster, "the seed \(seeds) holds this key, but belongs to another cluster; check clusterID (--cluster)")
     case .noCommonVersion:
       self.init(.noCommonVersion, "the seed \(seeds) speaks another version of the handshake; upgrade one of them")
     case .refused, .timedOut, .unreachable, .wrongPeer, .closedByPeer, .reset, .overloaded: return nil

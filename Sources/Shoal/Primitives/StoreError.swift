@@ -70,7 +70,7 @@ extension StoreError {
     case .full:
       self.init(
         .full,
-        "the owner of \(key) has no room for more; raise placement.storeMemoryLimit (--store-limit), add members, or give entries a life"
+        "the owner of \(key) has no room for more; raise placement.storeMemoryLimit (--store-limit), add members, or give entries a TTL"
       )
     }
   }

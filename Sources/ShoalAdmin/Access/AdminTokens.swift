@@ -38,7 +38,13 @@ package struct AdminTokens: Sendable {
     _ line: Substring, from source: String
   ) throws(AdminError) -> (grant: Grant, token: AdminToken) {
     let words = line.split(whereSeparator: \.isWhitespace)
-    if words.count == 1 { return (.role(.admin), try AdminToken(String(words[0]), from: source)) }
+    if words.count == 1 {
+      // A template with an empty variable leaves such a line, whose text anyone can guess.
+      guard !words[0].hasPrefix("stores:") else {
+        throw AdminError(.noToken, "The list of stores in \(source) has no token behind it.")
+      }
+      return (.role(.admin), try AdminToken(String(words[0]), from: source))
+    }
     guard words.count == 2, let grant = Grant(words[0]) else {
       throw AdminError(
         .noToken,

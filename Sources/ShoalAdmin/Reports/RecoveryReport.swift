@@ -71,9 +71,11 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
         "  with what living members have. Writes that only the absent members have are then lost.",
       ]
     }
-    if !restarted.isEmpty {
+    if let last = restarted.last {
+      let isRange = restarted.count > 8 && restarted.count == last + 1
+      let numbers = isRange ? "0 to \(last)" : restarted.map { "\($0)" }.joined(separator: " ")
       lines += [
-        "\(restarted.count) partitions have restarted, and may have lost entries: \(restarted.map { "\($0)" }.joined(separator: " "))",
+        "\(restarted.count) partitions have restarted, and may have lost entries: \(numbers)",
         "  \"shoal placement KEY\" tells the partition of a key. \"shoal recover --acknowledge\" clears this finding.",
       ]
     }
@@ -92,6 +94,21 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
     if let placedAt { lines.append("\(name) knows no partitions; run \"shoal recover\" at \(placedAt), too.") }
     return lines.isEmpty
       ? "No partition waits or has lost entries, and none are set aside." : lines.joined(separator: "\n")
+  }
+
+  /// What accepting the loss does, as sentences for the time afterwards.
+  package var steps: [String] {
+    var steps: [String] = []
+    if alone == true { steps.append("\(name) has started the cluster as its only voter.") }
+    if let voters = lostVoters ?? (awaitedVoters.isEmpty ? nil : awaitedVoters) {
+      steps.append("The cluster goes on without \(voters.joined(separator: ", ")).")
+    }
+    if waiting > 0 { steps.append("\(waiting) partitions no longer wait for absent members.") }
+    let writers = (setAside.isEmpty ? [] : [name]) + setAsideElsewhere
+    if !writers.isEmpty {
+      steps.append("The entries set aside at \(writers.joined(separator: ", ")) are written again.")
+    }
+    return steps.isEmpty ? ["There was nothing to recover."] : steps
   }
 
   private static let splitWarning = "Make sure that they do not run elsewhere, or there will be two clusters."

@@ -28,7 +28,8 @@ package enum CrossOrigin {
         ])
     } else {
       response = try await next()
-      response.headers[.accessControlExposeHeaders] = "ETag, Retry-After, Shoal-Time-Left"
+      response.headers[.accessControlExposeHeaders] =
+        "ETag, Retry-After, Shoal-Time-Left, Shoal-Member, Shoal-Address, Shoal-Service"
     }
     response.headers[.accessControlAllowOrigin] = origin
     response.headers[.vary] = "Origin"

@@ -2,7 +2,8 @@ extension JoinFailure {
   /// Reason why the attempt to join failed, as a sentence for people.
   package var explanation: String {
     switch cause {
-    case .unresolvable: "seed \(seed) has no address: its name does not resolve, or its source names none"
+    case .unresolvable:
+      "seed \(seed) has no address: its name does not resolve, or its source names none (the log says why)"
     case .notReached(let endpoint):
       "seed \(seed) does not reach this node at \(endpoint), neither over UDP nor over TCP; open that port, or set the address where others reach "
         + "this node with --advertise"

@@ -34,6 +34,8 @@ package struct PlacementComponent: RecordKeeper {
   private var hasToldPartitions = false
   /// The application was told of all losses of entries that the map of this version shows.
   private var toldLosses = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
+  /// Whether the next map that this member makes reports all partitions as possibly incomplete.
+  private var doubtsMap = false
   /// The stores of this member; nil before this node is a member, and in clusters without stores.
   private var stores: Stores?
   /// Tells from the partition maps when partitions move; nil when the observer does not want to hear of it.
@@ -209,11 +211,13 @@ package struct PlacementComponent: RecordKeeper {
     guard charter.mayWrite,
       var next = coordinator?.nextMap(
         after: charter.latest, members: members, peers: charter.peers(in: context), participants: charter.participants,
-        in: context),
-      // A new coordinator always offers a first partition map, even without changes, so that all members have one
-      // version.
-      next != charter.latest || !charter.isOfThisReign
+        in: context)
     else { return }
+    if exchange(&doubtsMap, with: false), configuration.hasStores {
+      for number in next.partitions.indices { next.partitions[number].lostAt = charter.latest.version }
+    }
+    // A new coordinator always offers a first partition map, even without changes, so that all members have one version.
+    guard next != charter.latest || !charter.isOfThisReign else { return }
     next.rename { members[$0]?.name }
     next.numberMoves { context.next() >> 1 | 1 }
     observer?.offer(next)
@@ -236,6 +240,10 @@ package struct PlacementComponent: RecordKeeper {
   package mutating func acknowledgeLosses(upTo version: PlacementMap.Version, in context: inout ComponentContext) {
     tell(.acknowledge(version), in: &context)
   }
+
+  /// Notes whether this member is about to coordinate without a majority of the former voters. Those may have made a
+  /// later map and acknowledged writes without the living members, so any partition may have lost entries.
+  package mutating func expectForcedQuorum(_ isExpected: Bool) { doubtsMap = isExpected }
 
   /// Whether this member coordinates, and makes no map because absent voters may have a later one.
   package func awaitsVoters(in context: borrowing ComponentContext) -> Bool { charter.awaitsVoters(in: context) }
