@@ -79,7 +79,8 @@ struct BackupStory {
     let (agent, start) = (subject.servers.programs[0], ContinuousClock.now)
     let before = agent.privateBytes ?? 0
     var peak = (command: 0, agent: before)
-    let result = try await FinishedProgram.run([BuiltPrograms.shoal] + arguments + ["--admin", String(admin)]) {
+    let environment = ["SHOAL_ADMIN": String(admin), "XDG_STATE_HOME": folder.appendingPathComponent("0").path]
+    let result = try await FinishedProgram.run([BuiltPrograms.shoal] + arguments, environment: environment) {
       command, _ in
       while let bytes = command.privateBytes {
         peak = (max(peak.command, bytes), max(peak.agent, agent.privateBytes ?? 0))

@@ -39,11 +39,9 @@ struct ShoalSubject: StoreSubject {
     try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: keyFile)
     let servers = try await Servers.start(count, in: folder) { number, ports, path in
       [
-        BuiltPrograms.path(of: "shoal"), "agent", "--name", "n\(number)", "--bind", "127.0.0.1:\(ports[number])",
-        "--admin", "127.0.0.1:0", "--key-file", keyFile, "--copies", "3", "--store-limit", "\(limit)",
-        "--expected-size",
-        "\(count)",
-        "--state", "\(path)/state", "--seed", "127.0.0.1:\(ports[0])",
+        "XDG_STATE_HOME=\(path)", BuiltPrograms.path(of: "shoal"), "agent", "--name", "n\(number)", "--bind",
+        "127.0.0.1:\(ports[number])", "--admin", "127.0.0.1:0", "--key-file", keyFile, "--copies", "3", "--store-limit",
+        "\(limit)", "--expected-size", "\(count)", "--state", "\(path)/state", "--seed", "127.0.0.1:\(ports[0])",
       ] + (onDisk ? ["--store-file", "\(path)/entries"] : [])
     }
     var configuration = MeshConfiguration(

@@ -264,3 +264,13 @@ extension ClusterKey {
     do { return try ClusterKey.insecure() } catch { throw MeshError(.noKey, error.message) }
   }
 }
+
+/// The settings by which a member or client finds its cluster.
+struct SeedSettings: Sendable {
+  var seeds: [String] = []
+  var providers: [any SeedProvider] = []
+  var headers: [String: String] = [:]
+  var formerPeers: [Endpoint] = []
+  var secureSender: WebClient.SecureSender?
+  var registerCommand: String?
+}

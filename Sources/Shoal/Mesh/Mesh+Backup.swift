@@ -57,7 +57,7 @@ extension Mesh {
       throw BackupError(.invalidFile, "the backup has an epoch or a version that is higher than any clock")
     }
     try await restorer.requireNoEntries(besides: mark.id)
-    // Without a new term, the epoch could be lower than one that the old cluster began after the backup.
+    // The old cluster may have begun later terms after the backup, so a new term is needed for a higher epoch.
     let (events, before) = (events.makeAsyncIterator(), max(epoch, coordinator?.epoch ?? 0))
     do { try await perform(.electAbove(epoch)) } catch { throw BackupError(.clusterFailed, error.message) }
     guard await reign(above: before, timeout: .seconds(15), in: events) != nil else {
