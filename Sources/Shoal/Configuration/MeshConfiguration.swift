@@ -57,18 +57,18 @@ public struct MeshConfiguration: Sendable {
   /// Seeds may list each other: when two of them have met, one founds the cluster. For a seed that stays alone, see
   /// `membership.foundsAloneAfter`.
   public var seeds: [String] {
-    get { discovery.seeds }
-    set { discovery.seeds = newValue }
+    get { seeding.seeds }
+    set { seeding.seeds = newValue }
   }
   /// Your own sources of seeds, which are asked beside `seeds`, and in which this member announces itself. Default none.
   public var seedProviders: [any SeedProvider] {
-    get { discovery.providers }
-    set { discovery.providers = newValue }
+    get { seeding.providers }
+    set { seeding.providers = newValue }
   }
   /// HTTP headers for all `http://`, `https://` and `consul:` seeds, such as `X-Consul-Token`. Default none.
   public var seedHeaders: [String: String] {
-    get { discovery.headers }
-    set { discovery.headers = newValue }
+    get { seeding.headers }
+    set { seeding.headers = newValue }
   }
   /// The member's role. Default `member`.
   public var role = MemberRole.member
@@ -143,25 +143,40 @@ public struct MeshConfiguration: Sendable {
 
   /// Addresses of members from before a restart. They are asked for admission beside the seeds.
   package var formerPeers: [Endpoint] {
-    get { discovery.formerPeers }
-    set { discovery.formerPeers = newValue }
+    get { seeding.formerPeers }
+    set { seeding.formerPeers = newValue }
   }
   /// Makes the requests of sources of seeds over TLS. With nil, `https://` seeds fail.
   package var secureSender: WebClient.SecureSender? {
-    get { discovery.secureSender }
-    set { discovery.secureSender = newValue }
+    get { seeding.secureSender }
+    set { seeding.secureSender = newValue }
   }
   /// A shell command that enters this member into a registry, and removes it.
   package var registerCommand: String? {
-    get { discovery.registerCommand }
-    set { discovery.registerCommand = newValue }
+    get { seeding.registerCommand }
+    set { seeding.registerCommand = newValue }
   }
   /// The member's clock, threads, random numbers and disk.
   package var runtime: any Runtime = SystemRuntime()
 
   private var keys = Keys()
-  private(set) var discovery = SeedSettings()
+  private var seeding = Seeding()
   private var telemetry = Telemetry()
+
+  var discovery: SeedSettings {
+    SeedSettings(
+      seeds: seeding.seeds, providers: seeding.providers, headers: seeding.headers, formerPeers: seeding.formerPeers,
+      secureSender: seeding.secureSender, registerCommand: seeding.registerCommand)
+  }
+
+  private struct Seeding {
+    var seeds: [String] = []
+    var providers: [any SeedProvider] = []
+    var headers: [String: String] = [:]
+    var formerPeers: [Endpoint] = []
+    var secureSender: WebClient.SecureSender?
+    var registerCommand: String?
+  }
 
   private struct Keys {
     var key: ClusterKey?
@@ -263,14 +278,4 @@ extension ClusterKey {
     if let key { return key }
     do { return try ClusterKey.insecure() } catch { throw MeshError(.noKey, error.message) }
   }
-}
-
-/// The settings by which a member or client finds its cluster.
-struct SeedSettings: Sendable {
-  var seeds: [String] = []
-  var providers: [any SeedProvider] = []
-  var headers: [String: String] = [:]
-  var formerPeers: [Endpoint] = []
-  var secureSender: WebClient.SecureSender?
-  var registerCommand: String?
 }

@@ -1,7 +1,14 @@
 import ShoalCore
 
-/// Turns the seeds of a configuration into addresses and providers.
-extension SeedSettings {
+/// The settings by which a member or client finds its cluster.
+struct SeedSettings: Sendable {
+  var seeds: [String] = []
+  var providers: [any SeedProvider] = []
+  var headers: [String: String] = [:]
+  var formerPeers: [Endpoint] = []
+  var secureSender: WebClient.SecureSender?
+  var registerCommand: String?
+
   /// The seeds as the engine knows them. A provider is a host name with port 0, which `provider(named:)` finds.
   ///
   /// - Throws: `MeshError` for an invalid seed or header.
