@@ -175,7 +175,7 @@ let package = Package(
     .target(
       name: "ShoalAdmin",
       dependencies: [
-        "Shoal", "ShoalCore", "ShoalRecipes", "ShoalStore",
+        "Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore",
         .product(name: "HeapModule", package: "swift-collections"),
         .product(name: "Hummingbird", package: "hummingbird", condition: tools),
         .product(name: "HummingbirdCore", package: "hummingbird", condition: tools),
@@ -222,7 +222,7 @@ let package = Package(
     .executableTarget(
       name: "ShoalCLI",
       dependencies: [
-        "Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions",
+        "Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions", "ShoalSecurity",
         .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
         .product(name: "Logging", package: "swift-log"),
       ],

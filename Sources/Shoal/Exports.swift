@@ -43,6 +43,9 @@
 @_exported public import struct ShoalCore.WireVersionRange
 @_exported public import struct ShoalSecurity.ClusterKey
 @_exported public import struct ShoalSecurity.KeyError
+@_exported public import struct ShoalSecurity.MeshAuthority
+@_exported public import struct ShoalSecurity.MeshCertificate
+@_exported public import struct ShoalSecurity.MeshIdentity
 @_exported public import enum ShoalStore.KeyHash
 @_exported public import struct ShoalStore.PlacementConfiguration
 @_exported public import struct ShoalStore.PlacementMap

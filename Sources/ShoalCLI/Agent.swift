@@ -82,6 +82,7 @@ struct Agent {
     await mesh.shutdown()
     await grpcServer?.shutdown()
     await server.shutdown()
+    if let ban = mesh.banNotice { throw CommandFailure("\(ban).", status: .evicted) }
     try Self.judge(reason, name: self.mesh.name)
   }
 

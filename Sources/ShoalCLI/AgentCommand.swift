@@ -18,7 +18,7 @@ struct AgentCommand: AsyncParsableCommand {
       Every option can also be set in the file, as in "bind: 10.0.0.5:7946", or in the environment, as in SHOAL_BIND. \
       The environment overrides the file, and the command line overrides both.
 
-      Exit statuses: 0 the agent left gracefully, 10 it was evicted, 11 a newer process took over its name, 12 another \
+      Exit statuses: 0 the agent left gracefully, 10 it was evicted or banned, 11 a newer process took over its name, 12 another \
       member has its name, 13 the cluster refused it, 64 an option is invalid, 1 it could not start for another \
       reason.
 
@@ -194,6 +194,7 @@ struct AgentCommand: AsyncParsableCommand {
   var warnings: [String] {
     [
       member.keyFile.flatMap { KeySource.file($0).warning }, tls?.warning,
+      member.identity.flatMap { KeySource.file($0).warning },
       member.storeLimit.flatMap { MemoryLimit.warning(storeLimit: Int($0)) },
       member.coordination.voters.first { $0.contains(" ") }.map {
         "the voter \"\($0)\" is one name; separate several by commas"

@@ -10,7 +10,7 @@ struct EvictCommand: AsyncParsableCommand {
     discussion: """
       NODE is a member's name, or at least the first eight digits of its ID. All members see it leave with the reason \
       "evicted". Its process stops when it learns of the eviction, which a network partition can delay. Eviction is \
-      not a ban: a new process with the cluster key can join. On a terminal, the command asks before it evicts a live \
+      not a ban: a new process can join; see "shoal ban". On a terminal, the command asks before it evicts a live \
       member; --yes skips the question. Needs the agent's token.
 
         shoal evict orders-2

@@ -28,7 +28,8 @@ struct ShoalCommand: AsyncParsableCommand {
       AbdicateCommand.self, ElectCommand.self, EvictCommand.self,
       SendCommand.self, BroadcastCommand.self, ListenCommand.self, PingCommand.self, RoundTripsCommand.self,
       TraceCommand.self, LeaveCommand.self,
-      KeygenCommand.self, KeysCommand.self, VersionCommand.self,
+      KeygenCommand.self, KeysCommand.self, AuthorityCommand.self, IdentitiesCommand.self, BanCommand.self,
+      UnbanCommand.self, BansCommand.self, VersionCommand.self,
     ])
 
   static func main() async {

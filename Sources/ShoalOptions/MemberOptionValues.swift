@@ -81,3 +81,8 @@ package struct TagOption: ExpressibleByArgument {
     value = String(argument[argument.index(after: equals)...])
   }
 }
+
+/// The value of `--identities`.
+package enum IdentitiesOption: String, CaseIterable, ExpressibleByArgument {
+  case require, accept
+}

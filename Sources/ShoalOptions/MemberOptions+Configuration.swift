@@ -12,8 +12,17 @@ extension MemberOptions {
 
   /// The member's name. Without `--name` the state file gives it, since the host's name may change, or differ at boot.
   private var memberName: String {
-    name ?? coordination.stateFile.flatMap { StateFile.name(in: $0, cluster: cluster) }
+    name ?? identityConfiguration?.certifiedName ?? coordination.stateFile.flatMap {
+      StateFile.name(in: $0, cluster: cluster)
+    }
       ?? ProcessInfo.processInfo.hostName
+  }
+
+  private var identityConfiguration: IdentityConfiguration? {
+    guard let identity, let caFile else { return nil }
+    var configuration = IdentityConfiguration(identityFile: identity, caFile: caFile)
+    configuration.isRequired = identities != .accept
+    return configuration
   }
 
   /// Returns the settings of a member with these options.
@@ -27,6 +36,7 @@ extension MemberOptions {
       name: memberName, clusterID: cluster, key: keys.first, bind: bind, seeds: seeds,
       preset: preset.preset)
     configuration.insecure = insecure
+    configuration.identity = identityConfiguration
     configuration.seedHeaders = Dictionary(seedHeaders.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 })
     configuration.registerCommand = registerCommand
     configuration.acceptedKeys = Array(keys.dropFirst())

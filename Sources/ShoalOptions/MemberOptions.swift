@@ -4,7 +4,7 @@ package import ArgumentParser
 package struct MemberOptions: ParsableArguments {
   @Option(
     help:
-      "Member name, unique in the cluster and stable across restarts. Default: the name in the --state file, or the host name."
+      "Member name, unique in the cluster and stable across restarts. Default: the name in --identity or the --state file, or the host name."
   )
   package var name: String?
 
@@ -50,6 +50,23 @@ package struct MemberOptions: ParsableArguments {
       "File with the cluster key from shoal keygen. Default: the key in SHOAL_KEY.", valueName: "path")
   )
   package var keyFile: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "File with this member's identity from shoal ca issue; read again when it changes. Default: only the cluster key counts.",
+      valueName: "path"))
+  package var identity: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "With --identity: file with the public keys of trusted CAs; read again when it changes.", valueName: "path"))
+  package var caFile: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "With --identity: require (the default), or accept while a running cluster moves to identities.",
+      valueName: "mode"))
+  package var identities: IdentitiesOption?
 
   @Option(help: "Either member or observer. Observers take part only in failure detection.")
   package var role = RoleOption.member
@@ -213,6 +230,10 @@ package struct MemberOptions: ParsableArguments {
       throw ValidationError(
         "--tolerated-pause is \(toleratedPause), but must be at least --tolerated-freeze, and at most 600 seconds.")
     }
+    if (identity == nil) != (caFile == nil) {
+      throw ValidationError("An identity takes two files: give --identity and --ca-file.")
+    }
+    if identities != nil, identity == nil { throw ValidationError("--identities does nothing without --identity.") }
     if insecure, keyFile != nil { throw ValidationError("--insecure and --key-file exclude each other; drop one.") }
   }
 }

@@ -97,5 +97,7 @@ public struct KeyError: Error, Hashable, Sendable, CustomStringConvertible {
   public let message: String
   public var description: String { message }
 
+  package init(message: String) { self.message = message }
+
   static let noMemory = KeyError(message: "the system grants no locked memory for the key; raise the limit (ulimit -l)")
 }

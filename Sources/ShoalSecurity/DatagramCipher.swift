@@ -24,7 +24,7 @@ struct DatagramCipher {
   ///
   /// - Returns: whether it was sealed.
   mutating func seal(
-    _ plaintext: UnsafeRawBufferPointer, _ envelope: DatagramEnvelope, key: ClusterKey, receiver: NodeID,
+    _ plaintext: UnsafeRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, receiver: NodeID,
     into output: UnsafeMutableRawBufferPointer
   ) -> Bool {
     guard let base = output.baseAddress else { return false }
@@ -32,7 +32,7 @@ struct DatagramCipher {
     unsafe fillAssociated(from: UnsafeRawBufferPointer(output), receiver: receiver)
     let bytes = unsafe base.assumingMemoryBound(to: UInt8.self)
     let message = unsafe plaintext.baseAddress?.assumingMemoryBound(to: UInt8.self)
-    let result = unsafe key.secret.withPointer { secret in
+    let result = unsafe key.withPointer { secret in
       unsafe associated.withUnsafeBufferPointer { data in
         // Safe: the output holds header, plaintext and tag; the nonce lies inside the header just written.
         unsafe crypto_aead_xchacha20poly1305_ietf_encrypt(
@@ -46,12 +46,12 @@ struct DatagramCipher {
   /// Opens a datagram that is at least as long as header and tag.
   ///
   /// - Returns: the range of the plaintext; nil when the datagram is not authentic.
-  mutating func open(_ datagram: UnsafeMutableRawBufferPointer, key: ClusterKey, receiver: NodeID) -> Range<Int>? {
+  mutating func open(_ datagram: UnsafeMutableRawBufferPointer, key: DatagramKey, receiver: NodeID) -> Range<Int>? {
     guard let base = datagram.baseAddress else { return nil }
     unsafe fillAssociated(from: UnsafeRawBufferPointer(datagram), receiver: receiver)
     let bytes = unsafe base.assumingMemoryBound(to: UInt8.self)
     let sealedBytes = datagram.count - DatagramEnvelope.headerBytes
-    let result = unsafe key.secret.withPointer { secret in
+    let result = unsafe key.withPointer { secret in
       unsafe associated.withUnsafeBufferPointer { data in
         // Safe: the library can decrypt in place, and the plaintext is shorter than the ciphertext.
         unsafe crypto_aead_xchacha20poly1305_ietf_decrypt(
@@ -68,6 +68,28 @@ struct DatagramCipher {
       for position in 0..<Self.nonceOffset { unsafe data[position] = unsafe header[position] }
       unsafe DatagramEnvelope.write(receiver.high, to: data, at: Self.receiverOffset, count: 8)
       unsafe DatagramEnvelope.write(receiver.low, to: data, at: Self.receiverOffset + 8, count: 8)
+    }
+  }
+}
+
+/// The key of one datagram: a cluster key, or the key that two members derive from it and from their shared secret.
+struct DatagramKey {
+  let cluster: ClusterKey
+  var pair: PairKeys.Pair?
+
+  /// Calls `body` with the 32 bytes of the key.
+  fileprivate func withPointer(_ body: (UnsafePointer<UInt8>) -> Int32) -> Int32 {
+    unsafe cluster.secret.withPointer { secret in
+      guard let pair else { return unsafe body(secret) }
+      var key: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
+      return unsafe withUnsafeMutablePointer(to: &key) { key in
+        let bytes = unsafe UnsafeMutableRawPointer(key).assumingMemoryBound(to: UInt8.self)
+        defer { unsafe sodium_memzero(bytes, SecretBytes.count) }
+        // Safe: the output, the cluster key and the shared secret have 32 bytes each.
+        let count = SecretBytes.count
+        _ = unsafe crypto_generichash_blake2b(bytes, count, secret, UInt64(count), pair.secret.bytes, count)
+        return unsafe body(bytes)
+      }
     }
   }
 }

@@ -2,7 +2,7 @@
 ///
 /// | offset | bytes | field |
 /// |---|---|---|
-/// | 0 | 1 | version (low four bits: 1) and channel (high four bits) |
+/// | 0 | 1 | version (low four bits: 1, or 2 with a key for two members) and channel (high four bits) |
 /// | 1 | 4 | key id |
 /// | 5 | 8 | handle: first half of the sender's NodeID |
 /// | 13 | 8 | salt |
@@ -25,19 +25,26 @@ struct DatagramEnvelope: BitwiseCopyable {
     /// A search for members in a network, or an answer to it. Searches are sealed for the NodeID zero, because their
     /// receivers are unknown. Never sent to a member's own port.
     case search = 3
+    /// The sender's credential, from which its receiver derives the key for the two of them. It is sealed with the
+    /// cluster key.
+    case introduction = 4
   }
 
   static let headerBytes = 29
   static let tagBytes = 16
   static let version: UInt8 = 1
+  static let pairVersion: UInt8 = 2
 
   var channel: Channel
+  /// Whether the datagram is sealed with a key that only its sender and its receiver have.
+  var isPaired: Bool
   var key: UInt32
   var handle: UInt64
   var salt: UInt64
   var counter: UInt64
 
-  init(channel: Channel, key: UInt32, handle: UInt64, salt: UInt64, counter: UInt64) {
+  init(channel: Channel, key: UInt32, handle: UInt64, salt: UInt64, counter: UInt64, isPaired: Bool = false) {
+    self.isPaired = isPaired
     self.channel = channel
     self.key = key
     self.handle = handle
@@ -47,7 +54,9 @@ struct DatagramEnvelope: BitwiseCopyable {
 
   /// Reads a header. Nil when version or channel are unknown. The caller has checked the length.
   init?(_ bytes: UnsafeRawBufferPointer) {
-    guard unsafe bytes[0] & 0x0F == Self.version, let channel = Channel(rawValue: unsafe bytes[0] >> 4) else {
+    isPaired = unsafe bytes[0] & 0x0F == Self.pairVersion
+    guard unsafe bytes[0] & 0x0F == Self.version || isPaired, let channel = Channel(rawValue: unsafe bytes[0] >> 4)
+    else {
       return nil
     }
     self.channel = channel
@@ -58,7 +67,7 @@ struct DatagramEnvelope: BitwiseCopyable {
   }
 
   func write(to bytes: UnsafeMutableRawBufferPointer) {
-    unsafe bytes[0] = Self.version | channel.rawValue << 4
+    unsafe bytes[0] = (isPaired ? Self.pairVersion : Self.version) | channel.rawValue << 4
     unsafe Self.write(UInt64(key), to: bytes, at: 1, count: 4)
     unsafe Self.write(handle, to: bytes, at: 5, count: 8)
     unsafe Self.write(salt, to: bytes, at: 13, count: 8)

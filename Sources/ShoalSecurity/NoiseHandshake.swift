@@ -1,9 +1,11 @@
-/// The handshakes Noise_NN and Noise_NNpsk0 of the Noise Protocol Framework (revision 34, §5.3, §7.5 and §9), with
-/// 25519, SHA256, and ChaChaPoly or AESGCM.
+/// The handshakes NNpsk0 and XXpsk3 of the Noise Protocol Framework (revision 34, §5.3, §7.5 and §9), with 25519,
+/// SHA256, and ChaChaPoly or AESGCM. Without a pre-shared key, they are NN and XX.
 ///
 /// ```
-/// initiator ── psk, e ──▶ responder      without a pre-shared key: e
-/// initiator ◀── e, ee ─── responder
+///           NNpsk0                                XXpsk3
+/// initiator ── psk, e ──▶ responder     initiator ── e ─────────────▶ responder
+/// initiator ◀── e, ee ─── responder     initiator ◀── e, ee, s, es ── responder
+///                                       initiator ── s, se, psk ────▶ responder
 /// ```
 package struct NoiseHandshake: ~Copyable {
   package enum Role { case initiator, responder }
@@ -13,28 +15,33 @@ package struct NoiseHandshake: ~Copyable {
   private var ephemeral: KeyPair
   private var chaining: WipedBytes
   package private(set) var hash: [UInt8]
-  /// The key of the handshake's own messages; nil before the first secret was mixed in.
-  private var key: WipedBytes?
-  private let usesPreSharedKey: Bool
+  /// The cipher of the handshake's own messages; nil before the first secret was mixed in.
+  private var cipher: NoiseCipher?
+  private let preSharedKey: WipedBytes?
+  private let staticKeys: KeyPair?
   private var peerEphemeral: [UInt8] = []
+  /// The other side's static public key; empty until a message has brought it.
+  package private(set) var peerStatic: [UInt8] = []
 
   /// - Parameters:
   ///   - function: the cipher of the handshake and of what follows it.
-  ///   - preSharedKey: 32 bytes, or nil for the pattern NN.
+  ///   - preSharedKey: 32 bytes, or nil for none.
+  ///   - staticKeys: this side's static keys for the pattern XX; nil for NN.
   ///   - ephemeral: the ephemeral secret, for published test vectors and simulations only; drawn afresh otherwise.
   package init(
     role: Role, _ function: NoiseCipher.Function = .chaChaPoly, prologue: [UInt8], preSharedKey: [UInt8]?,
-    ephemeral: [UInt8]? = nil
+    staticKeys: KeyPair? = nil, ephemeral: [UInt8]? = nil
   ) {
     self.role = role
     self.function = function
     self.ephemeral = KeyPair(secret: ephemeral)
-    usesPreSharedKey = preSharedKey != nil
-    let name = Array("Noise_NN\(usesPreSharedKey ? "psk0" : "")_25519_\(function.name)_SHA256".utf8)
+    (self.preSharedKey, self.staticKeys) = (preSharedKey.map(WipedBytes.init), staticKeys)
+    let (pattern, modifier) = staticKeys == nil ? ("NN", "psk0") : ("XX", "psk3")
+    let name = Array("Noise_\(pattern)\(preSharedKey == nil ? "" : modifier)_25519_\(function.name)_SHA256".utf8)
     hash = name.count <= 32 ? name + [UInt8](repeating: 0, count: 32 - name.count) : SHA256.hash(name)
     chaining = WipedBytes(hash)
     mixHash(prologue)
-    if let preSharedKey { mixKeyAndHash(preSharedKey) }
+    if let preSharedKey, staticKeys == nil { mixKeyAndHash(preSharedKey) }
   }
 
   /// Writes the first message of the handshake, as the side that dials.
@@ -55,8 +62,8 @@ package struct NoiseHandshake: ~Copyable {
   /// invalid, because it makes the shared secret zero.
   package mutating func writeSecond(payload: [UInt8]) -> [UInt8]? {
     mixEphemeral(ephemeral.publicKey)
-    guard mixShared() else { return nil }
-    return ephemeral.publicKey + encryptAndHash(payload)
+    guard mixShared(ephemeral, peerEphemeral), let sealedKey = writeStatic() else { return nil }
+    return ephemeral.publicKey + sealedKey + encryptAndHash(payload)
   }
 
   /// Reads the second message as the initiator. Returns the payload; nil when the message is not valid.
@@ -64,14 +71,46 @@ package struct NoiseHandshake: ~Copyable {
     guard message.count >= 32 else { return nil }
     peerEphemeral = Array(message[..<32])
     mixEphemeral(peerEphemeral)
-    guard mixShared() else { return nil }
-    return decryptAndHash(Array(message[32...]))
+    guard mixShared(ephemeral, peerEphemeral), let rest = readStatic(from: message[32...]) else { return nil }
+    return decryptAndHash(rest)
+  }
+
+  /// Writes the third message of the pattern XX, as the initiator. Nil when the peer's public key is invalid.
+  package mutating func writeThird(payload: [UInt8]) -> [UInt8]? {
+    guard let sealedKey = writeStatic() else { return nil }
+    if let preSharedKey { mixKeyAndHash(preSharedKey.bytes) }
+    return sealedKey + encryptAndHash(payload)
+  }
+
+  /// Reads the third message of the pattern XX, as the responder. Returns the payload; nil when it is not authentic.
+  package mutating func readThird(_ message: [UInt8]) -> [UInt8]? {
+    guard let rest = readStatic(from: message[...]) else { return nil }
+    if let preSharedKey { mixKeyAndHash(preSharedKey.bytes) }
+    return decryptAndHash(rest)
   }
 
   /// Returns the keys for the messages after the handshake, one for each direction (Noise §5.2, "Split").
   package func split() -> (sending: WipedBytes, receiving: WipedBytes) {
     let keys = HKDF.blocks(2, chainingKey: chaining.bytes, inputKey: [])
     return role == .initiator ? (keys[0], keys[1]) : (keys[1], keys[0])
+  }
+
+  // MARK: Static keys, in the pattern XX
+
+  /// Encrypts this side's static key, and mixes its secret with the peer's ephemeral key in. Empty for the pattern NN.
+  private mutating func writeStatic() -> [UInt8]? {
+    guard let staticKeys else { return [] }
+    let sealed = encryptAndHash(staticKeys.publicKey)
+    return mixShared(staticKeys, peerEphemeral) ? sealed : nil
+  }
+
+  /// Reads what `writeStatic` has written, and returns the rest of the message.
+  private mutating func readStatic(from message: ArraySlice<UInt8>) -> [UInt8]? {
+    guard staticKeys != nil else { return Array(message) }
+    let length = KeyPair.keyBytes + NoiseCipher.tagBytes
+    guard let key = decryptAndHash(Array(message.prefix(length))), mixShared(ephemeral, key) else { return nil }
+    peerStatic = key
+    return Array(message.dropFirst(length))
   }
 
   // MARK: Hash and keys of the handshake (Noise's SymmetricState, §5.2)
@@ -81,20 +120,20 @@ package struct NoiseHandshake: ~Copyable {
   private mutating func mixKey(_ input: [UInt8]) {
     let output = HKDF.blocks(2, chainingKey: chaining.bytes, inputKey: input)
     chaining = output[0]
-    key = output[1]
+    cipher = NoiseCipher(function, key: output[1])
   }
 
   private mutating func mixKeyAndHash(_ input: [UInt8]) {
     let output = HKDF.blocks(3, chainingKey: chaining.bytes, inputKey: input)
     chaining = output[0]
     mixHash(output[1].bytes)
-    key = output[2]
+    cipher = NoiseCipher(function, key: output[2])
   }
 
-  /// Mixes the secret that both sides derive from their ephemeral keys into the handshake (Noise's "ee"). False when
-  /// the peer's key is invalid, because it makes the secret zero.
-  private mutating func mixShared() -> Bool {
-    guard var shared = ephemeral.shared(with: peerEphemeral) else { return false }
+  /// Mixes the secret that both sides derive from two keys into the handshake (Noise's "ee", "es" and "se"). False
+  /// when the peer's key is invalid, because it makes the secret zero.
+  private mutating func mixShared(_ own: KeyPair, _ peer: [UInt8]) -> Bool {
+    guard var shared = own.shared(with: peer) else { return false }
     mixKey(shared)
     Sodium.wipe(&shared)
     return true
@@ -104,28 +143,18 @@ package struct NoiseHandshake: ~Copyable {
   /// (Noise §9.2).
   private mutating func mixEphemeral(_ publicKey: [UInt8]) {
     mixHash(publicKey)
-    if usesPreSharedKey { mixKey(publicKey) }
+    if preSharedKey != nil { mixKey(publicKey) }
   }
 
   private mutating func encryptAndHash(_ plaintext: [UInt8]) -> [UInt8] {
-    guard let key else {
-      mixHash(plaintext)
-      return plaintext
-    }
-    var cipher = NoiseCipher(function, key: key)
-    // `encrypt` returns nil only when its counter is used up. Here, each key seals one message only.
-    let ciphertext = cipher.encrypt(plaintext, associated: hash) ?? []
+    // `encrypt` returns nil only when its counter is used up. Here, each key seals two messages at most.
+    let ciphertext = cipher == nil ? plaintext : cipher?.encrypt(plaintext, associated: hash) ?? []
     mixHash(ciphertext)
     return ciphertext
   }
 
   private mutating func decryptAndHash(_ ciphertext: [UInt8]) -> [UInt8]? {
-    guard let key else {
-      mixHash(ciphertext)
-      return ciphertext
-    }
-    var cipher = NoiseCipher(function, key: key)
-    guard let plaintext = cipher.decrypt(ciphertext, associated: hash) else { return nil }
+    guard let plaintext = cipher == nil ? ciphertext : cipher?.decrypt(ciphertext, associated: hash) else { return nil }
     mixHash(ciphertext)
     return plaintext
   }

@@ -6,9 +6,15 @@ package import ShoalCore
 /// of the sender's handle (half of its NodeID), its salt, and a counter that rises by one with each packet. The salt is
 /// a random number, which a process draws at its start and whenever it may have been copied. Packets cause no
 /// allocations, and are decrypted in place.
+///
+/// Where identities are required, each pair of members has its own key; see `PairKeys`. A message then ends with the
+/// first bytes of the digest of its sender's `TrustPolicy`.
 package struct SealedDatagram: ~Copyable {
   /// What sealing adds to a datagram, in bytes.
   package static let overhead = DatagramEnvelope.headerBytes + DatagramEnvelope.tagBytes
+  /// What a key for two members adds to `overhead`, in bytes. With more, a full datagram would exceed the smallest
+  /// packet size of IPv6.
+  package static let digestBytes = 3
   /// The largest number of senders whose packets are remembered, to reject replays. Further senders are refused; see
   /// `SenderTable`.
   package static let senderLimit = SenderTable.limit
@@ -45,6 +51,8 @@ package struct SealedDatagram: ~Copyable {
     perSecond: SealedDatagram.challengesPerSecond, burst: SealedDatagram.challengesPerSecond)
   private var cipher: DatagramCipher
   private var random: RandomSource
+  /// Nil for a member without an identity.
+  private var pairs: PairKeys?
 
   package init(
     identity: NodeID, clusterID: String, key: ClusterKey, salt: UInt64, random: RandomSource = .system
@@ -53,8 +61,10 @@ package struct SealedDatagram: ~Copyable {
   }
 
   package init(
-    identity: NodeID, clusterID: String, keyring: Keyring, salt: UInt64, random: RandomSource = .system
+    identity: NodeID, clusterID: String, keyring: Keyring, salt: UInt64, pairs: PairKeys? = nil,
+    random: RandomSource = .system
   ) {
+    self.pairs = pairs
     self.random = random
     self.identity = identity
     self.keyring = keyring
@@ -78,7 +88,10 @@ package struct SealedDatagram: ~Copyable {
 
   /// Forgets which datagrams of a removed member were seen. The member has to prove itself before its datagrams are
   /// accepted again.
-  package mutating func forget(_ id: NodeID) { senders.forget(id) }
+  package mutating func forget(_ id: NodeID) {
+    senders.forget(id)
+    pairs?.forget(id)
+  }
 
   /// Seals `plaintext` for one receiver into `output`, which must hold `plaintext.byteCount + overhead` bytes.
   ///
@@ -87,11 +100,49 @@ package struct SealedDatagram: ~Copyable {
     _ plaintext: RawSpan, for receiver: NodeID, into output: UnsafeMutableRawBufferPointer
   ) -> Int {
     let count = unsafe plaintext.withUnsafeBytes {
-      unsafe seal($0, channel: .data, for: receiver, into: output)
+      unsafe seal($0, channel: .data, for: receiver, pair: nil, into: output)
     }
     if count > 0 { counters.datagramsSealed += 1 }
     receivers.note(receiver.handle)
     return count
+  }
+
+  /// Seals `plaintext` with the key for this member and one receiver. `output` must also have room for `digestBytes`.
+  ///
+  /// - Parameter record: finds a member's record by its handle, the first half of its NodeID.
+  /// - Returns: how many bytes were written; 0 when the receiver has no valid identity.
+  package mutating func seal(
+    _ plaintext: RawSpan, pairedWith receiver: NodeID, now: Now, record: (UInt64) -> Record?,
+    into output: UnsafeMutableRawBufferPointer
+  ) -> Int {
+    let length = plaintext.byteCount + Self.digestBytes
+    guard output.count >= length + Self.overhead, let pairs,
+      let pair = pairs.pair(receiver.handle, now: now, record: record)
+    else { return 0 }
+    let start = DatagramEnvelope.headerBytes
+    let body = unsafe UnsafeMutableRawBufferPointer(rebasing: output[start..<start + length])
+    unsafe plaintext.withUnsafeBytes { unsafe body.copyMemory(from: $0) }
+    for place in 0..<Self.digestBytes { unsafe body[plaintext.byteCount + place] = pairs.trust.policy.digest[place] }
+    counters.datagramsSealed += 1
+    receivers.note(receiver.handle)
+    return unsafe seal(UnsafeRawBufferPointer(body), channel: .data, for: receiver, pair: pair, into: output)
+  }
+
+  /// Returns the datagram that tells a receiver this member's credential; empty without an identity.
+  package mutating func introduction(for receiver: NodeID) -> [UInt8] {
+    var plaintext: [UInt8] = []
+    pairs?.trust.own.write(to: &plaintext)
+    var sealed: [UInt8] = []
+    if pairs != nil { seal(plaintext, channel: .introduction, for: receiver, pair: nil, into: &sealed) }
+    return sealed
+  }
+
+  /// Returns the start of the digest of the sender's policy, from a datagram that `open` has accepted as a message. Nil
+  /// when the datagram is sealed with the cluster key.
+  package static func policyDigest(of datagram: UnsafeRawBufferPointer) -> UInt32? {
+    guard unsafe DatagramEnvelope(datagram)?.isPaired == true else { return nil }
+    let offset = datagram.count - DatagramEnvelope.tagBytes - digestBytes
+    return UInt32(unsafe DatagramEnvelope.read(datagram, at: offset, count: digestBytes))
   }
 
   /// Opens a datagram in place.
@@ -99,15 +150,26 @@ package struct SealedDatagram: ~Copyable {
   /// - Parameters:
   ///   - datagram: as received; its contents are unspecified afterwards, but for the plaintext of a message.
   ///   - known: finds a member by its handle, the first half of its NodeID.
+  ///   - record: finds a member's record by its handle, for members with identities.
   package mutating func open(
-    _ datagram: UnsafeMutableRawBufferPointer, now: Now, known: (UInt64) -> Peer?
+    _ datagram: UnsafeMutableRawBufferPointer, now: Now, record: (UInt64) -> Record?, known: (UInt64) -> Peer?
   ) -> Opened {
     guard datagram.count >= Self.overhead else { return reject(\.rejectedTooShort) }
     guard let envelope = unsafe DatagramEnvelope(UnsafeRawBufferPointer(datagram)) else {
       return reject(\.rejectedUnknownVersion)
     }
-    guard let key = keyring.key(envelope.key) else { return reject(\.rejectedUnknownKey) }
+    guard let cluster = keyring.key(envelope.key) else { return reject(\.rejectedUnknownKey) }
+    var key = DatagramKey(cluster: cluster)
+    if envelope.isPaired {
+      guard let pair = pairs?.pair(envelope.handle, now: now, record: record) else {
+        return reject(\.rejectedNoIdentity)
+      }
+      key.pair = pair
+    } else if pairs?.trust.policy.isRequired == true, envelope.channel != .introduction {
+      return reject(\.rejectedNoIdentity)
+    }
     switch envelope.channel {
+    case .introduction: return unsafe openIntroduction(datagram, envelope, key: key, now: now)
     case .data: return unsafe openData(datagram, envelope, key: key, now: now, known: known)
     case .challenge: return unsafe openChallenge(datagram, envelope, key: key, now: now, known: known)
     case .echo: return unsafe openEcho(datagram, envelope, key: key, now: now, known: known)
@@ -115,10 +177,28 @@ package struct SealedDatagram: ~Copyable {
     }
   }
 
+  /// Opens a datagram in place, for a member without an identity.
+  package mutating func open(_ datagram: UnsafeMutableRawBufferPointer, now: Now, known: (UInt64) -> Peer?) -> Opened {
+    unsafe open(datagram, now: now, record: { _ in nil }, known: known)
+  }
+
   // MARK: Handling received datagrams, by kind
 
+  /// Takes a sender's credential. A recording does no harm, because a credential is public and causes no answer.
+  private mutating func openIntroduction(
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now
+  ) -> Opened {
+    guard let pairs else { return reject(\.rejectedUnknownVersion) }
+    guard let range = unsafe cipher.open(datagram, key: key, receiver: identity) else {
+      return reject(\.rejectedForged)
+    }
+    let bytes = unsafe Array(datagram[range])
+    return pairs.introduced(bytes.rawSpan, handle: envelope.handle, now: now).map(Opened.proved)
+      ?? reject(\.rejectedNoIdentity)
+  }
+
   private mutating func openData(
-    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: ClusterKey, now: Now,
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now,
     known: (UInt64) -> Peer?
   ) -> Opened {
     let verdict = senders.verdict(handle: envelope.handle, salt: envelope.salt, counter: envelope.counter)
@@ -140,7 +220,7 @@ package struct SealedDatagram: ~Copyable {
       guard let peer = known(envelope.handle), peer.salt == envelope.salt, peer.isNeverForgotten,
         senders.trustsRecord(of: envelope.handle)
       else {
-        return challenge(envelope, datagramBytes: datagram.count, now: now)
+        return challenge(envelope, pair: key.pair, datagramBytes: datagram.count, now: now)
       }
       guard
         senders.open(peer.id, salt: envelope.salt, after: nil, recordSalt: peer.salt, now: now.monotonic, known: known)
@@ -148,14 +228,15 @@ package struct SealedDatagram: ~Copyable {
       let first = senders.verdict(handle: envelope.handle, salt: envelope.salt, counter: envelope.counter)
       sender = senders.mark(first, counter: envelope.counter) ?? peer.id
     }
+    if let pair = key.pair, pair.id != sender || range.count < Self.digestBytes { return reject(\.rejectedForged) }
     counters.datagramsOpened += 1
-    return .message(from: sender, range: range)
+    return .message(from: sender, range: key.pair == nil ? range : range.dropLast(Self.digestBytes))
   }
 
   /// Asks the sender of an authentic datagram to prove itself when the process or salt is unknown. The datagram may be
   /// a recording.
   private mutating func challenge(
-    _ envelope: DatagramEnvelope, datagramBytes: Int, now: Now
+    _ envelope: DatagramEnvelope, pair: PairKeys.Pair?, datagramBytes: Int, now: Now
   ) -> Opened {
     // The answer is never longer than the datagram, so that it cannot amplify traffic.
     guard Self.overhead + Self.proofBytes <= datagramBytes else { return reject(\.rejectedUnproven) }
@@ -165,12 +246,13 @@ package struct SealedDatagram: ~Copyable {
     let token = challenges.issue(
       token: random.next(), handle: envelope.handle, salt: envelope.salt, now: now.monotonic)
     return answer(
-      token, channel: .challenge, receiver: NodeID(high: envelope.handle, low: 0), counting: \.challengesSent)
+      token, channel: .challenge, receiver: NodeID(high: envelope.handle, low: 0), pair: pair,
+      counting: \.challengesSent)
   }
 
   /// Answers a challenge with proof that this process is there now. Only members and recent receivers get an answer.
   private mutating func openChallenge(
-    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: ClusterKey, now: Now,
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now,
     known: (UInt64) -> Peer?
   ) -> Opened {
     let verdict = senders.verdict(handle: envelope.handle, salt: envelope.salt, counter: envelope.counter)
@@ -186,11 +268,11 @@ package struct SealedDatagram: ~Copyable {
     // Each challenge is answered once. Otherwise a recording could use up the answers that other members need.
     guard answered.insert(token) else { return reject(\.rejectedReplayed) }
     guard echoBucket.take(at: now.monotonic) else { return reject(\.rejectedRateLimited) }
-    return answer(token, channel: .echo, receiver: challenger, counting: \.challengesAnswered)
+    return answer(token, channel: .echo, receiver: challenger, pair: key.pair, counting: \.challengesAnswered)
   }
 
   private mutating func openEcho(
-    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: ClusterKey, now: Now,
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now,
     known: (UInt64) -> Peer?
   ) -> Opened {
     guard let range = unsafe cipher.open(datagram, key: key, receiver: identity), range.count == Self.proofBytes
@@ -198,7 +280,7 @@ package struct SealedDatagram: ~Copyable {
     let (token, id) = unsafe Self.proof(in: datagram, at: range.lowerBound, handle: envelope.handle)
     let peer = known(envelope.handle)
     guard challenges.redeem(token: token, handle: envelope.handle, salt: envelope.salt, now: now.monotonic),
-      peer == nil || peer?.id == id
+      peer == nil || peer?.id == id, key.pair == nil || key.pair?.id == id
     else { return reject(\.rejectedUnproven) }
     // The sender is there now, so datagrams that it sealed before this proof, recorded or merely late, are refused from
     // now on. An existing replay window stays as it is, because it remembers which datagrams were seen.
@@ -233,7 +315,7 @@ package struct SealedDatagram: ~Copyable {
   }
 
   private mutating func answer(
-    _ token: UInt64, channel: DatagramEnvelope.Channel, receiver: NodeID,
+    _ token: UInt64, channel: DatagramEnvelope.Channel, receiver: NodeID, pair: PairKeys.Pair?,
     counting kind: WritableKeyPath<SecurityCounters, UInt64>
   ) -> Opened {
     var plaintext: [UInt8] = []
@@ -241,12 +323,7 @@ package struct SealedDatagram: ~Copyable {
     plaintext.write(identity.low)
     var sealed: [UInt8] = []
     swap(&sealed, &reply)
-    sealed.removeAll(keepingCapacity: true)
-    sealed.append(contentsOf: repeatElement(0, count: plaintext.count + Self.overhead))
-    let count = unsafe plaintext.withUnsafeBytes { input in
-      unsafe sealed.withUnsafeMutableBytes { unsafe seal(input, channel: channel, for: receiver, into: $0) }
-    }
-    sealed.removeLast(sealed.count - count)
+    seal(plaintext, channel: channel, for: receiver, pair: pair, into: &sealed)
     reply = sealed
     counters[keyPath: kind] += 1
     return .answered
@@ -254,18 +331,32 @@ package struct SealedDatagram: ~Copyable {
 
   // MARK: Sealing datagrams
 
+  /// Replaces the content of `sealed` by a sealed datagram.
+  private mutating func seal(
+    _ plaintext: [UInt8], channel: DatagramEnvelope.Channel, for receiver: NodeID, pair: PairKeys.Pair?,
+    into sealed: inout [UInt8]
+  ) {
+    sealed.removeAll(keepingCapacity: true)
+    sealed.append(contentsOf: repeatElement(0, count: plaintext.count + Self.overhead))
+    let count = unsafe plaintext.withUnsafeBytes { input in
+      unsafe sealed.withUnsafeMutableBytes { unsafe seal(input, channel: channel, for: receiver, pair: pair, into: $0) }
+    }
+    sealed.removeLast(sealed.count - count)
+  }
+
   private mutating func seal(
     _ plaintext: UnsafeRawBufferPointer, channel: DatagramEnvelope.Channel, for receiver: NodeID,
-    into output: UnsafeMutableRawBufferPointer
+    pair: PairKeys.Pair?, into output: UnsafeMutableRawBufferPointer
   ) -> Int {
     guard output.count >= plaintext.count + Self.overhead else { return 0 }
     // 2^64 packets under one salt are out of reach. If the counter did run out, a new salt would keep the nonces
     // unique.
     if counter == .max { setSalt(random.next()) }
     counter += 1
-    let key = keyring.sealing
+    let key = DatagramKey(cluster: keyring.sealing, pair: pair)
     let envelope = DatagramEnvelope(
-      channel: channel, key: key.id.raw, handle: identity.handle, salt: salt, counter: counter)
+      channel: channel, key: key.cluster.id.raw, handle: identity.handle, salt: salt, counter: counter,
+      isPaired: pair != nil)
     let isSealed = unsafe cipher.seal(plaintext, envelope, key: key, receiver: receiver, into: output)
     return isSealed ? plaintext.count + Self.overhead : 0
   }

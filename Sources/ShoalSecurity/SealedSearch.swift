@@ -32,7 +32,7 @@ package struct SealedSearch {
       var sealed = [UInt8](repeating: 0, count: text.count + SealedDatagram.overhead)
       let isSealed = unsafe text.withUnsafeBytes { text in
         unsafe sealed.withUnsafeMutableBytes { output in
-          unsafe cipher.seal(text, envelope, key: key, receiver: receiver, into: output)
+          unsafe cipher.seal(text, envelope, key: DatagramKey(cluster: key), receiver: receiver, into: output)
         }
       }
       return isSealed ? sealed : []
@@ -45,7 +45,7 @@ package struct SealedSearch {
         guard let envelope = unsafe SealedSearch.envelope(of: UnsafeRawBufferPointer(bytes)),
           let key = keyring.key(envelope.key)
         else { return nil }
-        return unsafe cipher.open(bytes, key: key, receiver: receiver)
+        return unsafe cipher.open(bytes, key: DatagramKey(cluster: key), receiver: receiver)
       }
       return text.map { Array(datagram[$0]) }
     }

@@ -20,6 +20,11 @@ import CSodium
 
   deinit { unsafe sodium_free(storage) }
 
+  /// A copy of the secret, for short use.
+  var copy: WipedBytes {
+    unsafe withPointer { unsafe WipedBytes(Array(UnsafeBufferPointer(start: $0, count: Self.count))) }
+  }
+
   /// Calls `body` with a pointer to the secret, for one call of libsodium. The pointer must not be used afterwards.
   func withPointer<Result>(_ body: (UnsafePointer<UInt8>) -> Result) -> Result {
     unsafe body(UnsafePointer(storage.assumingMemoryBound(to: UInt8.self)))

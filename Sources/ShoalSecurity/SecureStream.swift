@@ -16,7 +16,7 @@ package import ShoalCore
 /// operator. Lengths are two bytes. Each direction changes its key every `rekeyInterval` messages.
 ///
 /// The version selects the cipher: 1 is ChaCha20-Poly1305, 2 is AES-256-GCM. Initiators use 2 only when they know that
-/// the other side supports it.
+/// the other side supports it. Versions 3 and 4 select the same ciphers, and the `IdentityHandshake` instead.
 package struct SecureStream: ~Copyable {
   package enum StreamEvent: Sendable, Equatable {
     /// Both sides have proved that they have the cluster's key. The peer has this NodeID.
@@ -40,9 +40,11 @@ package struct SecureStream: ~Copyable {
   package static let rekeyInterval: UInt64 = 1 << 16
   /// Bytes that sealing adds to a frame: its length and a tag.
   package static let overhead = lengthBytes + NoiseCipher.tagBytes
-  private static let lengthBytes = 2
+  static let lengthBytes = 2
   private static let magic: [UInt8] = Array("SHOL".utf8)
   private static let preambleBytes = 9
+  /// What a handshake with identities adds to the version of its cipher.
+  private static let identityVersions: UInt8 = 2
 
   private enum Phase {
     case awaitingPreamble
@@ -50,6 +52,7 @@ package struct SecureStream: ~Copyable {
     case awaitingFirst
     case awaitingSecond
     case awaitingConfirmation
+    case identifying
     case open
     case over
   }
@@ -70,6 +73,11 @@ package struct SecureStream: ~Copyable {
   private var sending: NoiseCipher?
   private var receiving: NoiseCipher?
   package private(set) var peer = NodeID.unknown
+  /// This side's identity, and the time at which it checks the other side's; nil for a stream without identities.
+  private let trust: (trust: Trust, now: Now)?
+  private var identifying: IdentityHandshake?
+  /// What a handshake with identities has shown. Read it once the stream is open, or has failed.
+  package private(set) var identified: IdentityHandshake.Result?
   private var inbox: [UInt8] = []
   private var consumed = 0
   /// Where in `inbox` the plaintext of the last received frame is.
@@ -80,11 +88,13 @@ package struct SecureStream: ~Copyable {
   /// - Parameters:
   ///   - expected: the NodeID that the peer must have; `.unknown` accepts any holder of the key.
   ///   - cipher: a cipher that both sides support. Every process has the default, ChaCha20-Poly1305.
+  ///   - trust: this side's identity and the present time, for a handshake with identities.
   ///   - ephemeral: the handshake's secret, for simulations only; drawn from the system otherwise.
   package init(
     initiator identity: NodeID, expecting expected: NodeID, keyring: Keyring, clusterID: String,
-    cipher: NoiseCipher.Function = .chaChaPoly, ephemeral: [UInt8]? = nil
+    cipher: NoiseCipher.Function = .chaChaPoly, trust: (trust: Trust, now: Now)? = nil, ephemeral: [UInt8]? = nil
   ) {
+    self.trust = trust
     self.cipher = cipher
     self.ephemeral = ephemeral
     self.identity = identity
@@ -94,8 +104,12 @@ package struct SecureStream: ~Copyable {
     phase = .awaitingStatus
   }
 
-  /// Creates the side that accepts a connection. The side that dials chooses one of the keys.
-  package init(responder identity: NodeID, keyring: Keyring, clusterID: String, ephemeral: [UInt8]? = nil) {
+  /// Creates the side that accepts a connection. The side that dials chooses one of the keys, and the handshake.
+  package init(
+    responder identity: NodeID, keyring: Keyring, clusterID: String, trust: (trust: Trust, now: Now)? = nil,
+    ephemeral: [UInt8]? = nil
+  ) {
+    self.trust = trust
     cipher = .chaChaPoly
     self.ephemeral = ephemeral
     self.identity = identity
@@ -112,14 +126,16 @@ package struct SecureStream: ~Copyable {
   /// Begins the handshake as the side that dials: writes the preamble and the first message.
   package mutating func start(into output: inout [UInt8]) {
     var preamble = Self.magic
-    preamble.write(cipher.streamVersion)
+    preamble.write(cipher.streamVersion + (trust == nil ? 0 : Self.identityVersions))
     preamble.write(keyring.keys[0].id.raw)
+    output.append(contentsOf: preamble)
+    identifying = identityHandshake(.initiator, preamble, key: keyring.keys[0])
+    if let first = identifying?.writeFirst() { return Self.append(first, to: &output) }
     var handshake = handshake(.initiator, preamble, key: keyring.keys[0])
     var payload: [UInt8] = []
     payload.write(identity)
     payload.write(expected)
     payload += versionNews
-    output.append(contentsOf: preamble)
     Self.append(handshake.writeFirst(payload: payload), to: &output)
     self.handshake = consume handshake
   }
@@ -203,6 +219,7 @@ package struct SecureStream: ~Copyable {
       phase = .open
       arrival = .opened(peer)
       return true
+    case .identifying: return identify(output: &output, arrival: &arrival)
     case .open:
       guard let range = takeRange(limit: .max, arrival: &arrival) else { return false }
       guard let length = Self.open(range, of: &inbox, with: &receiving) else {
@@ -224,7 +241,10 @@ package struct SecureStream: ~Copyable {
     let preamble = Array(inbox[consumed..<consumed + Self.preambleBytes])
     consumed += Self.preambleBytes
     guard preamble.starts(with: Self.magic) else { return fail(.reset, arrival: &arrival) }
-    guard let cipher = NoiseCipher.Function(streamVersion: preamble[4]), cipher.isAvailable else {
+    let hasIdentity = preamble[4] > Self.identityVersions
+    guard let cipher = NoiseCipher.Function(streamVersion: preamble[4] - (hasIdentity ? Self.identityVersions : 0)),
+      cipher.isAvailable
+    else {
       output.append(StreamStatus.noCommonVersion)
       return fail(.noCommonVersion, arrival: &arrival)
     }
@@ -234,9 +254,46 @@ package struct SecureStream: ~Copyable {
       return fail(.unknownKey, arrival: &arrival)
     }
     self.cipher = cipher
+    if hasIdentity {
+      identifying = identityHandshake(.responder, preamble, key: key)
+      phase = .identifying
+      guard identifying == nil else { return true }
+      output.append(StreamStatus.noIdentity)
+      return fail(.closedByPeer, arrival: &arrival)
+    }
+    guard trust?.trust.policy.isRequired != true else {
+      output.append(StreamStatus.identityRequired)
+      return fail(
+        .identity("the other process has no identity; start it with --identity and --ca-file"), arrival: &arrival)
+    }
     handshake = handshake(.responder, preamble, key: key)
     phase = .awaitingFirst
     return true
+  }
+
+  /// Passes the next message to the handshake with identities.
+  private mutating func identify(output: inout [UInt8], arrival: inout Arrival?) -> Bool {
+    let isFirst = identifying?.awaitsFirst == true
+    guard let message = takeMessage(limit: identifying?.messageLimit ?? 0, arrival: &arrival),
+      let step = identifying?.take(message)
+    else { return false }
+    identified = identifying?.result
+    switch step {
+    case .send(let next):
+      if isFirst { output.append(StreamStatus.accepted) }
+      Self.append(next, to: &output)
+      return true
+    case .open(let last):
+      if let last { Self.append(last, to: &output) }
+      var handshake = identifying.take()
+      handshake?.takeCiphers(sending: &sending, receiving: &receiving)
+      (peer, laterKeyring) = (identified?.peer?.nodeID ?? .unknown, identified?.laterKeyring)
+      (phase, arrival) = (.open, .opened(peer))
+      return true
+    case .fail(let failure, let last):
+      if let last { Self.append(last, to: &output) }
+      return fail(failure, arrival: &arrival)
+    }
   }
 
   private mutating func takeFirst(
@@ -271,8 +328,10 @@ package struct SecureStream: ~Copyable {
     guard bufferedBytes >= 1 else { return false }
     let status = inbox[consumed]
     consumed += 1
-    guard status == StreamStatus.accepted else { return fail(StreamStatus.failure(status), arrival: &arrival) }
-    phase = .awaitingSecond
+    guard status == StreamStatus.accepted else {
+      return fail(StreamStatus.failure(status, hasIdentity: trust != nil), arrival: &arrival)
+    }
+    phase = trust == nil ? .awaitingSecond : .identifying
     return true
   }
 
@@ -302,39 +361,7 @@ package struct SecureStream: ~Copyable {
     handshake = nil
   }
 
-  // MARK: Sealing and opening messages
-
-  private static func seal(
-    _ frame: RawSpan, with cipher: inout NoiseCipher?, into output: UnsafeMutableRawBufferPointer
-  ) -> Int {
-    guard output.count >= frame.byteCount + overhead else { return 0 }
-    let body = unsafe UnsafeMutableRawBufferPointer(rebasing: output[lengthBytes...])
-    guard let length = unsafe cipher?.seal(frame, into: body) else { return 0 }
-    unsafe output.storeBytes(of: UInt16(length).bigEndian, as: UInt16.self)
-    rekeyIfDue(&cipher)
-    return lengthBytes + length
-  }
-
-  private static func seal(
-    _ frame: RawSpan, with cipher: inout NoiseCipher?, at start: Int, of output: inout [UInt8]
-  ) -> Bool {
-    unsafe output.withUnsafeMutableBytes { bytes in
-      unsafe seal(frame, with: &cipher, into: UnsafeMutableRawBufferPointer(rebasing: bytes[start...])) > 0
-    }
-  }
-
-  /// Opens a message in place and returns the length of its plaintext; nil when the message is not authentic.
-  private static func open(_ range: Range<Int>, of inbox: inout [UInt8], with cipher: inout NoiseCipher?) -> Int? {
-    let length = unsafe inbox.withUnsafeMutableBytes { bytes in
-      unsafe cipher?.open(UnsafeMutableRawBufferPointer(rebasing: bytes[range]))
-    }
-    if length != nil { rekeyIfDue(&cipher) }
-    return length
-  }
-
-  private static func rekeyIfDue(_ cipher: inout NoiseCipher?) {
-    if let count = cipher?.count, count % rekeyInterval == 0 { cipher?.rekey() }
-  }
+  // MARK: Reading and writing messages
 
   /// The next message of the handshake, once it is complete.
   private mutating func takeMessage(limit: Int, arrival: inout Arrival?) -> [UInt8]? {
@@ -358,6 +385,7 @@ package struct SecureStream: ~Copyable {
   private mutating func fail(_ failure: StreamFailure, arrival: inout Arrival?) -> Bool {
     phase = .over
     handshake = nil
+    identifying = nil
     sending = nil
     receiving = nil
     inbox.removeAll()
@@ -373,12 +401,18 @@ package struct SecureStream: ~Copyable {
   }
 
   private func handshake(_ role: NoiseHandshake.Role, _ preamble: [UInt8], key: ClusterKey) -> NoiseHandshake {
-    let preSharedKey = unsafe key.secret.withPointer { pointer in
-      unsafe WipedBytes(Array(UnsafeBufferPointer(start: pointer, count: SecretBytes.count)))
-    }
-    return NoiseHandshake(
-      role: role, cipher, prologue: preamble + Array(clusterID.utf8), preSharedKey: preSharedKey.bytes,
+    NoiseHandshake(
+      role: role, cipher, prologue: preamble + Array(clusterID.utf8), preSharedKey: key.secret.copy.bytes,
       ephemeral: ephemeral)
+  }
+
+  private func identityHandshake(_ role: NoiseHandshake.Role, _ preamble: [UInt8], key: ClusterKey)
+    -> IdentityHandshake?
+  {
+    guard let (trust, now) = trust else { return nil }
+    return IdentityHandshake(
+      role, cipher, prologue: preamble + Array(clusterID.utf8), key: key, keyring: keyring, trust: trust,
+      expecting: expected, now: now)
   }
 
   /// Reads the peer's NodeID, the NodeID that it expects, and news of the keys. Nil when the payload is not valid.
@@ -416,19 +450,5 @@ package struct SecureStream: ~Copyable {
     guard let later = Keyring(encoded: news.rawSpan) else { return false }
     if later.version > keyring.version { laterKeyring = later }
     return true
-  }
-}
-
-extension NoiseCipher.Function {
-  /// The number that names this cipher in the preamble, the first bytes of a connection.
-  fileprivate var streamVersion: UInt8 { self == .aesGCM ? 2 : 1 }
-
-  /// Finds the cipher that a number in the preamble of a connection names; nil for an unknown number.
-  fileprivate init?(streamVersion: UInt8) {
-    switch streamVersion {
-    case 1: self = .chaChaPoly
-    case 2: self = .aesGCM
-    default: return nil
-    }
   }
 }

@@ -10,6 +10,7 @@ package struct SecurityCounters: NamedCounters, Sendable, Equatable {
   package var rejectedTooShort: UInt64 = 0
   package var rejectedUnknownVersion: UInt64 = 0
   package var rejectedUnknownKey: UInt64 = 0
+  package var rejectedNoIdentity: UInt64 = 0
   package var rejectedForged: UInt64 = 0
   package var rejectedReplayed: UInt64 = 0
   package var rejectedUnproven: UInt64 = 0

@@ -1,4 +1,5 @@
 import CSodium
+import Foundation
 import ShoalSecurity
 import Testing
 
@@ -12,7 +13,9 @@ private struct NoiseFile: Decodable {
     let init_prologue: String
     let init_psks: [String]?
     let init_ephemeral: String
-    let resp_ephemeral: String
+    let resp_ephemeral: String?
+    let init_static: String?
+    let resp_static: String?
     let handshake_hash: String?
     let messages: [Message]
     var testDescription: String { protocol_name }
@@ -34,47 +37,70 @@ private struct AEADFile: Decodable {
 
 @Suite("Published vectors")
 struct PublishedVectorTests {
-  @Test("every Noise vector passes: both sides, the handshake hash, and the messages that follow")
+  /// The cacophony project's vectors for patterns with static keys. They are not part of this project.
+  private static let staticVectors =
+    ProcessInfo.processInfo.environment["SHOAL_NOISE_VECTORS"]
+    ?? URL(fileURLWithPath: #filePath).appendingPathComponent("../../../../shared/vectors/noise_static_keys.json")
+    .standardizedFileURL.path
+
+  @Test("every vector of NN and NNpsk0 passes: both sides, the handshake hash, and the messages that follow")
   func noise() throws {
     let file = try VectorFile.load("noise_nn_nnpsk0", as: NoiseFile.self)
     #expect(file.vectors.count >= 2)
-    for vector in file.vectors {
-      let function = vector.protocol_name.contains("AESGCM") ? NoiseCipher.Function.aesGCM : .chaChaPoly
-      guard function.isAvailable else { continue }
-      let prologue = try Hexadecimal.bytes(vector.init_prologue)
-      let key = try vector.init_psks?.first.map { try Hexadecimal.bytes($0) }
-      var initiator = NoiseHandshake(
-        role: .initiator, function, prologue: prologue, preSharedKey: key,
-        ephemeral: try Hexadecimal.bytes(vector.init_ephemeral))
-      var responder = NoiseHandshake(
-        role: .responder, function, prologue: prologue, preSharedKey: key,
-        ephemeral: try Hexadecimal.bytes(vector.resp_ephemeral))
-      let payloads = try vector.messages.map { try Hexadecimal.bytes($0.payload) }
-      let first = initiator.writeFirst(payload: payloads[0])
-      #expect(Hexadecimal.text(first) == vector.messages[0].ciphertext)
-      let firstRead = responder.readFirst(first)
-      #expect(firstRead == payloads[0])
-      let second = responder.writeSecond(payload: payloads[1])
-      #expect(second.map { Hexadecimal.text($0) } == vector.messages[1].ciphertext)
-      let secondRead = initiator.readSecond(second ?? [])
-      #expect(secondRead == payloads[1])
-      let (hash, otherHash) = (initiator.hash, responder.hash)
-      #expect(hash == otherHash)
-      if let expected = vector.handshake_hash { #expect(Hexadecimal.text(hash) == expected) }
-      let keys = initiator.split()
-      let otherKeys = responder.split()
-      #expect(keys.sending.bytes == otherKeys.receiving.bytes)
-      #expect(keys.receiving.bytes == otherKeys.sending.bytes)
-      var fromInitiator = NoiseCipher(function, key: keys.sending)
-      var fromResponder = NoiseCipher(function, key: keys.receiving)
-      for (index, message) in vector.messages.enumerated().dropFirst(2) {
-        let sealed =
-          index % 2 == 0
-          ? fromInitiator.encrypt(payloads[index], associated: [])
-          : fromResponder.encrypt(payloads[index], associated: [])
-        #expect(sealed.map { Hexadecimal.text($0) } == message.ciphertext)
-      }
+    for vector in file.vectors { try play(vector) }
+  }
+
+  @Test(
+    "every vector of XX and XXpsk3 passes",
+    .enabled(
+      if: FileManager.default.fileExists(atPath: staticVectors),
+      "set SHOAL_NOISE_VECTORS to tests/vectors/cacophony.txt of the snow project"))
+  func staticKeys() throws {
+    let file = try JSONDecoder().decode(
+      NoiseFile.self, from: Data(contentsOf: URL(fileURLWithPath: Self.staticVectors)))
+    let vectors = file.vectors.filter { $0.protocol_name.wholeMatch(of: /Noise_XX(psk3)?_25519_\w+_SHA256/) != nil }
+    #expect(vectors.count == 4)
+    for vector in vectors { try play(vector) }
+  }
+
+  private func play(_ vector: NoiseFile.Vector) throws {
+    let function = vector.protocol_name.contains("AESGCM") ? NoiseCipher.Function.aesGCM : .chaChaPoly
+    guard function.isAvailable else { return }
+    func side(_ role: NoiseHandshake.Role, _ ephemeral: String?, _ secret: String?) throws -> NoiseHandshake {
+      NoiseHandshake(
+        role: role, function, prologue: try Hexadecimal.bytes(vector.init_prologue),
+        preSharedKey: try vector.init_psks?.first.map(Hexadecimal.bytes),
+        staticKeys: try secret.map { KeyPair(secret: try Hexadecimal.bytes($0)) },
+        ephemeral: try ephemeral.map(Hexadecimal.bytes))
     }
+    var initiator = try side(.initiator, vector.init_ephemeral, vector.init_static)
+    var responder = try side(.responder, vector.resp_ephemeral, vector.resp_static)
+    let payloads = try vector.messages.map { try Hexadecimal.bytes($0.payload) }
+    var written = [initiator.writeFirst(payload: payloads[0])]
+    var read = [responder.readFirst(written[0])]
+    written.append(responder.writeSecond(payload: payloads[1]) ?? [])
+    read.append(initiator.readSecond(written[1]))
+    if vector.init_static != nil {
+      written.append(initiator.writeThird(payload: payloads[2]) ?? [])
+      read.append(responder.readThird(written[2]))
+    }
+    #expect(read == Array(payloads[..<read.count]))
+    let (hash, otherHash) = (initiator.hash, responder.hash)
+    #expect(hash == otherHash)
+    if let expected = vector.handshake_hash { #expect(Hexadecimal.text(hash) == expected) }
+    let (keys, otherKeys) = (initiator.split(), responder.split())
+    #expect(keys.sending.bytes == otherKeys.receiving.bytes)
+    #expect(keys.receiving.bytes == otherKeys.sending.bytes)
+    var fromInitiator = NoiseCipher(function, key: keys.sending)
+    var fromResponder = NoiseCipher(function, key: keys.receiving)
+    for index in written.count..<payloads.count {
+      let sealed =
+        index % 2 == 0
+        ? fromInitiator.encrypt(payloads[index], associated: [])
+        : fromResponder.encrypt(payloads[index], associated: [])
+      written.append(sealed ?? [])
+    }
+    #expect(written.map { Hexadecimal.text($0) } == vector.messages.map(\.ciphertext))
   }
 
   @Test("HKDF with SHA-256 passes the cases of RFC 5869")

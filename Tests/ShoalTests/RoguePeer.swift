@@ -42,14 +42,19 @@ final class RoguePeer: ChannelInboundHandler {
   }
 
   /// Connects, with `hello` as the first frame.
+  ///
+  /// - Parameter trust: the peer's identity, if it has one.
   static func connect(
-    to node: Mesh, as identity: NodeID, key: ClusterKey, opening hello: [UInt8], sending frame: [UInt8]
+    to node: Mesh, as identity: NodeID, key: ClusterKey, trust: Trust? = nil, opening hello: [UInt8],
+    sending frame: [UInt8]
   ) async throws {
     let target = node.myself
     let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
       .channelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
-          let stream = SecureStream(initiator: identity, expecting: target.id, keyring: Keyring(key), clusterID: "test")
+          let stream = SecureStream(
+            initiator: identity, expecting: target.id, keyring: Keyring(key), clusterID: "test",
+            trust: trust.map { ($0, SystemRuntime().now) })
           try channel.pipeline.syncOperations.addHandler(
             RoguePeer(stream: stream, hello: hello, frame: frame))
         }

@@ -12,6 +12,8 @@ struct ClusterPlan: Sendable {
   var fault: Fault?
   /// Whether simulated runs record their details for pictures.
   var isRecorded = false
+  /// Whether each real member has its own identity.
+  var hasIdentities = false
 }
 
 /// A cluster that a scenario acts on: simulated members in virtual time, or real ones on sockets.

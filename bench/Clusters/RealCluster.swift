@@ -17,6 +17,8 @@ final class RealCluster: Cluster {
   private let group: MultiThreadedEventLoopGroup
   private let loops: [any EventLoop]
   private let key: ClusterKey
+  /// Nil when the members have no identities.
+  private let authority: MeshAuthority?
   private let recorder: Recorder?
   private var random: PRNG
   /// Running members, in the order of their starts.
@@ -69,6 +71,7 @@ final class RealCluster: Cluster {
     self.plan = plan
     try Self.raiseFileLimit(nodes: plan.nodes)
     key = try ClusterKey.generate()
+    authority = plan.hasIdentities ? try MeshAuthority.generate() : nil
     random = PRNG(seed: StableHash.combine(seed, 0x62656E6368))
     let cores = ProcessInfo.processInfo.activeProcessorCount
     let count = isForMessages ? 2 : max(1, min(cores, (plan.nodes + Self.nodesPerLoop - 1) / Self.nodesPerLoop))
@@ -112,19 +115,23 @@ final class RealCluster: Cluster {
   /// Starts members, all at once. Returns the time of the start.
   @discardableResult private func start(_ names: [String]) throws -> UInt64 {
     defer { starting = [] }
-    let now = begin(names)
+    let now = try begin(names)
     for (name, mesh) in starting { meshes[name] = try mesh.wait() }
     return now
   }
 
   /// Begins to start members, without a wait until they have joined.
-  private func begin(_ names: [String]) -> UInt64 {
+  private func begin(_ names: [String]) throws -> UInt64 {
     let seeds = meshes["node-0"].map { [$0.endpoint.description] } ?? []
-    let orders = names.map { name in
+    let orders = try names.map { name in
       defer { started += 1 }
       var configuration = MeshConfiguration(
         name: name, clusterID: "bench", key: key, bind: "127.0.\(started / Self.nodesPerAddress).1:0", seeds: seeds)
       configuration.settings = plan.configuration
+      if let authority {
+        let identity = try authority.issue(name, clusterID: "bench")
+        configuration.identity = IdentityConfiguration(identity, authorities: [authority.publicKey])
+      }
       configuration.logger = Logger(label: "shoal-bench") { _ in SwiftLogNoOpLogHandler() }
       if recorder != nil { configuration.allowPlayedFaults() }
       let loop = loops[recorder == nil ? min(started, 1) : started % loops.count]
@@ -146,7 +153,7 @@ final class RealCluster: Cluster {
     let steps = max(1, min(others, Int(span / Self.startInterval)))
     for step in 0..<steps {
       run(for: max(.zero, first + span * step / steps - ContinuousClock().now))
-      last = begin(((1 + others * step / steps)..<(1 + others * (step + 1) / steps)).map { "node-\($0)" })
+      last = try begin(((1 + others * step / steps)..<(1 + others * (step + 1) / steps)).map { "node-\($0)" })
     }
     try start([])
     let end = oneView(limit: limit)

@@ -39,6 +39,9 @@ struct RunOptions: ParsableArguments, Sendable {
   @Option(help: "simulated: in virtual time; loopback: real nodes on sockets of 127.0.0.1, one run at a time.")
   var transport = TransportName.simulated
 
+  @Flag(help: "With --transport loopback: give each node its own identity, and require identities.")
+  var identities = false
+
   @OptionGroup var output: Output
 
   @OptionGroup var files: PictureFiles
@@ -52,6 +55,7 @@ struct RunOptions: ParsableArguments, Sendable {
       throw ValidationError(
         "--loss, --loss-pattern, --latency, --jitter, --bandwidth, regions and zones are for --transport simulated")
     }
+    if identities, transport != .loopback { throw ValidationError("--identities is for --transport loopback") }
     try files.checkApart(from: [output.json, config?.path, network.regions.file?.path])
     let configuration = try configuration
     do { try configuration.validate() } catch { throw ValidationError(error.description) }
@@ -80,6 +84,7 @@ struct RunOptions: ParsableArguments, Sendable {
       usedFile.map { "settings of \($0.path)" }, (config == nil ? preset ?? .lan : preset).map { "preset \($0)" },
     ]
     return origins.compactMap(\.self) + settings.map(\.text) + without.map { "without \($0.name)" }
+      + (identities ? ["with identities"] : [])
   }
 
   /// These options with the settings of classic SWIM.

@@ -65,7 +65,7 @@ package struct Experiment: Sendable {
     scenario.configure(&configuration)
     let plan = ClusterPlan(
       nodes: scenario.nodes, configuration: configuration, conditions: options.network.conditions,
-      fault: options.network.bursts, isRecorded: isRecording)
+      fault: options.network.bursts, isRecorded: isRecording, hasIdentities: options.identities)
     let progress = Progress(label: label, runs: scenario.runs)
     let (runs, slowest) =
       try options.transport == .simulated ? simulate(plan, progress) : (playReal(plan, progress), nil)

@@ -26,7 +26,8 @@ final class ClientDriver: @unchecked Sendable {
   private var refreshers: [CheckedContinuation<Void, Never>] = []
 
   init(
-    _ configuration: MeshClientConfiguration, id: NodeID, keyring: Keyring, port: any TransportPort, reporter: Reporter
+    _ configuration: MeshClientConfiguration, id: NodeID, keyring: Keyring, trust: NodeTrust?, port: any TransportPort,
+    reporter: Reporter
   ) {
     let (runtime, clusterID) = (reporter.runtime, configuration.clusterID)
     var messaging = configuration.messaging
@@ -34,7 +35,7 @@ final class ClientDriver: @unchecked Sendable {
     let engine = ClientEngine(
       identity: id, configuration: configuration.client, messaging: configuration.messaging,
       randomSeed: runtime.randomNumber())
-    let keys = NodeKeys(keyring, store: nil, reporter: reporter)
+    let keys = NodeKeys(keyring, store: nil, trust: trust, reporter: reporter)
     loop = NodeLoop(
       Node(engine, identity: id, configuration: messaging, randomSeed: runtime.randomNumber(), isClient: true),
       connections: Connections(

@@ -44,7 +44,7 @@ public final class MeshClient: MessageSender, ClockedSender {
   ///   - key: the key of the cluster; nil only with `insecure`.
   ///   - eventLoop: the event loop to run on; by default one of the process-wide loops.
   /// - Throws: `MeshError`: `.tooManyClients` when every member that answered is at its limit of clients, `.wrongKey`,
-  ///   `.wrongCluster`, `.unreachable` with the reason for each seed, `.noKey` and `.invalidConfiguration`. All
+  ///   `.wrongCluster`, `.refused` for its identity, `.unreachable` with the reason for each seed, `.noKey` and `.invalidConfiguration`. All
   ///   resources are released then.
   public static func connect(
     to seeds: [String], key: ClusterKey?, configuration: MeshClientConfiguration = MeshClientConfiguration(),
@@ -65,11 +65,17 @@ public final class MeshClient: MessageSender, ClockedSender {
     }
     let addresses = try configuration.discovery(seeds: seeds).addresses()
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
-    let (id, keyring) = (configuration.runtime.randomID(), Keyring(try ClusterKey.sealing(key)))
+    let keyring = Keyring(try ClusterKey.sealing(key))
+    let trust = try configuration.identity.map { identity throws(MeshError) in
+      try NodeTrust(
+        identity, of: .init(clusterID: configuration.clusterID, name: nil), path: identity.trustFile,
+        reporter: Reporter(configuration.logger, runtime: configuration.runtime, on: loop))
+    }
+    let id = trust?.current.own.nodeID ?? configuration.runtime.randomID()
     let reporter = Reporter(
       configuration.logger, metadata: ["client": "\(id.short)"], runtime: configuration.runtime, on: loop)
     let port = try await configuration.transport.open(at: nil, reporter: reporter)
-    let driver = ClientDriver(configuration, id: id, keyring: keyring, port: port, reporter: reporter)
+    let driver = ClientDriver(configuration, id: id, keyring: keyring, trust: trust, port: port, reporter: reporter)
     let failures = await driver.start(seeds: addresses)
     if let failures {
       await driver.close()

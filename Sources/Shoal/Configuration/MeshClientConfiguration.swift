@@ -8,6 +8,8 @@ public struct MeshClientConfiguration: Sendable {
   public var clusterID = "shoal"
   /// Runs without a secret key, to connect to a cluster that has none. Default false.
   public var insecure = false
+  /// This client's own certificate, and the CAs that it trusts. A cluster that requires identities needs it. Default nil.
+  public var identity: IdentityConfiguration?
   /// Your own sources of seeds, which are asked beside the seeds of `MeshClient.connect`. Default none.
   public var seedProviders: [any SeedProvider] = []
   /// HTTP headers for all `http://` and `consul:` seeds, such as `X-Consul-Token`. Default none.

@@ -36,6 +36,12 @@ public struct MeshConfiguration: Sendable {
     get { keys.insecure }
     set { keys.insecure = newValue }
   }
+  /// This member's own certificate, and the CAs that it trusts. Identities make `Mesh.ban(_:)` possible. Default nil:
+  /// every process with the cluster key is trusted.
+  public var identity: IdentityConfiguration? {
+    get { keys.identity }
+    set { keys.identity = newValue }
+  }
   /// `HOST:PORT` to listen on, for both UDP and TCP. Default `0.0.0.0:7946`. Port 0 picks a free port.
   public var bind: String
   /// The network that carries datagrams and streams. Default `.sockets`: UDP and TCP. `.tcp` needs no UDP. Give all
@@ -72,7 +78,8 @@ public struct MeshConfiguration: Sendable {
   }
   /// The member's role. Default `member`.
   public var role = MemberRole.member
-  /// Key-value labels of this member that all members see; at most 512 bytes in total.
+  /// Key-value labels of this member that all members see; at most 512 bytes in total. With an
+  /// `identity`, the limit is 350 bytes, and each tag counts 4 bytes more.
   public var tags: [String: String] = [:]
   /// Opaque bytes of this member, for data that is too large for tags. Every other member fetches them. At most 65,536
   /// bytes. Default none.
@@ -183,6 +190,7 @@ public struct MeshConfiguration: Sendable {
     var acceptedKeys: [ClusterKey] = []
     var persistKeys: (@Sendable ([ClusterKey]) throws -> Void)?
     var insecure = false
+    var identity: IdentityConfiguration?
   }
 
   private struct Telemetry {
@@ -262,8 +270,9 @@ public struct MeshConfiguration: Sendable {
     // The member's endpoint is not known yet, so any valid one stands in for it while the other values are checked.
     let draft = LocalIdentity(
       id: .unknown, name: name, endpoint: Endpoint(v4: 0x7F00_0001, port: 1), salt: 0, role: role, tags: tags,
-      metadata: metadata)
+      metadata: metadata, credential: identity == nil ? nil : [])
     do { try draft.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
+    if let identity { try NodeTrust.check(identity, of: .init(clusterID: clusterID, name: name), now: runtime.now) }
   }
 
   func keyring() throws(MeshError) -> Keyring {

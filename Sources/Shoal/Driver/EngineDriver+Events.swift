@@ -37,6 +37,7 @@ extension EngineDriver {
       log.write(event)
       outcome.observe(event)
       if case .reaped(let member) = event { datagrams.forget(member.id) }
+      if case .admitted = event { settlePolicy() }
       if case .admitted = event, let peer = engine.anyPeer {
         addressWatch.begin(from: datagrams.port?.localAddress(towards: peer))
       }
@@ -78,6 +79,7 @@ extension EngineDriver: MemberServices {
   }
 
   var isFetchingMembers: Bool { engine.isFetchingMembers }
+  func knows(_ id: NodeID) -> Bool { engine.knows(id) }
   func rosterPage(for query: RosterQuery) -> [UInt8]? { engine.rosterPage(for: query) }
   func serve(_ request: MessageReceiver.Item) -> Bool { attachment?.serve(request) ?? false }
 }

@@ -10,12 +10,15 @@ extension EngineDriver: TransportReceiver {
     let now = runtime.now
     willStep(at: now)
     let isKeyKnown = datagrams.open(datagram, from: source, at: now) {
+      engine.record(handle: $0)
+    } known: {
       engine.peer(handle: $0)
     } deliver: { plaintext, sender in
       if reporter.debug.isAnyOn { logDatagram(plaintext, "received", peer: sender) }
       loop.change { $0.engine.receive(plaintext, from: sender, now: now, into: &$1) }
     }
     if !isKeyKnown { unknownKeyReceived(from: source, at: now.monotonic) }
+    if let peer = datagrams.takeDifferingPeer() { sharePolicySoon(with: peer) }
   }
 
   func readComplete() { loop.carryOut() }
@@ -37,7 +40,9 @@ extension EngineDriver: NodeLoopOwner {
       let plaintext = bytes.rawSpan.extracting(transmit.range)
       observer?.sends(datagram: plaintext)
       if reporter.debug.isAnyOn { logDatagram(plaintext, "sent", peer: transmit.receiver) }
-      datagrams.send(plaintext, to: transmit.receiver, at: transmit.endpoint, over: distance(to: transmit.receiver))
+      datagrams.send(plaintext, to: transmit.receiver, at: transmit.endpoint, over: distance(to: transmit.receiver)) {
+        engine.record(handle: $0)
+      }
     }
     if let observer {
       for case .write(_, let range) in outbox.streamActions { observer.sends(frame: bytes.rawSpan.extracting(range)) }

@@ -53,7 +53,7 @@ extension StreamFailure {
     case .unknownKey: "key"
     case .wrongCluster: "cluster id"
     case .noCommonVersion: "protocol version"
-    case .refused, .timedOut, .unreachable, .wrongPeer, .closedByPeer, .reset, .overloaded: nil
+    case .refused, .timedOut, .unreachable, .identity, .wrongPeer, .closedByPeer, .reset, .overloaded: nil
     }
   }
 }

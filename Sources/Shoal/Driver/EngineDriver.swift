@@ -57,7 +57,8 @@ final class EngineDriver: @unchecked Sendable {
   ///   - records: keeps the records of one of them on disk.
   /// - Throws: `MeshError` when the files cannot be used.
   init(
-    _ configuration: MeshConfiguration, identity: LocalIdentity, port: any TransportPort, reporter: Reporter,
+    _ configuration: MeshConfiguration, identity: LocalIdentity, trust: NodeTrust?, port: any TransportPort,
+    reporter: Reporter,
     components: [any Component], records: (any RecordFiles)?, observer: (any DriverObserver)?
   ) throws(MeshError) {
     let (runtime, keyring, clusterID) = (reporter.runtime, try configuration.keyring(), configuration.clusterID)
@@ -71,10 +72,11 @@ final class EngineDriver: @unchecked Sendable {
     }
     var messaging = configuration.messaging
     messaging.offersCompression = configuration.compression != nil
+    let pairs = trust.map { PairKeys($0.current) }
     let engine = Engine(
       identity: identity, configuration: configuration.settings, randomSeed: runtime.randomNumber(),
-      memory: stateFile?.memory, now: runtime.now)
-    let keys = NodeKeys(keyring, store: configuration.persistKeys, reporter: reporter)
+      memory: stateFile?.memory, proofs: pairs, now: runtime.now)
+    let keys = NodeKeys(keyring, store: configuration.persistKeys, trust: trust, reporter: reporter)
     loop = NodeLoop(
       Node(
         engine, identity: identity.id, configuration: messaging, randomSeed: runtime.randomNumber(),
@@ -86,7 +88,8 @@ final class EngineDriver: @unchecked Sendable {
         nodeID: identity.id, messaging, handlers: HandlerRegistry(configuration.handlers),
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery, reporter: reporter))
-    datagrams = Datagrams(port, identity: identity, clusterID: clusterID, keyring: keyring, reporter: reporter)
+    datagrams = Datagrams(
+      port, identity: identity, clusterID: clusterID, keyring: keyring, pairs: pairs, reporter: reporter)
     publisher = Publisher(startedAt: runtime.now.wallMilliseconds)
     executor = LoopExecutor(reporter.eventLoop, afterwards: runtime.executor)
     log = MemberLog(reporter, name: identity.name, tracer: configuration.tracer)

@@ -12,6 +12,8 @@ protocol MessageLoop: AnyObject {
   func giveUp(publication: UInt64) -> (progress: BroadcastProgress, isTakenBack: Bool)?
   /// Takes over the cluster's encryption keys as another process has them, if they are newer than the present ones.
   func adopt(_ later: Keyring)
+  /// Takes over the later decisions in a member's policy.
+  func adopt(_ policy: TrustPolicy)
 }
 
 /// What only members do about messages, and clients do not.
@@ -20,6 +22,8 @@ protocol MemberServices: AnyObject {
   func noteSilence(of peer: NodeID, _ isSilent: Bool)
   /// A member's name, or the first digits of the NodeID of any other process.
   func name(of id: NodeID) -> String
+  /// Whether a process is a member, or was one and is remembered.
+  func knows(_ id: NodeID) -> Bool
   /// Whether this member has just been admitted, and still fetches the list of members.
   var isFetchingMembers: Bool { get }
   /// Returns the answer to a query for members; nil for a malformed query.
@@ -241,7 +245,11 @@ final class MessageDriver: @unchecked Sendable {
     switch message.kind {
     case .request where message.name == Message.pingName: answer(message, with: [], to: origin.peer)
     case .request where message.name == Message.membersName: answerMembers(message, to: origin.peer)
+    case .request where Self.memberRequests.contains(message.name) && member?.knows(origin.peer) == false:
+      // A client may not change keys, ban, evict or drain.
+      answer(message, with: [], to: origin.peer)
     case .request where message.name == Message.keysName: answerKeys(message, to: origin.peer)
+    case .request where message.name == Message.trustName: answerTrust(message, to: origin.peer)
     case .request where message.name == Message.operatorsName: answerOperators(message, to: origin.peer)
     case .send where message.name == Message.goodbyeName: commands.append(.endClient(origin.peer))
     case .send, .request:
@@ -278,6 +286,9 @@ final class MessageDriver: @unchecked Sendable {
         payload: payload))
   }
 
+  /// The requests that only members may make.
+  private static let memberRequests = [Message.keysName, Message.trustName, Message.operatorsName]
+
   /// Interval at which a query for members checks whether this member has the whole list.
   private static let membersInterval = TimeAmount.milliseconds(10)
 
@@ -302,6 +313,18 @@ final class MessageDriver: @unchecked Sendable {
     guard let keyring = Keyring(encoded: keys.rawSpan) else { return }
     loop?.adopt(keyring)
     reporter.runtime.task { [self] in answer(request, with: self.keys.keep()?.encoded ?? [], to: asker) }
+  }
+
+  /// Takes over bans from a member, and answers with the policy that this process has stored for its next start.
+  private func answerTrust(_ request: Message, to asker: NodeID) {
+    guard let policy = TrustPolicy(encoded: request.payload), let trust = keys.trust else {
+      return answer(request, with: [], to: asker)
+    }
+    // A new policy may close connections, which must not happen while their messages are sorted.
+    reporter.eventLoop.execute { [self] in
+      loop?.adopt(policy)
+      reporter.runtime.task { [self] in answer(request, with: trust.keep()?.encoded ?? [], to: asker) }
+    }
   }
 
   /// Answers a question that an operator asks through another member. An unreadable question has no answer.

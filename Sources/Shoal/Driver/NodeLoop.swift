@@ -24,6 +24,12 @@ protocol NodeLoopOwner: LoopTimerOwner {
   func cipher(for peer: NodeID) -> NoiseCipher.Function
   func distance(to peer: NodeID) -> Distance?
   func keysChanged(to keyring: Keyring)
+  func trustChanged(to trust: Trust)
+  /// Whether every living member has an identity.
+  var haveAllIdentities: Bool { get }
+  func lacksIdentity(_ peer: NodeID) -> Bool
+  func banned(_ reason: String)
+  func relayProved(_ id: StreamID, origin: NodeID, hello: [UInt8])
   func streamConnected(_ connection: StreamConnection)
   func streamOpened(_ connection: StreamConnection, peer: NodeID)
   func streamFailed(_ connection: StreamConnection, _ failure: StreamFailure)
@@ -37,6 +43,11 @@ extension NodeLoopOwner {
   func cipher(for peer: NodeID) -> NoiseCipher.Function { .chaChaPoly }
   func distance(to peer: NodeID) -> Distance? { nil }
   func keysChanged(to keyring: Keyring) {}
+  func trustChanged(to trust: Trust) {}
+  var haveAllIdentities: Bool { true }
+  func lacksIdentity(_ peer: NodeID) -> Bool { false }
+  func banned(_ reason: String) {}
+  func relayProved(_ id: StreamID, origin: NodeID, hello: [UInt8]) {}
   func streamConnected(_ connection: StreamConnection) {}
   func streamFailed(_ connection: StreamConnection, _ failure: StreamFailure) {}
 }
@@ -86,6 +97,27 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
     timer = reporter.runtime.timer(for: owner, on: reporter.eventLoop)
     connections.connect(to: self)
     messages.start(on: self)
+    if let trust = connections.keys.trust { watch(trust) }
+  }
+
+  /// Reads the identity again every second, and closes the connections of peers whose certificates have expired.
+  private func watch(_ trust: NodeTrust) {
+    let (clock, eventLoop) = (reporter.runtime.clock, reporter.eventLoop)
+    reporter.runtime.detachedTask { [self] in
+      while (try? await clock.sleep(for: .seconds(1))) != nil {
+        let loaded = trust.reload()
+        let isOpen = try? await eventLoop.submit { [self] in
+          guard let owner else { return false }
+          if let loaded {
+            trust.renew(loaded)
+            owner.trustChanged(to: trust.current)
+          }
+          connections.dismissUntrusted()
+          return true
+        }.get()
+        guard isOpen == true else { return }
+      }
+    }
   }
 
   /// Closes the timer, the connections and the port, and ends all waiting tasks. When the future completes, no further
@@ -212,8 +244,21 @@ extension NodeLoop: ConnectionsOwner, MessageLoop where Membership: ~Copyable {
   func cipher(for peer: NodeID) -> NoiseCipher.Function { owner?.cipher(for: peer) ?? .chaChaPoly }
   func distance(to peer: NodeID) -> Distance? { owner?.distance(to: peer) }
   func adopt(_ later: Keyring) { if connections.keys.adopt(later) { owner?.keysChanged(to: later) } }
+  func lacksIdentity(_ peer: NodeID) -> Bool { owner?.lacksIdentity(peer) ?? false }
+  func banned(_ reason: String) { owner?.banned(reason) }
+  func relayProved(_ id: StreamID, origin: NodeID, hello: [UInt8]) {
+    owner?.relayProved(id, origin: origin, hello: hello)
+  }
   func streamConnected(_ connection: StreamConnection) { owner?.streamConnected(connection) }
   func streamOpened(_ connection: StreamConnection, peer: NodeID) { owner?.streamOpened(connection, peer: peer) }
+
+  func adopt(_ policy: TrustPolicy) {
+    guard let owner, let trust = connections.keys.trust, trust.adopt(policy, mayRequire: owner.haveAllIdentities) else {
+      return
+    }
+    owner.trustChanged(to: trust.current)
+    connections.dismissUntrusted()
+  }
 
   func streamReceived(_ id: StreamID, frame: RawSpan) {
     guard let owner else { return }

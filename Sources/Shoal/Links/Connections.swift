@@ -1,3 +1,4 @@
+import Logging
 import NIOCore
 import ShoalCore
 import ShoalSecurity
@@ -10,12 +11,20 @@ protocol ConnectionsOwner: AnyObject {
   func distance(to peer: NodeID) -> Distance?
   /// Takes over a peer's keys, which were changed later than the current ones.
   func adopt(_ later: Keyring)
+  /// Takes over the later decisions in a member's policy.
+  func adopt(_ policy: TrustPolicy)
+  /// Whether a process is a member whose record shows no identity.
+  func lacksIdentity(_ peer: NodeID) -> Bool
+  /// Called when a member has refused this process as banned.
+  func banned(_ reason: String)
 
   /// Called when a dial has succeeded, before the handshake.
   func streamConnected(_ connection: StreamConnection)
   /// Called when the handshake has shown who the peer is.
   func streamOpened(_ connection: StreamConnection, peer: NodeID)
   func streamReceived(_ id: StreamID, frame: RawSpan)
+  /// Called with the first frame of a member that has proved its identity through a helper.
+  func relayProved(_ id: StreamID, origin: NodeID, hello: [UInt8])
   /// Called when a connection has passed on all frames of the data that it has just read.
   func streamsRead()
   func streamWritable(_ id: StreamID, _ isWritable: Bool)
@@ -36,7 +45,7 @@ final class Connections: @unchecked Sendable {
   private let clusterID: String
   private var streams: [StreamID: StreamConnection] = [:]
   /// Connections that the engine no longer uses, until their transport has closed them.
-  private var closing: [StreamID: StreamConnection] = [:]
+  private var closing: [ObjectIdentifier: StreamConnection] = [:]
   /// Inbound connections that have not authenticated yet.
   private var strangers = Strangers()
   private var nextInbound: UInt64 = 2
@@ -53,12 +62,19 @@ final class Connections: @unchecked Sendable {
   func connect(to owner: any ConnectionsOwner) { self.owner = owner }
 
   func dial(_ id: StreamID, _ endpoint: Endpoint, expected: NodeID) {
+    let trust = trust
+    let isPlain = trust?.trust.policy.isRequired == false && owner?.lacksIdentity(expected) == true
+    dial(id, endpoint, expected: expected, trust: isPlain ? nil : trust)
+  }
+
+  private func dial(_ id: StreamID, _ endpoint: Endpoint, expected: NodeID, trust: (trust: Trust, now: Now)?) {
     guard let owner, let port else { return }
     reporter.count { $0.streamsDialled += 1 }
     let secure = SecureStream(
       initiator: nodeID, expecting: expected, keyring: keys.current, clusterID: clusterID,
-      cipher: owner.cipher(for: expected))
-    let connection = StreamConnection(id: id, dialling: endpoint, secure: secure, among: self)
+      cipher: owner.cipher(for: expected), trust: trust)
+    let connection = StreamConnection(
+      id: id, dialling: endpoint, identifying: trust == nil ? nil : expected, secure: secure, among: self)
     streams[id] = connection
     connection.begin(on: port.connect(to: endpoint, timeout: StreamConnection.patience, receiver: connection))
   }
@@ -74,7 +90,7 @@ final class Connections: @unchecked Sendable {
       release(displaced)?.abort()
       reporter.count { $0.streamsDisplaced += 1 }
     }
-    let secure = SecureStream(responder: nodeID, keyring: keys.current, clusterID: clusterID)
+    let secure = SecureStream(responder: nodeID, keyring: keys.current, clusterID: clusterID, trust: trust)
     let connection = StreamConnection(id: id, dialling: nil, secure: secure, among: self)
     streams[id] = connection
     strangers.add(id, from: stream.remoteEndpoint)
@@ -115,28 +131,78 @@ final class Connections: @unchecked Sendable {
   /// Releases the owner and the port, when the event loop has shut down and `stop` cannot run.
   func abandon() { (owner, port) = (nil, nil) }
 
+  // MARK: Identities
+
+  /// This process's identity with the present time; nil when it has no identity.
+  private var trust: (trust: Trust, now: Now)? { keys.trust.map { ($0.current, reporter.runtime.now) } }
+
+  /// Closes the connections of peers that are banned or have expired, or lack an identity that is required now.
+  func dismissUntrusted() {
+    guard let (trust, now) = trust else { return }
+    let untrusted = streams.values.filter { !$0.isAllowed(by: trust, now: now) }
+    for connection in untrusted.sorted(by: { $0.id.raw < $1.id.raw }) { connection.dismiss() }
+  }
+
+  /// Number of clients that are connected without an identity.
+  func countWithoutIdentity(isClient: (NodeID) -> Bool) -> Int {
+    streams.values.count { $0.isAuthenticated && $0.identified == nil && isClient($0.peer) }
+  }
+
+  /// Returns the stream to a member beyond a helper; nil unless identities are required.
+  func relayedStream(to target: NodeID) -> RelayedStream? {
+    guard let trust, trust.trust.policy.isRequired, let owner else { return nil }
+    let secure = SecureStream(
+      initiator: nodeID, expecting: target, keyring: keys.current, clusterID: clusterID,
+      cipher: owner.cipher(for: target), trust: trust)
+    return RelayedStream(secure, peer: target, isDialler: true)
+  }
+
+  /// Returns the stream that a member beyond a helper has begun; nil when this process has no identity.
+  func relayedStream(from origin: NodeID) -> RelayedStream? {
+    guard let trust else { return nil }
+    let secure = SecureStream(responder: nodeID, keyring: keys.current, clusterID: clusterID, trust: trust)
+    return RelayedStream(secure, peer: origin, isDialler: false)
+  }
+
   // MARK: Events of connections
 
   func opened(_ connection: StreamConnection, peer: NodeID) {
     strangers.remove(connection.id)
+    // A ban may have arrived during the handshake.
+    if let (trust, now) = trust, !connection.isAllowed(by: trust, now: now) { return connection.dismiss() }
     owner?.streamOpened(connection, peer: peer)
   }
 
   func ended(_ connection: StreamConnection, failure: StreamFailure) {
     _ = release(connection.id)
+    if case .identity(let reason) = failure {
+      if let endpoint = connection.dialled, let expected = connection.identifying,
+        trust?.trust.policy.isRequired == false
+      {
+        // While identities are optional, the cluster key is enough.
+        return dial(connection.id, endpoint, expected: expected, trust: nil)
+      }
+      let address = connection.dialled ?? connection.path?.remote
+      // The end of the reason may name the present time, so only its start identifies the cause.
+      reporter.complain(
+        "a connection was refused because of an identity",
+        ["reason": "\(reason)", "address": "\(address?.host ?? "")"],
+        cause: String(reason.prefix { $0 != "," }))
+      if connection.identified?.isBanned == true { owner?.banned(reason) }
+    }
     owner?.streamEnded(connection, failure: failure)
   }
 
   /// Forgets a connection whose transport has closed it.
   func gone(_ connection: StreamConnection) {
-    closing[connection.id] = nil
+    closing[ObjectIdentifier(connection)] = nil
     if closing.isEmpty, streams.isEmpty { allClosed.take()?.succeed() }
   }
 
   private func release(_ id: StreamID) -> StreamConnection? {
     strangers.remove(id)
     guard let connection = streams.removeValue(forKey: id) else { return nil }
-    closing[id] = connection
+    closing[ObjectIdentifier(connection)] = connection
     return connection
   }
 }

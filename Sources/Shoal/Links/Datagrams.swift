@@ -10,10 +10,17 @@ final class Datagrams {
   private let reporter: Reporter
   private var sealed: SealedDatagram
   private var saltGuard: SaltGuard
+  /// Nil when this member has no identity.
+  private let pairs: PairKeys?
+  private var comparisons = PolicyComparisons()
 
-  init(_ port: any TransportPort, identity: LocalIdentity, clusterID: String, keyring: Keyring, reporter: Reporter) {
-    (self.port, self.reporter) = (port, reporter)
-    sealed = SealedDatagram(identity: identity.id, clusterID: clusterID, keyring: keyring, salt: identity.salt)
+  init(
+    _ port: any TransportPort, identity: LocalIdentity, clusterID: String, keyring: Keyring, pairs: PairKeys?,
+    reporter: Reporter
+  ) {
+    (self.port, self.pairs, self.reporter) = (port, pairs, reporter)
+    sealed = SealedDatagram(
+      identity: identity.id, clusterID: clusterID, keyring: keyring, salt: identity.salt, pairs: pairs)
     saltGuard = SaltGuard(now: reporter.runtime.now)
   }
 
@@ -24,6 +31,12 @@ final class Datagrams {
 
   /// Encrypts datagrams with other keys from now on.
   func use(_ keyring: Keyring) { sealed.setKeyring(keyring) }
+
+  /// Checks senders and receivers by other CAs or bans from now on.
+  func use(_ trust: Trust) { pairs?.use(trust) }
+
+  /// Returns a member whose policy differs from this member's, if it is time to exchange policies with it.
+  func takeDifferingPeer() -> NodeID? { comparisons.takePeer() }
 
   /// Forgets what is known of a sender that is no member any more.
   func forget(_ id: NodeID) { sealed.forget(id) }
@@ -47,7 +60,7 @@ final class Datagrams {
   /// - Parameter known: finds the member that a datagram names as its sender.
   /// - Returns: false when the datagram is encrypted with a key that this member does not accept.
   func open(
-    _ datagram: ByteBuffer, from source: Endpoint, at now: Now, known: (UInt64) -> Peer?,
+    _ datagram: ByteBuffer, from source: Endpoint, at now: Now, record: (UInt64) -> Record?, known: (UInt64) -> Peer?,
     deliver: (RawSpan, NodeID) -> Void
   ) -> Bool {
     let unknownKeys = sealed.counters.rejectedUnknownKey
@@ -55,8 +68,11 @@ final class Datagrams {
     // capacity.
     unsafe withUnsafeTemporaryAllocation(byteCount: datagram.readableBytes, alignment: 1) { bytes in
       unsafe datagram.withUnsafeReadableBytes { unsafe bytes.copyMemory(from: $0) }
-      switch unsafe sealed.open(bytes, now: now, known: known) {
+      switch unsafe sealed.open(bytes, now: now, record: record, known: known) {
       case .message(let sender, let range):
+        if let pairs, let digest = unsafe SealedDatagram.policyDigest(of: UnsafeRawBufferPointer(bytes)) {
+          comparisons.note(digest, of: sender, own: pairs.trust.policy, now: now.monotonic)
+        }
         deliver(unsafe RawSpan(_unsafeBytes: UnsafeRawBufferPointer(rebasing: bytes[range])), sender)
       case .answered:
         let reply = sealed.reply
@@ -67,10 +83,24 @@ final class Datagrams {
     return sealed.counters.rejectedUnknownKey == unknownKeys
   }
 
-  func send(_ plaintext: RawSpan, to receiver: NodeID, at endpoint: Endpoint, over distance: Distance?) {
-    unsafe withUnsafeTemporaryAllocation(byteCount: plaintext.byteCount + SealedDatagram.overhead, alignment: 1) {
-      bytes in
-      let count = unsafe sealed.seal(plaintext, for: receiver, into: bytes)
+  func send(
+    _ plaintext: RawSpan, to receiver: NodeID, at endpoint: Endpoint, over distance: Distance?,
+    record: (UInt64) -> Record?
+  ) {
+    let size = plaintext.byteCount + SealedDatagram.overhead + SealedDatagram.digestBytes
+    unsafe withUnsafeTemporaryAllocation(byteCount: size, alignment: 1) { bytes in
+      let count: Int
+      if let pairs, pairs.isRequired {
+        count = unsafe sealed.seal(
+          plaintext, pairedWith: receiver, now: reporter.runtime.now, record: record, into: bytes)
+        guard count > 0 else { return }
+        if pairs.needsIntroduction(plaintext) {
+          let introduction = sealed.introduction(for: receiver)
+          send(sealed: introduction.rawSpan, to: endpoint, over: distance)
+        }
+      } else {
+        count = unsafe sealed.seal(plaintext, for: receiver, into: bytes)
+      }
       let datagram = unsafe UnsafeRawBufferPointer(rebasing: bytes[..<count])
       send(sealed: unsafe RawSpan(_unsafeBytes: datagram), to: endpoint, over: distance)
     }

@@ -5,6 +5,8 @@ import Synchronization
 
 /// The cluster's encryption keys, as one member has them. Any task can read them. They change only on the event loop.
 final class NodeKeys: Sendable {
+  /// Nil when this process has no identity.
+  let trust: NodeTrust?
   private let keyring: Mutex<Keyring>
   /// The keys that the next start would use, the encrypting one first.
   private let kept: Mutex<[ClusterKey.ID]>
@@ -12,7 +14,8 @@ final class NodeKeys: Sendable {
   private let store: (@Sendable ([ClusterKey]) throws -> Void)?
   private let reporter: Reporter
 
-  init(_ keyring: Keyring, store: (@Sendable ([ClusterKey]) throws -> Void)?, reporter: Reporter) {
+  init(_ keyring: Keyring, store: (@Sendable ([ClusterKey]) throws -> Void)?, trust: NodeTrust?, reporter: Reporter) {
+    self.trust = trust
     self.keyring = Mutex(keyring)
     kept = Mutex(keyring.configured.map(\.id))
     (self.store, self.reporter) = (store, reporter)

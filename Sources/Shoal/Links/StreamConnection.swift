@@ -8,13 +8,18 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   let id: StreamID
   /// The endpoint that was dialled; nil for inbound connections.
   let dialled: Endpoint?
+  /// The process that was dialled, if this side has begun a handshake with identities; nil otherwise.
+  let identifying: NodeID?
   /// The local and the remote address of the connection; nil before it is made.
   private(set) var path: StreamPath?
   private let connections: Connections
   private var secure: SecureStream
   /// Nil after the transport has closed the stream.
   private var stream: (any TransportStream)?
-  private var isAuthenticated = false
+  private(set) var isAuthenticated = false
+  private var relay = Relay.none
+  /// Whether a frame was written or received. The first frame says what a connection is for.
+  private var hasBegun = false
   /// How far the peer was when the connection opened; nil before, and for a process that was no member then.
   private var distance: Distance?
   /// Whether both sides can compress and expand frames.
@@ -27,6 +32,15 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   private var excuses = 0
   private var reporter: Reporter { connections.reporter }
 
+  /// Whether the other end of the connection is a helper that relays it.
+  private enum Relay {
+    case none
+    /// The helper can read the frames.
+    case readable
+    /// The two members encrypt the frames. The other member's first frame, its hello, may still be awaited.
+    case encrypted(RelayedStream, awaitsHello: Bool)
+  }
+
   /// Longest time for the handshake, and for sending the remaining data before a close. After it, the connection is
   /// closed.
   static let patience = TimeAmount.seconds(3)
@@ -34,7 +48,11 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   private static let excuseLimit = 4
   private static let tolerance = TimeAmount.nanoseconds(Int64(StallGuard.tolerance))
 
-  init(id: StreamID, dialling dialled: Endpoint?, secure: consuming SecureStream, among connections: Connections) {
+  init(
+    id: StreamID, dialling dialled: Endpoint?, identifying: NodeID? = nil, secure: consuming SecureStream,
+    among connections: Connections
+  ) {
+    self.identifying = identifying
     self.id = id
     self.dialled = dialled
     self.secure = secure
@@ -50,15 +68,43 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   /// Whether the transport accepts more data without buffering it in memory.
   var isWritable: Bool { stream?.isWritable ?? false }
   var isProxied: Bool { stream?.isProxied ?? false }
+  /// The process at the other end, once the connection is authenticated.
+  var peer: NodeID { secure.peer }
+  /// What the handshake with identities has shown; nil after a handshake with the cluster key alone.
+  var identified: IdentityHandshake.Result? { secure.identified }
+
+  /// Whether the connection may stay: its peers are not banned or expired, and have identities if these are required.
+  func isAllowed(by trust: Trust, now: Now) -> Bool {
+    guard isAuthenticated else { return true }
+    func isValid(_ certificate: MeshCertificate) -> Bool { trust.problem(withTermsOf: certificate, now: now) == nil }
+    guard identified?.peer.map({ isValid($0.certificate) }) ?? !trust.policy.isRequired else { return false }
+    switch relay {
+    case .none: return true
+    case .readable: return !trust.policy.isRequired
+    case .encrypted(let relayed, _): return relayed.certificate.map(isValid) ?? true
+    }
+  }
+
+  /// Closes at once, and tells the owner.
+  func dismiss() {
+    end(.reset)
+    stream?.close()
+  }
 
   /// Encrypts one frame, which `flush` then sends. A long frame is compressed first, if both sides can do that.
   func write(_ frame: RawSpan) {
+    if !exchange(&hasBegun, with: true), let target = RelayedStream.member(in: frame, ofType: .relay) {
+      seal(frame)
+      let relayed = connections.relayedStream(to: target)
+      relay = relayed.map { .encrypted($0, awaitsHello: false) } ?? .readable
+      return sendPieces()
+    }
     guard isCompressing, let compressed = connections.compressor?.compress(frame, at: reporter.runtime.monotonic) else {
-      return seal(frame)
+      return route(frame)
     }
     let saved = frame.byteCount - compressed.count
     reporter.count { $0.streamBytesSaved += UInt64(saved) }
-    seal(compressed.rawSpan)
+    route(compressed.rawSpan)
   }
 
   func flush() { stream?.flush() }
@@ -142,11 +188,14 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
       isAuthenticated = true
       distance = connections.owner?.distance(to: peer)
       deadline.take()?.cancel()
+      // Bans come before keys, so that this process never passes a key to a banned one.
+      if let policy = identified?.policy { connections.owner?.adopt(policy) }
       if let later = secure.laterKeyring { connections.owner?.adopt(later) }
-      connections.opened(self, peer: peer)
+      if !isDone { connections.opened(self, peer: peer) }
     case .frame:
       // The owner reads the frame in place, without a copy. That works because it does not write to this stream
       // meanwhile.
+      guard hasBegun, case .none = relay else { return inspect(secure.withFrame(Self.copy)) }
       secure.withFrame { pass($0) }
     case .failed(let failure):
       if !isAuthenticated { reporter.count { $0.handshakesFailed += 1 } }
@@ -154,6 +203,35 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
       closeAfterWrites()
     }
   }
+
+  /// Takes the first frame of a connection, or any frame of a relayed one.
+  private func inspect(_ frame: [UInt8]) {
+    var piece = frame[...]
+    if !exchange(&hasBegun, with: true) {
+      // After this frame, the engine takes only the messages of a client from the connection.
+      if identified?.peer?.certificate.role == .client, frame.first != FrameType.client.rawValue { return dismiss() }
+      if let origin = RelayedStream.member(in: frame.rawSpan, ofType: .relayed) {
+        piece = frame.dropFirst(RelayedStream.headBytes)
+        let relayed = piece.first == RelayedStream.pieceType ? connections.relayedStream(from: origin) : nil
+        relay = relayed.map { .encrypted($0, awaitsHello: true) } ?? .readable
+      }
+    }
+    guard case .encrypted(let relayed, _) = relay else { return pass(frame.rawSpan) }
+    let bytes = Array(piece)
+    guard let frames = relayed.receive(piece: bytes.rawSpan) else { return dismiss() }
+    sendPieces()
+    flush()
+    for frame in frames where !isDone {
+      guard case .encrypted(_, awaitsHello: true) = relay else {
+        pass(frame.rawSpan)
+        continue
+      }
+      relay = .encrypted(relayed, awaitsHello: false)
+      connections.owner?.relayProved(id, origin: relayed.peer, hello: frame)
+    }
+  }
+
+  private static func copy(_ frame: RawSpan) -> [UInt8] { unsafe frame.withUnsafeBytes { unsafe Array($0) } }
 
   private func pass(_ frame: RawSpan) {
     guard let owner = connections.owner else { return }
@@ -168,6 +246,18 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
     guard !isDone else { return }
     isDone = true
     connections.ended(self, failure: failure)
+  }
+
+  /// Encrypts a frame for the peer, and before that for the member beyond a helper.
+  private func route(_ frame: RawSpan) {
+    guard case .encrypted(let relayed, _) = relay else { return seal(frame) }
+    relayed.write(frame)
+    sendPieces()
+  }
+
+  private func sendPieces() {
+    guard case .encrypted(let relayed, _) = relay else { return }
+    for piece in relayed.takePieces() { seal(piece.rawSpan) }
   }
 
   private func seal(_ frame: RawSpan) {

@@ -86,6 +86,7 @@ extension Mesh {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
     facts.keys = placement.keyFacts
+    facts.expiries = expiryFindings
     facts.regions.homeFindings = placement.homeFindings(among: living)
     if living.contains(where: \.isSilent) {
       let silent = Set(living.filter(\.isSilent).map(\.id))

@@ -29,16 +29,7 @@ extension Mesh {
       throw MeshError(.operationRefused, "\(myself.name) runs without a key, and so does its cluster")
     }
     let keyring = driver.keys.current
-    let others = members.filter { $0.id != myself.id }
-    let unconfirmed = await withTaskGroup(of: Member?.self) { group in
-      var unconfirmed: [Member] = []
-      for (number, member) in others.enumerated() {
-        if number >= Self.keyWindow, let member = await group.next() ?? nil { unconfirmed.append(member) }
-        group.addTask { [self] in await confirms(keyring, member) ? nil : member }
-      }
-      for await case let member? in group { unconfirmed.append(member) }
-      return unconfirmed
-    }
+    let unconfirmed = await askOthers { [self] member in await confirms(keyring, member) ? nil : member }
     // This member needs the keys on disk as well, for its next start.
     let unkept = driver.keys.keep() == nil ? [myself] : []
     return KeyStatus(
@@ -79,7 +70,7 @@ extension Mesh {
 
   // MARK: Sending new keys to all members
 
-  /// The largest number of members that are asked at the same time to acknowledge new keys.
+  /// The largest number of members that are asked at the same time to acknowledge new keys or bans.
   private static let keyWindow = 64
   /// How long a member may take to acknowledge the keys. After that it counts as unconfirmed.
   private static let keyPatience = Duration.seconds(5)
@@ -116,19 +107,48 @@ extension Mesh {
   /// Whether a member has stored these keys for its next start, or has gone. If it answers with later keys, this member
   /// takes them over.
   private func confirms(_ keyring: Keyring, _ member: Member) async -> Bool {
-    let deadline = clock.now + Self.keyPatience
-    while self.member(member.id)?.status.isLiving == true {
+    // A member gets all bans before it gets keys, so that it never passes a key to a banned process.
+    if driver.keys.trust?.current.policy.isRequired == true, await !confirmsPolicy(member) { return false }
+    return await confirmation(of: member) { timeout in
       let draft = MessageGate.Draft(
         kind: .request, peer: member.id, lane: .replies, name: Message.keysName, payload: keyring.encoded)
-      if let answer = try? await driver.gate.ask(draft, timeout: deadline - clock.now),
+      guard let answer = try? await driver.gate.ask(draft, timeout: timeout),
         let kept = Keyring(encoded: answer.rawSpan)
-      {
-        await adopt(kept)
-        return kept.version == keyring.version
-      }
+      else { return nil }
+      await adopt(kept)
+      return kept.version == keyring.version
+    }
+  }
+
+  /// Whether a member has stored this member's bans, and its setting for identities, or has gone.
+  func confirmsPolicy(_ member: Member) async -> Bool {
+    await confirmation(of: member) { await driver.sharePolicy(with: member.id, timeout: $0) }
+  }
+
+  /// Asks a member until it answers. Returns its answer; true when it has gone, and false when it stays silent.
+  ///
+  /// - Parameter ask: makes one attempt, and returns nil without an answer.
+  private func confirmation(of member: Member, ask: (_ timeout: Duration) async -> Bool?) async -> Bool {
+    let deadline = clock.now + Self.keyPatience
+    while self.member(member.id)?.status.isLiving == true {
+      if let answer = await ask(deadline - clock.now) { return answer }
       // The member may have just left, or its connection may have broken. Either is known after a short pause.
       guard deadline > clock.now, (try? await clock.sleep(for: Self.keyPause)) != nil else { return false }
     }
     return true
+  }
+
+  /// Runs `body` for all other living members, a limited number at a time, and returns the results that are not nil.
+  func askOthers<Value: Sendable>(_ body: @escaping @Sendable (Member) async -> Value?) async -> [Value] {
+    let others = members.filter { $0.id != myself.id }
+    return await withTaskGroup(of: Value?.self) { group in
+      var values: [Value] = []
+      for (number, member) in others.enumerated() {
+        if number >= Self.keyWindow, let value = await group.next() ?? nil { values.append(value) }
+        group.addTask { await body(member) }
+      }
+      for await case let value? in group { values.append(value) }
+      return values
+    }
   }
 }

@@ -23,7 +23,7 @@ extension Mesh {
         "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
         labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
     }
-    return byStatus + byDistance + placement.metrics + [
+    return byStatus + byDistance + placement.metrics + identityMetrics + [
       MeshMetric(
         "members_silent", .gauge, "Live members that leave messages unanswered.",
         Double(living.count { $0.status == .alive && !$0.isResponsive })),

@@ -80,7 +80,7 @@ extension Mesh {
   /// Removes a living, suspect or dead member permanently. All members then list it as `left` for the reason `evicted`.
   /// The member stops when it learns of its eviction.
   ///
-  /// The process is not banned: a new process with the key may join, even under the same name.
+  /// The process is not banned: a new process with the key may join, even under the same name. See `ban(_:)`.
   ///
   /// - Throws: `MeshError` with code `.operationRefused` for this member itself, an unknown member and a former member;
   ///   `.stopped` when this member has stopped.

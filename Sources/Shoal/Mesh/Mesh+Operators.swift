@@ -18,6 +18,7 @@ import ShoalStore
 /// operator ── GET /v1/rtt ───────────▶ member ── roundTrips ▶ one member of each zone
 /// operator ── POST …/accept-data-loss ▶ member ── formQuorum ▶ the member that should coordinate
 ///                                       member ── writeBack ─▶ each member that has set entries aside
+/// operator ── GET /v1/identities ────▶ member ── identities ▶ each other member
 /// a member that has just started ───────────── history ──▶ another member
 /// ```
 enum PeerQuestion: Codable {
@@ -30,6 +31,7 @@ enum PeerQuestion: Codable {
   case roundTrips([[NodeID]])
   case formQuorum
   case writeBack
+  case identities
 }
 
 /// Facts about one member that others do not see in its record.
@@ -183,6 +185,7 @@ extension Mesh {
     case .facts: return encoded(facts)
     case .marker(let number, let origin): return encoded(sighting(ofMarker: number, from: origin))
     case .roundTrips(let groups): return encoded(await roundTrips(to: groups))
+    case .identities: return encoded(await identityObstacles())
     case .history: return driver.publisher.read { $0.history }?() ?? []
     case .drain(let seconds):
       return await outcome { () throws(MeshError) in

@@ -25,7 +25,7 @@ extension Mesh {
       id: runtime.randomID(), name: configuration.name, endpoint: endpoint, salt: runtime.randomNumber())
     let parts = StoreDriver.Parts(configuration)
     let driver = try EngineDriver(
-      configuration, identity: identity, port: UnconnectedPort(eventLoop: loop),
+      configuration, identity: identity, trust: nil, port: UnconnectedPort(eventLoop: loop),
       reporter: Reporter(configuration.logger, runtime: runtime, on: loop), components: parts.components,
       records: parts.files, observer: nil)
     let mesh = Mesh(driver: driver, stores: StoreDriver(parts, on: driver), boundEndpoint: endpoint)

@@ -31,6 +31,11 @@ extension Mesh {
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
     let reporter = Reporter(
       configuration.logger, metadata: ["self": "\(configuration.name)"], runtime: configuration.runtime, on: loop)
+    let trust = try configuration.identity.map { identity throws(MeshError) in
+      try NodeTrust(
+        identity, of: .init(clusterID: configuration.clusterID, name: configuration.name),
+        path: identity.trustPath(stateFile: configuration.stateFile), reporter: reporter)
+    }
     let bind = try HostPort(configuration.bind, setting: "bind")
     let others = (configuration.seeds + [configuration.advertise].compactMap(\.self)).compactMap {
       Endpoint($0) ?? (try? HostPort(seed: $0))?.endpoint
@@ -42,10 +47,10 @@ extension Mesh {
     do throws(MeshError) {
       let bound = port.endpoint ?? address
       let identity: LocalIdentity
-      (identity, seeds) = try await introduce(configuration, bound: bound, on: loop)
+      (identity, seeds) = try await introduce(configuration, as: trust?.current.own, bound: bound, on: loop)
       let parts = StoreDriver.Parts(configuration)
       let driver = try EngineDriver(
-        configuration, identity: identity, port: port, reporter: reporter,
+        configuration, identity: identity, trust: trust, port: port, reporter: reporter,
         components: configuration.components + parts.components, records: parts.files, observer: observer)
       mesh = Mesh(driver: driver, stores: StoreDriver(parts, on: driver), boundEndpoint: bound)
     } catch {
@@ -64,16 +69,16 @@ extension Mesh {
 
   /// Returns the identity of a member that listens at `bound`, and its seeds.
   private static func introduce(
-    _ configuration: MeshConfiguration, bound: Endpoint, on loop: any EventLoop
+    _ configuration: MeshConfiguration, as credential: Credential?, bound: Endpoint, on loop: any EventLoop
   ) async throws(MeshError) -> (LocalIdentity, [SeedAddress]) {
     let seeds = try configuration.discovery.addresses()
     let advertised = try await advertisedEndpoint(configuration, bound: bound, seeds: seeds, on: loop)
     let identity = LocalIdentity(
-      id: configuration.runtime.randomID(), name: configuration.name, endpoint: advertised,
+      id: credential?.nodeID ?? configuration.runtime.randomID(), name: configuration.name, endpoint: advertised,
       followsSeenAddress: configuration.advertise == nil && bound.isUnspecified,
       salt: configuration.runtime.randomNumber(), role: configuration.role, tags: configuration.tags,
       metadata: configuration.metadata, takesAES: NoiseCipher.Function.aesGCM.isAvailable,
-      lacksPlacement: configuration.placement == nil)
+      lacksPlacement: configuration.placement == nil, credential: credential?.recordField)
     do { try identity.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
     for case .endpoint(let seed) in seeds where seed.family != bound.family {
       throw MeshError(
@@ -119,6 +124,7 @@ extension Mesh {
     }
     guard case .stopped(let reason) = result else { return }
     await shutdown()
+    if let banNotice { throw MeshError(.refused, banNotice) }
     if case .refused(let refusal) = reason { throw MeshError(refusal, name: driver.identity.name) }
     throw MeshError(.stopped, "the node was stopped while it started: \(reason)")
   }

@@ -169,7 +169,9 @@ public final class Mesh: MessageSender {
   /// - Throws: `MeshError` with code `.invalidConfiguration` for tags that break these limits, `.stopped` when this
   ///   member has stopped. Nothing has changed then.
   public func setTags(_ tags: [String: String]) async throws(MeshError) {
-    do { try RecordLimits.validate(tags) } catch { throw MeshError(.invalidConfiguration, error.description) }
+    do { try RecordLimits.validate(tags, hasIdentity: driver.keys.trust != nil) } catch {
+      throw MeshError(.invalidConfiguration, error.description)
+    }
     try await perform(.setTags(tags))
   }
 

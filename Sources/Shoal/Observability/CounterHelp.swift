@@ -127,6 +127,7 @@ enum CounterHelp {
     "echoes_accepted": "Senders verified by their answer to a challenge.",
     "rejected_forged":
       "Packets that claim this cluster's key but fail authentication, due to a different cluster ID or an attack.",
+    "rejected_no_identity": "Packets whose sender has no valid identity, is banned, or is not known yet.",
     "rejected_unknown_key": "Packets encrypted with a key that this member does not have.",
     "rejected_replayed": "Packets rejected as replayed or too old.",
     "rejected_unproven": "Packets rejected because the sender had not yet answered an anti-replay challenge.",

@@ -84,6 +84,10 @@ extension MeshError {
     let causes = failures.map { failure -> StreamFailure? in
       if case .stream(let cause) = failure.cause { cause } else { nil }
     }
+    if !causes.isEmpty, causes.allSatisfy({ if case .identity = $0 { true } else { false } }) {
+      self.init(.refused, failures.map(\.explanation).joined(separator: "; "))
+      return
+    }
     guard let first = causes.first, let cause = first, causes.allSatisfy({ $0 == cause }) else { return nil }
     let seeds = failures.map(\.seed).joined(separator: ", ")
     switch cause {
@@ -94,7 +98,7 @@ extension MeshError {
         .wrongCluster, "the seed \(seeds) holds this key, but belongs to another cluster; check clusterID (--cluster)")
     case .noCommonVersion:
       self.init(.noCommonVersion, "the seed \(seeds) speaks another version of the handshake; upgrade one of them")
-    case .refused, .timedOut, .unreachable, .wrongPeer, .closedByPeer, .reset, .overloaded: return nil
+    case .refused, .timedOut, .unreachable, .identity, .wrongPeer, .closedByPeer, .reset, .overloaded: return nil
     }
   }
 }

@@ -63,6 +63,7 @@ enum AdminRoutes {
     DetailRoutes(mesh: mesh).add(to: router)
     OperationRoutes(mesh: mesh, reload: reload).add(to: router)
     KeyRoutes(mesh: mesh).add(to: router)
+    IdentityRoutes(mesh: mesh).add(to: router)
     BackupRoutes(mesh: mesh).add(to: router)
     RecoveryRoutes(mesh: mesh).add(to: router)
     PickRoute(mesh: mesh).add(to: router)

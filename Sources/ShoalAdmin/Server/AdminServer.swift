@@ -62,6 +62,9 @@ import Synchronization
 /// POST /v1/keys              have all members accept the key in the body as well
 /// POST /v1/keys/{id}/use     have all members encrypt with this key
 /// POST /v1/keys/{id}/remove  have all members refuse this key
+/// GET  /v1/identities        the members' certificates, and which members are not ready; POST /require or /accept
+/// GET  /v1/bans              the banned names; POST applies the signed ban in the body
+/// POST /v1/members/{name}/ban        refuse the certificates of a name; /unban lifts the ban
 /// POST /v1/leave             leave the cluster and stop
 /// ```
 public final class AdminServer: Service {

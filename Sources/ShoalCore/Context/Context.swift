@@ -9,6 +9,8 @@ struct Context: ~Copyable {
   let followsSeenAddress: Bool
   /// Lets engines in one process share equal member records; nil when records are not shared.
   let interner: RecordInterner?
+  /// Nil when this member has no identity.
+  let proofs: (any MemberProofs)?
   /// A protocol bug planted on purpose, to test the simulator's checks. Nil in production.
   var plantedBug: PlantedBug?
 
@@ -52,12 +54,14 @@ struct Context: ~Copyable {
   var pings = PendingPings()
 
   init(
-    settings: Settings, me: Record, followsSeenAddress: Bool, interner: RecordInterner?, randomSeed: UInt64, time: Now
+    settings: Settings, me: Record, followsSeenAddress: Bool, interner: RecordInterner?,
+    proofs: (any MemberProofs)? = nil, randomSeed: UInt64, time: Now
   ) {
     self.settings = settings
     self.followsSeenAddress = followsSeenAddress
     members = Members(me: me, now: time.monotonic)
     self.interner = interner
+    self.proofs = proofs
     self.time = time
     random = PRNG(seed: randomSeed)
     nextSequence = UInt32(truncatingIfNeeded: random.next())

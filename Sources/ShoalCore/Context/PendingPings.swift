@@ -70,12 +70,10 @@ struct PendingPings {
 
   mutating func removeAll() { entries.removeAll(keepingCapacity: true) }
 
-  /// Returns the data needed to decrypt the answer of an unknown process that was pinged.
-  func hearsayPeer(handle: UInt64) -> Peer? {
+  /// Returns the record of an unknown process that was pinged, which is needed to decrypt its answer.
+  func hearsayRecord(handle: UInt64) -> Record? {
     for entry in entries where entry.target.handle == handle {
-      if case .hearsay(let stranger) = entry.purpose {
-        return Peer(id: stranger.id, salt: stranger.salt, isLiving: true, isNeverForgotten: false)
-      }
+      if case .hearsay(let stranger) = entry.purpose { return stranger }
     }
     return nil
   }

@@ -42,12 +42,19 @@ struct CoordinationRoutes {
     guard let helper = helper.flatMap({ context.members.find($0) }), let via = context.members.endpoint(helper) else {
       return
     }
+    let sealed = context.proofs?.seal(
+      relayed: Array(context.outbox.bytes[range]), for: context.members.record(index), now: context.time)
+    guard context.proofs == nil || sealed != nil else { return }
     let relayed = context.outbox.bytes.count
     DatagramHeader(bare: .relayed, sequence: 0).write(to: &context.outbox.bytes)
     context.outbox.bytes.write(context.members.me.id)
     context.outbox.bytes.write(id)
-    // A slice would share the array's memory, so that appending would first copy all of it.
-    for position in range { context.outbox.bytes.append(context.outbox.bytes[position]) }
+    if let sealed {
+      context.outbox.bytes += sealed
+    } else {
+      // A slice would share the array's memory, so that appending would first copy all of it.
+      for position in range { context.outbox.bytes.append(context.outbox.bytes[position]) }
+    }
     context.endDatagram(from: relayed, receiver: context.members.id(helper), endpoint: via)
   }
 

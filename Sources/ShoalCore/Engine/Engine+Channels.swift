@@ -77,6 +77,16 @@ extension Engine {
     }
   }
 
+  /// Takes a connection that a helper relays, after its origin has proved its identity through it. Where identities are
+  /// required, a helper's word about the origin is not enough.
+  package mutating func relayProved(_ id: StreamID, origin: NodeID, hello: [UInt8], now: Now, into outbox: inout Outbox)
+  {
+    begin(at: now, &outbox)
+    defer { end(&outbox) }
+    guard case .accepted(let helper) = context.streams[id], isLivingPeer(helper) else { return context.drop(id) }
+    channelAccepted(id, peer: origin, hello: hello.rawSpan, via: helper)
+  }
+
   package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) { channelRelay.writable(id, isWritable) }
 
   /// Number of connections that this member relays for others.

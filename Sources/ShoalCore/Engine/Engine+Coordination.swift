@@ -20,10 +20,17 @@ extension Engine {
   /// Handles a datagram of type `relayed`: as its target, or as the helper that passes it on.
   mutating func takeRelayed(_ bytes: RawSpan, _ reader: inout ByteReader, from sender: NodeID) throws(WireError) {
     let (origin, target) = (try reader.readNodeID(), try reader.readNodeID())
-    let inner = try DatagramHeader(from: &reader)
-    guard inner.type.isCoordination || inner.type.isLease else { throw .malformed }
     guard target != context.members.me.id else {
-      return try takeCoordination(inner, &reader, from: origin, via: sender)
+      guard let proofs = context.proofs else { return try takeInner(&reader, from: origin, via: sender) }
+      let sealed = try reader.readBytes(reader.remaining)
+      guard let index = context.members.find(origin),
+        let opened = proofs.open(relayed: sealed, from: context.members.record(index), now: context.time)
+      else {
+        context.counters.rejectedUnknownSender += 1
+        return
+      }
+      var inner = ByteReader(opened.rawSpan)
+      return try takeInner(&inner, from: origin, via: sender)
     }
     // Only the origin's own datagram is passed on, so none can travel in a circle.
     guard origin == sender, context.members.isLiving(sender), context.members.isLiving(target),
@@ -33,6 +40,15 @@ extension Engine {
     let start = context.outbox.bytes.count
     context.outbox.bytes.write(bytes)
     context.endDatagram(from: start, receiver: target, endpoint: endpoint)
+  }
+
+  /// Handles the datagram that a `relayed` datagram carries for this member.
+  private mutating func takeInner(_ reader: inout ByteReader, from origin: NodeID, via helper: NodeID)
+    throws(WireError)
+  {
+    let header = try DatagramHeader(from: &reader)
+    guard header.type.isCoordination || header.type.isLease else { throw .malformed }
+    try takeCoordination(header, &reader, from: origin, via: helper)
   }
 
   /// Checks once a probe period whether enough voters can be reached.

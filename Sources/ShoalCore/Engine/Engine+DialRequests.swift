@@ -78,7 +78,7 @@ extension StreamFailure {
   var mayBeFirewall: Bool {
     switch self {
     case .refused, .timedOut, .unreachable: true
-    case .unknownKey, .wrongCluster, .noCommonVersion, .wrongPeer, .closedByPeer, .reset, .overloaded: false
+    case .unknownKey, .wrongCluster, .noCommonVersion, .identity, .wrongPeer, .closedByPeer, .reset, .overloaded: false
     }
   }
 }

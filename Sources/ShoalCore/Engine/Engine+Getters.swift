@@ -179,13 +179,26 @@ extension Engine {
         isLiving: context.members.status(index).isLiving,
         isNeverForgotten: context.members.record(index).seniority > context.members.table.highestReapedSeniority)
     }
-    if let check = context.streams.addressCheck(handle: handle)?.check {
-      return Peer(introduced: check.newcomer.record)
+    if let record = introducedRecord(handle: handle) { return Peer(introduced: record) }
+    return context.pings.hearsayRecord(handle: handle).map {
+      Peer(id: $0.id, salt: $0.salt, isLiving: true, isNeverForgotten: false)
     }
-    if context.phase == .joining, let checker = seeds.checker, checker.id.handle == handle {
-      return Peer(introduced: checker)
-    }
-    return context.pings.hearsayPeer(handle: handle)
+  }
+
+  /// Returns the record of a process with which this one exchanges datagrams, by the first half of its NodeID.
+  package func record(handle: UInt64) -> Record? {
+    if let index = context.members.table.find(handle: handle) { return context.members.record(index) }
+    return introducedRecord(handle: handle) ?? context.pings.hearsayRecord(handle: handle)
+  }
+
+  /// The records of all living members.
+  package var livingRecords: [Record] { context.members.living.map { context.members.record($0) } }
+
+  /// Returns the record of the other side of an admission in progress.
+  private func introducedRecord(handle: UInt64) -> Record? {
+    if let check = context.streams.addressCheck(handle: handle)?.check { return check.newcomer.record }
+    guard context.phase == .joining, let checker = seeds.checker, checker.id.handle == handle else { return nil }
+    return checker
   }
 
   /// The address of some other living member; nil when there is none.

@@ -120,6 +120,10 @@ extension Engine {
       context.counters.rejectedJump += 1
       return false
     }
+    guard context.proofs?.accepts(offered) != false else {
+      context.counters.rejectedConflictingRecord += 1
+      return false
+    }
     guard let index = context.members.find(offered.id) else {
       guard !context.members.table.isEvicted(offered.id) else {
         answerEvicted(offered, told: origin.teller)

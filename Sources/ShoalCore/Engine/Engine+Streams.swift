@@ -72,7 +72,9 @@ extension Engine {
         channelAccepted(id, peer: peer, hello: frame)
         return
       }
-      if case .relayed(let origin) = header, case .accepted(let helper) = role, isLivingPeer(helper) {
+      if case .relayed(let origin) = header, case .accepted(let helper) = role, isLivingPeer(helper),
+        context.proofs?.isRequired != true
+      {
         channelAccepted(id, peer: origin, hello: frame.extracting(last: reader.remaining), via: helper)
         return
       }

@@ -44,9 +44,10 @@ package struct Engine: ~Copyable {
   ///   - interner: shares records between engines that run in one process. Default none.
   ///   - memory: the state of coordination saved before a restart, empty at a first start. Nil, the default, when none
   ///     is saved.
+  ///   - proofs: the checks of a member that has an identity. Default none.
   package init(
     identity: LocalIdentity, configuration: CoreConfiguration, randomSeed: UInt64, interner: RecordInterner? = nil,
-    memory: CoordinationMemory? = nil, now: Now
+    memory: CoordinationMemory? = nil, proofs: (any MemberProofs)? = nil, now: Now
   ) {
     let settings = Settings(configuration, remembers: memory != nil)
     let instant = now.monotonic
@@ -59,9 +60,10 @@ package struct Engine: ~Copyable {
       flags: flags, metadata: metadataStamp,
       rules: settings.coordinationRules, release: ShoalVersion.current)
     if identity.lacksPlacement { me = me.withoutPlacement() }
+    if let credential = identity.credential { me = me.with(credential: credential) }
     context = Context(
       settings: settings, me: me, followsSeenAddress: identity.followsSeenAddress, interner: interner,
-      randomSeed: randomSeed, time: now)
+      proofs: proofs, randomSeed: randomSeed, time: now)
     metadata = MetadataExchange(own: identity.metadata, stamp: metadataStamp, of: identity.id)
     detector = FailureDetector(
       region: settings.features.contains(.regions) ? me.location.region : nil,
@@ -117,6 +119,10 @@ package struct Engine: ~Copyable {
       if tags != me.tags { context.publish(me.with(incarnation: me.incarnation + 1, tags: tags), asChange: true) }
     case .setEndpoint(let endpoint): setEndpoint(endpoint)
     case .setMetadata(let bytes): metadata.setMetadata(bytes, in: &context)
+    case .setCredential(let credential):
+      guard credential != me.credential else { return }
+      context.publish(me.with(incarnation: me.incarnation + 1).with(credential: credential), asChange: true)
+    case .expel: stop(context.phase == .joining ? .refused(.evicted) : .left(.evicted))
     case .memoryKept(let version): coordination.memoryKept(version, in: &context)
     }
   }

@@ -18,12 +18,14 @@ package struct LocalIdentity: Sendable {
   package var takesAES: Bool
   /// Whether to tell other members that this one runs without placement. Default false.
   package var lacksPlacement: Bool
+  /// The member's certificate and the signed key of its process, as its record holds them. Default nil: no identity.
+  package var credential: [UInt8]?
 
   package init(
     id: NodeID, name: String, endpoint: Endpoint, followsSeenAddress: Bool = false, salt: UInt64,
     role: MemberRole = .member,
     tags: [String: String] = [:], metadata: [UInt8] = [], versions: WireVersionRange = .current,
-    takesAES: Bool = false, lacksPlacement: Bool = false
+    takesAES: Bool = false, lacksPlacement: Bool = false, credential: [UInt8]? = nil
   ) {
     self.id = id
     self.name = name
@@ -36,6 +38,7 @@ package struct LocalIdentity: Sendable {
     self.versions = versions
     self.takesAES = takesAES
     self.lacksPlacement = lacksPlacement
+    self.credential = credential
   }
 
   /// Throws when the name, tags, metadata or endpoint are not valid for a member.
@@ -46,7 +49,7 @@ package struct LocalIdentity: Sendable {
     try ConfigurationError.require(
       WireText.isValid(name), "name", name.debugDescription,
       "without control characters")
-    try RecordLimits.validate(tags)
+    try RecordLimits.validate(tags, hasIdentity: credential != nil)
     try MetadataLimits.validate(metadata)
     try ConfigurationError.require(
       endpoint.canBeMembers, "advertise", endpoint,

@@ -26,6 +26,10 @@ package enum Command: Sendable {
   /// Replace this node's metadata. Raises its version and the incarnation, unless the bytes are the same. Metadata
   /// longer than `MetadataLimits.bytes` is ignored, and counted.
   case setMetadata([UInt8])
+  /// Replace this node's credential, because its certificate was renewed. Raises the incarnation if it has changed.
+  case setCredential([UInt8])
+  /// Stop at once, because the other members have banned this node.
+  case expel
   /// Report that the coordination state from `Outbox.memory` is on disk, and survives a crash. The value is the version
   /// of that state.
   case memoryKept(UInt64)

@@ -27,6 +27,7 @@ extension JoinFailure {
       case .unknownKey: "seed \(seed) does not hold our key"
       case .wrongCluster: "seed \(seed) belongs to another cluster id"
       case .noCommonVersion: "seed \(seed) speaks another version of the handshake"
+      case .identity(let cause): "the handshake with seed \(seed) failed: \(cause)"
       case .wrongPeer: "seed \(seed) is another process than expected"
       case .closedByPeer, .reset: "seed \(seed) closed the connection before it admitted us"
       case .overloaded: "this node is out of descriptors or over a limit"

@@ -20,6 +20,9 @@ package final class Message: Sendable {
   package static let membersName = "shoal/members"
   /// The name of requests that distribute the cluster's keys. The reply holds the keys that the receiver has kept.
   package static let keysName = "shoal/keys"
+  /// The name of requests that distribute bans, and whether identities are required. The reply holds what the receiver
+  /// has kept.
+  package static let trustName = "shoal/trust"
   /// The name of requests that members make for operators: see `PeerQuestion`.
   package static let operatorsName = "shoal/operators"
   /// The name of a client's last message to a member, with which the client ends their session.

@@ -23,6 +23,7 @@ extension AdmissionDesk {
       return nil
     }
     guard case .alive(let wanted)? = try reader.nextUpdate(), wanted.id == peer,
+      context.proofs?.accepts(wanted) != false,
       Jump.isAcceptable(
         from: context.members.find(peer).map { context.members.incarnation($0) } ?? 0, to: wanted.incarnation)
     else {

@@ -173,12 +173,13 @@ struct SeedSearch {
   /// Notes that a connection to a seed has failed before admission.
   mutating func fails(_ endpoint: Endpoint, _ failure: StreamFailure) {
     if failure == .unknownKey || failure == .noCommonVersion { noteRefusal() }
+    if case .identity = failure { noteRefusal() }
     // A seed that has asked this process for admission in the meantime is reachable.
     if founders.contains(endpoint), standings[endpoint] == nil { standings[endpoint] = .unreachable }
     guard !isFormerPeer(endpoint) else { return }
     switch failure {
     case .timedOut: isSilentRound = true
-    case .unknownKey, .wrongCluster, .noCommonVersion: isTurnedAway = true
+    case .unknownKey, .wrongCluster, .noCommonVersion, .identity: isTurnedAway = true
     case .refused, .unreachable, .wrongPeer, .closedByPeer, .reset, .overloaded: break
     }
   }

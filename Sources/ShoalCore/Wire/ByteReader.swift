@@ -87,6 +87,14 @@ package struct ByteReader: ~Escapable {
     return slice
   }
 
+  /// Reads a copy of the next bytes.
+  @_lifetime(self: copy self)
+  package mutating func readBytes(_ count: Int) throws(WireError) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.write(try readSpan(count))
+    return bytes
+  }
+
   /// Reads a string of at most `limit` bytes. Invalid UTF-8 and control characters are errors.
   @_lifetime(self: copy self)
   package mutating func readString(limit: Int) throws(WireError) -> String {

@@ -45,6 +45,8 @@ package enum FieldTag {
   package static let recordMarker: UInt8 = 8
   /// Empty field of a member's record: the member runs without placement, and needs no partition maps.
   package static let recordNoPlacement: UInt8 = 9
+  /// Field of a member's record: its certificate and the signed key of its process; absent without an identity.
+  package static let recordCredential: UInt8 = 10
 }
 
 extension [UInt8] {

@@ -52,6 +52,8 @@
 /// | 19 | reversed | the number of the `dialRequest` (4) |
 /// | 20 | relay | the member to connect to (16) |
 /// | 21 | relayed | the member that has asked (16), then its `channel` frame |
+///
+/// Type 22 never reaches the engine. Its body is a piece of a stream that the two ends of a relay encrypt themselves.
 package enum FrameType: UInt8, Sendable, CaseIterable {
   case hello = 1
   case admitted = 2

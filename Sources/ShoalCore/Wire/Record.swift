@@ -14,8 +14,8 @@
 /// | rest | fields |
 ///
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`ReignClaim`) · 5
-/// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty). A
-/// malformed field 1 or 2 makes the record malformed. Other fields that cannot be read count as absent.
+/// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty) ·
+/// 10 credential. A malformed field 1 or 2 makes the record malformed. Other fields that cannot be read count as absent.
 ///
 /// A `Record` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
@@ -130,6 +130,17 @@ package struct Record: Equatable, Sendable {
   /// Returns this record with the field that says that its member runs without placement. The field comes last, where
   /// `with` and earlier releases keep the fields that they do not write themselves.
   func withoutPlacement() -> Record { Record(bytes: bytes + [FieldTag.recordNoPlacement, 0]) }
+
+  /// Returns this record with another credential, which comes last like the fields of later versions.
+  package func with(credential: [UInt8]) -> Record {
+    var kept = Array(bytes[..<nameRange.upperBound])
+    eachField { tag, content throws(WireError) in
+      let bytes = try content.readSpan(content.remaining)
+      if tag != FieldTag.recordCredential { kept.writeField(tag) { $0.write(bytes) } }
+    }
+    kept.writeField(FieldTag.recordCredential) { $0 += credential }
+    return Record(bytes: kept)
+  }
 
   /// Returns a newer version of this record, which the member that it describes can publish. Fields that this version
   /// does not know are kept.
@@ -246,6 +257,13 @@ extension Record {
   var lacksPlacement: Bool {
     var found = false
     eachField(FieldTag.recordNoPlacement) { _ throws(WireError) in found = true }
+    return found
+  }
+
+  /// The member's certificate and the signed key of its process, not verified; nil for a member without an identity.
+  package var credential: [UInt8]? {
+    var found: [UInt8]?
+    eachField(FieldTag.recordCredential) { field throws(WireError) in found = try field.readBytes(field.remaining) }
     return found
   }
 

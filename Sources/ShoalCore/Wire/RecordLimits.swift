@@ -3,6 +3,8 @@ package enum RecordLimits {
   package static let nameBytes = 64
   package static let tagBytes = 512
   package static let tagCount = 64
+  /// Room for tags in a record that also has a credential, in bytes. Each tag takes four bytes besides its text.
+  package static let tagBytesWithIdentity = 350
 
   /// Cuts a name to the longest beginning that a record can hold.
   static func cut(_ name: String) -> String {
@@ -22,8 +24,11 @@ package enum RecordLimits {
   }
 
   /// Throws for tags that other members would reject.
-  package static func validate(_ tags: [String: String]) throws(ConfigurationError) {
+  package static func validate(_ tags: [String: String], hasIdentity: Bool = false) throws(ConfigurationError) {
     let bytes = bytes(of: tags)
+    try ConfigurationError.require(
+      !hasIdentity || bytes + 4 * tags.count <= tagBytesWithIdentity, "tags", "\(bytes) bytes in \(tags.count) tags",
+      "at most \(tagBytesWithIdentity) bytes with an identity, counting 4 more for each tag; move some into metadata")
     try ConfigurationError.require(
       bytes <= tagBytes, "tags", "\(bytes) bytes", "at most \(tagBytes) bytes in all")
     try ConfigurationError.require(

@@ -13,6 +13,8 @@ package enum StreamFailure: Hashable, Sendable {
   case wrongCluster
   /// The peer speaks no version of the handshake that we speak.
   case noCommonVersion
+  /// One side has refused the other's identity, or has none. The text says why, and what to do.
+  case identity(String)
   /// The peer is not the process that was expected at this address.
   case wrongPeer
   /// The peer closed the connection in the regular way.

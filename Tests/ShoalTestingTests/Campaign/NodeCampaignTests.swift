@@ -13,21 +13,30 @@ import Testing
     return (bounds.min() ?? 1)...(bounds.max() ?? 1)
   }
 
+  private static let identitySeedCount = ProcessInfo.processInfo.environment["SHOAL_NODE_SEEDS"] == nil ? 5 : Int.max
+
   /// Plays two minutes of faults, and returns the timeline. Every fourth seed plays graceful leaves alone, and odd seeds
   /// play faults of links and of processes at the same time. Every fifth seed has three regions.
+  ///
+  /// - Parameter issuer: gives all processes identities. Bans and expiries are then drawn between the other faults.
   @discardableResult
-  static func play(seed: UInt64) async throws -> [String] {
+  static func play(seed: UInt64, issuer: Issuer? = nil) async throws -> [String] {
     let workload = Workload()
-    let isRolling = seed.isMultiple(of: 4)
+    let isRolling = seed.isMultiple(of: 4) && issuer == nil
     let topology = seed.isMultiple(of: 5) ? Topology(regions: 3, latency: .milliseconds(10)) : nil
+    let configure: @Sendable (inout MeshConfiguration) -> Void = { configuration in
+      workload.configure(&configuration)
+      issuer?.configure(&configuration)
+    }
     return try await TestCluster.run(
-      members: 5, topology: topology, seed: seed, configure: workload.configure, service: workload.serve
-    ) {
-      cluster in
+      members: 5, topology: topology, seed: seed, configure: configure, service: workload.serve
+    ) { cluster in
       let start = cluster.clock.now - cluster.elapsed
-      let client = try await cluster.connectClient()
+      let client = try await cluster.connectClient { $0.identity = issuer?.configuration("client", role: .client) }
       async let calls: Void = workload.serve(client)
-      if seed.isMultiple(of: 2) {
+      if let issuer {
+        try await IdentityFaults(cluster: cluster, issuer: issuer).play(rounds: 4)
+      } else if seed.isMultiple(of: 2) {
         try await cluster.injectFaults(isRolling ? [.leave] : TestCluster.Fault.allCases, for: .seconds(120))
       } else {
         async let links: Void = cluster.injectFaults(
@@ -62,6 +71,15 @@ import Testing
   func guarantees(seed: UInt64) async {
     do { try await Self.play(seed: seed) } catch {
       Issue.record(error, "SHOAL_NODE_SEEDS=\(seed) make test ONLY=NodeCampaignTests/guarantees")
+    }
+  }
+
+  @Test(
+    "with identities, the guarantees also hold under bans and expiries",
+    arguments: Array(seeds).prefix(identitySeedCount))
+  func identities(seed: UInt64) async {
+    do { try await Self.play(seed: seed, issuer: try Issuer()) } catch {
+      Issue.record(error, "SHOAL_NODE_SEEDS=\(seed) make test ONLY=NodeCampaignTests/identities")
     }
   }
 
