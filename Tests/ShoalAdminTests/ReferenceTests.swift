@@ -36,8 +36,12 @@ import Testing
         (String($0.1), String($0.2))
       },
       uniquingKeysWith: { $1 })
-    // Only with TLS.
-    #expect(listed.removeValue(forKey: "shoal_admin_certificate_end_timestamp_seconds") != nil)
+    // Only with TLS, or with an identity.
+    for name in [
+      "admin_certificate_end_timestamp_seconds", "certificate_remaining_seconds", "identities_required", "bans",
+    ] {
+      #expect(listed.removeValue(forKey: "shoal_\(name)") != nil)
+    }
     #expect(given.count > 100)
     #expect(given.filter { listed[$0.key] != $0.value } == [:])
     #expect(listed.filter { given[$0.key] == nil } == [:])

@@ -252,7 +252,8 @@ struct IdentityTests {
         configuration.identity = issuer.configuration("app", role: .client)
         configuration.identity?.isRequired = false
       }
-      let (store, isOver) = (client.store("numbers", of: Int.self), Mutex(false))
+      let store = client.store("numbers", of: Int.self)
+      let isOver = Mutex(false)
       let writes = cluster.task {
         var count = 0
         while !isOver.withLock(\.self) {

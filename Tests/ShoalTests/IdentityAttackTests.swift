@@ -1,3 +1,4 @@
+import Logging
 import NIOCore
 import PlayedFaults
 import Shoal
@@ -38,7 +39,7 @@ struct IdentityAttackTests {
         name: name, clusterID: "test", key: key, bind: "127.0.0.1:0", seeds: members.prefix(1).map { "\($0.endpoint)" })
       configuration.logger.logLevel = .critical
       configuration.allowPlayedFaults()
-      configuration.handlers.onRequest { message in message.payload }
+      configuration.handlers.onRequest { message in message.bytes }
       if hasIdentities {
         configuration.identity = .init(try authority.issue(name, clusterID: "test"), authorities: [authority.publicKey])
       }

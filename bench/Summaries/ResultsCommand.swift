@@ -119,11 +119,25 @@ struct ResultsCommand: ParsableCommand {
         "detect --crash \(crash) --runs 40 --transport loopback")
     } + [
       SeriesEntry(
+        "identities-join", "1,000 real members with identities join within 30 seconds",
+        "converge --nodes 1000 --over 30 --runs 5 --transport loopback --identities --expect time_to_one_view.p50<=0.85"
+      ),
+      SeriesEntry(
+        "identities-rest", "1,000 idle real members with identities",
+        "steady --nodes 1000 --duration 60 --runs 1 --transport loopback --identities "
+          + "--expect bytes_per_node_second.mean<=200"),
+      SeriesEntry(
+        "identities-mute", "One of 100 real members with identities falls silent",
+        "detect --crash mute --runs 40 --transport loopback --identities"),
+      SeriesEntry(
+        "identities-killed", "One of 100 real members with identities is killed",
+        "detect --crash killed --runs 40 --transport loopback --identities"),
+      SeriesEntry(
         "memberlist-100", "100 real members beside memberlist",
         "compare memberlist --nodes 100 --pairs 3 --expect mute_dead_everywhere_over_memberlist.p50<=0.286 "
           + "--expect converge_time_to_one_view_over_memberlist.p50<=0.333 "
           + "--expect steady_cpu_seconds_per_node_second_over_memberlist.p50<=0.08 "
-          + "--expect steady_rss_bytes_per_node_over_memberlist.p50<=0.333")
+          + "--expect steady_rss_bytes_per_node_over_memberlist.p50<=0.333"),
     ]
 
   private func path(_ entry: SeriesEntry) -> String { "\(folder)/\(entry.name).\(entry.hasReport ? "json" : "md")" }

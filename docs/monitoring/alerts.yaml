@@ -57,6 +57,13 @@ groups:
         annotations:
           summary: The HTTP API certificate of {{ $labels.instance }} expires within 14 days.
           action: Replace the certificate file; the agent reloads it automatically.
+      - alert: ShoalIdentityEnds
+        expr: shoal_certificate_remaining_seconds < 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The identity of {{ $labels.instance }} expires within 14 days.
+          action: Issue a new identity and replace its file; the agent reloads it automatically.
       - alert: ShoalForgedPackets
         expr: rate(shoal_rejected_forged_total[5m]) > 1
         for: 10m
