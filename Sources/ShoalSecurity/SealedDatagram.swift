@@ -161,7 +161,8 @@ package struct SealedDatagram: ~Copyable {
     guard let cluster = keyring.key(envelope.key) else { return reject(\.rejectedUnknownKey) }
     var key = DatagramKey(cluster: cluster)
     if envelope.isPaired {
-      guard let pair = pairs?.pair(envelope.handle, now: now, record: record) else {
+      guard let pairs else { return reject(\.rejectedUnknownVersion) }
+      guard let pair = pairs.pair(envelope.handle, now: now, record: record) else {
         return reject(\.rejectedNoIdentity)
       }
       key.pair = pair

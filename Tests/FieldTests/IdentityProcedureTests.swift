@@ -147,7 +147,9 @@ extension ProcedureTests {
 
         try await follow("Ban a member or client")
         try await cluster.shell("shoal bans | grep 'db-3  banned with certificates issued until'", on: ["db-2"])
-        try await network.until("db-3 has stopped") { network.log(of: "db-3").contains("Error: db-3 is banned") }
+        try await network.until("db-3 has stopped") {
+          network.log(of: "db-3").contains(/Error: db-3 (is banned|was evicted)/)
+        }
         try await cluster.awaitEntries(at: "db-2")
         try await follow("Sign a ban offline")
         try await cluster.shell(

@@ -76,7 +76,9 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   /// Whether the connection may stay: its peers are not banned or expired, and have identities if these are required.
   func isAllowed(by trust: Trust, now: Now) -> Bool {
     guard isAuthenticated else { return true }
-    func isValid(_ certificate: MeshCertificate) -> Bool { trust.problem(withTermsOf: certificate, now: now) == nil }
+    func isValid(_ certificate: MeshCertificate) -> Bool {
+      trust.problem(withTermsOf: certificate, now: now) == nil && !trust.hasExpired(at: now)
+    }
     guard identified?.peer.map({ isValid($0.certificate) }) ?? !trust.policy.isRequired else { return false }
     switch relay {
     case .none: return true

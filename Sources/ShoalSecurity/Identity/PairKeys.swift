@@ -43,6 +43,8 @@ package final class PairKeys {
   ///
   /// - Parameter record: finds a member's record by its handle.
   func pair(_ handle: UInt64, now: Now, record: (UInt64) -> Record?) -> Pair? {
+    // Peers may still know an earlier certificate of this member, with a later end.
+    guard !trust.hasExpired(at: now) else { return nil }
     if let pair = pairs[handle], now.wallSeconds <= pair.validUntil { return pair }
     if refusedAt != now.wallSeconds { (refused, refusedAt) = ([], now.wallSeconds) }
     guard !refused.contains(handle), let record = record(handle) else { return nil }

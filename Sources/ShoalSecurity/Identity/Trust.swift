@@ -26,6 +26,9 @@ package struct Trust: Sendable {
 
   var processKeys: KeyPair { KeyPair(secret: processSecret.copy, publicKey: own.processKey) }
 
+  /// Whether this process's own certificate has expired.
+  package func hasExpired(at now: Now) -> Bool { now.wallSeconds > own.certificate.validity.upperBound }
+
   // MARK: Changes
 
   /// Returns the trust with a renewed identity of the same name and role. The process key and the NodeID stay.
