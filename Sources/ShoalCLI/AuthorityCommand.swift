@@ -41,6 +41,7 @@ struct AuthorityCommand: ParsableCommand {
       }
       guard let out else { return try StandardOutput.say(text.trimmingCharacters(in: .newlines)) }
       try PrivateFile.create(out, containing: Data(text.utf8))
+      if let summary = try? Show.summary(of: text) { try StandardOutput.say("\(out): \(summary)") }
     }
   }
 
@@ -54,6 +55,12 @@ struct AuthorityCommand: ParsableCommand {
 
     @Option(help: ArgumentHelp("Write the new files PATH.key and PATH.pub.", valueName: "path"))
     var out = "ca"
+
+    func validate() throws {
+      if out.isEmpty || out.hasSuffix("/") {
+        throw ValidationError("--out is the start of two file names, as in \(out)ca.")
+      }
+    }
 
     func run() throws {
       let authority = try MeshAuthority.generate()
@@ -124,17 +131,25 @@ struct AuthorityCommand: ParsableCommand {
   }
 
   struct Show: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Print what a certificate says.")
+    static let configuration = CommandConfiguration(
+      abstract: "Print what a certificate says, or the IDs of the CAs in a CA file.")
 
-    @Argument(help: "An identity file, or a certificate.")
+    @Argument(help: "An identity file, a certificate, or a CA file.")
     var file: String
 
     func run() throws {
-      let certificate = try AuthorityCommand.read("file", file, as: MeshCertificate.init(text:))
-      try StandardOutput.say(
-        "\(certificate.role) \(certificate.name) of cluster \(certificate.clusterID), valid from "
-          + "\(UTCTime.text(certificate.validity.lowerBound)) until \(UTCTime.text(certificate.validity.upperBound)), "
-          + "signed by CA \(certificate.authorityID)")
+      try StandardOutput.say(try AuthorityCommand.read("file", file, as: Self.summary))
+    }
+
+    static func summary(of text: String) throws -> String {
+      if let authorities = try? MeshAuthority.PublicKey.all(in: text) {
+        return authorities.map(\.description).joined(separator: "\n")
+      }
+      let certificate = try MeshCertificate(text: text)
+      if let secret = try? MeshIdentity.SecretKey(text: text) { _ = try MeshIdentity(secret, certificate: certificate) }
+      return "\(certificate.role) \(certificate.name) of cluster \(certificate.clusterID), valid from "
+        + "\(UTCTime.text(certificate.validity.lowerBound)) until \(UTCTime.text(certificate.validity.upperBound)), "
+        + "signed by CA \(certificate.authorityID)"
     }
   }
 
@@ -153,7 +168,8 @@ struct AuthorityCommand: ParsableCommand {
 
     @OptionGroup var signing: Signing
 
-    @Flag(help: "Keep refusing all certificates of this name that were issued until now.")
+    @Flag(
+      help: "Keep refusing all certificates of this name that were issued before now. Issue the new one afterwards.")
     var onlyNew = false
 
     func run() throws {

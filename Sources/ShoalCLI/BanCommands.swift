@@ -39,7 +39,7 @@ struct BanCommand: AsyncParsableCommand {
         shoal ban --signed db-1.ban    # from "shoal ca ban"
       """)
 
-  @Argument(help: "The name in the certificate.")
+  @Argument(help: "The name in the certificate, or at least the first eight digits of a member's ID.")
   var name: String?
 
   @Option(help: ArgumentHelp("Apply a file from \"shoal ca ban\" or \"shoal ca unban\".", valueName: "path"))
@@ -58,7 +58,9 @@ struct BanCommand: AsyncParsableCommand {
     }
     let name = name ?? ""
     try await options.bans { client in
-      let known = try await client.members().members.contains { $0.name == name }
+      let known = try await client.members().members.contains {
+        $0.name == name || name.utf8.count >= 8 && $0.id.description.hasPrefix(name.lowercased())
+      }
       let report = try await client.ban(name)
       if !known { StandardError.say("No living member is named \(name). The ban holds for clients and later members.") }
       return report
@@ -74,7 +76,7 @@ struct UnbanCommand: AsyncParsableCommand {
     commandName: "unban",
     abstract: "Lift a ban.",
     discussion: """
-      If the identity was stolen, issue a new one, and lift the ban with --only-new. Needs the agent's token.
+      If the identity was stolen, issue a new one after the ban, and lift the ban with --only-new. Needs the agent's token.
 
         shoal unban db-1 --only-new
       """)

@@ -4,8 +4,8 @@ package import ShoalCore
 ///
 /// A packet is valid for one process only, because the receiver's NodeID is authenticated with it. The nonce consists
 /// of the sender's handle (half of its NodeID), its salt, and a counter that rises by one with each packet. The salt is
-/// a random number, which a process draws at its start and whenever it may have been copied. Packets cause no
-/// allocations, and are decrypted in place.
+/// a random number, which a process draws at its start and whenever it may have been copied. Packets of known
+/// senders cause no allocations, and are decrypted in place.
 ///
 /// Where identities are required, each pair of members has its own key; see `PairKeys`. A message then ends with the
 /// first bytes of the digest of its sender's `TrustPolicy`.

@@ -17,7 +17,9 @@ enum StreamStatus {
   static func failure(_ status: UInt8, hasIdentity: Bool) -> StreamFailure {
     switch status {
     case identityRequired:
-      .identity("the cluster requires identities, and this process has none; start it with --identity and --ca-file")
+      .identity(
+        "the other member requires identities, and this process has none; start it with --identity and --ca-file, "
+          + "or that member with --identities accept")
     // Releases before 0.4 do not know the handshake with identities.
     case _ where status == noIdentity || status == noCommonVersion && hasIdentity:
       .identity(

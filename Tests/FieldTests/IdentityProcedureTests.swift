@@ -38,10 +38,10 @@ extension ProcedureTests {
         #expect(try await network.ending(of: "n3") == .status(10))
         #expect(network.living(at: "n1") == 2)
 
-        // The other members have no state files, and keep the ban beside their identities.
+        // The other members have no state files, and keep the ban beside their identities. It survives a new state file.
         for name in ["n1", "n2"] { network.signal(name, SIGKILL) }
         for name in ["n1", "n2"] { _ = try await network.ending(of: name) }
-        try network.startAgent(on: "n1", files("n1", in: network))
+        try network.startAgent(on: "n1", files("n1", in: network) + ["--state", "\(network.folder)/state"])
         try await network.until("n1 knows the ban") {
           try network.shoal("n1", "bans").text.contains("n3  banned since")
         }
@@ -54,7 +54,7 @@ extension ProcedureTests {
           (files("foreign", ca: "both", in: network), "which n1 does not trust"),
           (files("n2", in: network), #"the certificate is for the name "n2", not "n3""#),
           (files("client", in: network), "the certificate of n3 is a client's"),
-          ([], "the cluster requires identities"),
+          ([], "the other member requires identities"),
         ]
         for (options, cause) in attempts {
           let before = network.log(of: "n3").count
@@ -84,7 +84,7 @@ extension ProcedureTests {
         }
         func writing(at name: String, _ body: () async throws -> Void) async throws {
           try network.startScript(
-            "until [ -e ~/stop ]; do shoal set box key-$((n % 64)) $((n += 1)); done; [ $n -gt 10 ]", on: name,
+            "n=0; until [ -e ~/stop ]; do shoal set box key-$((n % 64)) $((n += 1)); done; [ $n -gt 10 ]", on: name,
             as: "writer")
           try await body()
           try network.on(name, "touch \(network.folder)/\(name)/stop")
@@ -146,7 +146,7 @@ extension ProcedureTests {
         }
 
         try await follow("Ban a member or client")
-        try await cluster.shell("shoal bans | grep 'db-3  banned with certificates issued until'", on: ["db-2"])
+        try await cluster.shell("shoal bans | grep 'db-3  banned if its certificate is older than'", on: ["db-2"])
         try await network.until("db-3 has stopped") {
           network.log(of: "db-3").contains(/Error: db-3 (is banned|was evicted)/)
         }
@@ -154,6 +154,9 @@ extension ProcedureTests {
         try await follow("Sign a ban offline")
         try await cluster.shell(
           """
+          post() { curl -s -H "Authorization: Bearer $(cat .local/state/shoal/admin-7947.token)" -d "$2" 127.0.0.1:7947/v1/$1; }
+          post members/db-3/unban '{"onlyNew":true}' | grep 'takes no body'
+          post bans @../db-1/shop.ban | grep '"shop"'
           curl -sf 127.0.0.1:7947/v1/bans | grep -E '"signed" ?: ?true'
           curl -sf 127.0.0.1:7947/metrics | grep -E '^shoal_(bans|identities_required|certificate_remaining_seconds)' | wc -l | grep -x 3
           """, on: ["db-2"])

@@ -68,6 +68,20 @@ struct TrustPolicyTests {
     #expect(trust.policy.entries.count == 384 && trust.policy.encoded.count < 45_000)
   }
 
+  @Test("a signed ban ends with its CA, works without line breaks, and a file with two is refused")
+  func signedBanFile() throws {
+    let (ca, next) = (try TestAuthority(), try TestAuthority())
+    let ban = BanEntry(name: "eve", scope: .everything, since: 1, version: 2).signed(
+      by: ca.authority, clusterID: "test")
+    #expect(try BanEntry(text: ban.text.replacing("\n", with: "")) == ban)
+    #expect(throws: KeyError.self) { try BanEntry(text: ban.text + ban.text) }
+    let policy = TrustPolicy(isRequired: true, entries: [ban])
+    let trust = try ca.process("bob").adopting(policy, mayRequire: true, now: TestAuthority.now)
+    let (identity, both) = (try next.identity("bob"), [next.authority.publicKey, ca.authority.publicKey])
+    #expect(trust.renewed(identity, authorities: both).policy.entries == [ban])
+    #expect(trust.renewed(identity, authorities: [both[0]]).policy.entries == [])
+  }
+
   @Test("a member's decision from the far future is ignored, so that an operator can always overrule a member")
   func future() throws {
     let trust = try TestAuthority().process("bob")
@@ -91,7 +105,7 @@ struct TrustPolicyTests {
         == 2)
 
     let error = #expect(throws: KeyError.self) { try MeshAuthority.PublicKey.all(in: ca.authority.text) }
-    #expect(error?.message == "it holds no public key of a CA, but the secret key of a CA")
+    #expect(error?.message == "it holds no public key of a CA; it holds the secret key of a CA")
     #expect(throws: KeyError.self) { try MeshIdentity(text: saved + ca.identity("db-1").certificate.text) }
     var dumped = ""
     dump((identity, ca.authority), to: &dumped)

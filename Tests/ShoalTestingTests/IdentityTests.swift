@@ -49,11 +49,11 @@ struct IdentityTests {
       for member in 0..<3 { await cluster.powerOff(member) }
       try await cluster.restart(3, keepingDisk: false)
       for member in 0..<3 { try await cluster.restart(member) }
-      try await cluster.wait { cluster[3].phase == .stopped }
-      #expect(cluster.members.map { $0.bans.map(\.name) } == Array(repeating: ["node-3"], count: 3))
+      try await cluster.run(for: .seconds(30))
+      #expect(cluster[3].phase == .joining && cluster[0].members.count == 3)
+      #expect((0..<3).allSatisfy { cluster[$0].bans.map(\.name) == ["node-3"] })
 
       try await cluster[1].unban("node-3")
-      try await cluster.restart(3)
       try await cluster.wait { cluster.members.count == 4 && cluster.members.allSatisfy { $0.members.count == 4 } }
     }
   }
@@ -75,6 +75,50 @@ struct IdentityTests {
       cluster.resume(3)
       try await cluster.restart(2)
       try await cluster.wait(within: .seconds(2)) { cluster.members.allSatisfy { $0.bans.count == 1 } }
+    }
+  }
+
+  @Test("a member that missed the end of a ban stops neither the unbanned member nor its restart")
+  func missedUnban() async throws {
+    try await run(3) { configuration in
+      configuration.placement = nil
+    } test: { cluster in
+      try await cluster[0].ban("node-2")
+      await cluster.crash(1)
+      try await cluster.wait { cluster[0].members.count == 1 }
+      try await cluster[0].unban("node-2")
+      let unbanned = try await cluster.restart(2)
+      cluster.partition([0], from: [1])
+      try await cluster.restart(1)
+      try await cluster.run(for: .seconds(2))
+      #expect(unbanned.phase == .admitted && cluster.timeline.contains { $0.contains("node-2 is banned, says node-1") })
+      cluster.partition([0], from: [2])
+      #expect(try await cluster.restart(2, keepingDisk: false).phase != .stopped)
+      cluster.heal()
+      try await cluster.settle()
+      #expect(cluster.members.count == 3 && cluster[1].bans.isEmpty)
+    }
+  }
+
+  @Test("a process that is banned during its handshake cannot lift its ban by that handshake")
+  func banDuringHandshake() async throws {
+    try await run(2) { configuration in
+      configuration.placement = nil
+    } test: { cluster in
+      // The second member prepares a decision that outranks the coming ban, and keeps it from the first one.
+      cluster.partition([0], from: [1])
+      let end = try issuer.authority.signUnban(of: "node-1", clusterID: "test", at: Issuer.date(after: .seconds(900)))
+      try await cluster[1].apply(signedBan: end)
+      await cluster.crash(1)
+      try await cluster.wait { cluster[0].members.count == 1 }
+      cluster.heal()
+      cluster.setLink(from: 1, to: 0, delay: .milliseconds(500))
+      cluster.task { try await cluster.restart(1) }
+      try await cluster.run(for: .milliseconds(1_750))
+      let ban = try issuer.authority.signBan(of: "node-1", clusterID: "test", at: Issuer.date(after: cluster.elapsed))
+      try await cluster[0].apply(signedBan: ban)
+      try await cluster.run(for: .seconds(10))
+      #expect(cluster[0].bans.count == 1 && cluster[0].members.count == 1)
     }
   }
 
@@ -117,7 +161,6 @@ struct IdentityTests {
   func onlyNew() async throws {
     try await run(3) { cluster in
       try await cluster[0].ban("node-2")
-      try await cluster.run(for: .seconds(2))
       try await cluster[0].unban("node-2", onlyNewCertificates: true)
       #expect(await cluster.isRefusedAsBanned(2))
       try issuer.issue("node-2", at: cluster.elapsed)
@@ -202,6 +245,7 @@ struct IdentityTests {
       #expect(await !answers(cluster[2], to: cluster[0]))
       try await cluster.wait { cluster[0].members.count == 2 }
       #expect(cluster[2].health.summary.hasPrefix("The certificate of node-2 expired"))
+      #expect(cluster[0].health.summary.hasPrefix("The certificate of node-2 expired"))
 
       try issuer.issue("node-2", at: cluster.elapsed)
       try await cluster.wait(within: .seconds(120)) { cluster.isSettled && cluster[0].health.level == .well }
@@ -225,6 +269,7 @@ struct IdentityTests {
       try issuer.issue("node-1", by: next)
       try await everyRequestIsAnswered()
       #expect(cluster.timeline.count { $0.contains("a changed identity is not used") } == 1)
+      #expect(cluster[1].health.summary.contains("cannot use its changed identity"))
       try issuer.issue("node-1")
       issuer.trust([issuer.authority, next])
       try await everyRequestIsAnswered()

@@ -1,5 +1,6 @@
 import Foundation
 import Shoal
+import ShoalCore
 import ShoalTesting
 import Synchronization
 
@@ -56,9 +57,10 @@ final class Issuer: Sendable {
 }
 
 extension TestCluster {
-  /// Whether a member fails to start because it is banned.
+  /// Restarts a member, and returns whether its seeds refuse it as banned.
   func isRefusedAsBanned(_ member: some TestMember) async -> Bool {
-    do { try await restart(member) } catch { return "\(error)".contains("\(member.testMemberName) is banned") }
-    return false
+    guard let mesh = try? await restart(member) else { return false }
+    try? await run(for: .seconds(3))
+    return mesh.phase == .joining && mesh.health.summary.contains("\(member.testMemberName) is banned")
   }
 }

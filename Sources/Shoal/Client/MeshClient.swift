@@ -68,7 +68,8 @@ public final class MeshClient: MessageSender, ClockedSender {
     let keyring = Keyring(try ClusterKey.sealing(key))
     let trust = try configuration.identity.map { identity throws(MeshError) in
       try NodeTrust(
-        identity, of: .init(clusterID: configuration.clusterID, name: nil), path: identity.trustFile,
+        identity, of: .init(clusterID: configuration.clusterID, name: nil),
+        paths: identity.trustFile.map { [$0] } ?? [],
         reporter: Reporter(configuration.logger, runtime: configuration.runtime, on: loop))
     }
     let id = trust?.current.own.nodeID ?? configuration.runtime.randomID()

@@ -19,7 +19,14 @@ extension EngineDriver {
     for client in loop.node.messenger.connectedPeers where engine.isClient(client) { sharePolicySoon(with: client) }
   }
 
+  /// A ban may have arrived between a client's handshake and the start of its session.
+  func clientCame(_ client: NodeID) {
+    if keys.trust?.current.policy.entries.isEmpty == false { sharePolicySoon(with: client) }
+  }
+
+  /// Stops a member. A joiner goes on asking instead, since another seed may know that its ban was lifted.
   func banned(_ reason: String) {
+    guard engine.phase == .admitted else { return }
     keys.trust?.noteBan(reason)
     step { node, now, outbox in node.engine.perform(.expel, now: now, into: &outbox) }
   }
@@ -32,6 +39,8 @@ extension EngineDriver {
   func settlePolicy() {
     guard let trust = keys.trust else { return }
     loop.adopt(trust.current.policy.asSettled)
+    // The first write shows whether the file can be written at all, before a ban depends on it.
+    runtime.task { trust.keep() }
   }
 
   func sharePolicySoon(with peer: NodeID) {

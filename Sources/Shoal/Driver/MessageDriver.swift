@@ -24,6 +24,7 @@ protocol MemberServices: AnyObject {
   func name(of id: NodeID) -> String
   /// Whether a process is a member, or was one and is remembered.
   func knows(_ id: NodeID) -> Bool
+  func clientCame(_ client: NodeID)
   /// Whether this member has just been admitted, and still fetches the list of members.
   var isFetchingMembers: Bool { get }
   /// Returns the answer to a query for members; nil for a malformed query.
@@ -190,7 +191,9 @@ final class MessageDriver: @unchecked Sendable {
       case .closed(let id, let fault):
         reporter.logger.debug(
           "closed a message connection", metadata: ["reason": "\(fault.counterName)", "stream": "\(id.raw)"])
-      case .clientCame(let peer): reporter.logger.info("client connected", metadata: ["node": "\(peer.short)"])
+      case .clientCame(let peer):
+        reporter.logger.info("client connected", metadata: ["node": "\(peer.short)"])
+        member?.clientCame(peer)
       case .clientGone(let peer): reporter.logger.info("client gone", metadata: ["node": "\(peer.short)"])
       case .silent(let peer): member?.noteSilence(of: peer, true)
       case .silenceEnded(let peer): member?.noteSilence(of: peer, false)

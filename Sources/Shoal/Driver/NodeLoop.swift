@@ -78,6 +78,8 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   /// True while output waits for the end of the event loop's reads.
   private var isGathering = false
   private var closed: EventLoopFuture<Void>?
+  /// The tasks that watch this process's identity.
+  private var watchers: [Task<Void, Never>] = []
 
   /// How many times in a row the output is carried out before other work on the event loop runs.
   private static var roundLimit: Int { 4 }
@@ -100,22 +102,22 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
     if let trust = connections.keys.trust { watch(trust) }
   }
 
-  /// Reads the identity again every second, and closes the connections of peers whose certificates have expired.
+  /// Reads the identity again every second, and closes the connections of peers whose certificates have expired. Each
+  /// has its own task, since the application's loader may hang.
   private func watch(_ trust: NodeTrust) {
-    let (clock, eventLoop) = (reporter.runtime.clock, reporter.eventLoop)
-    reporter.runtime.detachedTask { [self] in
-      while (try? await clock.sleep(for: .seconds(1))) != nil {
-        let loaded = trust.reload()
-        let isOpen = try? await eventLoop.submit { [self] in
-          guard let owner else { return false }
-          if let loaded {
-            trust.renew(loaded)
-            owner.trustChanged(to: trust.current)
-          }
-          connections.dismissUntrusted()
-          return true
-        }.get()
-        guard isOpen == true else { return }
+    let jobs: [@Sendable () -> Void] = [
+      { [self] in reporter.eventLoop.execute { self.connections.dismissUntrusted() } },
+      { [self] in
+        guard let loaded = trust.reload(), !Task.isCancelled else { return }
+        reporter.eventLoop.execute { [self] in
+          trust.renew(loaded)
+          owner?.trustChanged(to: trust.current)
+        }
+      },
+    ]
+    watchers = jobs.map { job in
+      reporter.runtime.detachedTask { [clock = reporter.runtime.clock] in
+        while (try? await clock.sleep(for: .seconds(1))) != nil { job() }
       }
     }
   }
@@ -127,6 +129,7 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   func close(afterWrites: Bool) -> EventLoopFuture<Void> {
     if let closed { return closed }
     (isClosed, owner) = (true, nil)
+    for watcher in watchers { watcher.cancel() }
     timer.take()?.remove()
     let promise = reporter.eventLoop.makePromise(of: Void.self)
     closed = promise.futureResult
@@ -141,6 +144,7 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   /// Releases what `close` would release, when the event loop has shut down and can run nothing.
   func abandon() {
     owner = nil
+    for watcher in watchers { watcher.cancel() }
     timer.take()?.remove()
     connections.abandon()
     messages.stop()

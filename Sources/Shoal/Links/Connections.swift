@@ -67,14 +67,18 @@ final class Connections: @unchecked Sendable {
     dial(id, endpoint, expected: expected, trust: isPlain ? nil : trust)
   }
 
-  private func dial(_ id: StreamID, _ endpoint: Endpoint, expected: NodeID, trust: (trust: Trust, now: Now)?) {
+  private func dial(
+    _ id: StreamID, _ endpoint: Endpoint, expected: NodeID, trust: (trust: Trust, now: Now)?,
+    after failure: StreamFailure? = nil
+  ) {
     guard let owner, let port else { return }
     reporter.count { $0.streamsDialled += 1 }
     let secure = SecureStream(
       initiator: nodeID, expecting: expected, keyring: keys.current, clusterID: clusterID,
       cipher: owner.cipher(for: expected), trust: trust)
     let connection = StreamConnection(
-      id: id, dialling: endpoint, identifying: trust == nil ? nil : expected, secure: secure, among: self)
+      id: id, dialling: endpoint, identifying: trust == nil ? nil : expected, after: failure, secure: secure,
+      among: self)
     streams[id] = connection
     connection.begin(on: port.connect(to: endpoint, timeout: StreamConnection.patience, receiver: connection))
   }
@@ -136,6 +140,11 @@ final class Connections: @unchecked Sendable {
   /// This process's identity with the present time; nil when it has no identity.
   private var trust: (trust: Trust, now: Now)? { keys.trust.map { ($0.current, reporter.runtime.now) } }
 
+  /// Whether a connection may stay, by the present bans and CAs.
+  func allows(_ connection: StreamConnection) -> Bool {
+    trust.map { connection.isAllowed(by: $0.trust, now: $0.now) } ?? true
+  }
+
   /// Closes the connections of peers that are banned or have expired, or lack an identity that is required now.
   func dismissUntrusted() {
     guard let (trust, now) = trust else { return }
@@ -168,29 +177,28 @@ final class Connections: @unchecked Sendable {
 
   func opened(_ connection: StreamConnection, peer: NodeID) {
     strangers.remove(connection.id)
-    // A ban may have arrived during the handshake.
-    if let (trust, now) = trust, !connection.isAllowed(by: trust, now: now) { return connection.dismiss() }
     owner?.streamOpened(connection, peer: peer)
   }
 
   func ended(_ connection: StreamConnection, failure: StreamFailure) {
     _ = release(connection.id)
-    if case .identity(let reason) = failure {
-      if let endpoint = connection.dialled, let expected = connection.identifying,
-        trust?.trust.policy.isRequired == false
-      {
-        // While identities are optional, the cluster key is enough.
-        return dial(connection.id, endpoint, expected: expected, trust: nil)
-      }
-      let address = connection.dialled ?? connection.path?.remote
-      // The end of the reason may name the present time, so only its start identifies the cause.
-      reporter.complain(
-        "a connection was refused because of an identity",
-        ["reason": "\(reason)", "address": "\(address?.host ?? "")"],
-        cause: String(reason.prefix { $0 != "," }))
-      if connection.identified?.isBanned == true { owner?.banned(reason) }
+    guard case .identity = failure, case .identity(let reason) = connection.earlierFailure ?? failure else {
+      owner?.streamEnded(connection, failure: failure)
+      return
     }
-    owner?.streamEnded(connection, failure: failure)
+    if let endpoint = connection.dialled, let expected = connection.identifying, trust?.trust.policy.isRequired == false
+    {
+      // While identities are optional, the cluster key is enough.
+      return dial(connection.id, endpoint, expected: expected, trust: nil, after: failure)
+    }
+    let (result, address) = (connection.identified, connection.dialled ?? connection.path?.remote)
+    // The reason has a name that no CA may have signed, so it must not decide how often this is logged.
+    reporter.complain(
+      "a connection was refused because of an identity", ["reason": "\(reason)", "address": "\(address?.host ?? "")"],
+      cause: "identity \(result?.problem?.rawValue ?? 0)")
+    if result?.isRefused == true { keys.trust?.noteRefusal(reason) }
+    if result?.isBanned == true { owner?.banned(reason) }
+    owner?.streamEnded(connection, failure: .identity(reason))
   }
 
   /// Forgets a connection whose transport has closed it.

@@ -45,8 +45,11 @@ public struct IdentityConfiguration: Sendable {
   /// The name in the certificate; nil when the identity cannot be read.
   package var certifiedName: String? { try? load().identity.certificate.name }
 
-  func trustPath(stateFile: String?) -> String? {
-    trustFile ?? (stateFile ?? identityFile.map(FilePath.expanded)).map { $0 + "+trust" }
+  /// The files that may hold a member's bans. The first one is written. The second one is from a time without a state
+  /// file.
+  func trustPaths(stateFile: String?) -> [String] {
+    trustFile.map { [$0] }
+      ?? [stateFile, identityFile.map(FilePath.expanded)].compactMap { path in path.map { $0 + "+trust" } }
   }
 
   /// Reads a file with keys or certificates.

@@ -8,20 +8,24 @@ final class NodeTrust: Sendable {
   /// What an identity's loader has returned.
   typealias Loaded = (identity: MeshIdentity, authorities: [MeshAuthority.PublicKey])
 
-  private struct Notes {
-    /// The last error of the loader, which is logged once.
-    var loadFailure: String?
-    /// Why a member has refused this process as banned.
-    var ban: String?
-    var complaints = Complaints()
+  /// What has gone wrong lately, for logs and health reports.
+  struct Troubles {
+    /// Why the identity cannot be read again.
+    fileprivate(set) var loading: String?
+    /// Why the trust file cannot be written.
+    fileprivate(set) var writing: String?
+    /// Why a member has last refused this process, and when.
+    fileprivate(set) var refusal: (reason: String, at: Instant)?
+    /// Why this process has stopped as banned.
+    fileprivate(set) var ban: String?
   }
 
   private let trust: Mutex<Trust>
-  /// The policy that the next start would find.
-  private let kept: Mutex<TrustPolicy>
-  private let notes = Mutex(Notes())
+  /// The policy that this process has last written to its file.
+  private let kept = Mutex<TrustPolicy?>(nil)
+  private let notes = Mutex(Troubles())
   private let load: IdentityConfiguration.Loader
-  private let path: String?
+  private let file: TrustFile?
   private let holder: Holder
   private let reporter: Reporter
 
@@ -32,34 +36,33 @@ final class NodeTrust: Sendable {
     let name: String?
   }
 
-  /// The largest trust file that is read, in bytes. A policy takes less.
-  private static let fileLimit = 1 << 16
-
   /// Reads the identity and the kept policy, and draws the key of this process.
   ///
-  /// - Parameter path: the file for the policy; nil keeps it in memory only.
+  /// - Parameter paths: the files from which the policy is read. It is written to the first one.
   /// - Throws: `MeshError` with code `.invalidConfiguration` when other members would refuse the identity.
-  init(_ configuration: IdentityConfiguration, of holder: Holder, path: String?, reporter: Reporter) throws(MeshError) {
+  init(_ configuration: IdentityConfiguration, of holder: Holder, paths: [String], reporter: Reporter) throws(MeshError)
+  {
     let runtime = reporter.runtime
-    (load, self.path, self.holder, self.reporter) = (configuration.load, path, holder, reporter)
+    let files = paths.map { TrustFile(path: $0, clusterID: holder.clusterID, disk: runtime.disk) }
+    (load, file, self.holder, self.reporter) = (configuration.load, files.first, holder, reporter)
     var policy = TrustPolicy(isRequired: configuration.isRequired)
-    if let path, let stored = try Self.read(path, from: runtime.disk) {
+    for file in files {
+      guard let stored = try file.read() else { continue }
       // Only an operator's decision outranks the configuration.
-      policy =
-        stored.version > TrustPolicy.settled
-        ? stored : stored.requiring(configuration.isRequired, version: TrustPolicy.configured)
+      let decided =
+        stored.version > TrustPolicy.settled ? stored : stored.requiring(false, version: TrustPolicy.configured)
+      policy = policy.merged(with: decided, mayRequire: false) { _ in true }
     }
     var secret: [UInt8] = []
     for _ in 0..<4 { secret.write(runtime.randomNumber()) }
     let loaded = try Self.loaded(by: configuration.load)
     trust = Mutex(try Self.checked(loaded, of: holder, policy: policy, secret: secret, now: runtime.now))
-    kept = Mutex(policy)
   }
 
   var current: Trust { trust.withLock { $0 } }
-  /// Why this process has stopped as banned; nil when it has not.
-  var ban: String? { notes.withLock(\.ban) }
+  var troubles: Troubles { notes.withLock { $0 } }
 
+  func noteRefusal(_ reason: String) { notes.withLock { $0.refusal = (reason, reporter.runtime.monotonic) } }
   func noteBan(_ reason: String) { notes.withLock { $0.ban = reason } }
 
   /// Throws what a start with this identity would throw.
@@ -99,12 +102,12 @@ final class NodeTrust: Sendable {
       guard new.role == old.role, new.name.utf8.elementsEqual(old.name.utf8) else {
         throw MeshError(.invalidConfiguration, "the certificate has another name or role, which needs a restart")
       }
-      notes.withLock { $0.loadFailure = nil }
+      notes.withLock { $0.loading = nil }
       return isChanged ? loaded : nil
     } catch {
       // The end of a message may name the present time, so only its start is compared.
-      let cause = String(error.message.prefix { $0 != "," })
-      if notes.withLock({ exchange(&$0.loadFailure, with: cause) }) != cause {
+      let logged = notes.withLock { exchange(&$0.loading, with: error.message) }
+      if logged?.prefix(while: { $0 != "," }) != error.message.prefix(while: { $0 != "," }) {
         reporter.logger.error(
           "a changed identity is not used, and the previous one stays", metadata: ["reason": "\(error)"])
       }
@@ -113,7 +116,13 @@ final class NodeTrust: Sendable {
   }
 
   func renew(_ loaded: Loaded) {
-    trust.withLock { $0 = $0.renewed(loaded.identity, authorities: loaded.authorities) }
+    let former = current
+    trust.withLock { $0 = former.renewed(loaded.identity, authorities: loaded.authorities) }
+    for entry in former.policy.entries where entry.scope != .nothing && !current.policy.entries.contains(entry) {
+      reporter.logger.warning(
+        "a signed ban has ended, since its CA is not trusted any more", metadata: ["name": "\(entry.name)"])
+    }
+    reporter.runtime.task { self.keep() }
     reporter.logger.notice(
       "the identity was read again",
       metadata: [
@@ -126,43 +135,26 @@ final class NodeTrust: Sendable {
 
   /// Writes the policy to its file, if it has changed. Do not call it on the event loop, because it may wait for a disk.
   ///
-  /// - Returns: the written policy; nil when writing failed.
+  /// - Returns: the policy; nil when it has decisions that could not be written.
   @discardableResult
   func keep() -> TrustPolicy? {
     // The lock is held during the write, so that an earlier policy never overwrites a later one.
     kept.withLock { kept in
       let policy = current.policy
-      guard let path, policy.entries != kept.entries || policy.version > max(kept.version, TrustPolicy.settled) else {
-        return policy
-      }
-      do throws(DiskFailure) {
-        try reporter.runtime.disk.replace(reporter.runtime.disk.target(of: path), with: policy.encoded)
-      } catch {
-        if notes.withLock({ $0.complaints.admit("trust", at: reporter.runtime.monotonic) }) != nil {
+      guard let file, policy != kept else { return policy }
+      do throws(DiskFailure) { try file.write(policy) } catch {
+        let reason = "\(file.path) \(error.what)"
+        if notes.withLock({ exchange(&$0.writing, with: reason) }) == nil {
           reporter.logger.error(
-            "the cluster's bans were not kept: let this process write the file, or give it a state file",
-            metadata: ["reason": "\(path) \(error.what)"])
+            "the cluster's bans cannot be kept: let this process write the file, or give it a state file",
+            metadata: ["reason": "\(reason)"])
         }
-        return nil
+        return policy.entries.isEmpty && policy.version <= TrustPolicy.settled ? policy : nil
       }
+      notes.withLock { $0.writing = nil }
       kept = policy
       return policy
     }
-  }
-
-  private static func read(_ path: String, from disk: any Disk) throws(MeshError) -> TrustPolicy? {
-    let bytes: [UInt8]?
-    do { bytes = try disk.read(path, limit: fileLimit) } catch {
-      throw MeshError(.invalidConfiguration, "\(path) \(error.what); let the user of this process read it")
-    }
-    guard let bytes else { return nil }
-    guard let policy = TrustPolicy(encoded: bytes) else {
-      throw MeshError(
-        .invalidConfiguration,
-        "the file \(path) with the cluster's bans is damaged, or of a later release; remove it, and other members will send them"
-      )
-    }
-    return policy
   }
 
   // MARK: Checking this process's own identity

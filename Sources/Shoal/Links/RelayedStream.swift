@@ -52,7 +52,7 @@ final class RelayedStream {
     for event in events {
       switch event {
       case .opened(let proved):
-        guard proved == peer else { return nil }
+        guard proved == peer, certificate != nil else { return nil }
         for frame in exchange(&waiting, with: []) { write(frame.rawSpan) }
       case .frame(let frame): frames.append(frame)
       case .failed: return nil

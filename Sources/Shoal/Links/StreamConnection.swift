@@ -10,6 +10,8 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   let dialled: Endpoint?
   /// The process that was dialled, if this side has begun a handshake with identities; nil otherwise.
   let identifying: NodeID?
+  /// Why the handshake with identities has failed, if this connection tries again with the cluster key alone.
+  let earlierFailure: StreamFailure?
   /// The local and the remote address of the connection; nil before it is made.
   private(set) var path: StreamPath?
   private let connections: Connections
@@ -49,10 +51,11 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   private static let tolerance = TimeAmount.nanoseconds(Int64(StallGuard.tolerance))
 
   init(
-    id: StreamID, dialling dialled: Endpoint?, identifying: NodeID? = nil, secure: consuming SecureStream,
+    id: StreamID, dialling dialled: Endpoint?, identifying: NodeID? = nil, after earlierFailure: StreamFailure? = nil,
+    secure: consuming SecureStream,
     among connections: Connections
   ) {
-    self.identifying = identifying
+    (self.identifying, self.earlierFailure) = (identifying, earlierFailure)
     self.id = id
     self.dialled = dialled
     self.secure = secure
@@ -190,6 +193,8 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
       isAuthenticated = true
       distance = connections.owner?.distance(to: peer)
       deadline.take()?.cancel()
+      // The peer may have been banned during the handshake.
+      guard connections.allows(self) else { return dismiss() }
       // Bans come before keys, so that this process never passes a key to a banned one.
       if let policy = identified?.policy { connections.owner?.adopt(policy) }
       if let later = secure.laterKeyring { connections.owner?.adopt(later) }

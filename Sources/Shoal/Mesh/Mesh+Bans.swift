@@ -46,12 +46,12 @@ extension Mesh {
     if let known, known.scope == .everything { return try await enforce(known) }
     // The CA's clock may be ahead of this member's.
     let issued = member(named: name).flatMap { certificate(of: $0.id) }?.validity.lowerBound ?? 0
-    let since = max(driver.runtime.now.wallSeconds, issued)
+    let since = max(driver.runtime.now.wallSeconds, issued + 1)
     return try await enforce(
       BanEntry(name: name, scope: .everything, since: since, version: version(after: known?.version)))
   }
 
-  /// Lifts a ban. A banned member has stopped, so start it again afterwards.
+  /// Lifts a ban. A member that has stopped for its ban must be started again.
   ///
   /// - Parameter onlyNewCertificates: keeps refusing the certificates that were issued before the ban, such as a stolen
   ///   one. Default false.
@@ -65,7 +65,9 @@ extension Mesh {
       throw MeshError(.operationRefused, "a CA has signed the ban of \(name); lift it with \"shoal ca unban\"")
     }
     guard let known = policy.entry(name, isSigned: false) else {
-      throw MeshError(.operationRefused, "no member has banned \(name); \"shoal bans\" lists the bans")
+      throw MeshError(
+        .operationRefused,
+        signed == nil ? "\(name) is not banned" : "only a CA has decided about \(name); use \"shoal ca unban\"")
     }
     let scope: BanEntry.Scope = onlyNewCertificates ? .earlierCertificates : .nothing
     return try await enforce(
@@ -93,7 +95,7 @@ extension Mesh {
   }
 
   /// Why this member has stopped as banned; nil when it has not.
-  package var banNotice: String? { driver.keys.trust?.ban }
+  package var banNotice: String? { driver.keys.trust?.troubles.ban }
 
   // MARK: Spreading a decision
 

@@ -86,7 +86,7 @@ extension Mesh {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
     facts.keys = placement.keyFacts
-    facts.expiries = expiryFindings
+    facts.identities = identityFindings
     facts.regions.homeFindings = placement.homeFindings(among: living)
     if living.contains(where: \.isSilent) {
       let silent = Set(living.filter(\.isSilent).map(\.id))

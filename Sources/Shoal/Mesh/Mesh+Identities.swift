@@ -98,10 +98,13 @@ extension Mesh {
 
   private static let absence =
     "it has no identity; restart it with --identity, --ca-file and --identities accept"
-  private static let silence = "it has not answered, or cannot write its trust file; its log may say why"
+  private static let silence = "it has not answered, or has not stored the bans; its log may say why"
 
   private func obstacles(at member: Member) async -> [String] {
-    guard certificate(of: member.id) != nil else { return [Self.absence] }
+    guard certificate(of: member.id) != nil else {
+      let isOld = member.release?.hasPrefix("0.3.") ?? true
+      return [Self.absence + (isOld ? ", after an upgrade to release 0.4" : "")]
+    }
     guard let reasons: [String] = await ask(.identities, of: member), await confirmsPolicy(member) else {
       return [Self.silence]
     }
@@ -119,44 +122,12 @@ extension Mesh {
     let clients = try? await eventLoop.submit { [driver] in
       driver.loop.connections.countWithoutIdentity { driver.engine.isClient($0) }
     }.get()
-    guard let clients, clients > 0 else { return Array(refusals.prefix(3)) }
-    return refusals.prefix(3) + [
-      "\(clients) of its clients \(clients == 1 ? "has" : "have") no valid identity; give each one"
-    ]
-  }
-
-  // MARK: Expiry
-
-  /// Findings about living members whose certificates are in the last fifth of their time, or have expired.
-  var expiryFindings: [ClusterHealth.Finding] {
-    guard driver.keys.trust != nil else { return [] }
-    let now = driver.runtime.now.wallSeconds
-    let ending = driver.read { $0.livingRecords }.compactMap { Credential(of: $0, clusterID: clusterID)?.certificate }
-      .filter { now + ($0.validity.upperBound - $0.validity.lowerBound) / 5 > $0.validity.upperBound }
-      .sorted { ($0.validity.upperBound, $0.name) < ($1.validity.upperBound, $1.name) }
-    guard let first = ending.first else { return [] }
-    let (end, hasExpired) = (UTCTime.text(first.validity.upperBound), first.validity.upperBound < now)
-    let others = ending.count == 1 ? "" : " \(ending.count - 1) more will expire soon."
-    return [
-      ClusterHealth.Finding(
-        level: hasExpired && requiresIdentities ? .failing : .degraded,
-        cause: "The certificate of \(first.name) \(hasExpired ? "expired" : "expires") at \(end).\(others)",
-        effect: "Members refuse an expired certificate.",
-        remedy: "Issue a new one with \"shoal ca issue\", and replace the identity file; no restart is needed.")
-    ]
-  }
-
-  /// The metrics about identities; empty when this member has none.
-  var identityMetrics: [MeshMetric] {
-    guard let certificate else { return [] }
-    return [
-      MeshMetric(
-        "certificate_remaining_seconds", .gauge, "Time until this member's certificate expires; negative afterwards.",
-        Double(certificate.validity.upperBound) - Double(driver.runtime.now.wallSeconds)),
-      MeshMetric(
-        "identities_required", .gauge, "1 while this member refuses processes without an identity.",
-        requiresIdentities ? 1 : 0),
-      MeshMetric("bans", .gauge, "Bans that this member enforces.", Double(bans.count)),
-    ]
+    var reasons = Array(refusals.prefix(3))
+    if let clients, clients > 0 {
+      reasons.append("\(clients) of its clients \(clients == 1 ? "has" : "have") no valid identity; give each one")
+    }
+    driver.keys.trust?.keep()
+    if let failure = driver.keys.trust?.troubles.writing { reasons.append("\(failure); give it a state file") }
+    return reasons
   }
 }

@@ -34,7 +34,7 @@ extension Mesh {
     let trust = try configuration.identity.map { identity throws(MeshError) in
       try NodeTrust(
         identity, of: .init(clusterID: configuration.clusterID, name: configuration.name),
-        path: identity.trustPath(stateFile: configuration.stateFile), reporter: reporter)
+        paths: identity.trustPaths(stateFile: configuration.stateFile), reporter: reporter)
     }
     let bind = try HostPort(configuration.bind, setting: "bind")
     let others = (configuration.seeds + [configuration.advertise].compactMap(\.self)).compactMap {
@@ -124,7 +124,6 @@ extension Mesh {
     }
     guard case .stopped(let reason) = result else { return }
     await shutdown()
-    if let banNotice { throw MeshError(.refused, banNotice) }
     if case .refused(let refusal) = reason { throw MeshError(refusal, name: driver.identity.name) }
     throw MeshError(.stopped, "the node was stopped while it started: \(reason)")
   }

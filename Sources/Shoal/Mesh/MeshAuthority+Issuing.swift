@@ -52,7 +52,7 @@ extension MeshAuthority {
 
   /// Signs the end of a signed ban. The other parameters are those of `signBan`.
   ///
-  /// - Parameter onlyNewCertificates: keeps refusing all certificates that were issued until `time`.
+  /// - Parameter onlyNewCertificates: keeps refusing all certificates that were issued before `time`.
   public func signUnban(
     of name: String, clusterID: String = "shoal", onlyNewCertificates: Bool = false, at time: Date? = nil
   )

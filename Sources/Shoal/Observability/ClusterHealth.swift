@@ -64,8 +64,7 @@ public struct ClusterHealth: Sendable, Hashable {
         + facts.keyFindings
         + facts.memberFindings
     }
-    // An expired certificate explains why its member is cut off, so it comes first.
-    all = facts.expiries.filter { $0.level == .failing } + all + facts.expiries.filter { $0.level < .failing }
+    all = facts.identities.causes + all + facts.identities.warnings
     findings = all.enumerated().sorted { ($1.element.level, $0.offset) < ($0.element.level, $1.offset) }.map(\.element)
     praise = facts.praise
   }
@@ -153,8 +152,8 @@ package struct HealthFacts: Sendable {
   /// Whether there has been no coordinator for several seconds, so that owners lose their permission to answer.
   package var isVacancyLong = false
   package var keys: Keys?
-  /// Findings about certificates that expire soon.
-  var expiries: [ClusterHealth.Finding] = []
+  /// Findings about identities: the causes of other findings, and warnings about the future.
+  var identities: (causes: [ClusterHealth.Finding], warnings: [ClusterHealth.Finding]) = ([], [])
 
   package init(name: String) { self.name = name }
 

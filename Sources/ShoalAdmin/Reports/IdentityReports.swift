@@ -67,13 +67,13 @@ package struct BansReport: Codable, Sendable, Hashable {
   /// The report in plain sentences, for operators.
   package var sentences: String {
     var lines = bans.map { ban in
-      "\(ban.name)  " + (ban.allowsNewCertificates ? "banned with certificates issued until" : "banned since")
+      "\(ban.name)  " + (ban.allowsNewCertificates ? "banned if its certificate is older than" : "banned since")
         + " \(ban.since)\(ban.signed ? "  signed by a CA" : "")"
     }
     if bans.isEmpty { lines.append("There are no bans.") }
     if !unconfirmed.isEmpty {
       lines.append(
-        "Not confirmed by \(unconfirmed.joined(separator: ", ")): their logs may say why. They get the change from their next peer."
+        "Not confirmed by \(unconfirmed.joined(separator: ", ")): they have not answered, or cannot store the change. Their logs may say why."
       )
     }
     return lines.joined(separator: "\n")

@@ -36,10 +36,14 @@ struct IdentityRoutes: Sendable {
     router.post("v1/members/:name/ban") { request, context in
       try QueryParameters(of: request)
       let name = try AdminRoutes.name(in: context)
-      return try await answer { BansReport(mesh, unconfirmed: try await mesh.ban(name)) }
+      let member = mesh.latestMember(named: name)
+      return try await answer { BansReport(mesh, unconfirmed: try await mesh.ban(member?.name ?? name)) }
     }
     router.post("v1/members/:name/unban") { request, context in
       let onlyNew = try QueryParameters(of: request, flags: ["onlyNew"]).flag("onlyNew")
+      guard (try? await request.body.collect(upTo: 0)) != nil else {
+        throw AdminFailure(.invalid, "This request takes no body; write ?onlyNew=true to keep old certificates banned.")
+      }
       let name = try AdminRoutes.name(in: context)
       return try await answer {
         BansReport(mesh, unconfirmed: try await mesh.unban(name, onlyNewCertificates: onlyNew))

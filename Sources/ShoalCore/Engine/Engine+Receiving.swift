@@ -28,8 +28,8 @@ extension Engine {
     do throws(WireError) {
       header = try DatagramHeader(from: &reader)
       fieldBytes = reader.remaining
-      // While this member downloads the member list, it knows few others. So it accepts datagrams from every process
-      // that holds the cluster key.
+      // While this member downloads the member list, it knows few others. So it accepts datagrams from every
+      // authenticated process.
       isStranger = context.members.find(sender) == nil && context.pullingTable == nil
       if isStranger, isOverheard(header, from: sender) { return }
       if header.type == .dialRequest {

@@ -122,7 +122,7 @@ package struct Engine: ~Copyable {
     case .setCredential(let credential):
       guard credential != me.credential else { return }
       context.publish(me.with(incarnation: me.incarnation + 1).with(credential: credential), asChange: true)
-    case .expel: stop(context.phase == .joining ? .refused(.evicted) : .left(.evicted))
+    case .expel: stop(.left(.evicted))
     case .memoryKept(let version): coordination.memoryKept(version, in: &context)
     }
   }

@@ -33,7 +33,7 @@ package protocol NodeEngine: ~Copyable {
 extension Engine: NodeEngine {
   package func canSend(to peer: NodeID) -> Bool { isLivingPeer(peer) || isClient(peer) }
 
-  package func takesBroadcasts(from peer: NodeID) -> Bool { !isClient(peer) }
+  package func takesBroadcasts(from peer: NodeID) -> Bool { knows(peer) }
 
   package func livingPeers() -> [NodeID] {
     let me = context.members.me.id

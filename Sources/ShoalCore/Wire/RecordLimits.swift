@@ -27,8 +27,9 @@ package enum RecordLimits {
   package static func validate(_ tags: [String: String], hasIdentity: Bool = false) throws(ConfigurationError) {
     let bytes = bytes(of: tags)
     try ConfigurationError.require(
-      !hasIdentity || bytes + 4 * tags.count <= tagBytesWithIdentity, "tags", "\(bytes) bytes in \(tags.count) tags",
-      "at most \(tagBytesWithIdentity) bytes with an identity, counting 4 more for each tag; move some into metadata")
+      !hasIdentity || bytes + 4 * tags.count <= tagBytesWithIdentity, "tags", "\(bytes + 4 * tags.count) bytes",
+      "at most \(tagBytesWithIdentity) bytes with an identity, where each tag takes 4 bytes besides its text; move some into metadata"
+    )
     try ConfigurationError.require(
       bytes <= tagBytes, "tags", "\(bytes) bytes", "at most \(tagBytes) bytes in all")
     try ConfigurationError.require(

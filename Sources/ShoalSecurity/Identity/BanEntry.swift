@@ -8,7 +8,7 @@ package struct BanEntry: Sendable, Hashable {
   package enum Scope: UInt8, Sendable, Comparable {
     /// The ban was lifted.
     case nothing = 0
-    /// The ban was lifted for certificates that were issued after `since`.
+    /// The ban was lifted for certificates that were issued at `since` or later.
     case earlierCertificates = 1
     case everything = 2
 
@@ -32,7 +32,7 @@ package struct BanEntry: Sendable, Hashable {
 
   package func refuses(_ certificate: MeshCertificate) -> Bool {
     guard name.utf8.elementsEqual(certificate.name.utf8) else { return false }
-    return scope == .everything || scope == .earlierCertificates && certificate.validity.lowerBound <= since
+    return scope == .everything || scope == .earlierCertificates && certificate.validity.lowerBound < since
   }
 
   /// Whether this decision replaces another one about the same name. Of two simultaneous decisions, the stricter wins.
@@ -83,13 +83,16 @@ package struct BanEntry: Sendable, Hashable {
   package var text: String {
     var bytes: [UInt8] = []
     write(to: &bytes)
-    return "# \(scope == .everything ? "Bans" : "Lifts the ban of") \(name). Apply it with: shoal ban --signed FILE\n"
-      + KeyText.ban.line(bytes)
+    // The comment comes last, so that the text also works without its line breaks, as `curl -d` sends it.
+    return KeyText.ban.line(bytes)
+      + "# \(scope == .everything ? "Bans" : "Lifts the ban of") \(name). Apply it with: shoal ban --signed FILE\n"
   }
 
   /// Reads a signed entry from its `text`. Checks no signature.
   package init(text: String) throws(KeyError) {
-    let bytes = try KeyText.ban.last(in: text)
+    let all = try KeyText.ban.all(in: text)
+    guard all.count == 1 else { throw KeyError(message: "it holds \(all.count) signed bans; apply them one at a time") }
+    let bytes = all[0]
     var reader = ByteReader(bytes.rawSpan)
     guard let entry = try? BanEntry(from: &reader), entry.isSigned, reader.isAtEnd else { throw .damaged }
     self = entry

@@ -20,7 +20,11 @@ package struct IdentityHandshake: ~Copyable {
     package fileprivate(set) var policy: TrustPolicy?
     /// The other side's keys, if that side is a member and its keys were changed later.
     package fileprivate(set) var laterKeyring: Keyring?
-    /// Whether a verified member has refused this process as banned.
+    /// Why one side has refused the other's certificate.
+    package fileprivate(set) var problem: IdentityProblem?
+    /// Whether a verified member has refused this process.
+    package fileprivate(set) var isRefused = false
+    /// Whether a verified member has refused this process for a ban that this process does not know as lifted.
     package fileprivate(set) var isBanned = false
   }
 
@@ -119,7 +123,7 @@ package struct IdentityHandshake: ~Copyable {
     guard expected == .unknown || expected == peer.nodeID else { return .fail(.wrongPeer, nil) }
     let problem = trust.problem(with: peer, now: now) ?? (peer.certificate.role == .member ? nil : .notMember)
     if problem == nil { result.peer = peer }
-    if let refusal = try takeVerdict(&reader, of: peer), problem != .banned { return .fail(refusal, nil) }
+    if let refusal = try takeVerdict(&reader, of: peer), problem?.isBan != true { return .fail(refusal, nil) }
     if let problem { return refuse(peer, for: problem, after: []) }
     try takeNews(&reader)
     return .open(seal(verdict(0) + news))
@@ -164,26 +168,34 @@ package struct IdentityHandshake: ~Copyable {
     return peer
   }
 
-  /// An `IdentityProblem`, or 0 for none, and this side's clock, which an error about validity names.
-  private func verdict(_ code: UInt8) -> [UInt8] {
-    var bytes = [code]
+  /// An `IdentityProblem`, or 0 for none; this side's clock, which an error about validity names; and the kind and
+  /// version of a ban.
+  private func verdict(_ code: UInt8, ban: BanEntry? = nil) -> [UInt8] {
+    var bytes = [code, ban?.isSigned == true ? 1 : 0]
     bytes.writeVarint(now.wallSeconds)
+    bytes.writeVarint(ban?.version ?? 0)
     return bytes
   }
 
   private mutating func refuse(_ peer: Credential, for problem: IdentityProblem, after start: [UInt8]) -> Step {
-    .fail(
-      .identity(trust.sentence(problem, about: peer.certificate, now: now)), seal(start + verdict(problem.rawValue)))
+    result.problem = problem
+    let message = seal(start + verdict(problem.rawValue, ban: trust.policy.ban(of: peer.certificate)))
+    return .fail(.identity(trust.sentence(problem, about: peer.certificate, now: now)), message)
   }
 
   /// Returns the reason why the other side refuses this one; nil when it does not.
   private mutating func takeVerdict(_ reader: inout ByteReader, of peer: Credential) throws(WireError) -> StreamFailure?
   {
-    let (code, clock) = (try reader.readUInt8(), try reader.readVarint())
+    let (code, isSigned) = (try reader.readUInt8(), try reader.readUInt8() == 1)
+    let (clock, version) = (try reader.readVarint(), try reader.readVarint())
     guard code != 0 else { return nil }
     guard let problem = IdentityProblem(rawValue: code) else { return code == Self.wrongPeer ? .wrongPeer : .reset }
-    result.isBanned = problem == .banned && result.peer?.certificate.role == .member
-    return .identity(problem.sentence(about: trust.own.certificate, judge: peer.certificate.name, clock: clock))
+    let own = trust.own.certificate
+    (result.problem, result.isRefused) = (problem, result.peer?.certificate.role == .member)
+    // The other side may have been away while the ban was lifted.
+    let isLifted = trust.policy.entry(own.name, isSigned: isSigned).map { $0.version > version && !$0.refuses(own) }
+    result.isBanned = problem.isBan && result.isRefused && isLifted != true
+    return .identity(problem.sentence(about: own, judge: peer.certificate.name, clock: clock))
   }
 
   /// This side's policy if it differs from the other side's, and its keys if they were changed later.

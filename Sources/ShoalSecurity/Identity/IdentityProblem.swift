@@ -7,6 +7,10 @@ package enum IdentityProblem: UInt8, Sendable, CaseIterable {
   case banned = 5
   /// A process with a client's certificate has acted as a member.
   case notMember = 6
+  /// The name's ban was lifted only for later certificates.
+  case issuedBeforeBan = 7
+
+  var isBan: Bool { self == .banned || self == .issuedBeforeBan }
 
   /// Says what is wrong with a certificate, and what to do.
   ///
@@ -27,7 +31,8 @@ package enum IdentityProblem: UInt8, Sendable, CaseIterable {
     case .notYetValid:
       "the certificate of \(name) is valid from \(UTCTime.text(certificate.validity.lowerBound)), but \(time); "
         + "correct that clock, or the clock of the CA's machine"
-    case .banned: "\(name) is banned, says \(judge); \"shoal bans\" lists the bans, and \"shoal unban\" lifts one"
+    case .banned: "\(name) is banned, says \(judge); \"shoal bans\" lists the bans"
+    case .issuedBeforeBan: "\(name) is banned with this certificate, says \(judge); issue a new one"
     case .notMember:
       "the certificate of \(name) is a client's, and cannot be used by a member; issue one with --role member"
     }

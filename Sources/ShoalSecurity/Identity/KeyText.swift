@@ -40,7 +40,7 @@ enum KeyText: String, CaseIterable {
     }
     guard found.isEmpty else { return found }
     let other = Self.allCases.first { words.contains($0.rawValue[...]) }
-    throw KeyError(message: "it holds no \(title)" + (other.map { ", but the \($0.title)" } ?? ""))
+    throw KeyError(message: "it holds no \(title)" + (other.map { "; it holds the \($0.title)" } ?? ""))
   }
 
   /// Returns the content of the last line with this label.

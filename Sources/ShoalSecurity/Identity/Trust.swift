@@ -22,6 +22,7 @@ package struct Trust: Sendable {
     (clusterID, self.authorities, self.policy) = (identity.certificate.clusterID, authorities, policy)
     self.processSecret = secret
     own = Credential(identity, processKey: KeyPair(secret: processSecret).publicKey)
+    dropUnverifiedBans()
   }
 
   var processKeys: KeyPair { KeyPair(secret: processSecret.copy, publicKey: own.processKey) }
@@ -35,7 +36,14 @@ package struct Trust: Sendable {
   package func renewed(_ identity: MeshIdentity, authorities: [MeshAuthority.PublicKey]) -> Trust {
     var trust = self
     (trust.own, trust.authorities) = (Credential(identity, processKey: own.processKey), authorities)
+    trust.dropUnverifiedBans()
     return trust
+  }
+
+  /// Removes the entries of CAs that are not trusted any more. New members would refuse them, so the members' policies
+  /// would differ for good.
+  private mutating func dropUnverifiedBans() {
+    policy = policy.keeping { [self] in !$0.isSigned || $0.isSigned(byOneOf: authorities, clusterID: clusterID) }
   }
 
   /// Returns the trust with the later decisions of another policy, which must come from a member.
@@ -57,7 +65,7 @@ package struct Trust: Sendable {
   /// before.
   package func problem(withTermsOf certificate: MeshCertificate, now: Now) -> IdentityProblem? {
     guard authorities.contains(where: { $0.number == certificate.authority }) else { return .unknownAuthority }
-    guard !policy.entries.contains(where: { $0.refuses(certificate) }) else { return .banned }
+    if let ban = policy.ban(of: certificate) { return ban.scope == .everything ? .banned : .issuedBeforeBan }
     guard now.wallSeconds <= certificate.validity.upperBound else { return .expired }
     return now.wallSeconds + Self.clockTolerance < certificate.validity.lowerBound ? .notYetValid : nil
   }

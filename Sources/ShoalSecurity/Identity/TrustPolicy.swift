@@ -40,7 +40,16 @@ package struct TrustPolicy: Sendable, Equatable {
     entries.first { $0.isSigned == isSigned && $0.name.utf8.elementsEqual(name.utf8) }
   }
 
+  /// Returns the strictest entry that refuses a certificate.
+  func ban(of certificate: MeshCertificate) -> BanEntry? {
+    entries.lazy.filter { $0.refuses(certificate) }.max { $0.scope < $1.scope }
+  }
+
   // MARK: Changes
+
+  func keeping(_ isKept: (BanEntry) -> Bool) -> TrustPolicy {
+    TrustPolicy(isRequired: wantsIdentities, version: version, entries: entries.filter(isKept))
+  }
 
   package func requiring(_ isRequired: Bool, version: UInt64) -> TrustPolicy {
     TrustPolicy(isRequired: isRequired, version: version, entries: entries)
