@@ -232,7 +232,7 @@ let package = Package(
       name: "ShoalBench",
       dependencies: [
         "Shoal", "ShoalActors", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity", "ShoalSimulator",
-        "ShoalStore", "AllocationCounter", "EngineWorkload", "PlayedFaults", "Programs",
+        "ShoalStore", "ShoalTesting", "AllocationCounter", "EngineWorkload", "PlayedFaults", "Programs",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),

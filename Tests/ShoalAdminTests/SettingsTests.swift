@@ -235,7 +235,7 @@ import Testing
     .enabled(if: hasProc))
   func inheritance() async throws {
     try await withFolder { folder in
-      let seed = "seed: 'exec:ls -l /proc/self/fd > \(folder)/files'\n"
+      let seed = "seed: 'exec:ls -l /proc/self/fd > \(folder)/files.new; mv \(folder)/files.new \(folder)/files'\n"
       try await withAgent(Self.settings + seed) { _, _, _ in
         let files = try String(contentsOfFile: folder + "/files", encoding: .utf8)
         #expect(files.contains("\(folder)/files") && !files.contains("socket:"), "\(files)")

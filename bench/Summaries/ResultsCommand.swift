@@ -118,20 +118,10 @@ struct ResultsCommand: ParsableCommand {
         "crash-\(crash)", "One of 100 real members \(event)",
         "detect --crash \(crash) --runs 40 --transport loopback")
     } + [
+      SeriesEntry("identities-virtual", "What identities cost", "identities", hasReport: false),
       SeriesEntry(
-        "identities-join", "1,000 real members with identities join within 30 seconds",
-        "converge --nodes 1000 --over 30 --runs 5 --transport loopback --identities --expect time_to_one_view.p50<=0.85"
-      ),
-      SeriesEntry(
-        "identities-rest", "1,000 idle real members with identities",
-        "steady --nodes 1000 --duration 60 --runs 1 --transport loopback --identities "
-          + "--expect bytes_per_node_second.mean<=200"),
-      SeriesEntry(
-        "identities-mute", "One of 100 real members with identities falls silent",
-        "detect --crash mute --runs 40 --transport loopback --identities"),
-      SeriesEntry(
-        "identities-killed", "One of 100 real members with identities is killed",
-        "detect --crash killed --runs 40 --transport loopback --identities"),
+        "identities-join", "100 real members with identities join at once",
+        "converge --nodes 100 --runs 5 --transport loopback --identities --expect time_to_one_view.p50<=0.64"),
       SeriesEntry(
         "memberlist-100", "100 real members beside memberlist",
         "compare memberlist --nodes 100 --pairs 3 --expect mute_dead_everywhere_over_memberlist.p50<=0.286 "

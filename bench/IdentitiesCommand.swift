@@ -1,0 +1,110 @@
+import ArgumentParser
+import Foundation
+import Logging
+import NIOCore
+import NIOPosix
+import Shoal
+import ShoalCharts
+import ShoalCore
+import ShoalTesting
+
+struct IdentitiesCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "identities",
+    abstract: "What identities cost: join time, idle traffic and detection time, with and without them.",
+    discussion: """
+      Whole members run in virtual time, with their real handshakes and encryption. Virtual time counts no CPU time and \
+      has unlimited bandwidth. For CPU time, add --transport loopback --identities to a scenario.
+      The exit status is 1 if identities double the join time, or raise idle traffic above 200 B/s.
+      Example: shoal-bench identities --nodes 200
+      """)
+
+  @Option(help: "Number of members. 1,000 take a few minutes.")
+  var nodes = 1_000
+
+  @Option(help: "Random seed.")
+  var seed: UInt64 = 1
+
+  /// What one cluster has shown. Times are in seconds, and bytes are for one member.
+  private struct Costs {
+    let join, joinBytes, idleBytes, silent, killed: Double
+  }
+
+  private static let idleTime = 10
+
+  func validate() throws { try check("--nodes", nodes, in: 20...1_000) }
+
+  func run() throws {
+    let (plain, identified) = try MultiThreadedEventLoopGroup.singleton.next().makeFutureWithTask { [self] in
+      async let plain = measure(authority: nil)
+      async let identified = measure(authority: MeshAuthority.generate())
+      return try await (plain, identified)
+    }.wait()
+    let figures: [(String, KeyPath<Costs, Double>, String)] = [
+      ("all join at once through one seed node: time to converge", \.join, "s"),
+      ("bytes sent per member until then", \.joinBytes, "B"), ("idle: bytes sent per member", \.idleBytes, "B/s"),
+      ("silent machine: time until all declare it dead, median", \.silent, "s"),
+      ("killed process: time until all declare it dead, median", \.killed, "s"),
+    ]
+    let rows = figures.map { title, figure, unit in
+      [title] + [plain, identified].map { Text.figure($0[keyPath: figure], unit: unit) }
+    }
+    Terminal.say("\(Text.count(nodes, "member")) in virtual time, Shoal \(ShoalVersion.current):\n")
+    Terminal.say(Text.markdown([["", "cluster key", "identities"]] + rows))
+    guard identified.join <= 2 * plain.join, identified.idleBytes <= 200 else { throw ExitCode.failure }
+  }
+
+  private func measure(authority: MeshAuthority?) async throws -> Costs {
+    try await TestCluster.run(members: 1, seed: seed) { configuration in
+      (configuration.placement, configuration.stateFile, configuration.logger.logLevel) = (nil, nil, .critical)
+      configuration.seeds = Array(configuration.seeds.prefix(1))
+      guard let authority else { return }
+      // The clock of a test cluster starts in the year 2026.
+      let identity = Result { [name = configuration.name, cluster = configuration.clusterID] in
+        try authority.issue(name, clusterID: cluster, validFor: .seconds(4e9), from: Date(timeIntervalSince1970: 0))
+      }
+      configuration.identity = IdentityConfiguration { (try identity.get(), [authority.publicKey]) }
+    } test: { cluster in
+      let begin = cluster.elapsed
+      try await withThrowingDiscardingTaskGroup { group in
+        for _ in 1..<nodes { group.addTask { try await cluster.addMember() } }
+      }
+      let members = cluster.members
+      try await cluster.wait { members.allSatisfy { $0.fingerprint == members[0].fingerprint } }
+      let (join, joinBytes) = ((cluster.elapsed - begin) / .seconds(1), bytes(of: members))
+      try await cluster.run(for: .seconds(20))
+      let before = bytes(of: members)
+      try await cluster.run(for: .seconds(Self.idleTime))
+      return Costs(
+        join: join, joinBytes: joinBytes, idleBytes: (bytes(of: members) - before) / Double(Self.idleTime),
+        silent: try await detection(in: cluster) { await cluster.powerOff($0) },
+        killed: try await detection(in: cluster) { await cluster.crash($0) })
+    }
+  }
+
+  /// The mean number of bytes that the members have sent, with the IPv4 and UDP headers of their datagrams.
+  private func bytes(of members: [Mesh]) -> Double {
+    let weights = [
+      "datagrams_written": DatagramLimits.headerBytes, "datagram_bytes_written": 1, "stream_bytes_written": 1,
+    ]
+    let sum = members.flatMap(\.counters).reduce(0) { $0 + Int($1.value) * weights[$1.name, default: 0] }
+    return Double(sum) / Double(members.count)
+  }
+
+  /// Ends 2 % of the members at once, and returns the median time until all others have declared one of them dead.
+  private func detection(in cluster: TestCluster, end: (Mesh) async -> Void) async throws -> Double {
+    var victims = Array(cluster.members.suffix(max(1, nodes / 50)))
+    for victim in victims { await end(victim) }
+    let (begin, others) = (cluster.elapsed, cluster.members)
+    var times: [Double] = []
+    try await cluster.wait {
+      victims.removeAll { victim in
+        let isGone = others.allSatisfy { $0.member(victim.id)?.status.isLiving != true }
+        if isGone { times.append((cluster.elapsed - begin) / .seconds(1)) }
+        return isGone
+      }
+      return victims.isEmpty
+    }
+    return times[times.count / 2]
+  }
+}
