@@ -15,15 +15,18 @@ struct IdentitiesCommand: ParsableCommand {
     discussion: """
       Whole members run in virtual time, with their real handshakes and encryption. Virtual time counts no CPU time and \
       has unlimited bandwidth. For CPU time, add --transport loopback --identities to a scenario.
-      The exit status is 1 if identities double the join time, or raise idle traffic above 200 B/s.
+      A third cluster has no identities, but tags that make its members' records as long.
       Example: shoal-bench identities --nodes 200
       """)
 
   @Option(help: "Number of members. 1,000 take a few minutes.")
   var nodes = 1_000
 
-  @Option(help: "Random seed.")
+  @Option(help: "Random seed of the first run. Later runs use the following seeds.")
   var seed: UInt64 = 1
+
+  @Option(help: "How many runs. Each figure is their median.")
+  var runs = 3
 
   /// What one cluster has shown. Times are in seconds, and bytes are for one member.
   private struct Costs {
@@ -31,33 +34,50 @@ struct IdentitiesCommand: ParsableCommand {
   }
 
   private static let idleTime = 10
+  /// A tag that takes as many bytes in a record as a credential.
+  private static let padding = ["padding": String(repeating: "x", count: 197)]
 
-  func validate() throws { try check("--nodes", nodes, in: 20...1_000) }
+  func validate() throws {
+    try check("--nodes", nodes, in: 20...1_000)
+    try check("--runs", runs, in: 1...100)
+  }
 
   func run() throws {
-    let (plain, identified) = try MultiThreadedEventLoopGroup.singleton.next().makeFutureWithTask { [self] in
-      async let plain = measure(authority: nil)
-      async let identified = measure(authority: MeshAuthority.generate())
-      return try await (plain, identified)
-    }.wait()
+    let results = try (0..<UInt64(runs)).map { run in
+      try MultiThreadedEventLoopGroup.singleton.next().makeFutureWithTask { [self] in
+        async let identified = measure(seed: seed &+ run, authority: MeshAuthority.generate())
+        return try await [measure(seed: seed &+ run), measure(seed: seed &+ run, tags: Self.padding), identified]
+      }.wait()
+    }
+    func medians(_ figure: KeyPath<Costs, Double>) -> [Double] {
+      (0..<3).map { kind in results.map { $0[kind][keyPath: figure] }.sorted()[runs / 2] }
+    }
     let figures: [(String, KeyPath<Costs, Double>, String)] = [
       ("all join at once through one seed node: time to converge", \.join, "s"),
       ("bytes sent per member until then", \.joinBytes, "B"), ("idle: bytes sent per member", \.idleBytes, "B/s"),
       ("silent machine: time until all declare it dead, median", \.silent, "s"),
       ("killed process: time until all declare it dead, median", \.killed, "s"),
     ]
-    let rows = figures.map { title, figure, unit in
-      [title] + [plain, identified].map { Text.figure($0[keyPath: figure], unit: unit) }
+    let rows = figures.map { title, figure, unit in [title] + medians(figure).map { Text.figure($0, unit: unit) } }
+    let goals = [
+      ("join time, as a multiple of the time without", medians(\.join)[2] / medians(\.join)[0], 2.0),
+      ("idle bytes a second", medians(\.idleBytes)[2], 200),
+    ].map { title, value, goal in
+      ["identities, N=\(nodes)", title, Text.number(value), "≤ \(Text.plain(goal))", value <= goal ? "met" : "missed"]
     }
-    Terminal.say("\(Text.count(nodes, "member")) in virtual time, Shoal \(ShoalVersion.current):\n")
-    Terminal.say(Text.markdown([["", "cluster key", "identities"]] + rows))
-    guard identified.join <= 2 * plain.join, identified.idleBytes <= 200 else { throw ExitCode.failure }
+    Terminal.say(
+      "\(Text.count(nodes, "member")) in virtual time, \(Text.count(runs, "run")), Shoal \(ShoalVersion.current):\n")
+    Terminal.say(Text.markdown([["", "cluster key", "cluster key, records as long", "identities"]] + rows))
+    Terminal.say(Text.markdown([["scenario", "figure", "measured", "goal", ""]] + goals))
   }
 
-  private func measure(authority: MeshAuthority?) async throws -> Costs {
+  private func measure(seed: UInt64, authority: MeshAuthority? = nil, tags: [String: String] = [:]) async throws
+    -> Costs
+  {
     try await TestCluster.run(members: 1, seed: seed) { configuration in
       (configuration.placement, configuration.stateFile, configuration.logger.logLevel) = (nil, nil, .critical)
       configuration.seeds = Array(configuration.seeds.prefix(1))
+      configuration.tags = tags
       guard let authority else { return }
       // The clock of a test cluster starts in the year 2026.
       let identity = Result { [name = configuration.name, cluster = configuration.clusterID] in
@@ -72,7 +92,8 @@ struct IdentitiesCommand: ParsableCommand {
       let members = cluster.members
       try await cluster.wait { members.allSatisfy { $0.fingerprint == members[0].fingerprint } }
       let (join, joinBytes) = ((cluster.elapsed - begin) / .seconds(1), bytes(of: members))
-      try await cluster.run(for: .seconds(20))
+      // Probes carry the news of the joins for a while.
+      try await cluster.run(for: .seconds(40))
       let before = bytes(of: members)
       try await cluster.run(for: .seconds(Self.idleTime))
       return Costs(

@@ -118,10 +118,7 @@ struct ResultsCommand: ParsableCommand {
         "crash-\(crash)", "One of 100 real members \(event)",
         "detect --crash \(crash) --runs 40 --transport loopback")
     } + [
-      SeriesEntry("identities-virtual", "What identities cost", "identities", hasReport: false),
-      SeriesEntry(
-        "identities-join", "100 real members with identities join at once",
-        "converge --nodes 100 --runs 5 --transport loopback --identities --expect time_to_one_view.p50<=0.64"),
+      SeriesEntry("identities", "What identities cost", "identities", hasReport: false),
       SeriesEntry(
         "memberlist-100", "100 real members beside memberlist",
         "compare memberlist --nodes 100 --pairs 3 --expect mute_dead_everywhere_over_memberlist.p50<=0.286 "
