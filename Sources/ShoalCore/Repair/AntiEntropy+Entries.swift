@@ -88,7 +88,7 @@ extension AntiEntropy {
         .rest, to: index, about: contradicted, .besides(offered, in: set), sequence: sequence, in: &context)
     case .outlines(let set, let outlines):
       let unknown = unknown(of: outlines, in: set, in: &context)
-      guard unknown.hashes.count <= Outlines.wantedLimit || isMassJoin(in: context) else {
+      guard unknown.hashes.count <= Self.wantedLimit(in: context) || isMassJoin(in: context) else {
         startStreamRepair(with: index, in: &context)
         return
       }
@@ -101,6 +101,17 @@ extension AntiEntropy {
     case .byStream: startStreamRepair(with: index, in: &context)
     }
   }
+
+  /// The most members that are requested in a datagram; more need a stream. Where records are long, as with identities,
+  /// fewer fit in the answer. This member's own record stands for the others.
+  private static func wantedLimit(in context: borrowing Context) -> Int {
+    let length = context.members.me.body.count
+    guard length >= longRecordBytes else { return Outlines.wantedLimit }
+    return min(Outlines.wantedLimit, context.settings.datagramBytes / (length + 24))
+  }
+
+  /// Length from which a record counts as long, in bytes. A coordinator's record with a few voters is shorter.
+  private static let longRecordBytes = 192
 
   /// Sends the members that the peer lacks, if any, in one datagram. If they do not fit, and this member began the
   /// comparison of lists, it opens a stream for them. Otherwise the rest waits for another comparison.
