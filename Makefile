@@ -13,7 +13,7 @@ EVERYTHING := --disable-build-manifest-caching
 TEST := $(SWIFT) test -c release --disable-testable-imports --traits Tools $(EVERYTHING)
 # Tests on virtual time keep every thread busy for minutes. Tests with sockets and processes wait for real answers, so they run after them, and
 # have a second try where an answer came too late.
-VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.|NodeCampaignTests/guarantees|BankCampaignTests'
+VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.|NodeCampaignTests/guarantees|(Bank|Swarm)CampaignTests|MergeLawTests'
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
@@ -128,7 +128,7 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, STORI
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --lasting
 
-planted-bugs: ## Check that the campaign with complete members finds bugs planted in leave, a lock and an actor; takes minutes.
+planted-bugs: ## Check that the campaigns with complete members find bugs planted in leave, recipes, an actor and each CRDT; takes minutes.
 	@.ci/install
 	@.ci/planted-bugs
 

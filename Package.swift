@@ -42,6 +42,7 @@ let package = Package(
   products: [
     .library(name: "Shoal", targets: ["Shoal"]),
     .library(name: "ShoalRecipes", targets: ["ShoalRecipes"]),
+    .library(name: "ShoalCRDT", targets: ["ShoalCRDT"]),
     .library(name: "ShoalActors", targets: ["ShoalActors"]),
     .library(name: "ShoalTesting", targets: ["ShoalTesting"]),
     .library(name: "ShoalCompression", targets: ["ShoalCompression"]),
@@ -130,6 +131,18 @@ let package = Package(
       swiftSettings: settings
     ),
     .target(name: "ShoalRecipes", dependencies: ["Shoal"], swiftSettings: settings),
+    .target(
+      name: "ShoalCRDT",
+      dependencies: [
+        "Shoal",
+        .product(name: "HashTreeCollections", package: "swift-collections"),
+        .product(name: "Logging", package: "swift-log"),
+        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+      ],
+      // The compiler keeps this module to the public API.
+      packageAccess: false,
+      swiftSettings: settings
+    ),
     .target(
       name: "ShoalActors",
       dependencies: [
@@ -231,7 +244,8 @@ let package = Package(
     .executableTarget(
       name: "ShoalBench",
       dependencies: [
-        "Shoal", "ShoalActors", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity", "ShoalSimulator",
+        "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity",
+        "ShoalSimulator",
         "ShoalStore", "ShoalTesting", "AllocationCounter", "EngineWorkload", "PlayedFaults", "Programs",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
@@ -288,6 +302,9 @@ let package = Package(
       name: "Training", dependencies: ["Shoal"], path: "Examples/Training", swiftSettings: exampleSettings),
     .executableTarget(
       name: "Inference", dependencies: ["Shoal"], path: "Examples/Inference", swiftSettings: exampleSettings),
+    .executableTarget(
+      name: "Swarm", dependencies: ["Shoal", "ShoalCRDT", "ShoalRecipes"], path: "Examples/Swarm",
+      swiftSettings: exampleSettings),
     .executableTarget(
       name: "Mail",
       dependencies: [
@@ -378,9 +395,17 @@ let package = Package(
       swiftSettings: testSettings
     ),
     .testTarget(
+      name: "ShoalCRDTTests",
+      dependencies: [
+        "ShoalCRDT", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalTesting",
+        .product(name: "Logging", package: "swift-log"),
+      ],
+      swiftSettings: testSettings
+    ),
+    .testTarget(
       name: "FieldTests",
       dependencies: [
-        "Programs", "Shoal", "ShoalActors", "ShoalAdmin", "ShoalCore", "ShoalRecipes",
+        "Programs", "Shoal", "ShoalActors", "ShoalAdmin", "ShoalCRDT", "ShoalCore", "ShoalRecipes",
         .product(name: "Logging", package: "swift-log"),
       ],
       exclude: ["consul.py"],

@@ -105,11 +105,7 @@ struct IdentitiesCommand: ParsableCommand {
 
   /// The mean number of bytes that the members have sent, with the IPv4 and UDP headers of their datagrams.
   private func bytes(of members: [Mesh]) -> Double {
-    let weights = [
-      "datagrams_written": DatagramLimits.headerBytes, "datagram_bytes_written": 1, "stream_bytes_written": 1,
-    ]
-    let sum = members.flatMap(\.counters).reduce(0) { $0 + Int($1.value) * weights[$1.name, default: 0] }
-    return Double(sum) / Double(members.count)
+    members.map(\.sentBytes).reduce(0, +) / Double(members.count)
   }
 
   /// Ends 2 % of the members at once, and returns the median time until all others have declared one of them dead.

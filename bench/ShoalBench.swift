@@ -29,7 +29,7 @@ package struct ShoalBench: ParsableCommand {
         subcommands: [
           AdviseCommand.self, TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self,
           ReportCommand.self,
-          CompareCommand.self, IdentitiesCommand.self,
+          CompareCommand.self, IdentitiesCommand.self, CRDTCommand.self,
         ]),
       CommandGroup(
         name: "Single nodes",

@@ -14,6 +14,7 @@ struct ListenCommand: AsyncParsableCommand {
 
         shoal listen
         shoal listen --topic prices --topic orders
+        shoal listen --topic 'orders.*' --topic 'alarms.>'
         shoal listen --json | jq -r .text
       """)
 
@@ -21,8 +22,13 @@ struct ListenCommand: AsyncParsableCommand {
 
   @Option(
     name: .customLong("topic"), parsing: .singleValue,
-    help: "Subscribe to this pub/sub topic instead; repeatable, up to 16 times.")
+    help:
+      "Subscribe to this pub/sub topic instead; repeatable, up to 16 times. Between dots, * matches one part of a name, and a final > one or more."
+  )
   var topics: [String] = []
+
+  @Flag(help: "Take * and > in --topic as ordinary characters.")
+  var exact = false
 
   @OptionGroup var topicOptions: TopicOptions
 
@@ -36,7 +42,9 @@ struct ListenCommand: AsyncParsableCommand {
   func run() async throws {
     let signals = SignalWatch()
     let client = try agent.client()
-    let topics = topics.map { Topic($0, order: topicOptions.order) }
+    let topics = topics.map {
+      exact ? Topic($0, order: topicOptions.order) : Topic(matching: $0, order: topicOptions.order)
+    }
     let listening = Task { [json] in
       try await client.listen(to: topics) { report in try Self.show(report, json: json) }
     }

@@ -22,6 +22,7 @@ extension FieldTests {
       arguments: [
         ("HTTP_API", [#""name":"a""#, "\nblue\n", #"the fencing token \d+\."#, #""kind":"complete""#]),
         ("GRPC", ["a is available", "b'blue'", #"with the fencing token \d+"#]),
+        ("DURABLE_TOPICS", [#""text":"tea""#, #""consumers":\{"billing":2\}"#]),
         ("SHELLS", ["No other machine deploys now", "One machine says this once a day"]),
       ])
     func example(page: String, results: [String]) async throws {

@@ -3,6 +3,8 @@ import Logging
 import Programs
 import Shoal
 import ShoalAdmin
+import ShoalCRDT
+import ShoalRecipes
 import Testing
 
 extension FieldTests {
@@ -186,7 +188,9 @@ extension FieldTests {
       }
     }
 
-    @Test("a client that calls owners writes and reads entries at agents of the last release")
+    @Test(
+      "a client that calls owners uses entries and durable topics at agents of the last release, and CRDTs work beside them"
+    )
     func owners() async throws {
       let former = try #require(BuiltPrograms.lastRelease)
       try await withFolder { folder in
@@ -215,8 +219,29 @@ extension FieldTests {
         let store = try #require(client).store("numbers", of: Int.self)
         for number in 0..<200 { try await store.set("key-\(number)", number) }
         for number in 0..<200 { #expect(try await store.get("key-\(number)")?.value == number) }
+        let topic = DurableTopic("log", on: try #require(client), of: String.self)
+        for _ in 1...20 { try await topic.publish(String(repeating: "x", count: 1_000)) }
+        #expect(try await topic.consumer("a").fetch()?.publications.map(\.offset) == Array(1...20))
+        try await replicate(beside: addresses, client: try #require(client))
         await client?.close()
       }
+    }
+
+    /// Two new members share a counter, and one of them serves the filter of a client that began at an old agent.
+    private func replicate(beside seeds: [String], client: MeshClient) async throws {
+      var members: [Mesh] = []
+      for name in ["new-1", "new-2"] {
+        var configuration = MeshConfiguration(name: name, key: nil, bind: "127.0.0.1:0", seeds: seeds, preset: .local)
+        (configuration.insecure, configuration.logger.logLevel) = (true, .error)
+        members.append(try await Mesh.start(configuration))
+        members.last?.replicated("starts", of: PNCounter.self).update { $0.increment() }
+      }
+      for mesh in members {
+        #expect(await mesh.replicated("starts", of: PNCounter.self).changes.contains { $0.value == 2 })
+      }
+      _ = try await members[0].publish([7], to: Topic("prices.tea", order: .latest))
+      #expect(await client.subscribe(to: Topic(matching: "prices.*", order: .latest)).contains { $0.bytes == [7] })
+      for mesh in members { await mesh.shutdown() }
     }
 
     @Test("commands, options, fields of answers and metrics of the last release are all there")

@@ -83,11 +83,11 @@ extension AgentHarness {
   var client: AdminClient { AdminClient(address: server.address, token: token, timeout: .seconds(60)) }
 
   /// Repeats a check until it succeeds, at most 60,000 times, with a request to the agent after each failure.
-  func waits(for condition: () throws -> Bool) async throws -> Bool {
+  func waits(for condition: () async throws -> Bool) async throws -> Bool {
     for _ in 0..<60_000 {
-      if try condition() { return true }
+      if try await condition() { return true }
       _ = try await client.members()
     }
-    return try condition()
+    return try await condition()
   }
 }

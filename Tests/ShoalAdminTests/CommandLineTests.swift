@@ -306,6 +306,27 @@ struct CommandLineTests {
     }
   }
 
+  @Test("overlapping filters print a publication once, and --exact turns them off", arguments: [false, true])
+  func filters(isExact: Bool) async throws {
+    try await AgentHarness.run(beside: ["b"]) { agent, others in
+      let options = ["--admin", "\(agent.server.address)", "--token-file", try #require(agent.server.writtenTokenFile)]
+      let topics = ["--topic", "orders.*", "--topic", "orders.>", "--order", "total"] + (isExact ? ["--exact"] : [])
+      let output = try await shoal(["listen"] + topics + options) { program, out in
+        func publish(until text: String) async throws -> Bool {
+          try await agent.waits {
+            _ = try? await others[0].publish(text, to: Topic("orders.*", order: .total))
+            return try String(contentsOfFile: out, encoding: .utf8).contains(text)
+          }
+        }
+        #expect(try await publish(until: "first"))
+        for name in ["orders.new", "prices.new"] { _ = try await others[0].publish("", to: Topic(name, order: .total)) }
+        #expect(try await publish(until: "last"))
+        program.send(SIGINT)
+      }
+      #expect(output.text.matches(of: /\w+\.new/).map(\.output) == (isExact ? [] : ["orders.new"]))
+    }
+  }
+
   @Test("totally ordered publications of two are printed in one order by two listeners, with their places")
   func totalOrder() async throws {
     try await AgentHarness.run { coordinator in

@@ -38,6 +38,7 @@ struct DocumentationTests {
       ("docs/EMBEDDING.md", "Tests/ShoalTests/ClientExampleTests.swift"),
       ("docs/EMBEDDING.md", "Tests/ShoalTests/UnitTestExampleTests.swift"),
       ("docs/CONFIGURATION.md", "Tests/ShoalAdminTests/MemberSettingsTests.swift"),
+      ("docs/CRDTS.md", "Tests/ShoalCRDTTests/ReplicationTests.swift"),
       ("docs/ACTORS.md", "Tests/ShoalActorsTests/ActorExampleTests.swift"),
       ("docs/TESTING.md", "Tests/ShoalTestingTests/TestingExampleTests.swift"),
       ("docs/ROLLING_RESTARTS.md", "Examples/Orders/Orders.swift"),
@@ -109,7 +110,7 @@ struct DocumentationTests {
     }.filter { $0.count > 10 }
     let calls = /(?:\.(?:warning|error)|complain|noteUnhandled)\(\s*(?:message, )?"((?:[^"\\]|\\.)*)"/
     var count = 0
-    for module in ["Shoal", "ShoalAdmin", "ShoalCLI", "ShoalConfiguration", "ShoalOptions"] {
+    for module in ["Shoal", "ShoalAdmin", "ShoalCLI", "ShoalCRDT", "ShoalConfiguration", "ShoalOptions"] {
       let folder = Self.root.appendingPathComponent("Sources/\(module)")
       let files = try #require(FileManager.default.enumerator(at: folder, includingPropertiesForKeys: nil))
       for case let file as URL in files where file.pathExtension == "swift" {

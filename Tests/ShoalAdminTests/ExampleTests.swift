@@ -59,6 +59,13 @@ struct ExampleTests {
   @Test("no item is lost, or there twice, in carts that are actors, while their processes are killed and restarted")
   func carts() async throws { try await Self.run("Carts", ["3000"], signal: nil) {} }
 
+  @Test("a swarm finishes the task of a worker that dies")
+  func swarm() async throws {
+    let result = try await FinishedProgram.run([BuiltPrograms.path(of: "Swarm")])
+    let lines = ["swarm.bee.hello: I see", "wasp is online", "9592 primes"]
+    #expect(result.status == 0 && lines.allSatisfy(result.text.contains), "\(result)")
+  }
+
   @Test("no accepted mail is lost when a relay is killed")
   func mail() async throws { try await Self.run("Mail", ["300"], signal: nil) {} }
 

@@ -1,6 +1,7 @@
 import Foundation
 import Shoal
 import ShoalAdmin
+import ShoalRecipes
 import Testing
 
 /// Locks, limits and jobs, over the control API.
@@ -38,6 +39,36 @@ import Testing
         let parts = wrong.split(separator: " ").map(String.init)
         #expect(try await ask(parts[0], parts[1], agent).status == 400, "\(wrong)")
       }
+    }
+  }
+
+  @Test("a durable topic has text and bytes, reports what was missed, needs a token, and refuses mistakes")
+  func durableTopics() async throws {
+    try await run { agent in
+      func call(_ method: String, _ path: String, body: String = "") async throws -> String {
+        let answer = try await ask(method, "/v1/topics/log" + path, agent, body: body)
+        return "\(answer.status) \(String(decoding: answer.body, as: UTF8.self))"
+      }
+      #expect(try await call("PUT", "?count=2") == "204 ")
+      #expect(try await call("POST", "/consumers/a/fetch") == "204 ")
+      for text in ["tea", "Grüße"] { #expect(try await call("POST", "/publications", body: text).hasPrefix("200")) }
+      try await DurableTopic("log", on: agent.mesh, of: [UInt8].self).publish([0xFF])
+      for step in ["release", "ack"] {
+        let batch = try await call("POST", "/consumers/a/fetch")
+        #expect([#""missed":{"first":1,"last":1}"#, #""text":"Grüße""#, "w=="].allSatisfy(batch.contains), "\(batch)")
+        let token = try #require(batch.firstMatch(of: /"token":"(.*?)"/)).1
+        #expect(try await call("POST", "/consumers/a/\(step)?token=\(token)") == "204 ")
+      }
+      #expect(try await call("GET", "").contains(#""consumers":{"a":4}"#))
+      #expect(try await call("GET", "/publications?from=2&limit=1").contains("Grüße"))
+      let stranger = HTTPExchange(address: agent.server.address, timeout: .seconds(90))
+      #expect(try await stranger.perform("GET", "/v1/topics/log/publications").status == 401)
+      #expect(try await call("PUT", "", body: "count=9").hasPrefix("400"))
+      for wrong in ["a/ack", "a/fetch?batchSize=1001", "a%2Fb/fetch"] {
+        #expect(try await call("POST", "/consumers/\(wrong)").hasPrefix("400"))
+      }
+      for path in ["/consumers/a", ""] { #expect(try await call("DELETE", path) == "204 ") }
+      #expect(try await call("GET", "").hasPrefix("404"))
     }
   }
 

@@ -305,6 +305,36 @@ class Calls(unittest.TestCase):
         publications.cancel()
         self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.Subscribe, pb.SubscribeRequest())
 
+    def test_filters(self):
+        """A filter matches many topics, while a topic with a star in its name stays exact."""
+        publications = b.Subscribe(pb.SubscribeRequest(topics=["prices.*"], filters=["orders.>"]), metadata=TOKEN)
+        publications.initial_metadata()
+        for topic in "prices.tea", "orders.eu.new", "prices.*":
+            a.Publish(pb.PublishRequest(topic=topic), metadata=TOKEN)
+        self.assertEqual({next(publications).topic for _ in range(2)}, {"orders.eu.new", "prices.*"})
+        publications.cancel()
+        self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.Subscribe, pb.SubscribeRequest(filters=["a.>.b"]))
+
+    def test_durable_topics(self):
+        """A consumer resumes at another agent, and is told what it has missed."""
+        def call(stub, name, **fields):
+            return getattr(stub, name)(getattr(pb, name + "Request")(topic="log", **fields), metadata=TOKEN)
+
+        call(a, "SetRetention", retention=pb.Retention(count=2))
+        self.assertFalse(call(a, "FetchBatch", consumer="c").HasField("batch"))
+        self.assertEqual([call(a, "AppendToTopic", payload=bytes([one])).offset for one in range(3)], [1, 2, 3])
+        for step in "ReleaseBatch", "AcknowledgeBatch":
+            batch = call(a, "FetchBatch", consumer="c", batch_size=1).batch
+            self.assertEqual((batch.first_missed, batch.last_missed, batch.publications[0].payload), (1, 1, b"\1"))
+            call(b, step, consumer="c", token=batch.token)
+        self.assertEqual([one.offset for one in call(b, "FetchBatch", consumer="c").batch.publications], [3])
+        self.assertEqual([one.offset for one in call(b, "ReadTopic").publications], [2, 3])
+        self.assertEqual(dict(call(b, "GetTopic").consumers), {"c": 3})
+        call(a, "DeleteConsumer", consumer="c")
+        self.assertEqual(dict(call(b, "GetTopic").consumers), {})
+        call(a, "DeleteTopic")
+        self.fails(grpc.StatusCode.NOT_FOUND, a.GetTopic, pb.GetTopicRequest(topic="log"))
+
     def test_slow_reader(self):
         """A client that reads nothing costs the agent little memory, and learns how much it has lost."""
         def memory():

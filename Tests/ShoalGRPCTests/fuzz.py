@@ -83,6 +83,9 @@ def fill(message):
     for field in message.DESCRIPTOR.fields:
         if draw.random() < 0.15:
             continue
+        if field.type == field.TYPE_MESSAGE:
+            fill(getattr(message, field.name))
+            continue
         if field.type == field.TYPE_STRING:
             value = document() if field.name == "json" else "x" * 100000 if draw.random() < 0.03 else name()
         elif field.type == field.TYPE_BYTES:

@@ -119,6 +119,7 @@ struct ResultsCommand: ParsableCommand {
         "detect --crash \(crash) --runs 40 --transport loopback")
     } + [
       SeriesEntry("identities", "What identities cost", "identities", hasReport: false),
+      SeriesEntry("crdt", "A replicated value", "crdt", hasReport: false),
       SeriesEntry(
         "memberlist-100", "100 real members beside memberlist",
         "compare memberlist --nodes 100 --pairs 3 --expect mute_dead_everywhere_over_memberlist.p50<=0.286 "

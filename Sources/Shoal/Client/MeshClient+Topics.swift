@@ -24,7 +24,7 @@ extension MeshClient {
   public func publish(
     _ bytes: [UInt8], to topic: Topic, timeout: Duration = .seconds(5), options: SendOptions = SendOptions()
   ) async throws(MessageError) -> BroadcastReceipt {
-    guard topic != .everybody, topic.isValid else { throw .badTopic(topic) }
+    guard topic != .everybody, topic.isValid, !topic.isFilter else { throw .badTopic(topic) }
     let publication = ClientPublication(waitsForRoom: options.whenFull == .wait, topic: topic, payload: bytes)
     var draft = MessageGate.Draft(
       kind: .request, peer: .unknown, correlation: options.correlation ?? ReceivedMessage.currentCorrelation,

@@ -28,8 +28,9 @@ struct TopicProgress {
   /// Forgets what the client got in topics that have a new subscriber, because it gets their latest values again.
   mutating func restart(_ topics: Set<Topic>) {
     guard !topics.isEmpty else { return }
-    latest = latest.filter { !topics.contains($0.key.topic) }
-    earlier = earlier.filter { !topics.contains($0.key.topic) }
+    let repeated = topics.filter { $0.order == .latest }
+    latest = latest.filter { series, _ in !repeated.contains { $0.matches(series.topic) } }
+    earlier = earlier.filter { series, _ in !repeated.contains { $0.matches(series.topic) } }
     gaps.subtract(topics)
   }
 
@@ -60,8 +61,9 @@ struct TopicProgress {
         // `missed` counts what the answering member has missed. The client may have got some of that from another
         // member.
         let missed = min(missed, before)
-        let isBehindGap = gaps.remove(publication.topic) != nil
-        news.append(.published(publication, missed: isBehindGap ? max(missed, 1) : missed))
+        let told = gaps.filter { $0.matches(publication.topic) }
+        gaps.subtract(told)
+        news.append(.published(publication, missed: told.isEmpty ? missed : max(missed, 1)))
       }
     }
     return news

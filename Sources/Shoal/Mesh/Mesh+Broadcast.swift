@@ -63,7 +63,7 @@ extension Mesh {
   func publish(
     _ bytes: [UInt8], topic: Topic, timeout: Duration, options: SendOptions, for client: NodeID? = nil
   ) async throws(MessageError) -> BroadcastReceipt {
-    guard topic.isValid else { throw .badTopic(topic) }
+    guard topic.isValid, !topic.isFilter else { throw .badTopic(topic) }
     var draft = MessageGate.Draft(
       kind: .publication, peer: .unknown, correlation: options.correlation ?? ReceivedMessage.currentCorrelation,
       name: topic == .everybody ? options.name ?? "" : "", topic: topic, payload: bytes)

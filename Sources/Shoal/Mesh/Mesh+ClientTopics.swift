@@ -33,7 +33,7 @@ extension Mesh {
   /// The last publication of each present member in topics of order `.latest`.
   func latestValues(in topics: Set<Topic>) async -> [Publication] {
     let values = try? await driver.eventLoop.submit { [driver] in
-      topics.sorted { $0.name < $1.name }.flatMap { driver.loop.node.broadcaster.latestValues(in: $0) }
+      driver.loop.node.broadcaster.latestValues(in: topics)
     }.get()
     return values ?? []
   }

@@ -23,6 +23,7 @@ public final class Mesh: MessageSender {
   let driver: EngineDriver
   let stores: StoreDriver
   let announcer: SeedAnnouncer
+  let plugins = RunningPlugins()
   private var publisher: Publisher { driver.publisher }
 
   init(driver: EngineDriver, stores: StoreDriver, boundEndpoint: Endpoint) {
@@ -267,6 +268,7 @@ public final class Mesh: MessageSender {
       // Actors have taken calls until now, and the last replies may not be in the outbox yet.
       await driver.messages.receiver.finish(within: timeLeft())
     }
+    await plugins.prepareToLeave(within: timeLeft() / 2, on: clock)
     // A process that is not a member cannot finish its calls to stores, so they are not waited for.
     await stores.finishCalls(within: phase == .admitted ? timeLeft() : .zero)
     await driver.gate.waitUntilEmpty(for: timeLeft())
@@ -283,6 +285,7 @@ public final class Mesh: MessageSender {
     do { try await driver.eventLoop.flatSubmit { [driver] in driver.close(reason: .shutdown) }.get() } catch {
       driver.abandon()
     }
+    await plugins.stop(on: driver.runtime)
   }
 
   /// Waits until this member is out of the mesh, and returns the reason; nil when the waiting task was cancelled first.

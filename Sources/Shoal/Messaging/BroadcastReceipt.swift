@@ -44,7 +44,8 @@ extension MessageError {
   }
 
   static func badTopic(_ topic: Topic) -> MessageError {
-    MessageError(
+    if topic.isFilter { return MessageError(.badTopic, "\"\(topic.name)\" is a filter; publish to a single topic") }
+    return MessageError(
       .badTopic,
       "\"\(topic.name)\" cannot be a topic: give it 1 to \(Message.nameLimit) bytes without control characters")
   }

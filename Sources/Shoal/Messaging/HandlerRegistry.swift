@@ -8,7 +8,9 @@ final class HandlerRegistry: Sendable {
     /// Additional handlers that only observe messages, for instance for `shoal listen`.
     var observers = MessageHandlers()
     /// Rises when a topic is added or removed.
-    var topicsVersion: UInt64 = 1
+    var topicsVersion: UInt64 = 1 { didSet { filters = HandlerRegistry.filters(in: subscriptions) } }
+    /// The subscriptions that are filters.
+    private(set) var filters: [Topic] = []
     /// Topics with a new subscriber since the last call of `topics(since:)`.
     var gained: Set<Topic> = []
     /// Loops over publications, each under a number of its own.
@@ -17,6 +19,12 @@ final class HandlerRegistry: Sendable {
     var isStopped = false
 
     var subscriptions: Set<Topic> { handlers.subscriptions.union(observers.subscriptions).union(loops.keys) }
+
+    /// All handlers and loops that are registered under one topic or filter, as one handler.
+    func handler(of subscription: Topic) -> MessageHandlers.TopicHandler? {
+      let handler = both(observers.topicHandler(subscription), handlers.topicHandler(subscription))
+      return loops[subscription]?.valuesInOrder.reduce(handler) { both($0, $1.handler) } ?? handler
+    }
   }
 
   /// A loop over the publications to a topic; see `TopicSubscription`.
@@ -42,7 +50,7 @@ final class HandlerRegistry: Sendable {
   }
 
   init(_ handlers: MessageHandlers, topicLimit: Int = .max) {
-    state = Mutex(State(handlers: handlers))
+    state = Mutex(State(handlers: handlers, filters: Self.filters(in: handlers.subscriptions)))
     self.topicLimit = topicLimit
   }
 
@@ -86,8 +94,9 @@ final class HandlerRegistry: Sendable {
   }
   func topicHandler(_ topic: Topic) -> MessageHandlers.TopicHandler? {
     state.withLock { state in
-      let handler = Self.both(state.observers.topicHandler(topic), state.handlers.topicHandler(topic))
-      return state.loops[topic]?.valuesInOrder.reduce(handler) { Self.both($0, $1.handler) } ?? handler
+      state.filters.filter { $0.matches(topic) }.reduce(state.handler(of: topic)) {
+        Self.both($0, state.handler(of: $1))
+      }
     }
   }
   func updateHandler(_ name: String) -> MessageHandlers.UpdateHandler? {
@@ -160,6 +169,10 @@ final class HandlerRegistry: Sendable {
       return state.loops.values.flatMap { $0 }.sorted { $0.key < $1.key }.map(\.value)
     }
     for loop in loops { loop.finish() }
+  }
+
+  private static func filters(in topics: Set<Topic>) -> [Topic] {
+    topics.filter(\.isFilter).sorted { $0.name < $1.name }
   }
 
   private func checkLimit(of topics: Set<Topic>) throws(MeshError) {

@@ -17,7 +17,8 @@ extension MessageReceiver {
     guard !Task.isCancelled else { return gate.report(handled) }
     let message = ReceivedMessage(item.message, from: item.origin.peer, at: node)
     guard let handler = handlers.requestHandler(message.name) else {
-      noteUnhandled(message, "no handler for a request")
+      // Plug-ins find each other by asking.
+      if !message.name.hasPrefix(Topic.pluginPrefix) { noteUnhandled(message, "no handler for a request") }
       await reply(to: item, .failure, RequestFailure(unhandled: message.name).bytes, reporting: handled)
       return
     }

@@ -38,6 +38,8 @@ struct TopicLog {
   private static let scanLimit = 4_096
 
   private var topics: [Topic: Followed] = [:]
+  /// The keys of `topics` that are filters.
+  private var filters: [Topic] = []
   /// For each client, its topics, each with the position after which the client gets publications.
   private var followers: [NodeID: [Topic: UInt64]] = [:]
   private var items = Fifo<Item>()
@@ -53,7 +55,12 @@ struct TopicLog {
   /// Topics of which the member gets publications only while it subscribes to them.
   var orderedTopics: Set<Topic> { Set(topics.keys.filter { $0.order == .causal || $0.order == .total }) }
 
-  func isFollowed(_ topic: Topic) -> Bool { topics[topic] != nil }
+  func isFollowed(_ topic: Topic) -> Bool { !subscriptions(to: topic).isEmpty }
+
+  /// The followed topics and filters that get the publications to a topic.
+  private func subscriptions(to topic: Topic) -> [Topic] {
+    filters.filter { $0.matches(topic) } + (topics[topic] == nil ? [] : [topic])
+  }
 
   // MARK: Clients that come and go
 
@@ -74,6 +81,7 @@ struct TopicLog {
       topics[topic, default: Followed()].clients.insert(client)
     }
     followers[client] = followed.isEmpty ? nil : followed
+    filters = topics.keys.filter(\.isFilter)
     guard topics.isEmpty else { return }
     items = Fifo()
     byteCount = 0
@@ -96,7 +104,8 @@ struct TopicLog {
       byteCount -= oldest.byteCount
       let position = dropped
       switch oldest.news {
-      case .published(let publication, _): topics[publication.topic]?.dropped = position
+      case .published(let publication, _):
+        for topic in subscriptions(to: publication.topic) { topics[topic]?.dropped = position }
       case .orderBroken: for topic in topics.keys where topic.order == .total { topics[topic]?.dropped = position }
       }
     }
@@ -105,7 +114,8 @@ struct TopicLog {
 
   private func readers(of news: TopicPage.News) -> Set<NodeID> {
     switch news {
-    case .published(let publication, _): topics[publication.topic]?.clients ?? []
+    case .published(let publication, _):
+      subscriptions(to: publication.topic).reduce(into: []) { $0.formUnion(topics[$1]?.clients ?? []) }
     case .orderBroken: topics.reduce(into: []) { if $1.key.order == .total { $0.formUnion($1.value.clients) } }
     }
   }
@@ -147,7 +157,9 @@ struct TopicLog {
   private func isMeant(_ item: Item, for client: NodeID, _ followed: [Topic: UInt64], at position: UInt64) -> Bool {
     if let only = item.client, only != client { return false }
     switch item.news {
-    case .published(let publication, _): return followed[publication.topic].map { $0 < position } ?? false
+    case .published(let publication, _):
+      return followed[publication.topic] ?? .max < position
+        || !filters.isEmpty && followed.contains { $0.value < position && $0.key.matches(publication.topic) }
     case .orderBroken: return followed.contains { $0.key.order == .total && $0.value < position }
     }
   }

@@ -12,11 +12,12 @@ import ShoalCore
 /// | 1 | 1 if the member only keeps publications for this client; otherwise 0 |
 /// | varint | position |
 /// | varint | length of the longest answer that the client takes |
-/// | varint, (1, varint + n) × | topics, each with its order and its name; 128 is added to the order of a new topic |
+/// | varint, (1, varint + n) × | topics, each with its order and its name; 128 is added to the order of a new topic, and 64 to that of a filter |
 struct TopicQuery: Sendable, Equatable {
   /// Most topics that one client can follow. Further subscriptions are refused.
   static let topicLimit = 100
   private static let newTopicBit: UInt8 = 0x80
+  private static let filterBit: UInt8 = 0x40
 
   /// Whether the member only keeps publications, because the client gets them from another member at the moment.
   var isReserve = false
@@ -34,7 +35,9 @@ struct TopicQuery: Sendable, Equatable {
     bytes.writeVarint(UInt64(longest))
     bytes.writeVarint(UInt64(topics.count))
     for topic in topics {
-      bytes.write(newTopics.contains(topic) ? topic.order.rawValue | Self.newTopicBit : topic.order.rawValue)
+      bytes.write(
+        topic.order.rawValue | (newTopics.contains(topic) ? Self.newTopicBit : 0)
+          | (topic.isFilter ? Self.filterBit : 0))
       bytes.writeString(topic.name)
     }
     return bytes
@@ -52,8 +55,9 @@ extension TopicQuery {
     topics = []
     for _ in 0..<count {
       let tag = try reader.readUInt8()
-      guard let order = TopicOrder(rawValue: tag & ~Self.newTopicBit) else { throw .unknownType }
-      let topic = Topic(try reader.readString(limit: Message.nameLimit), order: order)
+      guard let order = TopicOrder(rawValue: tag & ~(Self.newTopicBit | Self.filterBit)) else { throw .unknownType }
+      let name = try reader.readString(limit: Message.nameLimit)
+      let topic = tag & Self.filterBit == 0 ? Topic(name, order: order) : Topic(matching: name, order: order)
       guard topic != .everybody else { throw .malformed }
       topics.insert(topic)
       if tag & Self.newTopicBit != 0 { newTopics.insert(topic) }

@@ -6,7 +6,7 @@ import Synchronization
 package final class QuorumWarnings: Sendable {
   /// Work that is exclusive only with a quorum.
   package enum Work: Sendable {
-    case locks, jobs
+    case locks, jobs, topics
   }
 
   fileprivate let given = Mutex<Set<Work>>([])
@@ -28,6 +28,10 @@ extension ByteStore {
     case .locks:
       logger.warning(
         "a lock is used without a quorum, so both sides of a network partition can hold it; set --expected-size or --voter on all members, or coordination.quorum in Swift"
+      )
+    case .topics:
+      logger.warning(
+        "a durable topic is used without a quorum, so a network partition can lose its publications; set --expected-size or --voter on all members, or coordination.quorum in Swift"
       )
     case .jobs:
       logger.warning(

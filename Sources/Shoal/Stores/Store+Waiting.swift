@@ -8,19 +8,36 @@ extension Store {
   ///
   /// - Throws: `StoreError` when the key's owner cannot be reached.
   public func waitUntilAbsent(_ key: String) async throws(StoreError) {
-    var position: StorePosition?
-    repeat {
-      guard let page = try await bytes.nextPage(of: key, after: position) else { return }
-      position = page.position
-    } while try await bytes.get(key) != nil
+    try await bytes.wait(on: key) { $0 == nil }
   }
 }
 
 extension ByteStore {
+  /// Waits until the entry under a key no longer has a version. Also returns after `limit`, and when the task is
+  /// cancelled.
+  ///
+  /// - Parameter version: the version that the caller has read; nil if there was no entry.
+  /// - Throws: `StoreError` when the key's owner cannot be reached.
+  public func waitForChange(of key: String, from version: UInt64?, atMost limit: Duration) async throws(StoreError) {
+    do {
+      try await runtime.attempt(within: limit) { try await wait(on: key) { $0?.version != version } }
+    } catch {
+      if let error = error as? StoreError { throw error }
+    }
+  }
+
+  fileprivate func wait(on key: String, until isDone: (StoredValue<[UInt8]>?) -> Bool) async throws(StoreError) {
+    var position: StorePosition?
+    repeat {
+      guard let page = try await nextPage(of: key, after: position) else { return }
+      position = page.position
+    } while try await !isDone(get(key))
+  }
+
   /// Waits for changes after `position`, where the previous page of changes ended. Returns a page with the changed
   /// entries whose keys begin with a prefix. Without a position, returns the present entries at once. Nil when the task
   /// is cancelled.
-  fileprivate func nextPage(of prefix: String, after position: StorePosition?) async throws(StoreError) -> StorePage? {
+  private func nextPage(of prefix: String, after position: StorePosition?) async throws(StoreError) -> StorePage? {
     var patient = self
     // The timeout is longer than the 20 seconds after which an owner answers, even when nothing has changed.
     patient.timeout = .seconds(30)

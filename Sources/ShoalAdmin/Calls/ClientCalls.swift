@@ -14,6 +14,7 @@ package struct ClientCalls: Sendable {
   package let locks: LockCalls
   package let limits: LimitCalls
   package let jobs: JobCalls
+  package let topics: DurableTopicCalls
 
   init(for mesh: Mesh) {
     self.mesh = mesh
@@ -25,6 +26,7 @@ package struct ClientCalls: Sendable {
     locks = LockCalls(mesh: mesh)
     limits = LimitCalls(mesh: mesh)
     jobs = JobCalls(mesh: mesh)
+    topics = DurableTopicCalls(mesh: mesh)
   }
 
   /// Ends all streams of messages and of entries, and accepts no new ones.

@@ -9,6 +9,9 @@ package enum ClientOperation: String, Sendable, CaseIterable {
   case listEntries = "ListEntries", watchEntries = "WatchEntries"
   case acquireLock = "AcquireLock", renewLock = "RenewLock", releaseLock = "ReleaseLock", takeLimit = "TakeLimit"
   case planJob = "PlanJob", forgetJob = "ForgetJob", takeJob = "TakeJob", finishJob = "FinishJob"
+  case appendToTopic = "AppendToTopic", readTopic = "ReadTopic", setRetention = "SetRetention"
+  case getTopic = "GetTopic", deleteTopic = "DeleteTopic", deleteConsumer = "DeleteConsumer"
+  case fetchBatch = "FetchBatch", acknowledgeBatch = "AcknowledgeBatch", releaseBatch = "ReleaseBatch"
   /// Waits for the next placement map, or keeps a stream of gRPC's health or reflection open.
   case awaitChange
   /// Reads the state of the cluster, such as its health, its metrics or its coordinator.
@@ -29,8 +32,9 @@ package enum ClientOperation: String, Sendable, CaseIterable {
     case .awaitChange: (.read, .watching)
     case .send, .broadcast, .publish: (.operate, .ordinary)
     case .getEntry, .setEntry, .removeEntry, .listEntries, .takeLimit, .planJob, .forgetJob: (.operate, .ordinary)
-    case .acquireLock, .takeJob, .ask: (.operate, .waiting)
-    case .renewLock, .releaseLock, .finishJob, .maintain: (.operate, nil)
+    case .appendToTopic, .readTopic, .setRetention, .getTopic, .deleteTopic, .deleteConsumer: (.operate, .ordinary)
+    case .acquireLock, .takeJob, .fetchBatch, .ask: (.operate, .waiting)
+    case .renewLock, .releaseLock, .finishJob, .acknowledgeBatch, .releaseBatch, .maintain: (.operate, nil)
     case .receive, .answer, .subscribe, .watchEntries: (.operate, nil)
     case .administer: (.admin, nil)
     }

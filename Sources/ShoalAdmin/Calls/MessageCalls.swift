@@ -63,11 +63,17 @@ package struct MessageCalls: Sendable {
     } catch { throw AdminFailure(error, "Nobody was sent the message") }
   }
 
-  /// The topics with these names.
+  /// The topics with these names, and these topic filters.
   ///
   /// - Throws: `AdminFailure` when there are too many, or when one has a wrong name.
-  package static func topics(_ names: [String], order: TopicOrder) throws(AdminFailure) -> Set<Topic> {
-    let topics = Set(names.map { Topic($0, order: order) })
+  package static func topics(_ names: [String], filters: [String] = [], order: TopicOrder) throws(AdminFailure) -> Set<
+    Topic
+  > {
+    for filter in filters where filter.split(separator: ".", omittingEmptySubsequences: false).dropLast().contains(">")
+    {
+      throw AdminFailure(.invalid, "\(filter.debugDescription) is no filter: \">\" must be its last part.")
+    }
+    let topics = Set(names.map { Topic($0, order: order) } + filters.map { Topic(matching: $0, order: order) })
     guard topics.count <= MessageListeners.topicLimit else {
       throw AdminFailure(.invalid, "These are \(topics.count) topics; name at most \(MessageListeners.topicLimit).")
     }

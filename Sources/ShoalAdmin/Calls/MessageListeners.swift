@@ -23,6 +23,11 @@ package final class MessageListeners: Sendable {
   private struct Listener: Sendable {
     weak var queue: (any MessageQueue)?
     let interests: Set<Interest>
+
+    /// The one interest through which this listener gets a topic, however many of its filters match.
+    func interest(in topic: Topic) -> Interest? {
+      interests.first { if case .topic(let wanted) = $0 { wanted.matches(topic) } else { false } }
+    }
   }
 
   private struct State {
@@ -31,8 +36,9 @@ package final class MessageListeners: Sendable {
     var observed: Set<Interest> = []
     var isClosed = false
 
-    func present(_ interest: Interest) -> [any MessageQueue] {
-      listeners.filter { $0.interests.contains(interest) }.compactMap(\.queue)
+    func present(_ interest: Interest, for topic: Topic? = nil) -> [any MessageQueue] {
+      listeners.filter { $0.interests.contains(interest) && (topic.flatMap($0.interest) ?? interest) == interest }
+        .compactMap(\.queue)
     }
   }
 
@@ -96,7 +102,9 @@ package final class MessageListeners: Sendable {
     guard state.observed.insert(interest).inserted else { return }
     switch interest {
     case .topic(let topic):
-      mesh.observers.onTopic(topic) { [weak self] message in self?.put(interest) { HeardMessage(message, in: $0) } }
+      mesh.observers.onTopic(topic) { [weak self] message in
+        self?.put(interest, of: message.topic) { HeardMessage(message, in: $0) }
+      }
     case .messages(let name):
       mesh.observers.onMessage(named: name) { [weak self] message in
         self?.put(interest) { HeardMessage(message, in: $0) }
@@ -104,9 +112,9 @@ package final class MessageListeners: Sendable {
     }
   }
 
-  private func put(_ interest: Interest, _ message: (Mesh) -> HeardMessage) {
+  private func put(_ interest: Interest, of topic: Topic? = nil, _ message: (Mesh) -> HeardMessage) {
     let listeners = state.withLock { state in
-      let present = state.present(interest)
+      let present = state.present(interest, for: topic)
       if present.isEmpty { prune(&state) }
       return present
     }

@@ -385,7 +385,7 @@ package struct AdminClient: Sendable {
 
   private static func query(_ topics: [Topic]) -> String {
     guard let order = topics.first?.order else { return "" }
-    let names = topics.map { "topic=" + encoded($0.name) }
+    let names = topics.map { ($0.isFilter ? "filter=" : "topic=") + encoded($0.name) }
     // `order` is left out for the default order, because agents of Shoal 0.1 do not know the parameter.
     return "?" + (order == .fifo ? names : names + ["order=\(order)"]).joined(separator: "&")
   }

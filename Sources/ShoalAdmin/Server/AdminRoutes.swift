@@ -72,6 +72,7 @@ enum AdminRoutes {
     LockRoutes(locks: calls.locks).add(to: router)
     LimitRoutes(limits: calls.limits).add(to: router)
     JobRoutes(jobs: calls.jobs).add(to: router)
+    DurableTopicRoutes(topics: calls.topics).add(to: router)
     MessageRoutes(calls: calls).add(to: router)
     let routes = router.routes.filter { $0.method != .head }.map { "\($0.method) \($0.path)" }.sorted()
     errors.routes.withLock { $0 = routes.joined(separator: ", ") }

@@ -19,7 +19,7 @@ struct MessageRoutes: Sendable {
     router.post("v1/members/:name/messages") { request, context in
       let member = try calls.member(try AdminRoutes.name(in: context))
       let wantsReceipt = try QueryParameters(of: request, flags: ["acknowledged"]).flag("acknowledged")
-      let text = try await text(of: request)
+      let text = try await Self.text(of: request)
       return try AdminRoutes.answer(
         try await calls.mesh.continuingTrace(of: Self.trace(of: request)) {
           try await calls.messages.send(text, to: member, awaitingReceipt: wantsReceipt)
@@ -33,13 +33,13 @@ struct MessageRoutes: Sendable {
     router.post("v1/broadcast") { request, _ in
       let topics = try Self.topics(of: request)
       guard topics.count < 2 else { throw AdminFailure(.invalid, "A text is published to one topic; name one.") }
-      let text = try await text(of: request)
+      let text = try await Self.text(of: request)
       return try AdminRoutes.answer(
         try await calls.mesh.continuingTrace(of: Self.trace(of: request)) {
           try await calls.messages.broadcast(text, topic: topics.first)
         })
     }
-    router.post("v1/listen") { request, _ in try listen(to: try Self.topics(of: request)) }
+    router.post("v1/listen") { request, _ in try listen(to: try Self.topics(of: request, lists: ["topic", "filter"])) }
   }
 
   /// The context of the client's trace, from the headers of W3C's Trace Context.
@@ -49,10 +49,10 @@ struct MessageRoutes: Sendable {
       names.compactMap { name in request.headers[name].map { (name.canonicalName, $0) } }, uniquingKeysWith: { $1 })
   }
 
-  /// Reads `topic=`, any number of times, and `order=`, once for all topics. Programs for Shoal 0.1 send `causal=true`
-  /// or `total=true`.
-  private static func topics(of request: Request) throws -> Set<Topic> {
-    let parameters = try QueryParameters(of: request, flags: ["causal", "total"], lists: ["topic", "order"])
+  /// Reads the parameters in `lists`, any number of times, and `order=`, once for all topics. Programs for Shoal 0.1 send
+  /// `causal=true` or `total=true`.
+  private static func topics(of request: Request, lists: [String] = ["topic"]) throws -> Set<Topic> {
+    let parameters = try QueryParameters(of: request, flags: ["causal", "total"], lists: lists + ["order"])
     let names = parameters.list("order") + ["causal", "total"].filter(parameters.flag)
     let orders = names.compactMap { name in TopicOrder.allCases.first { "\($0)" == name } }
     guard names.count <= 1, orders.count == names.count else {
@@ -61,18 +61,20 @@ struct MessageRoutes: Sendable {
         "Topics have one order; give order= once, as one of \(TopicOrder.allCases.map { "\($0)" }.joined(separator: ", "))."
       )
     }
-    let topics = try MessageCalls.topics(parameters.list("topic"), order: orders.first ?? .fifo)
+    let topics = try MessageCalls.topics(
+      parameters.list("topic"), filters: parameters.list("filter"), order: orders.first ?? .fifo)
     if topics.isEmpty, !orders.isEmpty {
       throw AdminFailure(.invalid, "order is about topics; give one with topic=.")
     }
     return topics
   }
 
-  private func text(of request: Request) async throws -> [UInt8] {
+  /// Reads the body of a request. A body of more than `limit` bytes is refused.
+  static func text(of request: Request, limit: Int = textLimit) async throws -> [UInt8] {
     do {
-      return Array(try await request.body.collect(upTo: Self.textLimit).readableBytesView)
+      return Array(try await request.body.collect(upTo: limit).readableBytesView)
     } catch is NIOTooManyBytesError {
-      throw AdminFailure(.tooLong, "The text is too long: it may have \(Self.textLimit) bytes at most.")
+      throw AdminFailure(.tooLong, "The text is too long: it may have \(limit) bytes at most.")
     } catch {
       throw AdminFailure(.invalid, "The text did not come whole; send it again.")
     }

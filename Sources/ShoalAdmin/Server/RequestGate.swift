@@ -72,6 +72,15 @@ extension ClientOperation {
       case ("DELETE", "/v1/jobs/{scheduler}/{id}"): .forgetJob
       case ("POST", "/v1/jobs/{scheduler}/take"): .takeJob
       case ("POST", "/v1/jobs/{scheduler}/{id}/done"): .finishJob
+      case ("PUT", "/v1/topics/{topic}"): .setRetention
+      case ("GET", "/v1/topics/{topic}"): .getTopic
+      case ("DELETE", "/v1/topics/{topic}"): .deleteTopic
+      case ("POST", "/v1/topics/{topic}/publications"): .appendToTopic
+      case ("GET", "/v1/topics/{topic}/publications"): .readTopic
+      case ("POST", "/v1/topics/{topic}/consumers/{consumer}/fetch"): .fetchBatch
+      case ("POST", "/v1/topics/{topic}/consumers/{consumer}/ack"): .acknowledgeBatch
+      case ("POST", "/v1/topics/{topic}/consumers/{consumer}/release"): .releaseBatch
+      case ("DELETE", "/v1/topics/{topic}/consumers/{consumer}"): .deleteConsumer
       case ("POST", "/v1/members/{name}/messages"): .send
       case ("POST", "/v1/broadcast"): .broadcast
       case ("POST", "/v1/listen"): .receive

@@ -6,12 +6,43 @@ public struct Topic: Hashable, Sendable {
   public var name: String
   /// The order in which publications reach subscribers.
   public var order: TopicOrder
+  /// Whether `name` has wildcards; see `init(matching:order:)`. A filter can be subscribed to, but not published to.
+  public private(set) var isFilter: Bool = false
 
-  /// Names a topic. Default order `.fifo`.
+  /// Names a topic. `*` and `>` are ordinary characters here. Default order `.fifo`.
   public init(_ name: String, order: TopicOrder = .fifo) {
     self.name = name
     self.order = order
   }
+
+  /// Creates a filter, which subscribes to all topics of one order whose names match a pattern.
+  ///
+  /// Dots divide a name into parts. A part `*` matches any one part, and a last part `>` matches one or more. So
+  /// `orders.*` matches `orders.new`, and `orders.>` also matches `orders.eu.new`. Elsewhere the two are ordinary
+  /// characters.
+  public init(matching pattern: String, order: TopicOrder = .fifo) {
+    self.init(pattern, order: order)
+    isFilter = parts.contains("*") || parts.last == ">"
+  }
+
+  /// Whether a subscription to this topic or filter gets the publications to a topic. No filter matches Shoal's own
+  /// topics, whose names begin with `shoal.` or `shoal/`.
+  public func matches(_ topic: Topic) -> Bool {
+    guard isFilter else { return self == topic }
+    guard order == topic.order, !topic.name.isEmpty, !topic.name.hasPrefix("shoal."), !topic.name.hasPrefix("shoal/")
+    else { return false }
+    let (pattern, parts) = (parts, topic.parts)
+    let isOpen = pattern.last == ">"
+    return (isOpen ? parts.count >= pattern.count : parts.count == pattern.count)
+      && zip(pattern.dropLast(isOpen ? 1 : 0), parts).allSatisfy { $0 == "*" || $0 == $1 }
+  }
+
+  private var parts: [Substring] {
+    name.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false).map(Substring.init)
+  }
+
+  /// The beginning of the names of plug-ins' topics and requests.
+  package static let pluginPrefix = "shoal/plugin/"
 
   /// Topic of broadcasts, which all members get.
   package static let everybody = Topic("")

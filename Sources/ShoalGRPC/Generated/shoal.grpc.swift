@@ -320,6 +320,123 @@ internal enum Shoal_V1_Shoal: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "AppendToTopic" metadata.
+        internal enum AppendToTopic: Sendable {
+            /// Request type for "AppendToTopic".
+            internal typealias Input = Shoal_V1_AppendToTopicRequest
+            /// Response type for "AppendToTopic".
+            internal typealias Output = Shoal_V1_AppendToTopicResponse
+            /// Descriptor for "AppendToTopic".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "AppendToTopic",
+                type: .unary
+            )
+        }
+        /// Namespace for "ReadTopic" metadata.
+        internal enum ReadTopic: Sendable {
+            /// Request type for "ReadTopic".
+            internal typealias Input = Shoal_V1_ReadTopicRequest
+            /// Response type for "ReadTopic".
+            internal typealias Output = Shoal_V1_ReadTopicResponse
+            /// Descriptor for "ReadTopic".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "ReadTopic",
+                type: .unary
+            )
+        }
+        /// Namespace for "SetRetention" metadata.
+        internal enum SetRetention: Sendable {
+            /// Request type for "SetRetention".
+            internal typealias Input = Shoal_V1_SetRetentionRequest
+            /// Response type for "SetRetention".
+            internal typealias Output = Shoal_V1_SetRetentionResponse
+            /// Descriptor for "SetRetention".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "SetRetention",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetTopic" metadata.
+        internal enum GetTopic: Sendable {
+            /// Request type for "GetTopic".
+            internal typealias Input = Shoal_V1_GetTopicRequest
+            /// Response type for "GetTopic".
+            internal typealias Output = Shoal_V1_GetTopicResponse
+            /// Descriptor for "GetTopic".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "GetTopic",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteTopic" metadata.
+        internal enum DeleteTopic: Sendable {
+            /// Request type for "DeleteTopic".
+            internal typealias Input = Shoal_V1_DeleteTopicRequest
+            /// Response type for "DeleteTopic".
+            internal typealias Output = Shoal_V1_DeleteTopicResponse
+            /// Descriptor for "DeleteTopic".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "DeleteTopic",
+                type: .unary
+            )
+        }
+        /// Namespace for "FetchBatch" metadata.
+        internal enum FetchBatch: Sendable {
+            /// Request type for "FetchBatch".
+            internal typealias Input = Shoal_V1_FetchBatchRequest
+            /// Response type for "FetchBatch".
+            internal typealias Output = Shoal_V1_FetchBatchResponse
+            /// Descriptor for "FetchBatch".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "FetchBatch",
+                type: .unary
+            )
+        }
+        /// Namespace for "AcknowledgeBatch" metadata.
+        internal enum AcknowledgeBatch: Sendable {
+            /// Request type for "AcknowledgeBatch".
+            internal typealias Input = Shoal_V1_AcknowledgeBatchRequest
+            /// Response type for "AcknowledgeBatch".
+            internal typealias Output = Shoal_V1_AcknowledgeBatchResponse
+            /// Descriptor for "AcknowledgeBatch".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "AcknowledgeBatch",
+                type: .unary
+            )
+        }
+        /// Namespace for "ReleaseBatch" metadata.
+        internal enum ReleaseBatch: Sendable {
+            /// Request type for "ReleaseBatch".
+            internal typealias Input = Shoal_V1_ReleaseBatchRequest
+            /// Response type for "ReleaseBatch".
+            internal typealias Output = Shoal_V1_ReleaseBatchResponse
+            /// Descriptor for "ReleaseBatch".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "ReleaseBatch",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteConsumer" metadata.
+        internal enum DeleteConsumer: Sendable {
+            /// Request type for "DeleteConsumer".
+            internal typealias Input = Shoal_V1_DeleteConsumerRequest
+            /// Response type for "DeleteConsumer".
+            internal typealias Output = Shoal_V1_DeleteConsumerResponse
+            /// Descriptor for "DeleteConsumer".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "DeleteConsumer",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "shoal.v1.Shoal" service.
         internal static let descriptors: [GRPCCore.MethodDescriptor] = [
             ListMembers.descriptor,
@@ -344,7 +461,16 @@ internal enum Shoal_V1_Shoal: Sendable {
             PlanJob.descriptor,
             ForgetJob.descriptor,
             TakeJob.descriptor,
-            FinishJob.descriptor
+            FinishJob.descriptor,
+            AppendToTopic.descriptor,
+            ReadTopic.descriptor,
+            SetRetention.descriptor,
+            GetTopic.descriptor,
+            DeleteTopic.descriptor,
+            FetchBatch.descriptor,
+            AcknowledgeBatch.descriptor,
+            ReleaseBatch.descriptor,
+            DeleteConsumer.descriptor
         ]
     }
 }
@@ -787,6 +913,168 @@ extension Shoal_V1_Shoal {
             request: GRPCCore.StreamingServerRequest<Shoal_V1_FinishJobRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_FinishJobResponse>
+
+        /// Handle the "AppendToTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Publishes to a durable topic, and returns the offset when the replicas have the publication.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_AppendToTopicRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_AppendToTopicResponse` messages.
+        func appendToTopic(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_AppendToTopicRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_AppendToTopicResponse>
+
+        /// Handle the "ReadTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reads publications of a durable topic from an offset on, without a consumer.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_ReadTopicRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_ReadTopicResponse` messages.
+        func readTopic(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_ReadTopicRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_ReadTopicResponse>
+
+        /// Handle the "SetRetention" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Replaces the retention of a durable topic.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_SetRetentionRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_SetRetentionResponse` messages.
+        func setRetention(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_SetRetentionRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_SetRetentionResponse>
+
+        /// Handle the "GetTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns what a durable topic holds, and how far its consumers are. Fails with NOT_FOUND if it does not exist.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_GetTopicRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_GetTopicResponse` messages.
+        func getTopic(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_GetTopicRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_GetTopicResponse>
+
+        /// Handle the "DeleteTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes a durable topic with its publications and consumers.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_DeleteTopicRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_DeleteTopicResponse` messages.
+        func deleteTopic(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_DeleteTopicRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_DeleteTopicResponse>
+
+        /// Handle the "FetchBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Takes a consumer's next batch, or waits for one. It is delivered again if the lease ends before AcknowledgeBatch.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_FetchBatchRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_FetchBatchResponse` messages.
+        func fetchBatch(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_FetchBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_FetchBatchResponse>
+
+        /// Handle the "AcknowledgeBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Marks a batch as done. Repeating the call is safe.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_AcknowledgeBatchRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_AcknowledgeBatchResponse` messages.
+        func acknowledgeBatch(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_AcknowledgeBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_AcknowledgeBatchResponse>
+
+        /// Handle the "ReleaseBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Gives a batch back before its lease ends.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_ReleaseBatchRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_ReleaseBatchResponse` messages.
+        func releaseBatch(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_ReleaseBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_ReleaseBatchResponse>
+
+        /// Handle the "DeleteConsumer" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Forgets the position of a consumer.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_DeleteConsumerRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_DeleteConsumerResponse` messages.
+        func deleteConsumer(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_DeleteConsumerRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_DeleteConsumerResponse>
     }
 
     /// Service protocol for the "shoal.v1.Shoal" service.
@@ -1213,6 +1501,168 @@ extension Shoal_V1_Shoal {
             request: GRPCCore.ServerRequest<Shoal_V1_FinishJobRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Shoal_V1_FinishJobResponse>
+
+        /// Handle the "AppendToTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Publishes to a durable topic, and returns the offset when the replicas have the publication.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_AppendToTopicRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_AppendToTopicResponse` message.
+        func appendToTopic(
+            request: GRPCCore.ServerRequest<Shoal_V1_AppendToTopicRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_AppendToTopicResponse>
+
+        /// Handle the "ReadTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reads publications of a durable topic from an offset on, without a consumer.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_ReadTopicRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_ReadTopicResponse` message.
+        func readTopic(
+            request: GRPCCore.ServerRequest<Shoal_V1_ReadTopicRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_ReadTopicResponse>
+
+        /// Handle the "SetRetention" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Replaces the retention of a durable topic.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_SetRetentionRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_SetRetentionResponse` message.
+        func setRetention(
+            request: GRPCCore.ServerRequest<Shoal_V1_SetRetentionRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_SetRetentionResponse>
+
+        /// Handle the "GetTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns what a durable topic holds, and how far its consumers are. Fails with NOT_FOUND if it does not exist.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_GetTopicRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_GetTopicResponse` message.
+        func getTopic(
+            request: GRPCCore.ServerRequest<Shoal_V1_GetTopicRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_GetTopicResponse>
+
+        /// Handle the "DeleteTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes a durable topic with its publications and consumers.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_DeleteTopicRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_DeleteTopicResponse` message.
+        func deleteTopic(
+            request: GRPCCore.ServerRequest<Shoal_V1_DeleteTopicRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_DeleteTopicResponse>
+
+        /// Handle the "FetchBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Takes a consumer's next batch, or waits for one. It is delivered again if the lease ends before AcknowledgeBatch.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_FetchBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_FetchBatchResponse` message.
+        func fetchBatch(
+            request: GRPCCore.ServerRequest<Shoal_V1_FetchBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_FetchBatchResponse>
+
+        /// Handle the "AcknowledgeBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Marks a batch as done. Repeating the call is safe.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_AcknowledgeBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_AcknowledgeBatchResponse` message.
+        func acknowledgeBatch(
+            request: GRPCCore.ServerRequest<Shoal_V1_AcknowledgeBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_AcknowledgeBatchResponse>
+
+        /// Handle the "ReleaseBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Gives a batch back before its lease ends.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_ReleaseBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_ReleaseBatchResponse` message.
+        func releaseBatch(
+            request: GRPCCore.ServerRequest<Shoal_V1_ReleaseBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_ReleaseBatchResponse>
+
+        /// Handle the "DeleteConsumer" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Forgets the position of a consumer.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_DeleteConsumerRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_DeleteConsumerResponse` message.
+        func deleteConsumer(
+            request: GRPCCore.ServerRequest<Shoal_V1_DeleteConsumerRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_DeleteConsumerResponse>
     }
 
     /// Simple service protocol for the "shoal.v1.Shoal" service.
@@ -1642,6 +2092,168 @@ extension Shoal_V1_Shoal {
             request: Shoal_V1_FinishJobRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Shoal_V1_FinishJobResponse
+
+        /// Handle the "AppendToTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Publishes to a durable topic, and returns the offset when the replicas have the publication.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_AppendToTopicRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_AppendToTopicResponse` to respond with.
+        func appendToTopic(
+            request: Shoal_V1_AppendToTopicRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_AppendToTopicResponse
+
+        /// Handle the "ReadTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Reads publications of a durable topic from an offset on, without a consumer.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_ReadTopicRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_ReadTopicResponse` to respond with.
+        func readTopic(
+            request: Shoal_V1_ReadTopicRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_ReadTopicResponse
+
+        /// Handle the "SetRetention" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Replaces the retention of a durable topic.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_SetRetentionRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_SetRetentionResponse` to respond with.
+        func setRetention(
+            request: Shoal_V1_SetRetentionRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_SetRetentionResponse
+
+        /// Handle the "GetTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns what a durable topic holds, and how far its consumers are. Fails with NOT_FOUND if it does not exist.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_GetTopicRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_GetTopicResponse` to respond with.
+        func getTopic(
+            request: Shoal_V1_GetTopicRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_GetTopicResponse
+
+        /// Handle the "DeleteTopic" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes a durable topic with its publications and consumers.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_DeleteTopicRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_DeleteTopicResponse` to respond with.
+        func deleteTopic(
+            request: Shoal_V1_DeleteTopicRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_DeleteTopicResponse
+
+        /// Handle the "FetchBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Takes a consumer's next batch, or waits for one. It is delivered again if the lease ends before AcknowledgeBatch.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_FetchBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_FetchBatchResponse` to respond with.
+        func fetchBatch(
+            request: Shoal_V1_FetchBatchRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_FetchBatchResponse
+
+        /// Handle the "AcknowledgeBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Marks a batch as done. Repeating the call is safe.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_AcknowledgeBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_AcknowledgeBatchResponse` to respond with.
+        func acknowledgeBatch(
+            request: Shoal_V1_AcknowledgeBatchRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_AcknowledgeBatchResponse
+
+        /// Handle the "ReleaseBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Gives a batch back before its lease ends.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_ReleaseBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_ReleaseBatchResponse` to respond with.
+        func releaseBatch(
+            request: Shoal_V1_ReleaseBatchRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_ReleaseBatchResponse
+
+        /// Handle the "DeleteConsumer" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Forgets the position of a consumer.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_DeleteConsumerRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_DeleteConsumerResponse` to respond with.
+        func deleteConsumer(
+            request: Shoal_V1_DeleteConsumerRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_DeleteConsumerResponse
     }
 }
 
@@ -1902,6 +2514,105 @@ extension Shoal_V1_Shoal.StreamingServiceProtocol {
                 )
             }
         )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.AppendToTopic.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_AppendToTopicRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_AppendToTopicResponse>(),
+            handler: { request, context in
+                try await self.appendToTopic(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.ReadTopic.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_ReadTopicRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_ReadTopicResponse>(),
+            handler: { request, context in
+                try await self.readTopic(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.SetRetention.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_SetRetentionRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_SetRetentionResponse>(),
+            handler: { request, context in
+                try await self.setRetention(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.GetTopic.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_GetTopicRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_GetTopicResponse>(),
+            handler: { request, context in
+                try await self.getTopic(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.DeleteTopic.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_DeleteTopicRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_DeleteTopicResponse>(),
+            handler: { request, context in
+                try await self.deleteTopic(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.FetchBatch.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_FetchBatchRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_FetchBatchResponse>(),
+            handler: { request, context in
+                try await self.fetchBatch(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.AcknowledgeBatch.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_AcknowledgeBatchRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_AcknowledgeBatchResponse>(),
+            handler: { request, context in
+                try await self.acknowledgeBatch(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.ReleaseBatch.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_ReleaseBatchRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_ReleaseBatchResponse>(),
+            handler: { request, context in
+                try await self.releaseBatch(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.DeleteConsumer.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_DeleteConsumerRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_DeleteConsumerResponse>(),
+            handler: { request, context in
+                try await self.deleteConsumer(
+                    request: request,
+                    context: context
+                )
+            }
+        )
     }
 }
 
@@ -2144,6 +2855,105 @@ extension Shoal_V1_Shoal.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_FinishJobResponse> {
         let response = try await self.finishJob(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func appendToTopic(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_AppendToTopicRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_AppendToTopicResponse> {
+        let response = try await self.appendToTopic(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func readTopic(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_ReadTopicRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_ReadTopicResponse> {
+        let response = try await self.readTopic(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func setRetention(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_SetRetentionRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_SetRetentionResponse> {
+        let response = try await self.setRetention(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func getTopic(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_GetTopicRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_GetTopicResponse> {
+        let response = try await self.getTopic(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func deleteTopic(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_DeleteTopicRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_DeleteTopicResponse> {
+        let response = try await self.deleteTopic(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func fetchBatch(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_FetchBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_FetchBatchResponse> {
+        let response = try await self.fetchBatch(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func acknowledgeBatch(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_AcknowledgeBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_AcknowledgeBatchResponse> {
+        let response = try await self.acknowledgeBatch(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func releaseBatch(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_ReleaseBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_ReleaseBatchResponse> {
+        let response = try await self.releaseBatch(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func deleteConsumer(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_DeleteConsumerRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_DeleteConsumerResponse> {
+        let response = try await self.deleteConsumer(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -2466,6 +3276,123 @@ extension Shoal_V1_Shoal.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Shoal_V1_FinishJobResponse> {
         return GRPCCore.ServerResponse<Shoal_V1_FinishJobResponse>(
             message: try await self.finishJob(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func appendToTopic(
+        request: GRPCCore.ServerRequest<Shoal_V1_AppendToTopicRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_AppendToTopicResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_AppendToTopicResponse>(
+            message: try await self.appendToTopic(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func readTopic(
+        request: GRPCCore.ServerRequest<Shoal_V1_ReadTopicRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_ReadTopicResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_ReadTopicResponse>(
+            message: try await self.readTopic(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func setRetention(
+        request: GRPCCore.ServerRequest<Shoal_V1_SetRetentionRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_SetRetentionResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_SetRetentionResponse>(
+            message: try await self.setRetention(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func getTopic(
+        request: GRPCCore.ServerRequest<Shoal_V1_GetTopicRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_GetTopicResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_GetTopicResponse>(
+            message: try await self.getTopic(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func deleteTopic(
+        request: GRPCCore.ServerRequest<Shoal_V1_DeleteTopicRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_DeleteTopicResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_DeleteTopicResponse>(
+            message: try await self.deleteTopic(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func fetchBatch(
+        request: GRPCCore.ServerRequest<Shoal_V1_FetchBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_FetchBatchResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_FetchBatchResponse>(
+            message: try await self.fetchBatch(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func acknowledgeBatch(
+        request: GRPCCore.ServerRequest<Shoal_V1_AcknowledgeBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_AcknowledgeBatchResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_AcknowledgeBatchResponse>(
+            message: try await self.acknowledgeBatch(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func releaseBatch(
+        request: GRPCCore.ServerRequest<Shoal_V1_ReleaseBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_ReleaseBatchResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_ReleaseBatchResponse>(
+            message: try await self.releaseBatch(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func deleteConsumer(
+        request: GRPCCore.ServerRequest<Shoal_V1_DeleteConsumerRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_DeleteConsumerResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_DeleteConsumerResponse>(
+            message: try await self.deleteConsumer(
                 request: request.message,
                 context: context
             ),

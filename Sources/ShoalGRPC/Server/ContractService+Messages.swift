@@ -60,8 +60,11 @@
     func subscribe(
       request: ServerRequest<Calls.Subscribe.Input>, context: ServerContext
     ) async throws -> StreamingServerResponse<Calls.Subscribe.Output> {
-      let topics = try MessageCalls.topics(request.message.topics, order: try TopicOrder(request.message.order))
-      guard !topics.isEmpty else { throw RPCError(code: .invalidArgument, message: "topics is empty; name one.") }
+      let topics = try MessageCalls.topics(
+        request.message.topics, filters: request.message.filters, order: try TopicOrder(request.message.order))
+      guard !topics.isEmpty else {
+        throw RPCError(code: .invalidArgument, message: "topics is empty; name one, or a filter.")
+      }
       return try hear(.init(topics)) { Shoal_V1_Publication($0) }
     }
 

@@ -176,7 +176,7 @@ extension Broadcaster {
         continue
       }
       // Without a subscriber here, the publication is dropped.
-      guard causal[topic] != nil else { continue }
+      guard followsCausal(topic) else { continue }
       waitingCost += Series.cost(of: next.publication)
       causal[topic]?.add(next)
     }

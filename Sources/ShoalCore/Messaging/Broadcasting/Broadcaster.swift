@@ -58,6 +58,8 @@ package struct Broadcaster: ~Copyable {
   var forgottenInOrder = Fifo<NodeID>()
   var causal: [Topic: CausalOrder] = [:]
   private var subscribed: Set<Topic> = []
+  /// The topics in `causal` that only a filter subscribes to, oldest first.
+  private var filteredCausal: [Topic] = []
   var timers = TimerTable<BroadcastTimer>()
   var isAskingForGaps = false
   /// Members that have asked for the number of the first publication that they get from this one, with the message
@@ -176,16 +178,33 @@ package struct Broadcaster: ~Copyable {
   ) {
     order.subscribe(topics.contains { $0.order == .total }, now: now)
     carryOutOrder(now: now, into: &outbox)
-    for (topic, order) in causal where !topics.contains(topic) {
+    let filters = topics.filter(\.isFilter)
+    for (topic, order) in causal where !topics.contains(topic) && !filters.contains(where: { $0.matches(topic) }) {
       waitingCost -= order.cost
       causal[topic] = nil
     }
-    for topic in topics where topic.order == .causal && causal[topic] == nil { causal[topic] = CausalOrder() }
-    let new = topics.subtracting(subscribed).union(gained.intersection(topics))
-    for topic in new.sorted(by: { $0.name < $1.name }) where topic.order == .latest {
-      handLatest(of: topic, into: &outbox)
+    for topic in topics where topic.order == .causal && !topic.isFilter && causal[topic] == nil {
+      causal[topic] = CausalOrder()
     }
+    filteredCausal.removeAll { causal[$0] == nil || topics.contains($0) }
+    filteredCausal += Set(causal.keys).subtracting(topics).subtracting(filteredCausal).sorted { $0.name < $1.name }
+    let new = topics.subtracting(subscribed).union(gained.intersection(topics))
+    handLatest(of: new, into: &outbox)
     subscribed = topics
+  }
+
+  /// Whether a causal topic has a subscriber. The first publication that matches a filter starts the topic's order.
+  mutating func followsCausal(_ topic: Topic) -> Bool {
+    if causal[topic] != nil { return true }
+    guard subscribed.contains(where: { $0.matches(topic) }) else { return false }
+    if filteredCausal.count >= BroadcastSettings.filteredCausalLimit,
+      let idle = filteredCausal.firstIndex(where: { causal[$0]?.isWaiting == false })
+    {
+      causal[filteredCausal.remove(at: idle)] = nil
+    }
+    causal[topic] = CausalOrder()
+    filteredCausal.append(topic)
+    return true
   }
 
   /// Stops the broadcaster. Publications on their way get no outcome.
@@ -260,6 +279,9 @@ struct BroadcastSettings {
   static let orderUnreadLimit = 64
   /// Limit of failed attempts to ask an unknown publisher for missing publications. Then the publications are given up.
   static let unknownLimit = 8
+  /// Number of causal topics whose vector clocks are kept for filters. Beyond it, the oldest clock is dropped, and an
+  /// answer in its topic no longer waits for what this member had received before.
+  static let filteredCausalLimit = 1_024
 
   init(_ configuration: MessagingConfiguration) {
     fanOut = configuration.broadcastFanOut

@@ -66,7 +66,7 @@ extension Broadcaster {
   }
 
   /// The last publication of each present member, this one included, in a topic of order `.latest`.
-  package func latestValues(in topic: Topic) -> [Publication] {
-    ownLatest.values(in: topic) + latest.values(in: topic).filter { !absent.contains($0.key.publisher) }
+  package func latestValues(in topics: Set<Topic>) -> [Publication] {
+    ownLatest.values(in: topics) + latest.values(in: topics).filter { !absent.contains($0.key.publisher) }
   }
 }

@@ -50,9 +50,12 @@ struct LatestValues {
   /// All kept publications by number, which is the order of publishing for each publisher.
   var values: [Publication] { entries.values.map(\.publication).sorted { $0.key.number < $1.key.number } }
 
-  /// Kept publications of a topic, by publisher.
-  func values(in topic: Topic) -> [Publication] {
-    entries.values.map(\.publication).filter { $0.topic == topic }.sorted { $0.key.publisher < $1.key.publisher }
+  /// Kept publications that these topics and filters subscribe to, by topic and publisher.
+  func values(in subscriptions: Set<Topic>) -> [Publication] {
+    let wanted = subscriptions.filter { $0.order == .latest }
+    guard !wanted.isEmpty else { return [] }
+    return entries.values.map(\.publication).filter { kept in wanted.contains { $0.matches(kept.topic) } }
+      .sorted { ($0.topic.name, $0.key.publisher) < ($1.topic.name, $1.key.publisher) }
   }
 
   mutating func forget(_ publisher: NodeID) {
@@ -128,9 +131,9 @@ extension Broadcaster {
     return true
   }
 
-  /// Delivers the last publication of each present publisher to a new subscriber of a topic.
-  mutating func handLatest(of topic: Topic, into outbox: inout BroadcastOutbox) {
-    for publication in latest.values(in: topic)
+  /// Delivers the last publication of each present publisher to the new subscribers of some topics.
+  mutating func handLatest(of topics: Set<Topic>, into outbox: inout BroadcastOutbox) {
+    for publication in latest.values(in: topics)
     where !absent.contains(publication.key.publisher) {
       let cost = Series.cost(of: publication)
       unhandledCost += cost

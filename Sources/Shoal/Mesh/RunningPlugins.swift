@@ -1,0 +1,64 @@
+import NIOCore
+import ShoalCore
+import Synchronization
+
+/// The plug-ins of one member, with their tasks and the thread that writes their files.
+final class RunningPlugins: Sendable {
+  private let running = Mutex<[String: (plugin: any MeshPlugin, task: Task<Void, Never>)]>([:])
+  /// The thread, and the number of writes that use it. It ends with the last write.
+  private let disk = Mutex<(thread: (any DiskThread)?, writes: Int)>((nil, 0))
+
+  func plugin(named name: String, of mesh: Mesh, orStart make: () -> any MeshPlugin) -> any MeshPlugin {
+    running.withLock { running in
+      if let known = running[name] { return known.plugin }
+      let plugin = make()
+      let task = mesh.driver.runtime.detachedTask {
+        await withDiscardingTaskGroup { group in
+          group.addTask { await plugin.run() }
+          _ = await mesh.waitUntilStopped()
+          group.cancelAll()
+        }
+        self.running.withLock { $0[name] = nil }
+      }
+      running[name] = (plugin, task)
+      return plugin
+    }
+  }
+
+  func onDiskThread(of mesh: Mesh, _ write: @escaping @Sendable () throws -> Void) async throws {
+    guard mesh.phase != .stopped else { throw CancellationError() }
+    let thread = disk.withLock { disk in
+      let thread = disk.thread ?? mesh.driver.runtime.disk.makeThread()
+      disk = (thread, disk.writes + 1)
+      return thread
+    }
+    defer {
+      disk.withLock { disk in
+        disk.writes -= 1
+        if disk.writes == 0 { disk.thread.take()?.stop {} }
+      }
+    }
+    try await thread.run(on: mesh.driver.eventLoop) {
+      // After the stop, another process may use the file.
+      guard mesh.phase != .stopped else { throw CancellationError() }
+      try write()
+    }.get()
+  }
+
+  func prepareToLeave(within limit: Duration, on clock: MeshClock) async {
+    let plugins = running.withLock { $0.valuesInOrder.map(\.plugin) }
+    guard !plugins.isEmpty else { return }
+    await clock.limit(to: limit) {
+      await withDiscardingTaskGroup { group in for plugin in plugins { group.addTask { await plugin.prepareToLeave() } }
+      }
+    }
+  }
+
+  /// Cancels the plug-ins of a member that has stopped, and waits up to 2 s for their end.
+  func stop(on runtime: any Runtime) async {
+    let tasks = running.withLock { $0.valuesInOrder.map(\.task) }
+    guard !tasks.isEmpty else { return }
+    for task in tasks { task.cancel() }
+    try? await runtime.attempt(within: .seconds(2)) { for task in tasks { await task.value } }
+  }
+}

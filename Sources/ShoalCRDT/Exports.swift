@@ -1,0 +1,2 @@
+// `import ShoalCRDT` also provides `Mesh` and its types.
+@_exported public import Shoal

@@ -1,0 +1,234 @@
+import Logging
+import Shoal
+import Synchronization
+
+/// Connects one replica to the cluster and to its file.
+///
+/// ```
+/// update ─▶ replica ── deltas, on a topic ──▶ all members
+///              ▲ └──── each second ─────────▶ file
+///              └────── repairs ─────────────▶ one member at a time
+/// ```
+/// Deltas may be lost, repeated or reordered. Repairs alone are enough for all replicas to converge.
+final class Replicator<Value: CRDT>: MeshPlugin {
+  struct Settings {
+    let name: String
+    let writer: CRDTWriter
+    let sizeLimit: Int
+    var isOnDisk = false
+    /// Drops the state of members that are gone, for a type whose entries belong to members.
+    var prune: (@Sendable (inout Value) -> Void)?
+  }
+
+  /// Longest wait for the acknowledgements of a delta. Updates meanwhile are merged into the next delta.
+  private static var batchTime: Duration { .milliseconds(50) }
+  /// The number of members that a starting replica merges with, if none of them has loaded the value either.
+  private static var startingPartners: Int { 8 }
+
+  let replica: Replica<Value>
+  let settings: Settings
+  private let mesh: Mesh
+  private let context: PluginContext
+  private let file: Result<ReplicaFile<Value>, ReplicationError>
+  private let schedule: Mutex<RepairSchedule>
+  /// When each kind of trouble was last logged.
+  private let complaints = Mutex<[String: MeshClock.Instant]>([:])
+
+  private var repair: Repair<Value> { Repair(replica: replica) { [self] in try merge($0) } }
+  private var stopped: ReplicationError {
+    ReplicationError(.stopped, "this member is leaving or has stopped, so \(settings.name) is no longer replicated")
+  }
+
+  /// Returns the member's replicator with this name, which the first call starts. After a mistake, the result is a
+  /// replicator that refuses everything.
+  static func open(_ kind: String, _ settings: Settings, on mesh: Mesh) -> Replicator {
+    let (name, context) = (settings.name, mesh.pluginContext(named: "\(kind).\(settings.name)"))
+    let mistake: String
+    if !(1...64).contains(name.utf8.count) || name.unicodeScalars.contains(where: { !("!"..."~").contains($0) }) {
+      mistake = "\(name.debugDescription) cannot name a value; give 1 to 64 printable ASCII characters without spaces"
+    } else if !(1...context.messageLimit / 4).contains(settings.sizeLimit) {
+      mistake =
+        "sizeLimit of \(name) is \(settings.sizeLimit), but must be 1 to \(context.messageLimit / 4), a quarter of messaging.messageLimit"
+    } else if settings.isOnDisk, context.file == nil {
+      mistake = "\(name) is to be kept on disk, but this member has no stateFile; set one"
+    } else {
+      let open = context.plugin { Replicator(settings, context, on: mesh).attached() } as? Replicator
+      if let open, open.settings.isOnDisk || !settings.isOnDisk { return open }
+      mistake = "\(name) is open on this member with another type, or without onDisk; open it in one way"
+    }
+    let refusing = Replicator(Settings(name: name, writer: settings.writer, sizeLimit: 0), context, on: mesh)
+    refusing.replica.finish(ReplicationError(.invalidUse, mistake))
+    refusing.complain("a replicated value cannot be opened", mistake)
+    return refusing
+  }
+
+  private init(_ settings: Settings, _ context: PluginContext, on mesh: Mesh) {
+    (self.settings, self.context, self.mesh) = (settings, context, mesh)
+    let replica = Replica<Value>(
+      settings.name, writer: settings.writer, sizeLimit: settings.sizeLimit, clock: mesh.clock)
+    self.replica = replica
+    schedule = Mutex(RepairSchedule(seed: mesh.id.high))
+    file = Result { () throws(ReplicationError) in
+      guard settings.isOnDisk, let file = context.file else {
+        throw ReplicationError(.invalidUse, "\(settings.name) is not kept on disk; open it with onDisk: true")
+      }
+      return try ReplicaFile(file, into: replica)
+    }
+  }
+
+  private func attached() -> Self {
+    if mesh.phase == .stopped { replica.finish(stopped) }
+    if settings.isOnDisk, case .failure(let error) = file { complain("a replicated value is not saved", error) }
+    var handlers = MessageHandlers()
+    handlers.onTopic(Topic(context.messageName)) { [weak self] message in
+      _ = try? self?.merge(message.bytes)
+      self?.schedule.withLock { schedule in
+        schedule.note(message.publisher, hasValue: true)
+        if message.missed > 0 { schedule.hurry() }
+      }
+    }
+    handlers.onRequest(named: context.messageName) { [weak self] request in
+      self?.schedule.withLock { $0.note(request.sender, hasValue: true) }
+      return try self?.repair.answer(request.bytes) ?? []
+    }
+    mesh.handlers = handlers
+    return self
+  }
+
+  // MARK: Calls of the application
+
+  func update(_ body: (inout Value) -> Void) -> Result<Void, ReplicationError> {
+    do { return .success(try replica.update(body)) } catch {
+      complain("an update of a replicated value was refused", error)
+      return .failure(error)
+    }
+  }
+
+  func load() async throws(ReplicationError) {
+    for await _ in replica.observe().signals { if let outcome = replica.loading { return try outcome.get() } }
+    throw replica.refusal ?? ReplicationError(.cancelled, "the task that waited for \(settings.name) was cancelled")
+  }
+
+  func save() async throws(ReplicationError) {
+    if let refusal = replica.refusal, refusal.code != .stopped { throw refusal }
+    try await file.get().save()
+  }
+
+  // MARK: Work in the background
+
+  func run() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask { for await _ in self.replica.observe().signals { await self.publish() } }
+      group.addTask { try? await self.keepRepaired() }
+      if case .success = file { group.addTask { try? await self.keepSaved() } }
+      for await event in mesh.events {
+        schedule.withLock { $0.follow(event) }
+        if let prune = settings.prune, event.member?.status != .alive { replica.apply(prune) }
+      }
+      replica.finish(stopped)
+    }
+  }
+
+  func prepareToLeave() async {
+    replica.refuseUpdates(stopped)
+    // State that belongs to this member ends with it.
+    guard settings.prune == nil else { return }
+    if case .success = file { await saveOrComplain() }
+    await publish()
+    // Members that have just started may not have fetched the value yet.
+    await repairOnce()
+  }
+
+  private func publish() async {
+    guard let delta = replica.takeUnsent() else { return }
+    let receipt = try? await mesh.publish(delta.encoded(), to: Topic(context.messageName), timeout: Self.batchTime)
+    if receipt == nil { schedule.withLock { $0.hurry() } }
+  }
+
+  private func merge(_ bytes: [UInt8]) throws(ReplicationError) -> Bool {
+    do {
+      let other = try Value(decoding: bytes)
+      return replica.apply(growth: bytes.count) { value in
+        var other = other
+        settings.prune?(&other)
+        value.merge(other)
+      }
+    } catch {
+      let error = ReplicationError(
+        .notCodable, "another member's \(settings.name) is not a \(Value.self); use one type on all members: \(error)")
+      complain("a replicated value cannot be merged", error)
+      throw error
+    }
+  }
+
+  private func keepRepaired() async throws {
+    try await mesh.waitUntilAdmitted()
+    while true {
+      if schedule.withLock({ $0.tick() }) || replica.loading == nil { await repairOnce() }
+      try await mesh.clock.sleep(for: .seconds(1))
+    }
+  }
+
+  /// Repairs with one member that has the value. A starting replica looks for a member that has loaded it.
+  private func repairOnce() async {
+    let others = mesh.members.filter { $0.id != mesh.id }
+    let choice = Hash.mix(mesh.id.low ^ UInt64(clamping: mesh.clock.timeSince1970.components.seconds / 32))
+    var (options, asked, hasFailed) = (SendOptions.bulk, 0, false)
+    options.name = context.messageName
+    for partner in schedule.withLock({ $0.partners(among: others, idleChoice: choice) }) {
+      guard asked < Self.startingPartners, !Task.isCancelled else { break }
+      do {
+        let outcome = try await repair.run { request in
+          // Only the first request and its answer are certain to be short.
+          try await mesh.request(request, to: partner, timeout: .seconds(request.count > 1 ? 30 : 3), options: options)
+        }
+        if outcome.isChanged { schedule.withLock { $0.hurry() } }
+        if outcome.isLoaded || replica.isLoaded { return replica.note(loading: .success(())) }
+      } catch let error as ReplicationError {
+        return replica.note(loading: .failure(error))
+      } catch {
+        let code = (error as? MessageError)?.code
+        if code == .noHandler {
+          schedule.withLock { $0.note(partner, hasValue: false) }
+          continue
+        }
+        if [nil, .remoteFailure, .tooLong, .notDecodable].contains(code) {
+          complain("a replicated value cannot be merged", error)
+        }
+        hasFailed = true
+      }
+      asked += 1
+    }
+    if !hasFailed, !Task.isCancelled { replica.note(loading: .success(())) }
+  }
+
+  private func keepSaved() async throws {
+    var saved: UInt64 = 0
+    for await _ in replica.observe().signals {
+      while case let revision = replica.current.revision, revision != saved {
+        if await saveOrComplain() { saved = revision }
+        try await mesh.clock.sleep(for: .seconds(1))
+      }
+    }
+  }
+
+  @discardableResult
+  private func saveOrComplain() async -> Bool {
+    do { try await save() } catch {
+      if error.code == .diskFailed { complain("a replicated value is not saved", error) }
+      return false
+    }
+    return true
+  }
+
+  /// Logs an error, at most once a minute for each sentence.
+  private func complain(_ sentence: String, _ reason: Any) {
+    let now = mesh.clock.now
+    let isDue = complaints.withLock { times in
+      if let last = times[sentence], now - last < .seconds(60) { return false }
+      times[sentence] = now
+      return true
+    }
+    if isDue { context.logger.error("\(sentence)", metadata: ["reason": "\(reason)"]) }
+  }
+}

@@ -1,0 +1,81 @@
+import HashTreeCollections
+public import Shoal
+
+/// An observed-remove map. A key stays, with its whole value, if one member writes it while another removes it.
+///
+/// Concurrent writes to one key are merged if `Value` is a `CRDT`. Otherwise the last write wins, as in `LWWRegister`.
+///
+/// ```swift
+/// flags.update { $0["new-checkout"] = true }                           // ORMap<String, Bool>
+/// scores.update { $0["red", default: PNCounter()].increment(by: 3) }   // ORMap<String, PNCounter>
+/// ```
+/// A write sends the key's whole value to the other members.
+public struct ORMap<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: Sendable {
+  fileprivate var store: DotStore<Key, Value>
+
+  /// All keys with their values. Takes time in proportion to their number.
+  public var entries: [Key: Value] { store.index.keys.reduce(into: [:]) { $0[$1] = self[$1] } }
+  /// The number of keys.
+  public var count: Int { store.index.count }
+  /// Whether the map has no keys.
+  public var isEmpty: Bool { store.index.isEmpty }
+
+  /// The value under a key. Assigning nil undoes the writes to the key that this replica has seen.
+  public subscript(key: Key) -> Value? {
+    get {
+      let values = store.cells(at: store.dots(under: key)).map(\.cell.value)
+      guard values.count > 1, let type = Value.self as? any CRDT.Type else { return values.last }
+      return type.merged(values)
+    }
+    set {
+      if let newValue { store.write(newValue, under: key) } else { store.remove(store.dots(under: key)) }
+    }
+  }
+
+  /// The value under a key, or a default if the map has no such key.
+  public subscript(key: Key, default standard: @autoclosure () -> Value) -> Value {
+    get { self[key] ?? standard() }
+    set { self[key] = .some(newValue) }
+  }
+
+  /// Undoes all writes that this replica has seen.
+  public mutating func removeAll() { store.remove(store.cells.keys) }
+}
+
+extension ORMap: CRDT, ByteCodable {
+  public init() { self.init(store: DotStore()) }
+  public init(encodedBytes bytes: [UInt8]) throws { self.init(store: try DotStore(bytes, as: .map)) }
+  public func encodedBytes() throws -> [UInt8] { try store.bytes(as: .map) }
+  public mutating func merge(_ other: Self) { store.merge(other.store) }
+  public var digests: [UInt64] { store.digests }
+  public func parts(with digests: Set<UInt64>) -> Self { Self(store: store.parts(with: digests)) }
+  public func delta(since earlier: Self) -> Self { Self(store: store.delta(since: earlier.store)) }
+
+  public mutating func compact() {
+    store.compact()
+    // Compacting a value writes its key, which wins over a removal. So only keys that this process has just written are
+    // compacted here. Other values compact themselves at their next write.
+    guard let last = CRDTWriter.Scope.current.writer.lastDot else { return }
+    for (_, cell) in store.cells(at: store.cells.keys.filter(last.sharesRun)) {
+      if let value = (self[cell.key] as? any CRDT)?.compacted { self[cell.key] = value as? Value }
+    }
+  }
+}
+
+extension ORMap: CustomStringConvertible {
+  public var description: String { "\(entries)" }
+}
+
+extension CRDT {
+  /// Merges values of this type, which the caller knows only as `Value`.
+  fileprivate static func merged<Value>(_ values: [Value]) -> Value? {
+    values.compactMap { $0 as? Self }.reduce(into: Self()) { $0.merge($1) } as? Value
+  }
+
+  /// The state after `compact()`; nil if that changes nothing.
+  fileprivate var compacted: Self? {
+    var next = self
+    next.compact()
+    return next == self ? nil : next
+  }
+}

@@ -1,0 +1,49 @@
+import HashTreeCollections
+public import Shoal
+
+/// A counter that all members can increment and decrement. Concurrent changes add up.
+public struct PNCounter: Sendable {
+  /// One cell for each run of a writer, with the sum of the run's changes.
+  fileprivate var store: DotStore<Nothing, Int>
+
+  /// The sum of all changes that this replica knows. It wraps around on overflow. Takes time in proportion to the
+  /// number of writers.
+  public var value: Int { store.cells.values.reduce(0) { $0 &+ $1.value } }
+
+  /// Adds an amount, which may be negative.
+  public mutating func increment(by amount: Int = 1) {
+    let dot = store.takeDot(compact: Self.compact)
+    let former = store.cells(at: store.cells.keys.filter(dot.sharesRun))
+    store.write(former.reduce(amount) { $0 &+ $1.cell.value }, under: Nothing(), at: dot, replacing: former.map(\.dot))
+  }
+
+  /// Subtracts an amount. The counter can fall below zero.
+  public mutating func decrement(by amount: Int = 1) { increment(by: 0 &- amount) }
+
+  private static func compact(_ store: inout DotStore<Nothing, Int>) {
+    store.compact { .init(key: Nothing(), value: $0.reduce(0, &+)) }
+  }
+}
+
+extension PNCounter: CRDT, ByteCodable {
+  public init() { self.init(store: DotStore()) }
+  public init(encodedBytes bytes: [UInt8]) throws { self.init(store: try DotStore(bytes, as: .counter)) }
+  public func encodedBytes() throws -> [UInt8] { try store.bytes(as: .counter) }
+  public mutating func merge(_ other: Self) { store.merge(other.store) }
+  public var digests: [UInt64] { store.digests }
+  public func parts(with digests: Set<UInt64>) -> Self { Self(store: store.parts(with: digests)) }
+  public mutating func compact() { Self.compact(&store) }
+
+  public func delta(since earlier: Self) -> Self {
+    var delta = store.delta(since: earlier.store)
+    // A new sum removes all sums before it in its range. Otherwise a member that has missed a delta would count twice.
+    let added = Array(delta.cells.keys)
+    let ranges = DotSet(store.context.seen.ranges.filter { range in added.contains(where: range.contains) })
+    delta.merge(DotStore(CausalContext(seen: ranges), cells: store.cells(at: store.cells.keys.filter(ranges.contains))))
+    return Self(store: delta)
+  }
+}
+
+extension PNCounter: CustomStringConvertible {
+  public var description: String { "\(value)" }
+}

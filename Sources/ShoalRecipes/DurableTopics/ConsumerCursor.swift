@@ -1,0 +1,53 @@
+/// The store entry that says how far a consumer is. All offsets below `next` are acknowledged, except those in `claims`.
+struct ConsumerCursor: Codable, Equatable, Sendable {
+  /// Offsets that were delivered, but are not acknowledged yet.
+  struct Claim: Codable, Equatable, Sendable {
+    let offsets: Range<UInt64>
+    /// The end of the lease, in milliseconds since 1970. The offsets are delivered again afterwards.
+    var until: UInt64
+  }
+
+  /// The generation of the topic; 0 until the topic exists.
+  private(set) var generation: UInt64
+  private(set) var next: UInt64
+  /// A segment before which no offset from `next` on lies.
+  private(set) var segment: UInt64 = 0
+  /// Sorted by offset.
+  private(set) var claims: [Claim] = []
+  /// Whether the topic's offsets have gone back, and the consumer has not acknowledged a batch since.
+  private(set) var isReset = false
+
+  var resumeOffset: UInt64 { claims.first?.offsets.lowerBound ?? next }
+
+  /// Returns the cursor for a head that was read after it. If the topic has lost what the cursor refers to, the consumer
+  /// starts over.
+  func following(_ head: LogHead) -> ConsumerCursor {
+    guard generation != head.generation || next > head.nextOffset else { return self }
+    return ConsumerCursor(generation: head.generation, next: 1, isReset: isReset || generation != 0)
+  }
+
+  /// The offsets to deliver next: those of the first lease that has ended, or else the new ones.
+  func due(in head: LogHead, at time: UInt64) -> Range<UInt64> {
+    claims.first { $0.until <= time }?.offsets ?? next..<head.nextOffset
+  }
+
+  mutating func add(_ claim: Claim, segment: UInt64) {
+    removeClaims(claim.offsets)
+    claims = (claims + [claim]).sorted { $0.offsets.lowerBound < $1.offsets.lowerBound }
+    if claim.offsets.upperBound > next { (next, self.segment) = (claim.offsets.upperBound, segment) }
+  }
+
+  mutating func acknowledge(_ claim: Claim) {
+    removeClaims(claim.offsets)
+    isReset = false
+  }
+
+  /// Ends a lease, unless its offsets were delivered again meanwhile.
+  mutating func release(_ claim: Claim) { if let place = claims.firstIndex(of: claim) { claims[place].until = 0 } }
+
+  private mutating func removeClaims(_ offsets: Range<UInt64>) {
+    claims = claims.flatMap { claim in
+      RangeSet(claim.offsets).subtracting(RangeSet(offsets)).ranges.map { Claim(offsets: $0, until: claim.until) }
+    }
+  }
+}

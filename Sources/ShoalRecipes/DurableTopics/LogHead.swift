@@ -1,0 +1,184 @@
+import Shoal
+
+#if canImport(FoundationEssentials)
+  import FoundationEssentials
+#else
+  import Foundation
+#endif
+
+/// One publication as it is stored: the three numbers of its mark, the length of its payload, and the payload.
+struct LogRecord: Equatable, Sendable {
+  /// The facts from which the retention decides about a record.
+  struct Mark: Codable, Equatable, Sendable {
+    let offset: UInt64
+    /// The size of all earlier records, in bytes.
+    let position: UInt64
+    /// The publisher's clock, in milliseconds since 1970.
+    let time: UInt64
+  }
+
+  let mark: Mark
+  let payload: ArraySlice<UInt8>
+
+  var bytes: [UInt8] { [mark.offset, mark.position, mark.time, UInt64(payload.count)].bytes + payload }
+
+  static func all(in bytes: [UInt8]) throws(StoreError) -> [LogRecord] {
+    var (rest, records) = (bytes[...], [LogRecord]())
+    while !rest.isEmpty {
+      let numbers = try rest.takeNumbers(4)
+      guard numbers[3] <= rest.count else { throw .unreadableTopic }
+      let payload = rest.prefix(Int(numbers[3]))
+      records.append(
+        LogRecord(mark: Mark(offset: numbers[0], position: numbers[1], time: numbers[2]), payload: payload))
+      rest = rest.dropFirst(payload.count)
+    }
+    return records
+  }
+}
+
+/// The store entry that orders a durable topic. It holds the latest records, so that a publication is one atomic write.
+struct LogHead: Equatable, Sendable {
+  /// Size in bytes from which the tail takes no more records, and is copied to a segment. Each publication replicates the
+  /// whole tail.
+  private static let tailLimit = 8_192
+
+  /// A random number that tells this topic from a deleted one of the same name; 0 if the topic does not exist.
+  private(set) var generation: UInt64 = 0
+  private(set) var nextOffset: UInt64 = 1
+  private(set) var nextPosition: UInt64 = 0
+  private(set) var retention = TopicRetention()
+  /// The numbers of the segments with older records. The tail will get the next number.
+  private(set) var segments: Range<UInt64> = 0..<0
+  /// The last record of the oldest segment, or of the tail if there are no segments; nil without records.
+  private(set) var firstEnd: LogRecord.Mark?
+  /// The latest records, encoded.
+  private(set) var tail: [UInt8] = []
+
+  var isFull: Bool { tail.count >= Self.tailLimit }
+
+  func retains(_ mark: LogRecord.Mark, at time: UInt64) -> Bool {
+    let count = nextOffset &- mark.offset
+    return count <= retention.count ?? .max && (count == 1 || nextPosition &- mark.position <= retention.bytes)
+      && retention.age.map { time <= mark.time + $0.milliseconds } ?? true
+  }
+
+  func needsTrim(at time: UInt64) -> Bool { firstEnd.map { !retains($0, at: time) } ?? false }
+
+  /// An atomic change of a head, which runs at the entry's owner.
+  struct Change: EntryUpdate, NamedMessage {
+    enum Step: Codable {
+      /// - Parameter copied: the number of the segment to which the caller has copied the full tail.
+      case append(payload: Data, copied: UInt64?)
+      case retain(count: UInt64, bytes: UInt64, age: UInt64)
+      /// Notes that the segments before `first` are removed, and drops the tail too if nothing in it is retained.
+      case trim(first: UInt64, end: LogRecord.Mark?)
+    }
+
+    struct Answer: Codable {
+      /// The offset of the appended record; nil if the tail is full.
+      var offset: UInt64?
+      var needsTrim = false
+      /// Whether the caller's copy of the tail came so late that its segment is trimmed already.
+      var isCopyUnused = false
+    }
+
+    static let messageName = "shoal.DurableTopic.Change"
+
+    let step: Step
+    /// The generation that the caller has read, or a new one for a topic that does not exist.
+    let generation: UInt64
+    let time: UInt64
+
+    func apply(to entry: inout UpdatedEntry<LogHead>) -> Answer {
+      var (head, answer) = (entry.value ?? LogHead(generation: generation), Answer())
+      let isSame = entry.value?.generation == generation
+      switch step {
+      case .append(let payload, let copied):
+        if let copied {
+          guard isSame else { return Answer(isCopyUnused: true) }
+          answer.isCopyUnused = copied < head.segments.lowerBound
+          if copied == head.segments.upperBound {
+            (head.segments, head.tail) = (head.segments.lowerBound..<copied + 1, [])
+          }
+        }
+        if !head.isFull { answer.offset = head.append(Array(payload), at: time) }
+      case .retain(let count, let bytes, let age): head.retention = TopicRetention(numbers: [count, bytes, age])
+      case .trim(let first, let end):
+        guard isSame else { return answer }
+        head.trim(before: first, end: end, at: time)
+      }
+      entry.value = head
+      answer.needsTrim = head.needsTrim(at: time)
+      return answer
+    }
+  }
+
+  private mutating func append(_ payload: [UInt8], at time: UInt64) -> UInt64 {
+    let mark = LogRecord.Mark(offset: nextOffset, position: nextPosition, time: time)
+    let bytes = LogRecord(mark: mark, payload: payload[...]).bytes
+    tail += bytes
+    (nextOffset, nextPosition) = (nextOffset + 1, nextPosition + UInt64(bytes.count))
+    if segments.isEmpty { firstEnd = mark }
+    return mark.offset
+  }
+
+  private mutating func trim(before first: UInt64, end: LogRecord.Mark?, at time: UInt64) {
+    guard (segments.lowerBound...segments.upperBound).contains(first) else { return }
+    (segments, firstEnd) = (first..<segments.upperBound, end ?? firstEnd)
+    guard segments.isEmpty, let records = try? LogRecord.all(in: tail) else { return }
+    firstEnd = records.last?.mark
+    // The tail's number is skipped, because a slow publisher may still write a segment under it.
+    if !records.contains(where: { retains($0.mark, at: time) }) {
+      (segments, firstEnd, tail) = (first + 1..<first + 1, nil, [])
+    }
+  }
+}
+
+/// The stored form: the format version and eleven more numbers, and then the tail.
+extension LogHead: ByteCodable {
+  init(encodedBytes bytes: [UInt8]) throws {
+    var rest = bytes[...]
+    let numbers = try rest.takeNumbers(12)
+    guard numbers[0] == 1, numbers[2] > 0, numbers[4] <= numbers[5] else { throw StoreError.unreadableTopic }
+    self.init(
+      generation: numbers[1], nextOffset: numbers[2], nextPosition: numbers[3],
+      retention: TopicRetention(numbers: Array(numbers[9...])), segments: numbers[4]..<numbers[5],
+      firstEnd: numbers[6] == 0 ? nil : .init(offset: numbers[6], position: numbers[7], time: numbers[8]),
+      tail: Array(rest))
+  }
+
+  func encodedBytes() -> [UInt8] {
+    let places: [UInt64] = [1, generation, nextOffset, nextPosition, segments.lowerBound, segments.upperBound]
+    let end: [UInt64] = firstEnd.map { [$0.offset, $0.position, $0.time] } ?? [0, 0, 0]
+    return (places + end + retention.numbers).bytes + tail
+  }
+}
+
+extension [UInt64] {
+  /// Each number as 8 bytes, highest first.
+  fileprivate var bytes: [UInt8] {
+    flatMap { number in (0..<8).map { (place: Int) in UInt8(truncatingIfNeeded: number >> (56 - 8 * place)) } }
+  }
+}
+
+extension ArraySlice<UInt8> {
+  /// Reads numbers below 2^63, so that adding two of them cannot overflow.
+  fileprivate mutating func takeNumbers(_ count: Int) throws(StoreError) -> [UInt64] {
+    try (0..<count).map { _ throws(StoreError) in
+      guard self.count >= 8, self[startIndex] < 0x80 else { throw .unreadableTopic }
+      defer { self = dropFirst(8) }
+      return prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    }
+  }
+}
+
+extension StoreError {
+  fileprivate static let unreadableTopic = StoreError(
+    .notCodable,
+    "an entry of a durable topic is damaged, or from a later release; upgrade this member, or delete the topic")
+}
+
+extension Duration {
+  /// Whole milliseconds, rounded up; 0 for a negative duration.
+  var milliseconds: UInt64 { UInt64(min(max(0, self / .milliseconds(1)), 0x1p53).rounded(.up)) }
+}

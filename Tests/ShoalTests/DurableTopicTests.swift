@@ -1,0 +1,153 @@
+import Shoal
+import ShoalRecipes
+import ShoalTesting
+import Testing
+
+@Suite struct DurableTopicTests {
+  /// A publication that counts as 1,000 bytes.
+  private let payload = [UInt8](repeating: 7, count: 968)
+
+  private func withTopic(_ test: @escaping @Sendable (TestCluster, DurableTopic<[UInt8]>) async throws -> Void)
+    async throws
+  {
+    try await TestCluster.run(members: 3) { configuration in
+      configuration.coordination.quorum = .expectedSize(3)
+      DurableTopics.register(in: &configuration.handlers)
+    } test: { cluster in
+      try await test(cluster, DurableTopic("log", on: cluster[0], of: [UInt8].self))
+    }
+  }
+
+  private func offsets(_ batch: TopicBatch<[UInt8]>?) -> [UInt64]? { batch?.publications.map(\.offset) }
+
+  @Test("after a power loss of all members, a consumer resumes at its first unacknowledged publication")
+  func resume() async throws {
+    try await withTopic { cluster, topic in
+      for _ in 1...30 { try await topic.publish(payload) }
+      var consumer = topic.consumer("a")
+      consumer.batchSize = 12
+      try await consumer.acknowledge(#require(try await consumer.fetch()).token)
+      #expect(offsets(try await consumer.fetch()) == Array(13...24))
+      #expect(try await consumer.fetch() == nil)
+      for number in 0..<3 { await cluster.powerOff(number) }
+      for number in 0..<3 { try await cluster.restart(number) }
+      try await cluster.settle()
+      let again = DurableTopic("log", on: try await cluster.connectClient(), of: [UInt8].self)
+      #expect(offsets(try await again.consumer("a").fetch(waiting: .seconds(30))) == Array(13...24))
+      #expect(offsets(try await again.consumer("b").fetch()) == Array(1...30))
+      #expect(try await again.status()?.consumers == ["a": 13, "b": 1])
+    }
+  }
+
+  @Test(
+    "retention drops the oldest publications and frees their memory, and a consumer is told what it missed",
+    arguments: [TopicRetention(count: 20), TopicRetention(bytes: 20_500), TopicRetention(age: .seconds(60))])
+  func retention(retention: TopicRetention) async throws {
+    try await withTopic { cluster, topic in
+      #expect(try await topic.consumer("slow").fetch() == nil)
+      try await topic.setRetention(retention)
+      for offset in 1...200 {
+        try await topic.publish(payload)
+        if offset == 180 { try await cluster.run(for: .seconds(61)) }
+      }
+      #expect(try await cluster[1].store("shoal.topics.segments").keys().count <= 3)
+      for _ in 0..<2 {
+        let batch = try #require(try await topic.consumer("slow").fetch())
+        #expect(batch.missed == 1..<181 && offsets(batch) == Array(181...200) && !batch.isReset)
+        try await topic.consumer("slow").release(batch.token)
+      }
+      #expect(try await topic.consumer("new").fetch()?.missed.isEmpty == true)
+      let status = try #require(try await topic.status())
+      #expect(status.offsets == 181..<201 && status.bytes == 20_000 && status.retention == retention)
+      try await topic.setRetention(TopicRetention(age: .milliseconds(1)))
+      let batch = try await topic.consumer("slow").fetch()
+      #expect(batch?.missed == 1..<201 && offsets(batch) == [])
+      #expect(try await topic.publish([]) == 201)
+    }
+  }
+
+  @Test("600 publishers at once get distinct offsets, and each publication is found at its offset")
+  func overload() async throws {
+    try await withTopic { cluster, topic in
+      try await withThrowingDiscardingTaskGroup { group in
+        for number in 0..<600 {
+          group.addTask {
+            let bytes = Array("\(number)".utf8) + payload
+            let offset = try await DurableTopic("log", on: cluster[number % 3], of: [UInt8].self).publish(bytes)
+            try await cluster.clock.sleep(for: .seconds(10))
+            #expect(try await topic.read(from: offset, limit: 1).first?.bytes == bytes)
+          }
+        }
+      }
+      #expect(try await topic.read(limit: 1_000).map(\.offset) == Array(1...600))
+    }
+  }
+
+  @Test("waiting workers wake at once, share publications up to maxInFlight, and get back what a failed handler had")
+  func workers() async throws {
+    struct Failure: Error {}
+    try await withTopic { cluster, topic in
+      let waiting = cluster.task { try await topic.consumer("a").fetch(waiting: .seconds(60)) }
+      try await cluster.run(for: .seconds(11))
+      let begin = cluster.elapsed
+      try await topic.publish([])
+      let first = try #require(try await waiting.value)
+      #expect(cluster.elapsed - begin < .milliseconds(100))
+      for _ in 0..<2 { try await topic.publish([]) }
+      var consumer = topic.consumer("a")
+      (consumer.batchSize, consumer.maxInFlight) = (1, 2)
+      await #expect(throws: Failure.self) { try await consumer.run { _ in throw Failure() } }
+      #expect(offsets(try await consumer.fetch()) == [2])
+      #expect(try await consumer.fetch() == nil)
+      for _ in 0..<2 { try await consumer.acknowledge(first.token) }
+      #expect(offsets(try await consumer.fetch()) == [3])
+    }
+  }
+
+  @Test("a consumer is told of a lost segment and of a lost head, and deleting leaves nothing behind")
+  func losses() async throws {
+    try await withTopic { cluster, topic in
+      for _ in 1...30 { try await topic.publish(payload) }
+      let (segments, consumer) = (cluster[0].store("shoal.topics.segments"), topic.consumer("a"))
+      try await segments.remove(segments.keys().sorted()[1])
+      try await consumer.acknowledge(#require(try await consumer.fetch()).token)
+      let batch = try await consumer.fetch()
+      #expect(batch?.missed == 10..<19 && offsets(batch) == Array(19...30))
+      try await cluster[0].store("shoal.topics").remove("log")
+      try await topic.publish([])
+      #expect(try await consumer.fetch()?.isReset == true)
+      try await topic.delete()
+      for store in ["", ".segments", ".consumers"] {
+        #expect(try await cluster[0].store("shoal.topics\(store)").keys() == [])
+      }
+    }
+  }
+
+  @Test("a head and a cursor of format 1 are read")
+  func format() async throws {
+    try await withTopic { cluster, topic in
+      let numbers: [UInt8] = [1, 9, 6, 200, 2, 2, 5, 167, 77, 3, 250, 0, 5, 167, 77, 1]
+      try await cluster[0].store("shoal.topics").set("log", numbers.flatMap { [0, 0, 0, 0, 0, 0, 0, $0] } + [42])
+      let cursor = #"{"generation":9,"next":6,"segment":2,"claims":[{"offsets":[4,6],"until":1}],"isReset":false}"#
+      try await cluster[0].store("shoal.topics.consumers").set("log/a", Array(cursor.utf8))
+      let batch = try #require(try await topic.consumer("a").fetch())
+      #expect(batch.missed == 4..<5 && batch.publications.map(\.bytes) == [[42]])
+      #expect(try await topic.status()?.retention == TopicRetention(count: 3, bytes: 250))
+    }
+  }
+
+  @Test("bad input is refused, and the longest publication is not")
+  func badInput() async throws {
+    try await withTopic { cluster, topic in
+      let longest = [UInt8](repeating: 0, count: DurableTopics.payloadLimit)
+      await #expect(throws: StoreError.self) { try await topic.publish(longest + [0]) }
+      await #expect(throws: StoreError.self) { try await topic.setRetention(TopicRetention(count: 0)) }
+      await #expect(throws: StoreError.self) { try await topic.consumer("a/b").run { _ in } }
+      await #expect(throws: StoreError.self) { try await topic.consumer("a").acknowledge("1-3-2-0") }
+      #expect(try await topic.status() == nil)
+      for _ in 0..<3 { try await topic.publish(longest) }
+      let read = try await DurableTopic("log", on: cluster[1], of: Int.self).read()
+      #expect(read.count == 2 && (try? read[0].value) == nil)
+    }
+  }
+}
