@@ -45,6 +45,11 @@ struct ListenCommand: AsyncParsableCommand {
     let topics = topics.map {
       exact ? Topic($0, order: topicOptions.order) : Topic(matching: $0, order: topicOptions.order)
     }
+    for topic in topics where !exact && !topic.isFilter && topic.name.contains(where: "*>".contains) {
+      StandardError.hint(
+        "\(topic.name.debugDescription) is taken as a plain name. A wildcard stands alone between dots, and > comes last."
+      )
+    }
     let listening = Task { [json] in
       try await client.listen(to: topics) { report in try Self.show(report, json: json) }
     }

@@ -11,7 +11,7 @@ struct CallBudgetsTests {
       do { _ = try budgets.admit(operation) } catch { return true }
       return false
     }
-    #expect(refused == [.ask, .acquireLock, .takeJob, .awaitChange])
+    #expect(refused == [.ask, .acquireLock, .takeJob, .fetchBatch, .awaitChange])
     places += try (0..<2).map { _ in try budgets.admit(.setEntry) }
     #expect(throws: AdminFailure.self) { try budgets.admit(.getEntry) }
     for operation: ClientOperation in [.renewLock, .releaseLock, .finishJob, .inspect, .maintain, .administer] {

@@ -113,6 +113,67 @@ struct HighScore: CRDT {
     }
   }
 
+  @Test("the last two replicas leave together, and hand the value to a new replica, past silent members")
+  func handOver() async throws {
+    try await withMembers(8) { cluster in
+      for number in 0..<2 { cluster[number].numbers.update { $0.insert(number) } }
+      try await cluster.run(for: .seconds(70))
+      for number in 3..<8 { await cluster.powerOff(number) }
+      let successor = cluster[2].numbers
+      async let first: Void = cluster.leave(0)
+      await cluster.leave(1)
+      await first
+      #expect(successor.value.elements == [0, 1])
+    }
+  }
+
+  @Test("members that open a value at once load it from its only, distant replica, or find that it is new")
+  func massStart() async throws {
+    try await withMembers(20) { cluster in
+      cluster[0].numbers.update { $0.insert(7) }
+      for number in 1..<20 { cluster.setLink(from: 0, to: number, delay: .milliseconds(20)) }
+      try await cluster.run(for: .seconds(5))
+      let begin = cluster.elapsed
+      try await withThrowingDiscardingTaskGroup { group in
+        for mesh in cluster.members {
+          group.addTask {
+            try await mesh.numbers.load()
+            #expect(mesh.numbers.value.elements == [7])
+          }
+          group.addTask { try await mesh.saved.load() }
+        }
+      }
+      #expect(cluster.elapsed - begin < .seconds(5))
+    }
+  }
+
+  @Test("members with another type do not keep a member from loading")
+  func otherType() async throws {
+    try await withMembers(8) { cluster in
+      cluster[0].numbers.update { $0.insert(7) }
+      try await cluster[0].numbers.load()
+      for number in 1..<6 { cluster[number].replicated("numbers", of: PNCounter.self).update { $0.increment() } }
+      for number in 6..<8 {
+        try await cluster[number].numbers.load()
+        #expect(cluster[number].numbers.value.elements == [7])
+      }
+    }
+  }
+
+  @Test("a task that an update starts may update too, and the default size limits follow a low message limit")
+  func validUses() async throws {
+    try await TestCluster.run(members: 1) {
+      ($0.placement, $0.messaging.messageLimit) = (nil, 1 << 20)
+    } test: { cluster in
+      let numbers = cluster[0].numbers
+      var task: Task<Void, any Error>?
+      numbers.update { _ in task = cluster.task { try numbers.update { $0.insert(1) }.get() } }
+      try await task?.value
+      #expect(numbers.value.elements == [1])
+      try cluster[0].presence("online", of: Int.self).track("a", in: "all", 0)
+    }
+  }
+
   @Test("a value survives a power loss of all members, and an old disk brings nothing back")
   func disk() async throws {
     try await withMembers(3) { cluster in

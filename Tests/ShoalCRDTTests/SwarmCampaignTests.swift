@@ -115,11 +115,13 @@ private final class Swarm: Sendable {
   private func publish(_ values: Values) async throws {
     var random = PRNG(seed: values.mesh.id.high)
     while !records.withLock(\.isOver) {
-      let text = "\(random.next())" + String(repeating: " ", count: random.below(3_000))
+      let text = "\(random.next())" + String(repeating: " ", count: random.below(6_000))
       if let offset = try? await values.topic.publish(text) {
         records.withLock { $0.acknowledged.append((offset, text)) }
       }
-      try await values.mesh.clock.sleep(for: .milliseconds(random.below(4_000)))
+      // All members publish at the same moments, so that they race for the end of a segment.
+      let now = values.mesh.clock.timeSince1970
+      try await values.mesh.clock.sleep(for: .seconds((now.components.seconds / 3 + 1) * 3) - now)
     }
   }
 

@@ -83,6 +83,29 @@ import Testing
     }
   }
 
+  @Test("publishers beside the owner do not starve a distant publisher", arguments: [5_000, 9_000, 100_000])
+  func fairness(size: Int) async throws {
+    try await withTopic { cluster, topic in
+      try await topic.setRetention(TopicRetention(count: 30))
+      cluster.setLink(from: 0, to: 1, delay: .milliseconds(6))
+      for number in 0..<2 { cluster.setLink(from: number, to: 2, delay: .milliseconds(40)) }
+      let end = cluster.elapsed + .seconds(8)
+      try await withThrowingDiscardingTaskGroup { group in
+        for mesh in cluster.members {
+          group.addTask {
+            while case let begin = cluster.elapsed, begin < end {
+              try await DurableTopic("log", on: mesh, of: [UInt8].self).publish([UInt8](repeating: 0, count: size))
+              #expect(cluster.elapsed - begin < .milliseconds(1_500))
+            }
+          }
+        }
+      }
+      let kept = try #require(try await topic.status()).offsets
+      for offset in kept { #expect(try await topic.read(from: offset, limit: 1).first?.offset == offset) }
+      #expect(try await cluster[0].store("shoal.topics.segments").keys().count <= 30 && kept.count == 30)
+    }
+  }
+
   @Test("waiting workers wake at once, share publications up to maxInFlight, and get back what a failed handler had")
   func workers() async throws {
     struct Failure: Error {}
@@ -99,6 +122,7 @@ import Testing
       await #expect(throws: Failure.self) { try await consumer.run { _ in throw Failure() } }
       #expect(offsets(try await consumer.fetch()) == [2])
       #expect(try await consumer.fetch() == nil)
+      await #expect(throws: StoreError.self) { try await topic.consumer("b").acknowledge(first.token) }
       for _ in 0..<2 { try await consumer.acknowledge(first.token) }
       #expect(offsets(try await consumer.fetch()) == [3])
     }

@@ -13,17 +13,24 @@ import Synchronization
 /// A write outside of `update` and `write` gets a new random writer and the time 0, which costs about 40 bytes more.
 public final class CRDTWriter: Sendable {
   /// The writer of the current call, and what it knows.
-  struct Scope: Sendable {
+  final class Scope: Sendable {
     let writer: CRDTWriter
     /// Milliseconds since 1970.
-    var time: UInt64 = 0
-    var mayCompact = false
+    let time: UInt64
+    let mayCompact: Bool
+    /// The task that makes the call; nil afterwards. Tasks that it starts inherit `bound`, but are not part of the call.
+    fileprivate let task = Mutex<Int?>(Scope.currentTask)
+
+    init(writer: CRDTWriter, time: UInt64 = 0, mayCompact: Bool = false) {
+      (self.writer, self.time, self.mayCompact) = (writer, time, mayCompact)
+    }
 
     @TaskLocal fileprivate static var bound: Scope?
 
-    static var current: Scope {
-      bound ?? Scope(writer: CRDTWriter(id: .random(in: 1 ... .max), seed: 0))
-    }
+    private static var currentTask: Int { unsafe withUnsafeCurrentTask { unsafe $0.hashValue } }
+    /// The call of `write` that the caller is in.
+    static var running: Scope? { bound?.task.withLock(\.self) == currentTask ? bound : nil }
+    static var current: Scope { running ?? Scope(writer: CRDTWriter(id: .random(in: 1 ... .max), seed: 0)) }
   }
 
   let id: UInt64
@@ -51,7 +58,9 @@ public final class CRDTWriter: Sendable {
   ///   - isLoaded: whether the value has been merged with the cluster's. Metadata is compacted only then.
   public func write<Result>(at time: Duration, isLoaded: Bool = true, _ body: () throws -> Result) rethrows -> Result {
     let milliseconds = UInt64(min(max(0, time / .milliseconds(1)), 0x1p43))
-    return try Scope.$bound.withValue(Scope(writer: self, time: milliseconds, mayCompact: isLoaded), operation: body)
+    let scope = Scope(writer: self, time: milliseconds, mayCompact: isLoaded)
+    defer { scope.task.withLock { $0 = nil } }
+    return try Scope.$bound.withValue(scope, operation: body)
   }
 
   var lastDot: Dot? { state.withLock(\.last) }

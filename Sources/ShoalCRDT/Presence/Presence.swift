@@ -14,10 +14,10 @@ extension Mesh {
   ///   - sizeLimit: the encoded size in bytes of all members' entries beyond which `track` throws. Default 4 MiB; at most
   ///     a quarter of `messaging.messageLimit`.
   public func presence<Value: Codable & Sendable>(
-    _ name: String, of type: Value.Type, sizeLimit: Int = 4 << 20
+    _ name: String, of type: Value.Type, sizeLimit: Int? = nil
   ) -> Presence<Value> {
     let settings = Replicator<PresenceTable<Value>>.Settings(
-      name: name, writer: PresenceTable<Value>.writer(for: id), sizeLimit: sizeLimit
+      name: name, writer: PresenceTable<Value>.writer(for: id), sizeLimit: sizeLimit, defaultSizeLimit: 4 << 20
     ) { [self] table in
       table.forgetMembers { $0 != id && ![.alive, .suspect].contains(member($0)?.status) }
     }

@@ -9,6 +9,18 @@ struct Snapshot<Value: CRDT>: Sendable {
   func parts(_ wanted: Set<UInt64>) throws -> [UInt8] { wanted.isEmpty ? [] : try value.parts(with: wanted).encoded() }
 }
 
+/// What a repair has found. It is also the first byte of the answers to `summary` and `parts`.
+struct RepairOutcome: OptionSet {
+  let rawValue: UInt8
+
+  /// The other replica had loaded the value.
+  static let loaded = Self(rawValue: 1)
+  /// One of the two replicas has changed.
+  static let changed = Self(rawValue: 2)
+  /// The other member is leaving, and may not pass the value on.
+  static let leaving = Self(rawValue: 4)
+}
+
 /// Anti-entropy between two replicas, in both directions.
 ///
 /// ```
@@ -28,11 +40,11 @@ struct Repair<Value: CRDT>: Sendable {
   /// Repairs this replica and another one.
   ///
   /// - Parameter ask: sends a request to the other replica's `answer`.
-  /// - Returns: whether either replica has changed, and whether the other one had loaded the value.
-  func run(ask: ([UInt8]) async throws -> [UInt8]) async throws -> (isChanged: Bool, isLoaded: Bool) {
+  func run(ask: ([UInt8]) async throws -> [UInt8]) async throws -> RepairOutcome {
     var summary = Reader(try await ask([Request.summary.rawValue]))
-    let (isLoaded, own) = (try summary.byte() == 1, replica.snapshot)
-    guard try summary.word() != own.fingerprint else { return (false, isLoaded) }
+    var outcome = RepairOutcome(rawValue: try summary.byte())
+    let own = replica.snapshot
+    guard try summary.word() != own.fingerprint else { return outcome }
     var capacity = 8 + abs(Int(UInt32(clamping: try summary.number())) - own.digests.count)
     var (answer, isList) = ([UInt8](), false)
     while answer.isEmpty, !isList {
@@ -44,9 +56,13 @@ struct Repair<Value: CRDT>: Sendable {
     }
     var reader = Reader(answer)
     let wanted = try own.parts(Set(reader.words()))
-    let hasLearned = try !reader.rest.isEmpty && merge(Array(reader.rest))
-    let hasTaught = wanted.isEmpty ? false : try await ask([Request.parts.rawValue] + wanted) == [1]
-    return (hasLearned || hasTaught, isLoaded)
+    if try !reader.rest.isEmpty && merge(Array(reader.rest)) { outcome.insert(.changed) }
+    guard !wanted.isEmpty else { return outcome }
+    return outcome.union(RepairOutcome(rawValue: try await ask([Request.parts.rawValue] + wanted).first ?? 0))
+  }
+
+  private func byte(_ outcome: RepairOutcome) -> UInt8 {
+    outcome.union(replica.refusal == nil ? [] : .leaving).rawValue
   }
 
   func answer(_ request: [UInt8]) throws -> [UInt8] {
@@ -54,7 +70,7 @@ struct Repair<Value: CRDT>: Sendable {
     guard let kind = Request(rawValue: try reader.byte()) else { throw MalformedBytes() }
     switch kind {
     case .summary:
-      answer.append(replica.isLoaded ? 1 : 0)
+      answer.append(byte(replica.isLoaded ? .loaded : []))
       let own = replica.snapshot
       answer.append(word: own.fingerprint)
       answer.append(number: own.digests.count)
@@ -65,7 +81,7 @@ struct Repair<Value: CRDT>: Sendable {
       guard let difference else { break }
       answer.append(words: difference.subtracting(own.digests).sorted())
       answer += try own.parts(difference.intersection(own.digests))
-    case .parts: answer.append(try merge(Array(reader.rest)) ? 1 : 0)
+    case .parts: answer.append(byte(try merge(Array(reader.rest)) ? .changed : []))
     }
     return answer
   }

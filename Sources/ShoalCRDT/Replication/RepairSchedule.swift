@@ -49,6 +49,11 @@ struct RepairSchedule {
     return ids.filter { $0 == first } + ids.filter { $0 != first }
   }
 
+  /// Returns all members that could take the value over. Those that did not have it come last; they may have it by now.
+  mutating func successors(among others: [Member]) -> [NodeID] {
+    partners(among: others, idleChoice: draw()) + outsiders.sorted()
+  }
+
   mutating func note(_ member: NodeID, hasValue: Bool) {
     if hasValue { outsiders.remove(member) } else { outsiders.insert(member) }
   }

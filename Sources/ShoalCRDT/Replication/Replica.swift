@@ -1,9 +1,6 @@
 import Shoal
 import Synchronization
 
-/// Whether the current task runs the closure of an update.
-@TaskLocal private var isUpdating = false
-
 /// One member's state of a replicated value, for use from any thread. It has no input or output.
 final class Replica<Value: CRDT>: Sendable {
   private struct State {
@@ -67,14 +64,14 @@ final class Replica<Value: CRDT>: Sendable {
 
   /// Applies a local update. The value is unchanged after an error.
   func update(_ body: (inout Value) -> Void) throws(ReplicationError) {
-    guard !isUpdating else {
+    guard CRDTWriter.Scope.running == nil else {
       throw ReplicationError(.invalidUse, "\(name) is updated inside another update; make the two calls in turn")
     }
     try writer.withLock { writer throws(ReplicationError) in
       if let refusal { throw refusal }
       let (earlier, size) = state.withLock { ($0.value, $0.size) }
       var next = earlier
-      $isUpdating.withValue(true) { writer.write(at: clock.timeSince1970, isLoaded: isLoaded) { body(&next) } }
+      writer.write(at: clock.timeSince1970, isLoaded: isLoaded) { body(&next) }
       guard next != earlier else { return }
       let (delta, growth) = try check(next.delta(since: earlier), on: earlier, size: size)
       change { state in

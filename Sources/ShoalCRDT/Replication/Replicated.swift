@@ -19,7 +19,7 @@ extension Mesh {
   ///   - sizeLimit: the encoded size in bytes beyond which updates that enlarge the value are refused. Default 1 MiB; at
   ///     most a quarter of `messaging.messageLimit`.
   public func replicated<Value: CRDT>(
-    _ name: String, of type: Value.Type, onDisk: Bool = false, sizeLimit: Int = 1 << 20
+    _ name: String, of type: Value.Type, onDisk: Bool = false, sizeLimit: Int? = nil
   ) -> Replicated<Value> {
     let writer = CRDTWriter(myself.name, seed: id.low)
     return Replicated(

@@ -14,7 +14,8 @@ final class Replicator<Value: CRDT>: MeshPlugin {
   struct Settings {
     let name: String
     let writer: CRDTWriter
-    let sizeLimit: Int
+    let sizeLimit: Int?
+    var defaultSizeLimit = 1 << 20
     var isOnDisk = false
     /// Drops the state of members that are gone, for a type whose entries belong to members.
     var prune: (@Sendable (inout Value) -> Void)?
@@ -22,8 +23,8 @@ final class Replicator<Value: CRDT>: MeshPlugin {
 
   /// Longest wait for the acknowledgements of a delta. Updates meanwhile are merged into the next delta.
   private static var batchTime: Duration { .milliseconds(50) }
-  /// The number of members that a starting replica merges with, if none of them has loaded the value either.
-  private static var startingPartners: Int { 8 }
+  /// The number of members that a starting replica asks in one round, and that a leaving replica asks at once.
+  private static var fanout: Int { 8 }
 
   let replica: Replica<Value>
   let settings: Settings
@@ -34,7 +35,7 @@ final class Replicator<Value: CRDT>: MeshPlugin {
   /// When each kind of trouble was last logged.
   private let complaints = Mutex<[String: MeshClock.Instant]>([:])
 
-  private var repair: Repair<Value> { Repair(replica: replica) { [self] in try merge($0) } }
+  private var others: [Member] { mesh.members.filter { $0.id != mesh.id } }
   private var stopped: ReplicationError {
     ReplicationError(.stopped, "this member is leaving or has stopped, so \(settings.name) is no longer replicated")
   }
@@ -46,9 +47,9 @@ final class Replicator<Value: CRDT>: MeshPlugin {
     let mistake: String
     if !(1...64).contains(name.utf8.count) || name.unicodeScalars.contains(where: { !("!"..."~").contains($0) }) {
       mistake = "\(name.debugDescription) cannot name a value; give 1 to 64 printable ASCII characters without spaces"
-    } else if !(1...context.messageLimit / 4).contains(settings.sizeLimit) {
+    } else if let limit = settings.sizeLimit, !(1...context.messageLimit / 4).contains(limit) {
       mistake =
-        "sizeLimit of \(name) is \(settings.sizeLimit), but must be 1 to \(context.messageLimit / 4), a quarter of messaging.messageLimit"
+        "sizeLimit of \(name) is \(limit), but must be 1 to \(context.messageLimit / 4), a quarter of messaging.messageLimit"
     } else if settings.isOnDisk, context.file == nil {
       mistake = "\(name) is to be kept on disk, but this member has no stateFile; set one"
     } else {
@@ -64,8 +65,8 @@ final class Replicator<Value: CRDT>: MeshPlugin {
 
   private init(_ settings: Settings, _ context: PluginContext, on mesh: Mesh) {
     (self.settings, self.context, self.mesh) = (settings, context, mesh)
-    let replica = Replica<Value>(
-      settings.name, writer: settings.writer, sizeLimit: settings.sizeLimit, clock: mesh.clock)
+    let sizeLimit = settings.sizeLimit ?? min(settings.defaultSizeLimit, context.messageLimit / 4)
+    let replica = Replica<Value>(settings.name, writer: settings.writer, sizeLimit: sizeLimit, clock: mesh.clock)
     self.replica = replica
     schedule = Mutex(RepairSchedule(seed: mesh.id.high))
     file = Result { () throws(ReplicationError) in
@@ -81,7 +82,7 @@ final class Replicator<Value: CRDT>: MeshPlugin {
     if settings.isOnDisk, case .failure(let error) = file { complain("a replicated value is not saved", error) }
     var handlers = MessageHandlers()
     handlers.onTopic(Topic(context.messageName)) { [weak self] message in
-      _ = try? self?.merge(message.bytes)
+      _ = try? self?.merge(message.bytes, of: message.publisher)
       self?.schedule.withLock { schedule in
         schedule.note(message.publisher, hasValue: true)
         if message.missed > 0 { schedule.hurry() }
@@ -89,7 +90,7 @@ final class Replicator<Value: CRDT>: MeshPlugin {
     }
     handlers.onRequest(named: context.messageName) { [weak self] request in
       self?.schedule.withLock { $0.note(request.sender, hasValue: true) }
-      return try self?.repair.answer(request.bytes) ?? []
+      return try self?.repair(with: request.sender).answer(request.bytes) ?? []
     }
     mesh.handlers = handlers
     return self
@@ -135,8 +136,20 @@ final class Replicator<Value: CRDT>: MeshPlugin {
     guard settings.prune == nil else { return }
     if case .success = file { await saveOrComplain() }
     await publish()
-    // Members that have just started may not have fetched the value yet.
-    await repairOnce()
+    if replica.current.value != Value() { await handOver() }
+  }
+
+  /// Repairs with a member that stays, because members that have just opened the value may not have fetched it yet.
+  private func handOver() async {
+    let others = others
+    await withTaskGroup(of: Bool.self) { group in
+      defer { group.cancelAll() }
+      for (place, member) in schedule.withLock({ $0.successors(among: others) }).enumerated() {
+        if place >= Self.fanout, await group.next() == true || Task.isCancelled { return }
+        group.addTask { (try? await self.runRepair(with: member))?.contains(.leaving) == false }
+      }
+      _ = await group.contains(true)
+    }
   }
 
   private func publish() async {
@@ -145,7 +158,7 @@ final class Replicator<Value: CRDT>: MeshPlugin {
     if receipt == nil { schedule.withLock { $0.hurry() } }
   }
 
-  private func merge(_ bytes: [UInt8]) throws(ReplicationError) -> Bool {
+  private func merge(_ bytes: [UInt8], of member: NodeID) throws(ReplicationError) -> Bool {
     do {
       let other = try Value(decoding: bytes)
       return replica.apply(growth: bytes.count) { value in
@@ -154,8 +167,9 @@ final class Replicator<Value: CRDT>: MeshPlugin {
         value.merge(other)
       }
     } catch {
+      let member = mesh.member(member)?.name ?? "\(member)"
       let error = ReplicationError(
-        .notCodable, "another member's \(settings.name) is not a \(Value.self); use one type on all members: \(error)")
+        .notCodable, "\(settings.name) of \(member) is not a \(Value.self); use one type on all members: \(error)")
       complain("a replicated value cannot be merged", error)
       throw error
     }
@@ -164,28 +178,43 @@ final class Replicator<Value: CRDT>: MeshPlugin {
   private func keepRepaired() async throws {
     try await mesh.waitUntilAdmitted()
     while true {
-      if schedule.withLock({ $0.tick() }) || replica.loading == nil { await repairOnce() }
+      if replica.loading == nil { schedule.withLock { $0.hurry() } }
+      if schedule.withLock({ $0.tick() }) { await repairOnce() }
       try await mesh.clock.sleep(for: .seconds(1))
     }
   }
 
-  /// Repairs with one member that has the value. A starting replica looks for a member that has loaded it.
-  private func repairOnce() async {
-    let others = mesh.members.filter { $0.id != mesh.id }
-    let choice = Hash.mix(mesh.id.low ^ UInt64(clamping: mesh.clock.timeSince1970.components.seconds / 32))
-    var (options, asked, hasFailed) = (SendOptions.bulk, 0, false)
+  private func repair(with member: NodeID) -> Repair<Value> {
+    Repair(replica: replica) { [self] in try merge($0, of: member) }
+  }
+
+  private func runRepair(with member: NodeID) async throws -> RepairOutcome {
+    var options = SendOptions.bulk
     options.name = context.messageName
+    return try await repair(with: member).run { request in
+      // Only the first request and its answer are certain to be short.
+      try await mesh.request(request, to: member, timeout: .seconds(request.count > 1 ? 30 : 3), options: options)
+    }
+  }
+
+  /// Repairs with one member that has the value.
+  ///
+  /// A starting replica is loaded when it has merged with a loaded replica, or with all members. When many start at
+  /// once, they leave asking all members to the replica with the lowest ID, and try again.
+  private func repairOnce() async {
+    let others = others
+    let choice = Hash.mix(mesh.id.low ^ UInt64(clamping: mesh.clock.timeSince1970.components.seconds / 32))
+    var (asked, isLowest, hasFailed, mismatch) = (0, true, false, ReplicationError?.none)
+    defer { if let mismatch { replica.note(loading: .failure(mismatch)) } }
     for partner in schedule.withLock({ $0.partners(among: others, idleChoice: choice) }) {
-      guard asked < Self.startingPartners, !Task.isCancelled else { break }
+      guard asked < Self.fanout || isLowest && !hasFailed, !Task.isCancelled else { return }
       do {
-        let outcome = try await repair.run { request in
-          // Only the first request and its answer are certain to be short.
-          try await mesh.request(request, to: partner, timeout: .seconds(request.count > 1 ? 30 : 3), options: options)
-        }
-        if outcome.isChanged { schedule.withLock { $0.hurry() } }
-        if outcome.isLoaded || replica.isLoaded { return replica.note(loading: .success(())) }
+        let outcome = try await runRepair(with: partner)
+        if outcome.contains(.changed) { schedule.withLock { $0.hurry() } }
+        if outcome.contains(.loaded) || replica.isLoaded { return replica.note(loading: .success(())) }
+        if partner < mesh.id { isLowest = false }
       } catch let error as ReplicationError {
-        return replica.note(loading: .failure(error))
+        (mismatch, hasFailed) = (error, true)
       } catch {
         let code = (error as? MessageError)?.code
         if code == .noHandler {

@@ -53,7 +53,13 @@ public struct DurableTopic<Value: Codable & Sendable>: Sendable {
         .invalidInput,
         "the publication to \(log.name) has \(payload.count) bytes, but may have \(DurableTopics.payloadLimit)")
     }
-    return try await log.append(payload)
+    do { return try await log.append(payload) } catch {
+      guard error.code == .full else { throw error }
+      throw StoreError(
+        .full,
+        "the stores have no room for the topic \(log.name); lower its retention, or raise placement.storeMemoryLimit (--store-limit)"
+      )
+    }
   }
 
   /// Replaces the topic's retention, for all members and also for the publications that it has already.

@@ -38,9 +38,8 @@ struct LogRecord: Equatable, Sendable {
 
 /// The store entry that orders a durable topic. It holds the latest records, so that a publication is one atomic write.
 struct LogHead: Equatable, Sendable {
-  /// Size in bytes from which the tail takes no more records, and is copied to a segment. Each publication replicates the
-  /// whole tail.
-  private static let tailLimit = 8_192
+  /// Size in bytes from which records of the tail are copied to a segment. Each publication replicates the whole tail.
+  private static let segmentSize = 8_192
 
   /// A random number that tells this topic from a deleted one of the same name; 0 if the topic does not exist.
   private(set) var generation: UInt64 = 0
@@ -54,7 +53,15 @@ struct LogHead: Equatable, Sendable {
   /// The latest records, encoded.
   private(set) var tail: [UInt8] = []
 
-  var isFull: Bool { tail.count >= Self.tailLimit }
+  /// The next segments, as far as the tail has all their records. Later publications do not change them.
+  var fullSegments: [[UInt8]] {
+    var (full, open) = ([[UInt8]](), [UInt8]())
+    for record in (try? LogRecord.all(in: tail)) ?? [] {
+      open += record.bytes
+      if open.count >= Self.segmentSize { (full, open) = (full + [open], []) }
+    }
+    return full
+  }
 
   func retains(_ mark: LogRecord.Mark, at time: UInt64) -> Bool {
     let count = nextOffset &- mark.offset
@@ -67,7 +74,7 @@ struct LogHead: Equatable, Sendable {
   /// An atomic change of a head, which runs at the entry's owner.
   struct Change: EntryUpdate, NamedMessage {
     enum Step: Codable {
-      /// - Parameter copied: the number of the segment to which the caller has copied the full tail.
+      /// - Parameter copied: the number below which all segments are written, if the caller has copied the full ones.
       case append(payload: Data, copied: UInt64?)
       case retain(count: UInt64, bytes: UInt64, age: UInt64)
       /// Notes that the segments before `first` are removed, and drops the tail too if nothing in it is retained.
@@ -78,8 +85,8 @@ struct LogHead: Equatable, Sendable {
       /// The offset of the appended record; nil if the tail is full.
       var offset: UInt64?
       var needsTrim = false
-      /// Whether the caller's copy of the tail came so late that its segment is trimmed already.
-      var isCopyUnused = false
+      /// The oldest segment; nil if the caller's generation is deleted. The caller removes its copies of older ones.
+      var firstSegment: UInt64?
     }
 
     static let messageName = "shoal.DurableTopic.Change"
@@ -95,13 +102,13 @@ struct LogHead: Equatable, Sendable {
       switch step {
       case .append(let payload, let copied):
         if let copied {
-          guard isSame else { return Answer(isCopyUnused: true) }
-          answer.isCopyUnused = copied < head.segments.lowerBound
-          if copied == head.segments.upperBound {
-            (head.segments, head.tail) = (head.segments.lowerBound..<copied + 1, [])
-          }
+          guard isSame else { return answer }
+          answer.firstSegment = head.segments.lowerBound
+          head.shortenTail(copied: copied)
         }
-        if !head.isFull { answer.offset = head.append(Array(payload), at: time) }
+        // A caller that has copied may overfill the tail. Otherwise faster publishers would always fill it first.
+        let mayOverfill = copied != nil && head.tail.count + payload.count <= DurableTopics.payloadLimit
+        if head.tail.count < segmentSize || mayOverfill { answer.offset = head.append(Array(payload), at: time) }
       case .retain(let count, let bytes, let age): head.retention = TopicRetention(numbers: [count, bytes, age])
       case .trim(let first, let end):
         guard isSame else { return answer }
@@ -110,6 +117,13 @@ struct LogHead: Equatable, Sendable {
       entry.value = head
       answer.needsTrim = head.needsTrim(at: time)
       return answer
+    }
+  }
+
+  private mutating func shortenTail(copied: UInt64) {
+    for segment in fullSegments where segments.upperBound < copied {
+      tail.removeFirst(segment.count)
+      segments = segments.lowerBound..<segments.upperBound + 1
     }
   }
 
@@ -127,9 +141,10 @@ struct LogHead: Equatable, Sendable {
     (segments, firstEnd) = (first..<segments.upperBound, end ?? firstEnd)
     guard segments.isEmpty, let records = try? LogRecord.all(in: tail) else { return }
     firstEnd = records.last?.mark
-    // The tail's number is skipped, because a slow publisher may still write a segment under it.
+    // The tail's numbers are skipped, because a slow publisher may still write segments under them.
     if !records.contains(where: { retains($0.mark, at: time) }) {
-      (segments, firstEnd, tail) = (first + 1..<first + 1, nil, [])
+      let next = first + UInt64(fullSegments.count) + 1
+      (segments, firstEnd, tail) = (next..<next, nil, [])
     }
   }
 }

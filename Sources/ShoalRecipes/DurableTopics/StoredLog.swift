@@ -11,8 +11,8 @@ import Shoal
 /// ```
 /// segment 7 │ segment 8 │ segment 9 │ head with the tail ◀─ publications
 /// ```
-/// Stores have no transactions, so each step is safe to abandon and to repeat. A full tail no longer changes. Any publisher
-/// copies it to a segment, and only then empties it. Old segments are removed first, and then dropped from the head.
+/// Stores have no transactions, so each step is safe to abandon and to repeat. Any publisher copies full segments out of
+/// the tail, and only then shortens it. Old segments are removed first, and then dropped from the head.
 struct StoredLog: Sendable {
   /// Size of payloads in bytes beyond which a read takes no further record.
   private static let readLimit = 1 << 20
@@ -29,8 +29,11 @@ struct StoredLog: Sendable {
   var now: UInt64 { clock.timeSince1970.milliseconds }
 
   static func check(_ name: String, of what: String) throws(StoreError) {
-    guard !(1...200).contains(name.utf8.count) || name.utf8.contains(UInt8(ascii: "/")) else { return }
-    throw StoreError(.invalidInput, "\(name.debugDescription) cannot name a \(what); give 1 to 200 bytes without \"/\"")
+    let isOdd = name.unicodeScalars.contains { $0 == "/" || $0.properties.generalCategory == .control }
+    guard isOdd || !(1...200).contains(name.utf8.count) else { return }
+    throw StoreError(
+      .invalidInput,
+      "\(name.debugDescription) cannot name a \(what); give 1 to 200 bytes without \"/\" and control characters")
   }
 
   /// Reads the head, which is empty for a topic that does not exist, and removes what is no longer retained.
@@ -65,11 +68,14 @@ struct StoredLog: Sendable {
 
   private func appendAfterFullTail(_ payload: Data) async throws(StoreError) -> UInt64? {
     let head = try await head().head
-    guard head.isFull else { return try await change(.append(payload: payload, copied: nil)).offset }
-    let key = key(of: head.segments.upperBound, in: head)
-    try await segments.set(key, head.tail)
-    let answer = try await change(.append(payload: payload, copied: head.segments.upperBound), of: head)
-    if answer.isCopyUnused { try? await segments.remove(key) }
+    guard head.generation != 0 else { return try await change(.append(payload: payload, copied: nil)).offset }
+    let full = head.fullSegments
+    let numbers = head.segments.upperBound..<head.segments.upperBound + UInt64(full.count)
+    for (number, bytes) in zip(numbers, full) { try await segments.set(key(of: number, in: head), bytes) }
+    let answer = try await change(.append(payload: payload, copied: numbers.upperBound), of: head)
+    for number in numbers where number < answer.firstSegment ?? .max {
+      try? await segments.remove(key(of: number, in: head))
+    }
     return answer.offset
   }
 

@@ -39,6 +39,9 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     }
   }
 
+  /// A checksum of the names, with which each token of this consumer ends.
+  private var checksum: UInt64 { UInt64("\(log.name)/\(name)".utf8.reduce(0) { ($0 ^ UInt32($1)) &* 16_777_619 }) }
+
   /// Passes each batch to a handler, and acknowledges it when the handler returns. Waits while stores are unavailable.
   ///
   /// Returns when the task is cancelled, its service shuts down gracefully, or the member stops.
@@ -132,7 +135,7 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     cursor.add(.init(offsets: due.lowerBound..<end, until: until), segment: hint)
     return TopicBatch(
       publications: topic.publications(records), missed: due.lowerBound..<(records.first?.mark.offset ?? end),
-      isReset: cursor.isReset, token: "\(head.generation)-\(due.lowerBound)-\(end)-\(until)")
+      isReset: cursor.isReset, token: "\(head.generation)-\(due.lowerBound)-\(end)-\(until)-\(checksum)")
   }
 
   /// Notes that a batch is done, also after its lease has ended. Repeating the call is safe.
@@ -148,9 +151,10 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     async throws(StoreError)
   {
     let numbers = token.split(separator: "-").compactMap { UInt64($0) }
-    guard numbers.count == 4, numbers[1] < numbers[2] else {
+    guard numbers.count == 5, numbers[4] == checksum, numbers[1] < numbers[2] else {
       throw StoreError(
-        .invalidInput, "\(token.debugDescription) is not a token; give the token that came with the batch")
+        .invalidInput,
+        "\(token.debugDescription) is not a token of the consumer \(try key); give the token that came with the batch")
     }
     while let stored = try await topic.cursors.get(key), stored.value.generation == numbers[0] {
       var cursor = stored.value
