@@ -13,7 +13,7 @@ EVERYTHING := --disable-build-manifest-caching
 TEST := $(SWIFT) test -c release --disable-testable-imports --traits Tools $(EVERYTHING)
 # Tests on virtual time keep every thread busy for minutes. Tests with sockets and processes wait for real answers, so they run after them, and
 # have a second try where an answer came too late.
-VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.|NodeCampaignTests/guarantees|(Bank|Swarm)CampaignTests|MergeLawTests'
+VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.|NodeCampaignTests/guarantees|(Bank|Raft|Swarm)CampaignTests|MergeLawTests'
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
@@ -121,7 +121,7 @@ endif
 
 campaign: build ## Run the long randomised tests, with new scenarios and all random seeds of the test suite: make campaign SEEDS=100 STORIES=300
 	$(MAKE) scenarios FIRST=$(FIRST)
-	SHOAL_LONG_SEARCH=1 SHOAL_STORY_SEED=1-60 $(TEST) --filter '^ShoalSimulatorTests\.|StoreStoryTests'
+	SHOAL_LONG_SEARCH=1 SHOAL_STORY_SEED=1-60 SHOAL_RAFT_SEEDS=1-5000 $(TEST) --filter '^ShoalSimulatorTests\.|StoreStoryTests|RaftCampaignTests'
 
 scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, STORIES with stores on disk, and STORIES with permanent faults.
 	.build/release/shoal-bench campaign --seeds $(SEEDS) --seed $(FIRST)

@@ -43,6 +43,7 @@ let package = Package(
     .library(name: "Shoal", targets: ["Shoal"]),
     .library(name: "ShoalRecipes", targets: ["ShoalRecipes"]),
     .library(name: "ShoalCRDT", targets: ["ShoalCRDT"]),
+    .library(name: "ShoalRaft", targets: ["ShoalRaft"]),
     .library(name: "ShoalActors", targets: ["ShoalActors"]),
     .library(name: "ShoalTesting", targets: ["ShoalTesting"]),
     .library(name: "ShoalCompression", targets: ["ShoalCompression"]),
@@ -143,6 +144,9 @@ let package = Package(
       packageAccess: false,
       swiftSettings: settings
     ),
+    .target(
+      name: "ShoalRaft", dependencies: ["Shoal", .product(name: "NIOCore", package: "swift-nio")],
+      packageAccess: false, swiftSettings: settings),
     .target(
       name: "ShoalActors",
       dependencies: [
@@ -313,11 +317,28 @@ let package = Package(
       ],
       path: "Examples/Mail", swiftSettings: exampleSettings
     ),
+    .executableTarget(
+      name: "Registers",
+      dependencies: [
+        "ShoalRaft", .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
+      ],
+      path: "Examples/Registers", swiftSettings: exampleSettings
+    ),
+    .executableTarget(
+      name: "RedisStorage",
+      dependencies: [
+        "Shoal", .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
+      ],
+      path: "Examples/RedisStorage", swiftSettings: exampleSettings
+    ),
     .target(name: "AllocationCounter", path: "Tests/AllocationCounter"),
     .target(
       name: "PlayedFaults",
       dependencies: ["Shoal", "ShoalCore", .product(name: "NIOCore", package: "swift-nio")],
       path: "Tests/PlayedFaults", swiftSettings: settings),
+    .target(
+      name: "RaftCampaign", dependencies: ["Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator"],
+      path: "Tests/RaftCampaign", swiftSettings: settings),
     .target(name: "Programs", path: "Tests/Programs", swiftSettings: settings),
     .target(
       name: "EngineWorkload", dependencies: ["ShoalCore"], path: "Tests/EngineWorkload", swiftSettings: settings
@@ -403,12 +424,16 @@ let package = Package(
       swiftSettings: testSettings
     ),
     .testTarget(
+      name: "ShoalRaftTests",
+      dependencies: ["RaftCampaign", "Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator", "ShoalTesting"],
+      swiftSettings: testSettings),
+    .testTarget(
       name: "FieldTests",
       dependencies: [
-        "Programs", "Shoal", "ShoalActors", "ShoalAdmin", "ShoalCRDT", "ShoalCore", "ShoalRecipes",
+        "Programs", "Shoal", "ShoalActors", "ShoalAdmin", "ShoalCRDT", "ShoalCore", "ShoalRaft", "ShoalRecipes",
         .product(name: "Logging", package: "swift-log"),
       ],
-      exclude: ["consul.py"],
+      exclude: ["consul.py", "registers.py"],
       swiftSettings: testSettings),
     .testTarget(
       name: "ShoalGRPCTests", dependencies: ["Programs", "ShoalAdmin"],

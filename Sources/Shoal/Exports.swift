@@ -51,3 +51,10 @@
 @_exported public import struct ShoalStore.PlacementMap
 @_exported public import enum ShoalStore.StoreCondition
 @_exported public import enum ShoalStore.StoreHome
+@_exported public import struct ShoalCore.Candidacy
+@_exported public import protocol ShoalCore.Election
+@_exported public import struct ShoalCore.Mandate
+@_exported public import protocol ShoalCore.SuspicionPolicy
+@_exported public import struct ShoalCore.SuspicionEvidence
+@_exported public import struct ShoalCore.LifeguardPolicy
+@_exported public import struct ShoalCore.PhiAccrualPolicy

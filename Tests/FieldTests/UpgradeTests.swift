@@ -4,6 +4,7 @@ import Programs
 import Shoal
 import ShoalAdmin
 import ShoalCRDT
+import ShoalRaft
 import ShoalRecipes
 import Testing
 
@@ -223,6 +224,7 @@ extension FieldTests {
         for _ in 1...20 { try await topic.publish(String(repeating: "x", count: 1_000)) }
         #expect(try await topic.consumer("a").fetch()?.publications.map(\.offset) == Array(1...20))
         try await replicate(beside: addresses, client: try #require(client))
+        try await runRaft(beside: addresses, in: folder, former: former)
         await client?.close()
       }
     }
@@ -242,6 +244,39 @@ extension FieldTests {
       _ = try await members[0].publish([7], to: Topic("prices.tea", order: .latest))
       #expect(await client.subscribe(to: Topic(matching: "prices.*", order: .latest)).contains { $0.bytes == [7] })
       for mesh in members { await mesh.shutdown() }
+    }
+
+    private struct Sum: RaftStateMachine, Codable {
+      static let name = "sum"
+      var total = 0
+
+      mutating func apply(_ number: Int) -> Int {
+        total += number
+        return total
+      }
+    }
+
+    /// A Raft group runs among agents of the last release, but those and an election strategy refuse each other.
+    private func runRaft(beside seeds: [String], in folder: String, former: String) async throws {
+      func start(_ name: String, _ component: some Component, seeds: [String]) async throws -> Mesh {
+        var configuration = MeshConfiguration(name: name, key: nil, bind: "127.0.0.1:0", seeds: seeds, preset: .local)
+        (configuration.insecure, configuration.logger.logLevel) = (true, .critical)
+        (configuration.stateFile, configuration.components) = ("\(folder)/\(name).state", [component])
+        return try await Mesh.start(configuration)
+      }
+      let group = RaftGroup(Sum(), initialVoters: ["r1", "r2"])
+      let members = try await [start("r1", group, seeds: seeds), start("r2", group, seeds: seeds)]
+      try await members[0].raft(Sum.self).propose(7, timeout: .seconds(90))
+      #expect(try await members[1].raft(Sum.self).read(timeout: .seconds(90), \.total) == 7)
+      let election = RaftElection(initialVoters: ["e2"])
+      let error = await #expect(throws: MeshError.self) { try await start("e1", election, seeds: seeds) }
+      #expect(error?.message.contains("election strategy") == true)
+      let founder = try await start("e2", election, seeds: [])
+      let agent = try await FinishedProgram.run(
+        [former, "agent", "--name", "old", "--insecure", "--bind", "127.0.0.1:0", "--admin", "127.0.0.1:0"]
+          + ["--seed", "\(founder.endpoint)"], environment: ["HOME": "\(folder)/old"])
+      #expect(agent.status != 0 && agent.errors.contains("refused"), "\(agent)")
+      for mesh in members + [founder] { await mesh.shutdown() }
     }
 
     @Test("commands, options, fields of answers and metrics of the last release are all there")

@@ -127,9 +127,10 @@ import Testing
       ("messaging", configuration.messaging), ("placement", PlacementConfiguration()),
       ("client", MeshClientConfiguration().client),
     ]
-    // Deprecated ones have no effect, and the last two are not for applications.
+    // Deprecated ones have no effect, and the others are not for applications.
     let hidden = [
       "suspicionMultiplier", "suspicionMaxTimeoutMultiplier", "isOnDisk", "isStandalone", "offersCompression",
+      "storedPolicy",
     ]
     return parts.reduce(into: [:]) { settings, part in
       for child in Mirror(reflecting: part.1).children where !hidden.contains(child.label ?? "") {

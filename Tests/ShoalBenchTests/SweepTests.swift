@@ -30,9 +30,10 @@ import Testing
 
   @Test("--set knows every setting of the protocol")
   func everySetting() {
-    // Two settings have no effect, and the third is not public.
+    // Two settings have no effect, and the others are not public.
     let others = [
       "detection.suspicionMultiplier", "detection.suspicionMaxTimeoutMultiplier", "messaging.offersCompression",
+      "detection.storedPolicy",
     ]
     let names = Mirror(reflecting: CoreConfiguration()).children.filter { $0.label != "features" }.flatMap { group in
       Mirror(reflecting: group.value).children.map { "\(group.label ?? "").\($0.label ?? "")" }

@@ -182,6 +182,11 @@ private struct FailingDisk: Disk {
     try disk.replace(path, with: bytes)
   }
 
+  func put(_ bytes: [UInt8], into path: String, at offset: Int) throws(DiskFailure) {
+    guard !fails() else { throw DiskFailure(what: "cannot be written", code: ENOSPC) }
+    try disk.put(bytes, into: path, at: offset)
+  }
+
   func target(of path: String) -> String { disk.target(of: path) }
   func files(beginningWith prefix: String) -> [String] { disk.files(beginningWith: prefix) }
   func read(_ path: String, limit: Int) throws(DiskFailure) -> [UInt8]? { try disk.read(path, limit: limit) }

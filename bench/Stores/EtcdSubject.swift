@@ -1,6 +1,5 @@
 import Foundation
 import Programs
-import Synchronization
 
 /// etcd: three members, asked through their JSON gateway.
 struct EtcdSubject: StoreSubject {
@@ -39,14 +38,10 @@ struct EtcdSubject: StoreSubject {
   func stop() { servers.stop() }
 }
 
-private final class EtcdClient: StoreClient {
-  private let ports: [Int]
-  private let state: Mutex<(place: Int, connection: Exchange?)>
+private struct EtcdClient: StoreClient {
+  private let members: AnyMember
 
-  init(_ ports: [Int]) {
-    self.ports = ports
-    state = Mutex((Int.random(in: 0..<ports.count), nil))
-  }
+  init(_ ports: [Int]) { members = AnyMember(ports, length: Self.length) }
 
   func set(_ key: String, to value: [UInt8]) async throws {
     _ = try await ask("kv/put", "{\"key\":\"\(Self.base64(key))\",\"value\":\"\(Data(value).base64EncodedString())\"}")
@@ -61,22 +56,12 @@ private final class EtcdClient: StoreClient {
     return try JSONDecoder().decode(Answer.self, from: Data(answer)).kvs?.first.map { Array($0.value) }
   }
 
-  /// Sends a request, and returns the body of the answer. After an error, the next request goes to another member.
+  /// Sends a request, and returns the body of the answer.
   func ask(_ path: String, _ body: String) async throws -> [UInt8] {
-    let (place, known) = state.withLock { $0 }
-    do {
-      let connection = if let known { known } else { try await Exchange.connect(to: ports[place], length: Self.length) }
-      state.withLock { $0.connection = connection }
-      let head = "POST /v3/\(path) HTTP/1.1\r\nHost: etcd\r\nContent-Length: \(body.utf8.count)\r\n\r\n"
-      let answer = try await connection.ask(Array((head + body).utf8))
-      guard answer.text(0..<min(15, answer.count)).contains(" 200"), let start = Self.bodyStart(answer) else {
-        throw Exchange.Broken(description: answer.text())
-      }
-      return Array(answer[start...])
-    } catch {
-      known?.close()
-      state.withLock { $0 = ((place + 1) % ports.count, nil) }
-      throw error
+    let head = "POST /v3/\(path) HTTP/1.1\r\nHost: etcd\r\nContent-Length: \(body.utf8.count)\r\n\r\n"
+    return try await members.ask(head + body) { answer in
+      answer.text(0..<min(15, answer.count)).contains(" 200")
+        ? Self.bodyStart(answer).map { Array(answer[$0...]) } : nil
     }
   }
 

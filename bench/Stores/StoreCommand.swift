@@ -17,19 +17,20 @@ struct StoreCommand: ParsableCommand {
       is the client. An owner is paused for some seconds under load, then resumed; afterwards, every acknowledged \
       write is verified. Finally, an owner is killed.
 
-      --beside repeats this with agents that keep entries on disk, or with redis, etcd or nats; install those with \
-      make rivals.
+      --beside repeats this with agents that keep entries on disk, with the Raft example Registers, or with redis, \
+      etcd or nats; install those with make rivals.
 
       Example: shoal-bench store --seconds 5 --beside redis --beside etcd
       """)
 
   enum System: String, CaseIterable, ExpressibleByArgument {
-    case shoal, disk, redis, etcd, nats
+    case shoal, disk, raft, redis, etcd, nats
 
     var name: String {
       switch self {
       case .shoal: "Shoal"
       case .disk: "Shoal on disk"
+      case .raft: "ShoalRaft"
       case .redis: "Redis Cluster"
       case .etcd: "etcd"
       case .nats: "NATS JetStream"
@@ -40,6 +41,7 @@ struct StoreCommand: ParsableCommand {
       switch self {
       case .shoal: ShoalSubject.self
       case .disk: ShoalDiskSubject.self
+      case .raft: RaftSubject.self
       case .redis: RedisSubject.self
       case .etcd: EtcdSubject.self
       case .nats: NATSSubject.self

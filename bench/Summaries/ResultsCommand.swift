@@ -91,7 +91,7 @@ struct ResultsCommand: ParsableCommand {
       ),
       SeriesEntry(
         "store", "Stores beside other systems",
-        "store --beside disk --beside redis --beside etcd --beside nats", hasReport: false),
+        "store --beside disk --beside raft --beside redis --beside etcd --beside nats", hasReport: false),
       SeriesEntry(
         "store-owner", "Writes that only the owner confirms", "store --confirmation owner --beside redis",
         hasReport: false),

@@ -98,7 +98,7 @@ public struct MeshConfiguration: Sendable {
   /// Checks whether the service that embeds this member is healthy. Default nil: the service counts as healthy.
   public var healthCheck: HealthCheck?
   /// The application's own state machines, which this member runs on its event loop beside the membership protocol.
-  /// Default none.
+  /// One of them may be an `Election`, which then elects the coordinator. Default none.
   public var components: [any Component] = []
   /// Failure detection: when members are probed, and how long silence is tolerated.
   public var detection: FailureDetectionConfiguration {
@@ -247,6 +247,7 @@ public struct MeshConfiguration: Sendable {
     }
     _ = try keyring()
     try handlers.validate()
+    try validateComponents()
     do { try settings.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
     if let problem = placement?.problem { throw MeshError(.invalidConfiguration, problem) }
     if entryStorage != nil, stateFile == nil || placement?.storeMemoryLimit == nil {

@@ -13,20 +13,21 @@ protocol RecordFiles: Sendable {
   func write(_ records: [KeptRecord]) throws
 }
 
-/// Writes what a member keeps over restarts: its state file, and beside it a file for each component, a state machine
-/// beside membership. Used on the event loop.
+/// Writes what a member keeps over restarts: its state file, and beside it the state and the log of each component, a
+/// state machine beside membership. Used on the event loop.
 final class MemberFiles: @unchecked Sendable {
   private unowned let owner: any StateOwner
   private let stateFile: String
   private let records: (any RecordFiles)?
+  private let logs: [String: LogFile]
   private let memory: StateWriter<CoordinationMemory>
   private var writers: [String: StateWriter<ComponentState>] = [:]
 
   /// The largest file of a component that is read, in bytes. A longer file counts as damaged.
   private static let byteLimit = 1 << 26
 
-  init(_ stateFile: StateFile, records: (any RecordFiles)?, owner: any StateOwner) {
-    (self.stateFile, self.records, self.owner) = (stateFile.path, records, owner)
+  init(_ stateFile: StateFile, records: (any RecordFiles)?, logs: [String: LogFile], owner: any StateOwner) {
+    (self.stateFile, self.records, self.logs, self.owner) = (stateFile.path, records, logs, owner)
     memory = StateWriter(
       owner: owner, consequence: "this node neither votes nor coordinates until its state can be kept",
       save: stateFile.save
@@ -57,6 +58,23 @@ final class MemberFiles: @unchecked Sendable {
     return states
   }
 
+  /// Gives each component the records of its log. Returns the open logs by component name.
+  static func restoreLogs(
+    of components: inout [any Component], beside stateFile: String, from disk: any Disk
+  ) throws(MeshError) -> [String: LogFile] {
+    var logs: [String: LogFile] = [:]
+    for index in components.indices {
+      let name = type(of: components[index]).name
+      let log = LogFile(path: path(of: name, beside: stateFile + "+log"), on: disk)
+      let records = try log.load()
+      do { try components[index].restore(log: records) } catch {
+        throw MeshError(.invalidConfiguration, "the component \(name) cannot start: \(error) (its log is \(log.path))")
+      }
+      logs[name] = log
+    }
+    return logs
+  }
+
   func write(_ content: CoordinationMemory, version: UInt64) { memory.write(content, version: version) }
 
   func write(_ state: ComponentState) {
@@ -72,9 +90,10 @@ final class MemberFiles: @unchecked Sendable {
     let path = Self.path(of: name, beside: stateFile)
     return StateWriter(
       owner: owner, consequence: "the component \(name) says nothing to other members until its state can be kept"
-    ) { [records, disk = owner.reporter.runtime.disk] change in
+    ) { [records, log = logs[name], disk = owner.reporter.runtime.disk] change in
       if let state = change.state { try disk.replace(path, with: state) }
       if !change.records.isEmpty { try records?.write(change.records) }
+      if let added = change.log { try log?.write(added) }
     } combine: {
       $0.followed(by: $1)
     } written: { [unowned owner] version in

@@ -52,6 +52,7 @@ extension EngineDriver: NodeLoopOwner {
     }
     if let memory = outbox.memory { files?.write(memory.content, version: memory.version) }
     for state in outbox.states { files?.write(state) }
+    for result in outbox.results { publisher.results.publish(result) }
     for result in outbox.pingResults { pings.finish(result) }
   }
 

@@ -63,19 +63,21 @@ final class EngineDriver: @unchecked Sendable {
   ) throws(MeshError) {
     let (runtime, keyring, clusterID) = (reporter.runtime, try configuration.keyring(), configuration.clusterID)
     var stateFile: StateFile?
+    var (components, logs) = (components, [String: LogFile]())
     var states: [String: ComponentMemory]?
     if let path = configuration.stateFile {
       let file = try StateFile(path: path, cluster: clusterID, name: configuration.name, on: runtime.disk)
       stateFile = file
       states = try MemberFiles.load(
         components.map { type(of: $0).name }, beside: file.path, records: records, from: runtime.disk)
+      logs = try MemberFiles.restoreLogs(of: &components, beside: file.path, from: runtime.disk)
     }
     var messaging = configuration.messaging
     messaging.offersCompression = configuration.compression != nil
     let pairs = trust.map { PairKeys($0.current) }
     let engine = Engine(
       identity: identity, configuration: configuration.settings, randomSeed: runtime.randomNumber(),
-      memory: stateFile?.memory, proofs: pairs, now: runtime.now)
+      memory: stateFile?.memory, proofs: pairs, election: components.electionName, now: runtime.now)
     let keys = NodeKeys(keyring, store: configuration.persistKeys, trust: trust, reporter: reporter)
     loop = NodeLoop(
       Node(
@@ -95,7 +97,7 @@ final class EngineDriver: @unchecked Sendable {
     log = MemberLog(reporter, name: identity.name, tracer: configuration.tracer)
     outcome = JoinOutcome(promise: reporter.eventLoop.makePromise())
     (self.configuration, self.identity, self.observer) = (configuration, identity, observer)
-    files = stateFile.map { MemberFiles($0, records: records, owner: self) }
+    files = stateFile.map { MemberFiles($0, records: records, logs: logs, owner: self) }
   }
 
   var reporter: Reporter { loop.reporter }

@@ -34,6 +34,7 @@ final class Publisher: Sendable {
   let startedAt: UInt64
   let memberLists = MemberLists()
   let load = LoadMeter()
+  let results = ComponentResults()
   private let state = Mutex(State())
 
   init(startedAt: UInt64) { self.startedAt = startedAt }
@@ -56,6 +57,7 @@ final class Publisher: Sendable {
   }
 
   func finish() {
+    results.finish()
     state.withLock { state in
       for reader in state.readers { reader.mailbox?.finish() }
       state.readers.removeAll()

@@ -13,6 +13,21 @@ public enum PingPath: Sendable, Hashable, CaseIterable {
 }
 
 extension Mesh {
+  /// Probes a member now, for example because a health check or a call to it has failed. Returns at once.
+  ///
+  /// The probe is an ordinary one. A member that answers stays alive, and a silent one becomes a suspect.
+  ///
+  /// - Returns: whether the member is now being probed or is suspected. False if it is no other living member, if its
+  ///   region is cut off, and beyond 8 extra probes a second (16 at once).
+  @discardableResult
+  public func probe(_ peer: NodeID) async -> Bool {
+    let isProbing = try? await driver.eventLoop.submit { [driver] in
+      driver.step { node, now, outbox in node.engine.perform(.probe(peer), now: now, into: &outbox) }
+      return !driver.loop.isClosed && driver.engine.isExamining(peer)
+    }.get()
+    return isProbing ?? false
+  }
+
   /// Measures one round trip to a member. The member answers by itself, whatever handlers it has and however busy they
   /// are.
   ///

@@ -124,6 +124,7 @@ extension Mesh {
     }
     guard case .stopped(let reason) = result else { return }
     await shutdown()
+    if reason == .refused(.invalidRecord), let joinFailure { throw MeshError(.refused, joinFailure) }
     if case .refused(let refusal) = reason { throw MeshError(refusal, name: driver.identity.name) }
     throw MeshError(.stopped, "the node was stopped while it started: \(reason)")
   }

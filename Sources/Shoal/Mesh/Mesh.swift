@@ -187,6 +187,17 @@ public final class Mesh: MessageSender {
     try? await driver.eventLoop.submit { [driver] in driver.withComponent(type, body) }.get()
   }
 
+  /// Returns the values of one type that a component passes to `context.emit` from now on, in order. The stream ends
+  /// when this member stops.
+  ///
+  /// - Parameter bufferingPolicy: what a slow reader gets. By default the newest 65,536 values; older ones are dropped.
+  public func results<Kind: Component, Value: Sendable>(
+    of component: Kind.Type, as type: Value.Type,
+    bufferingPolicy: AsyncStream<Value>.Continuation.BufferingPolicy = .bufferingNewest(65_536)
+  ) -> AsyncStream<Value> {
+    AsyncStream(bufferingPolicy: bufferingPolicy) { publisher.results.add($0, for: Kind.name) }
+  }
+
   /// Tells which members own and replicate the application's keys; see `MeshConfiguration.placement`.
   public var placement: Placement { Placement(board: stores.placements, driver: driver, files: stores.setAsideFiles) }
 
@@ -255,6 +266,7 @@ public final class Mesh: MessageSender {
     let keepsData = driver.configuration.placement?.hasData ?? false
     if phase == .admitted, members.count > 1,
       driver.handlers.answersRequests || keepsData || handover(of: myself).hasVote
+        || driver.configuration.components.contains(where: { type(of: $0).needsStateFile })
     {
       try? await perform(.announceLeave)
       try? await clock.sleep(for: min(timeLeft(), driver.configuration.gossip.interval))

@@ -81,8 +81,7 @@ public struct PluginFile: Sendable {
     guard let error = error as? DiskFailure else {
       return MeshError(.diskFailed, "\(path) cannot be written: \(error)")
     }
-    let reason = FileFailure.reason(for: NSError(domain: NSPOSIXErrorDomain, code: Int(error.code)))
-    return MeshError(.diskFailed, "\(path) \(error.what): \(reason)")
+    return MeshError(error, of: path)
   }
 }
 

@@ -109,6 +109,11 @@ final class MemberLog {
       reporter.complain(
         "two clusters that did not know each other have become one, since their name and key are the same; if they should be two, give one of them another name (--cluster)",
         about(theirs).merging(["name": "\(theirs.name)", "met by the cluster of": "\(ours)"]) { $1 })
+    case .otherElection(let name, let election):
+      reporter.complain(
+        "a process with another election strategy was refused; give all members the same one",
+        ["name": "\(name)", "election": "\(election ?? "built-in")"])
+    case .component(let name, let warning): reporter.complain("\(warning)", ["component": "\(name)"])
     case .settingsDiffer:
       reporter.complain(
         "most members were started with another policy, other voters or another lease than this node; theirs hold until more agents are restarted"

@@ -1,3 +1,4 @@
+import Foundation
 package import NIOCore
 
 /// The files in which a member keeps its state over restarts.
@@ -10,6 +11,8 @@ package protocol Disk: Sendable {
   func read(_ path: String, limit: Int) throws(DiskFailure) -> [UInt8]?
   /// Replaces the content of a file. Returns when the new content is safe from a crash.
   func replace(_ path: String, with bytes: [UInt8]) throws(DiskFailure)
+  /// Writes bytes into an existing file, from an offset on. Returns when they are safe from a crash.
+  func put(_ bytes: [UInt8], into path: String, at offset: Int) throws(DiskFailure)
   /// Gives a file another path, and replaces a file that has this path.
   func move(_ path: String, to other: String) throws(DiskFailure)
   /// Keeps other processes from locking a path, until the returned function is called. Nil when another process has the
@@ -33,4 +36,11 @@ package struct DiskFailure: Error {
   let code: Int32
 
   package init(what: String, code: Int32) { (self.what, self.code) = (what, code) }
+}
+
+extension MeshError {
+  init(_ failure: DiskFailure, of path: String) {
+    let reason = FileFailure.reason(for: NSError(domain: NSPOSIXErrorDomain, code: Int(failure.code)))
+    self.init(.diskFailed, "\(path) \(failure.what): \(reason)")
+  }
 }

@@ -57,6 +57,14 @@ package struct SystemDisk: Disk {
     try move(draft, to: path)
   }
 
+  package func put(_ bytes: [UInt8], into path: String, at offset: Int) throws(DiskFailure) {
+    let descriptor = unsafe open(path, O_WRONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { throw Self.failure("cannot be opened") }
+    defer { close(descriptor) }
+    guard lseek(descriptor, off_t(offset), SEEK_SET) >= 0, Self.writeAll(bytes, to: descriptor), fsync(descriptor) == 0
+    else { throw Self.failure("cannot be written") }
+  }
+
   package func move(_ path: String, to other: String) throws(DiskFailure) {
     guard unsafe rename(path, other) == 0 else { throw Self.failure("cannot be written") }
     // The folder is synced as well, so that the rename survives a crash.

@@ -85,6 +85,13 @@ extension Context {
 
   // MARK: Processes that are joining
 
+  /// Whether a process has this member's election strategy. Reports the process if it has another one.
+  mutating func sharesElection(with record: Record) -> Bool {
+    guard record.election != settings.election else { return true }
+    outbox.notices.append(.otherElection(name: record.name, election: record.election))
+    return false
+  }
+
   /// Whether processes are joining at present, so that member lists differ for a while.
   var areNewcomersArriving: Bool { members.newcomers.areArriving(at: now, delay: arrivalDelay) }
 

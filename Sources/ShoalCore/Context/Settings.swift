@@ -10,6 +10,8 @@ struct Settings {
   /// The time from the suspicion of a member to the declaration of its death, when its kernel accepts connections but
   /// its process does not answer.
   let toleratedPause: Nanoseconds
+  /// Nil for the default policy, which needs no call.
+  let suspicionPolicy: AnySuspicionPolicy?
   /// How long a member that was cut off and declared dead must hear others without a gap before it refutes its death.
   let returnProof: Nanoseconds
   /// How long a member that hears no other member waits before it declares the others dead.
@@ -35,6 +37,8 @@ struct Settings {
   /// Whether this member takes part in coordination, if only as an observer that follows the coordinator.
   let isCoordinating: Bool
   let ranking: CoordinatorRanking
+  /// The name of the plugged-in election strategy; nil for the built-in rule.
+  let election: String?
   /// How long the member list must have been unchanged before this member claims to coordinate.
   let coordinationSettleTime: Nanoseconds
   let quorum: Quorum
@@ -71,7 +75,13 @@ struct Settings {
   /// The largest number of streams (TCP connections) that this member keeps open. Further inbound ones are closed.
   let streamLimit = 1_024
 
-  init(_ configuration: CoreConfiguration, remembers: Bool) {
+  /// Whether no two members can coordinate under one epoch.
+  var hasUniqueEpochs: Bool { quorum != .none || election != nil }
+
+  init(_ configuration: CoreConfiguration, remembers: Bool, election: String? = nil) {
+    self.election = election
+    let policy = configuration.detection.storedPolicy
+    suspicionPolicy = policy.base is LifeguardPolicy ? nil : policy
     self.remembers = remembers
     features = configuration.features
     probeInterval = Nanoseconds(configuration.detection.probeInterval)

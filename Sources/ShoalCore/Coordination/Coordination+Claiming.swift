@@ -8,7 +8,7 @@
 extension Coordination {
   /// Whether this member is able to coordinate, if the coordination policy chooses it: it is a member, and neither cut
   /// off nor declared dead.
-  private func mayCoordinate(in context: borrowing Context) -> Bool {
+  func mayCoordinate(in context: borrowing Context) -> Bool {
     context.phase == .admitted && !context.isIsolated && !context.isProvingLinks
   }
 
@@ -16,7 +16,8 @@ extension Coordination {
   /// coordinates or claims to. If this member coordinates already, it claims again only when its epoch is outdated, its
   /// lease is lost, or an operator asks for a new epoch.
   func wantsToClaim(in context: borrowing Context) -> Bool {
-    guard mayCoordinate(in: context), context.pullingTable == nil, named?.id == context.members.me.id,
+    guard context.settings.election == nil, mayCoordinate(in: context), context.pullingTable == nil,
+      named?.id == context.members.me.id,
       !context.members.table.coordination.claimants.contains(where: { $0 != context.members.myIndex })
     else { return false }
     guard let reign = context.members.me.reign, !isSuspended else { return true }
@@ -29,7 +30,7 @@ extension Coordination {
   }
 
   /// Whether an operator wants this member to begin a new epoch as coordinator.
-  private var isForced: Bool { operators.forcedUntil != nil }
+  var isForced: Bool { operators.forcedUntil != nil }
 
   // MARK: How this member stops coordinating
 
@@ -192,7 +193,7 @@ extension Coordination {
   }
 
   /// Returns why the previous coordinator has stopped. This member gives that reason in its claim to coordinate.
-  private func reasonToClaim(in context: borrowing Context) -> ReignReason {
+  func reasonToClaim(in context: borrowing Context) -> ReignReason {
     if isForced { return .forced }
     if context.settings.quorum == .none, context.members.me.reign != nil, !isSuspended { return .merged }
     guard let last = history.reigns.last else {

@@ -8,7 +8,9 @@ extension Coordination {
   mutating func elect(in context: inout Context) throws(OperationRefusal) {
     guard context.settings.isCoordinating else { throw .coordinationOff }
     guard !context.isIsolated, !context.isProvingLinks else { throw .isolated }
-    guard named != nil else { throw .nobodyEligible }
+    guard named != nil else {
+      throw context.settings.election == nil ? .nobodyEligible : .notCoordinating(follows: nil)
+    }
     guard hasLivingMajority(in: context) else { throw .noQuorum }
     operators.election = OperatorState.Election(
       epoch: context.members.highestEpoch, until: context.now + OperatorState.forceTime, againAt: context.now)

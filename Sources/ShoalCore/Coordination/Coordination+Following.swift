@@ -15,6 +15,7 @@ extension Coordination {
   /// itself.
   func isCoordinator(at now: Instant, in context: borrowing Context) -> Bool {
     context.phase == .admitted && context.members.me.reign != nil && !isSuspended
+      && (context.settings.election == nil || now < elected.validUntil)
       && (context.settings.quorum == .none || lease?.lasts(at: now) == true
         || context.plantedBug == .leaseNeverEnds)
   }
@@ -28,6 +29,9 @@ extension Coordination {
     guard context.settings.isCoordinating, context.phase == .admitted else { return .inactive }
     if isCoordinator(at: now, in: context) { return .coordinating }
     guard !context.isIsolated, !context.isProvingLinks else { return .isolated }
+    if context.settings.election != nil {
+      return named == nil || named?.id == context.members.me.id ? .settling : .following
+    }
     guard let named = self.named else { return .noneEligible }
     guard named.id == context.members.me.id else { return .following }
     if lease != nil { return .confirming }
@@ -48,6 +52,19 @@ extension Coordination {
       settled = coordinationInputs(in: context)
       return
     }
+    if context.settings.election == nil { deriveCoordinator(in: &context) } else { followMandate(in: &context) }
+    followReign(in: &context)
+    watchOldEpoch(in: &context)
+    let refusedEpochs = context.members.takeRefusedEpochs()
+    if refusedEpochs > 0 {
+      context.counters.rejectedJump += refusedEpochs
+      context.outbox.notices.append(.epochRefused)
+    }
+    settled = coordinationInputs(in: context)
+  }
+
+  /// Chooses the coordinator by the built-in rule, and begins or ends this member's own term.
+  private mutating func deriveCoordinator(in context: inout Context) {
     nameCoordinator(in: &context)
     if context.settings.coordinationRules != context.members.table.coordination.ruling, context.phase == .admitted,
       context.members.livingCount > 1
@@ -59,14 +76,6 @@ extension Coordination {
     standDownIfDue(in: &context)
     pursueClaim(in: &context)
     reseatIfNeeded(in: &context)
-    followReign(in: &context)
-    watchOldEpoch(in: &context)
-    let refusedEpochs = context.members.takeRefusedEpochs()
-    if refusedEpochs > 0 {
-      context.counters.rejectedJump += refusedEpochs
-      context.outbox.notices.append(.epochRefused)
-    }
-    settled = coordinationInputs(in: context)
   }
 
   private func coordinationInputs(in context: borrowing Context) -> Inputs {
@@ -169,7 +178,7 @@ extension Coordination {
     }
     if let after {
       history.begin(after, wallMilliseconds: context.time.wallMilliseconds)
-      followedBefore = context.settings.quorum == .none ? nil : after
+      followedBefore = context.settings.hasUniqueEpochs ? after : nil
       knowsReigns = true
       highestFollowed = max(highestFollowed, after.epoch)
     }
@@ -185,7 +194,7 @@ extension Coordination {
     _ record: Record, _ claim: ReignClaim, before other: (index: SlotIndex, claim: ReignClaim),
     in context: borrowing Context
   ) -> Bool {
-    if context.settings.quorum != .none { return claim.epoch > other.claim.epoch }
+    if context.settings.hasUniqueEpochs { return claim.epoch > other.claim.epoch }
     return context.settings.ranking.precedes(
       CoordinatorCandidate(record), CoordinatorCandidate(context.members.record(other.index)))
   }
@@ -230,6 +239,7 @@ extension Coordination {
     case .alive, .suspect:
       if let next, next.reason == .forced { return .forced }
       if let withdrawal = withdrawal(of: reign.coordinator, in: context) { return withdrawal }
+      if context.settings.election != nil { return next?.reason ?? .leaseLost }
       if context.settings.quorum != .none { return endWithQuorum(of: reign, in: context) }
       if let next, next.reason == .merged || next.coordinator == reign.coordinator { return .merged }
       return named?.id == reign.coordinator ? .isolated : .superseded
@@ -328,8 +338,10 @@ extension Coordination {
   /// Reports when there has been no coordinator for ten probe periods, although there is a member that should
   /// coordinate. Called once in each probe period.
   mutating func watchVacancy(in context: inout Context) {
-    let isVacant = named != nil && reign == nil && !context.isIsolated
+    let isVacant = (named != nil || context.settings.election != nil) && reign == nil && !context.isIsolated
     vacantPeriods = isVacant ? vacantPeriods + 1 : 0
+    // `followMandate` checks whether an abdication is over.
+    if context.settings.election != nil, context.members.me.flags.contains(.abdicated) { operators.version += 1 }
     if vacantPeriods == 10 { context.outbox.notices.append(.noCoordinator) }
   }
 

@@ -53,6 +53,7 @@ struct Coordination {
   private(set) var openTokens = 0
   var operators = OperatorState()
   var routes = CoordinationRoutes()
+  var elected = Elected()
 
   /// Whether this member has stopped coordinating although its published record still says that it coordinates. A
   /// member that is cut off or declared dead must not publish a new record yet, because other members would then count

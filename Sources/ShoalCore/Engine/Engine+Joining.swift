@@ -26,12 +26,23 @@ extension Engine {
 
   /// Enters the cluster after a seed has admitted this process. The received frame holds this process's record as the
   /// seed has admitted it, and the seed's own record.
-  mutating func seedAdmitted(_ id: StreamID, peer: NodeID, reader: inout ByteReader) throws(WireError) {
+  mutating func seedAdmitted(_ id: StreamID, seed: DialledSeed, peer: NodeID, reader: inout ByteReader)
+    throws(WireError)
+  {
     guard case .alive(let granted)? = try reader.nextUpdate(), granted.id == context.members.me.id,
       granted.incarnation == context.members.me.incarnation, granted.seniority > 0,
       Jump.isAcceptable(from: 0, to: granted.seniority), granted.name == context.members.me.name
     else { throw .malformed }
     guard context.phase == .joining else { return context.drop(id) }
+    if context.settings.election != nil {
+      // Seeds of earlier releases admit a process whatever its election strategy is.
+      var rest = reader
+      while let update = try rest.nextUpdate() {
+        if case .alive(let record) = update, record.id == peer, record.election == nil {
+          return stop(because: seed, electsBy: nil)
+        }
+      }
+    }
     let own = context.members.me.with(
       incarnation: granted.incarnation, seniority: granted.seniority, endpoint: granted.endpoint,
       supersedes: .some(granted.supersedes))
@@ -92,6 +103,13 @@ extension Engine {
     guard !refusal.isFinal else { return stop(.refused(refusal)) }
     seeds.refused(id, seed: seed, peer: peer, refusal: refusal, in: &context)
     askNextSeed()
+  }
+
+  /// Stops this process, because a seed has another election strategy; nil stands for the built-in rule.
+  mutating func stop(because seed: DialledSeed, electsBy election: String?) {
+    let cause = JoinFailure.Cause.otherElection(theirs: election, ours: context.settings.election)
+    context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: cause)))
+    stop(.refused(.invalidRecord))
   }
 
   /// Asks the next seed after a connection has failed before admission.

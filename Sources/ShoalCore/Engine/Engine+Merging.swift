@@ -163,6 +163,7 @@ extension Engine {
   }
 
   private mutating func mergeNewcomer(_ offered: Record, from origin: NewsOrigin) {
+    guard context.sharesElection(with: offered) else { return }
     guard Jump.isAcceptable(from: 0, to: offered.incarnation) else {
       context.counters.rejectedJump += 1
       return

@@ -156,8 +156,13 @@ extension Engine {
     case (.reversed(let request), .accepted(let peer)):
       reversed(request, on: id, by: peer)
     case (.relay(let target), .accepted(let peer)): channelRelay.serve(id, of: peer, to: target, in: &context)
-    case (.admitted, .asking(_, let peer)): try seedAdmitted(id, peer: peer, reader: &reader)
+    case (.admitted, .asking(let seed, let peer)): try seedAdmitted(id, seed: seed, peer: peer, reader: &reader)
     case (.refused(let refusal), .asking(let seed, let peer)):
+      if refusal == .invalidRecord, let field = try reader.nextField(), field.tag == FieldTag.election {
+        var content = ByteReader(field.bytes)
+        let name = try content.readString(limit: RecordLimits.nameBytes)
+        return stop(because: seed, electsBy: name.isEmpty ? nil : name)
+      }
       let endpoint = try reader.nextEndpoint()
       seedRefused(id, seed: seed, peer: peer, refusal: refusal, endpoint: endpoint)
     case (.redirect, .asking):

@@ -45,11 +45,12 @@ package struct Engine: ~Copyable {
   ///   - memory: the state of coordination saved before a restart, empty at a first start. Nil, the default, when none
   ///     is saved.
   ///   - proofs: the checks of a member that has an identity. Default none.
+  ///   - election: the name of the election strategy. Default nil: the built-in rule.
   package init(
     identity: LocalIdentity, configuration: CoreConfiguration, randomSeed: UInt64, interner: RecordInterner? = nil,
-    memory: CoordinationMemory? = nil, proofs: (any MemberProofs)? = nil, now: Now
+    memory: CoordinationMemory? = nil, proofs: (any MemberProofs)? = nil, election: String? = nil, now: Now
   ) {
-    let settings = Settings(configuration, remembers: memory != nil)
+    let settings = Settings(configuration, remembers: memory != nil, election: election)
     let instant = now.monotonic
     let metadataStamp = identity.metadata.isEmpty ? nil : MetadataStamp(version: 1, of: identity.metadata)
     var flags: MemberFlags = configuration.coordination.isEligible ? [] : .notEligible
@@ -60,6 +61,7 @@ package struct Engine: ~Copyable {
       flags: flags, metadata: metadataStamp,
       rules: settings.coordinationRules, release: ShoalVersion.current)
     if identity.lacksPlacement { me = me.withoutPlacement() }
+    if let election { me = me.with(election: election) }
     if let credential = identity.credential { me = me.with(credential: credential) }
     context = Context(
       settings: settings, me: me, followsSeenAddress: identity.followsSeenAddress, interner: interner,

@@ -187,6 +187,7 @@ extension FailureDetector {
         context.sample(roundTrip: context.now.since(probe.lastPingAt), to: probe.region)
       }
     }
+    if probe.purpose == .periodic { answerTimes.sample(context.now.since(probe.startedAt)) }
     if probe.purpose == .periodic { context.counters.probesAcked += 1 }
     // The only member of a region makes no periodic probes.
     if probe.purpose == .periodic || probe.purpose == .watch && context.homeCount == 1 { health.apply(-1) }

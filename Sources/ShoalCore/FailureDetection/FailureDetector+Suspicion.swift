@@ -77,12 +77,19 @@ extension FailureDetector {
   mutating func clearSuspicion(of subject: NodeID, in context: inout Context) {
     guard let suspicion = suspicions[subject] else { return }
     if !suspicion.isPublic {
-      suspicions[subject] = nil
+      endMistakenSuspicion(of: subject, now: context.now)
       context.counters.suspicionsCleared += 1
     } else if context.uses(.jury) {
       suspicions[subject]?.inconclusiveTries = 0
       suspicions[subject]?.nextLook = context.now + context.settings.publicPhase
     }
+  }
+
+  /// Ends the suspicion of a member that has proved to be alive, and notes how long its answer took.
+  mutating func endMistakenSuspicion(of subject: NodeID, now: Instant) {
+    guard let suspicion = suspicions[subject] else { return }
+    answerTimes.sample(now.since(suspicion.startedAt))
+    suspicions[subject] = nil
   }
 
   // MARK: The steps of a suspicion
@@ -123,6 +130,7 @@ extension FailureDetector {
 
   /// Sets the timer for the next step of a suspicion. Timers that were set for it earlier do nothing when they fire.
   mutating func scheduleSuspicion(_ index: SlotIndex, in context: inout Context) {
+    if let policy = context.settings.suspicionPolicy { apply(policy, to: index, in: context) }
     guard let suspicion = suspicions[context.members.id(index)] else { return }
     let next: Instant
     if !suspicion.isPublic {
@@ -157,6 +165,21 @@ extension FailureDetector {
   }
 
   // MARK: When to announce a suspicion, and how long it lasts
+
+  /// Lets a custom policy set the timeout of a suspicion. After an accuser's private phase, other members only wait for
+  /// the refutation.
+  private mutating func apply(_ policy: AnySuspicionPolicy, to index: SlotIndex, in context: borrowing Context) {
+    guard let suspicion = suspicions[context.members.id(index)],
+      suspicion.role == .accuser || !context.uses(.privatePhase)
+    else { return }
+    var evidence = SuspicionEvidence(
+      suspect: context.members.member(index),
+      defaultTimeout: .nanoseconds(suspicion.window.duration(confirmations: suspicion.confirmations)))
+    (evidence.paths, evidence.witnesses) = (suspicion.evidence.paths, suspicion.confirmations)
+    (evidence.meanAnswerTime, evidence.answerTimeDeviation) = (answerTimes.mean, answerTimes.deviation)
+    evidence.memberCount = context.members.livingCount
+    suspicions[suspicion.subject]?.customTimeout = policy.boundedTimeout(for: evidence)
+  }
 
   private func publication(of suspicion: Suspicion, in context: borrowing Context) -> Instant {
     let deadline = suspicion.deadline

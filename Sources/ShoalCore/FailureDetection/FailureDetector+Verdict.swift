@@ -6,7 +6,7 @@ extension FailureDetector {
     let deadline = suspicion.deadline
     let lead = min(
       5 * context.roundTripTimeout(to: nil) + context.probePatience,
-      suspicion.window.duration(confirmations: suspicion.confirmations) / 2)
+      suspicion.timeout / 2)
     let start = Instant(nanoseconds: deadline.nanoseconds - min(lead, deadline.nanoseconds))
     guard case .witness(let rank) = suspicion.role else { return start }
     return start + UInt64(rank) * context.settings.juryStagger

@@ -23,6 +23,7 @@ struct FailureDetector {
   var detours = Detours()
   var cuts = RegionCuts()
   var loss = LossWatch()
+  var answerTimes = AnswerTimes()
   /// Limits the probes that are made outside of the probe period; see `probeNow`.
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)
 
@@ -75,7 +76,7 @@ struct FailureDetector {
     switch change.kind {
     case .joined: noteRingChange(change.index, in: &context)
     case .updated, .recovered:
-      suspicions[context.members.id(change.index)] = nil
+      endMistakenSuspicion(of: context.members.id(change.index), now: context.now)
       if !change.wasLiving { noteRingChange(change.index, in: &context) }
     case .suspected:
       accused(change.index, in: &context)

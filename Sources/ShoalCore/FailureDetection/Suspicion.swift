@@ -25,6 +25,8 @@ struct Suspicion {
   /// When this member began to suspect the other one.
   let startedAt: Instant
   let window: SuspicionWindow
+  /// The timeout that a custom policy has set in place of the window.
+  var customTimeout: Nanoseconds?
   /// Extra wait before a member that has not probed the suspect itself declares it dead. The accuser and its witnesses
   /// decide first, and have 0 here.
   let patience: Nanoseconds
@@ -64,7 +66,9 @@ struct Suspicion {
   var confirmations: Int { evidence.witnessList.count }
 
   /// When the suspected member is declared dead, unless the suspicion is refuted or cleared before.
-  var deadline: Instant { startedAt + window.duration(confirmations: confirmations) + patience + shift }
+  var deadline: Instant { startedAt + timeout + patience + shift }
+
+  var timeout: Nanoseconds { customTimeout ?? window.duration(confirmations: confirmations) }
 
   /// Adds the accuser and the witnesses of another accusation against this suspect. Returns false when they add nothing
   /// new.

@@ -106,6 +106,13 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
   /// Highest value of Lifeguard's awareness score, which lengthens the timeouts of a slow member. Default 8, range 0 to
   /// 32; 0 switches local health off.
   public var localHealthLimit: Int = 8
+  /// The rule for how long a suspect may stay silent. Default `LifeguardPolicy()`. Give all members the same policy,
+  /// because the first verdict of any member counts.
+  public var suspicionPolicy: any SuspicionPolicy {
+    get { storedPolicy.base }
+    set { storedPolicy.base = newValue }
+  }
+  var storedPolicy = AnySuspicionPolicy()
 
   /// Makes the default settings.
   public init() {}

@@ -51,6 +51,8 @@ package struct JoinFailure: Sendable, Equatable {
     case unresolvable
     /// The seed does not reach this node at this address, neither by datagram nor by connection.
     case notReached(Endpoint)
+    /// The seed has another election strategy than this node. Nil stands for the built-in rule.
+    case otherElection(theirs: String?, ours: String?)
   }
 
   /// The seed as configured, or another member that was asked instead.

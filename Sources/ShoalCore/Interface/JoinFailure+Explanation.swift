@@ -7,6 +7,9 @@ extension JoinFailure {
     case .notReached(let endpoint):
       "seed \(seed) does not reach this node at \(endpoint), neither over UDP nor over TCP; open that port, or set the address where others reach "
         + "this node with --advertise"
+    case .otherElection(let theirs, let ours):
+      "seed \(seed) elects the coordinator by \(theirs ?? "the built-in rule"), and this node by \(ours ?? "the built-in rule"); "
+        + "give all members the same election strategy"
     case .refused(let refusal):
       switch refusal {
       case .notAdmitted: "seed \(seed) is not in a cluster itself yet"

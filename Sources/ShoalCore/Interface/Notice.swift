@@ -29,6 +29,10 @@ package enum Notice: Sendable, Equatable {
   case clustersMet(ours: String, theirs: Member)
   /// Most members were started with other rules of coordination: with another policy, quorum or lease.
   case settingsDiffer
+  /// A process was refused, because it has another election strategy; nil stands for the built-in rule.
+  case otherElection(name: String, election: String?)
+  /// A component has called `warn`.
+  case component(name: String, warning: String)
   /// No member of another region answers this node's region.
   case regionUnreachable(RegionCut)
   /// A region that did not answer does so again.

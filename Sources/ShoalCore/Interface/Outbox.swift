@@ -40,6 +40,8 @@ package struct Outbox {
   /// Changed states of components, which must survive a restart. Write each to disk under its name, then call
   /// `Node.written`.
   package internal(set) var states: [ComponentState] = []
+  /// What components have emitted for the application.
+  package internal(set) var results: [ComponentResult] = []
 
   /// Events of the application's messages, and of sessions.
   package internal(set) var messages: [MessengerEvent] = []
@@ -67,7 +69,7 @@ package struct Outbox {
   package var isEmpty: Bool {
     transmits.isEmpty && streamActions.isEmpty && events.isEmpty && handovers.isEmpty && pingResults.isEmpty
       && memory == nil && states.isEmpty && notices.isEmpty && addressQuery == nil && messages.isEmpty
-      && publications.isEmpty
+      && publications.isEmpty && results.isEmpty
   }
 
   /// Closes a connection for messages. `fault` is the reason, or nil for a regular close.
@@ -139,6 +141,7 @@ package struct Outbox {
     addressQuery = nil
     memory = nil
     states = []
+    results = []
     messages = []
     publications = []
     followed = (0, 0, 0)
@@ -146,47 +149,6 @@ package struct Outbox {
 
   private static func clear<Element>(_ array: inout [Element]) {
     array.removeAll(keepingCapacity: array.capacity <= keptCount)
-  }
-}
-
-/// Change of the data that a component of the node keeps on disk.
-package struct ComponentState: Sendable {
-  package let name: String
-  /// Version of this change. Later changes of the component's data have higher versions.
-  package let version: UInt64
-  /// New state of the component, which replaces the one before; nil when only records have changed.
-  package private(set) var state: [UInt8]?
-  /// Records that the component has set or removed, in the order in which it did so.
-  package private(set) var records: [KeptRecord]
-
-  /// Merges this change with a later one. Used when this change has not been written to disk before the later one came.
-  package func followed(by later: ComponentState) -> ComponentState {
-    var both = later
-    both.state = later.state ?? state
-    both.records = records + later.records
-    return both
-  }
-}
-
-/// Bytes that a component keeps under a key. `value` is nil for a removed record.
-package struct KeptRecord: Sendable {
-  package let key: [UInt8]
-  package let value: [UInt8]?
-}
-
-/// All data of a component that is on disk.
-package struct ComponentMemory: Sendable {
-  package private(set) var state: [UInt8]?
-  package private(set) var records: [[UInt8]: [UInt8]]
-
-  package init(state: [UInt8]? = nil, records: [[UInt8]: [UInt8]] = [:]) {
-    self.state = state
-    self.records = records
-  }
-
-  package mutating func take(_ change: ComponentState) {
-    state = change.state ?? state
-    for record in change.records { records[record.key] = record.value }
   }
 }
 

@@ -30,6 +30,13 @@ extension AdmissionDesk {
       context.refuse(id, .invalidRecord)
       return nil
     }
+    guard context.sharesElection(with: wanted) else {
+      // Earlier releases know this reason, and skip the field.
+      context.refuse(id, .invalidRecord) { [name = context.settings.election ?? ""] bytes in
+        bytes.writeField(FieldTag.election) { $0.writeString(name) }
+      }
+      return nil
+    }
     let fields = try HelloFields(from: &reader)
     return Newcomer(
       record: fields.isAddressSeen ? wanted.with(endpoint: Self.seenEndpoint(of: wanted, on: id, in: context)) : wanted,

@@ -6,8 +6,12 @@ struct ComponentHost {
     /// Whether the component is a `RecordKeeper`.
     let keepsRecords: Bool
     var context: ComponentContext
+    /// Whether the component has had input since its last `finishStep`.
+    var isInStep = false
 
-    var hasUnwritten: Bool { context.unwritten != nil || !context.unwrittenRecords.isEmpty }
+    var hasUnwritten: Bool {
+      context.unwritten != nil || !context.unwrittenRecords.isEmpty || context.unwrittenLog != nil
+    }
 
     /// Whether messages may be sent, because the state before them is on disk.
     var hasSendable: Bool { context.messages.contains { $0.after <= context.writtenVersion } }
@@ -18,6 +22,7 @@ struct ComponentHost {
       context.time = now
       context.isCoordinating = isCoordinating
       body(&component, &context)
+      isInStep = !keepsRecords
     }
   }
 
@@ -26,6 +31,8 @@ struct ComponentHost {
   private var names: [String] = []
   private let identity: NodeID
   private let keepsStates: Bool
+  /// The place of the election strategy among the residents, with its latest input and output.
+  private var election: (index: Int, candidacy: Candidacy?, mandate: Mandate?)?
   /// Whether this member is the coordinator now. Each component learns it when it is called.
   var isCoordinating = false
   /// Number of the latest change of the voters that components know.
@@ -39,7 +46,10 @@ struct ComponentHost {
   static let firstNumber: UInt64 = 1 << 62
 
   /// - Parameter states: what components had saved, by component name; nil without a state file.
-  init(_ components: [any Component], at identity: NodeID, randomSeed: UInt64, states: [String: ComponentMemory]?) {
+  init(
+    _ components: [any Component], at identity: NodeID, randomSeed: UInt64, states: [String: ComponentMemory]?,
+    messageLimit: Int
+  ) {
     self.identity = identity
     keepsStates = states != nil
     residents = components.enumerated().map { index, component in
@@ -58,12 +68,17 @@ struct ComponentHost {
           stride: 2 * UInt64(components.count)))
     }
     names = residents.map(\.name)
+    for index in residents.indices { residents[index].context.messageLimit = messageLimit }
+    election = components.firstIndex { $0 is any Election }.map { ($0, nil, nil) }
   }
 
   var isEmpty: Bool { residents.isEmpty }
 
-  /// Whether `takeMessages` or `takeStates` would return anything.
-  var hasWork: Bool { residents.contains { $0.hasUnwritten || $0.hasSendable } }
+  /// Whether the election strategy has yet to learn of this candidacy.
+  func isNew(_ candidacy: Candidacy?) -> Bool { election != nil && election?.candidacy != candidacy }
+
+  /// Whether `finishStep`, `takeMessages` or `takeStates` have anything to do.
+  var hasWork: Bool { residents.contains { $0.isInStep || $0.hasUnwritten || $0.hasSendable } }
 
   var nextDeadline: Instant? { residents.reduce(nil) { .earlier($0, $1.context.wakeTime) } }
 
@@ -72,6 +87,7 @@ struct ComponentHost {
     for index in residents.indices {
       residents[index].context.peers = peers
       residents[index].context.seats = seats
+      if !residents[index].keepsRecords, let member = event.member { residents[index].context.directory.follow(member) }
       if case .coordinatorChanged(let reign) = event { residents[index].context.coordinator = reign }
       residents[index].call(now: now, isCoordinating: isCoordinating) { $0.follow(event, in: &$1) }
     }
@@ -118,10 +134,36 @@ struct ComponentHost {
       residents[index].component = Vacancy()
       residents[index].context.time = now
       residents[index].context.isCoordinating = isCoordinating
+      residents[index].isInStep = !residents[index].keepsRecords
       defer { residents[index].component = component }
       return body(&component, &residents[index].context)
     }
     return nil
+  }
+
+  /// Lets the components that had input finish their step. Returns what they ask of the membership engine.
+  mutating func finishStep(_ candidacy: Candidacy?, now: Instant, into outbox: inout Outbox) -> [ComponentRequest] {
+    var requests: [ComponentRequest] = []
+    for index in residents.indices where residents[index].isInStep || index == election?.index && isNew(candidacy) {
+      residents[index].call(now: now, isCoordinating: isCoordinating) { $0.finishStep(in: &$1) }
+      if index == election?.index, let candidacy, var strategy = residents[index].component as? any Election {
+        residents[index].component = Vacancy()
+        let mandate = strategy.mandate(for: candidacy, in: &residents[index].context)
+        residents[index].component = strategy
+        if mandate != election?.mandate { requests.append(.coordinate(mandate)) }
+        election = (index, candidacy, mandate)
+      }
+      residents[index].isInStep = false
+      let name = names[index]
+      requests += exchange(&residents[index].context.requests, with: [])
+      for value in exchange(&residents[index].context.results, with: []) {
+        outbox.results.append(ComponentResult(component: name, value: value))
+      }
+      for warning in exchange(&residents[index].context.warnings, with: []) {
+        outbox.notices.append(.component(name: name, warning: warning))
+      }
+    }
+    return requests
   }
 
   /// Removes and returns the messages that components may send now, in order.
@@ -150,7 +192,7 @@ struct ComponentHost {
       residents[index].context.unwrittenRecords = []
       let state = ComponentState(
         name: residents[index].name, version: context.stateVersion, state: context.unwritten,
-        records: context.unwrittenRecords)
+        records: context.unwrittenRecords, log: residents[index].context.unwrittenLog.take())
       if keepsStates { taken.append(state) } else { written(state.version, of: state.name, now: now) }
     }
     return taken
@@ -162,6 +204,7 @@ struct ComponentHost {
     guard let index = names.firstIndex(of: name) else { return }
     let before = residents[index].context.writtenVersion
     residents[index].context.writtenVersion = max(before, version)
+    residents[index].isInStep = !residents[index].keepsRecords
     guard residents[index].keepsRecords, version > before else { return }
     // Answers wait for the disk, and a timer would delay them by up to a millisecond more. But timeouts that are due
     // already are left to the timer: after a stall of this process, the driver first reads what has arrived.
@@ -170,7 +213,7 @@ struct ComponentHost {
     residents[index].call(now: now, isCoordinating: isCoordinating) { $0.wake(in: &$1) }
   }
 
-  mutating func stop() { (residents, names) = ([], []) }
+  mutating func stop() { (residents, names, election) = ([], [], nil) }
 }
 
 /// Takes a component's place in the list while the component itself is being called.

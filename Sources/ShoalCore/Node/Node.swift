@@ -31,7 +31,8 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     messenger = Messenger(
       identity: identity, configuration: configuration, randomSeed: randomSeed, isClient: isClient)
     broadcaster = Broadcaster(identity: identity, configuration: configuration)
-    self.components = ComponentHost(components, at: identity, randomSeed: randomSeed, states: states)
+    self.components = ComponentHost(
+      components, at: identity, randomSeed: randomSeed, states: states, messageLimit: configuration.messageLimit)
   }
 
   /// When to call `advance(to:)` next, to handle a timeout; nil if nothing will be due.
@@ -42,7 +43,9 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   }
 
   /// Whether `settle` has something to do, even if the outbox is empty.
-  package var hasWork: Bool { messenger.hasWork || !broadcasts.isEmpty || components.hasWork }
+  package var hasWork: Bool {
+    messenger.hasWork || !broadcasts.isEmpty || components.hasWork || components.isNew(engine.candidacy)
+  }
 
   /// Plants bugs, so that tests can prove that their checkers find them.
   package mutating func plant(
@@ -258,6 +261,10 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   }
 
   private mutating func sendForComponents(now: Now, into outbox: inout Outbox) {
+    guard !components.isEmpty else { return }
+    for request in components.finishStep(engine.candidacy, now: now.monotonic, into: &outbox) {
+      engine.perform(request, now: now, into: &outbox)
+    }
     outbox.states += components.takeStates(now: now.monotonic)
     for (message, peer, awaitsOutcome) in components.takeMessages() {
       let isPressing = awaitsOutcome || messenger.settings.acknowledgesLate

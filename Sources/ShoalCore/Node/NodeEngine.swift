@@ -18,6 +18,8 @@ package protocol NodeEngine: ~Copyable {
   var seatHolders: SeatHolders? { get }
   /// Rises when a vote goes to another member.
   var seatChanges: UInt32 { get }
+  /// What this member asks of its election strategy; nil with the built-in rule.
+  var candidacy: Candidacy? { get }
 
   mutating func advance(to now: Now, into outbox: inout Outbox)
   mutating func streamReceived(_ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox)
@@ -25,6 +27,7 @@ package protocol NodeEngine: ~Copyable {
   /// Connects to a member for messages. `Outbox.handovers` gets the result.
   mutating func openChannel(to peer: NodeID, now: Now, into outbox: inout Outbox)
   mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox)
+  mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox)
   mutating func streamWritable(_ id: StreamID, _ isWritable: Bool)
   /// Handles the end of a client's session.
   mutating func clientGone(_ peer: NodeID)
@@ -63,6 +66,8 @@ extension ClientEngine: NodeEngine {
   package func isOtherLiving(_ id: NodeID) -> Bool { false }
   package var seatHolders: SeatHolders? { nil }
   package var seatChanges: UInt32 { 0 }
+  package var candidacy: Candidacy? { nil }
+  package mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func clientGone(_ peer: NodeID) {}
   package mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) {}

@@ -24,6 +24,8 @@ package enum FieldTag {
   package static let position: UInt8 = 12
   /// First field of the first page of a long member list: the number (varint) of members in all pages.
   package static let memberCount: UInt8 = 13
+  /// Field of a refusal: the election strategy of the cluster, as text; empty text for the built-in rule.
+  package static let election: UInt8 = 14
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
   /// `RecordLimits.tagCount`, sorted by name.
@@ -47,6 +49,8 @@ package enum FieldTag {
   package static let recordNoPlacement: UInt8 = 9
   /// Field of a member's record: its certificate and the signed key of its process; absent without an identity.
   package static let recordCredential: UInt8 = 10
+  /// Field of a member's record: the name of its election strategy, as text; absent for the built-in rule.
+  package static let recordElection: UInt8 = 11
 }
 
 extension [UInt8] {

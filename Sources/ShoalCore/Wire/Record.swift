@@ -15,7 +15,8 @@
 ///
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`ReignClaim`) · 5
 /// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty) ·
-/// 10 credential. A malformed field 1 or 2 makes the record malformed. Other fields that cannot be read count as absent.
+/// 10 credential · 11 election (text). A malformed field 1 or 2 makes the record malformed. Other fields that cannot be
+/// read count as absent.
 ///
 /// A `Record` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
@@ -130,6 +131,13 @@ package struct Record: Equatable, Sendable {
   /// Returns this record with the field that says that its member runs without placement. The field comes last, where
   /// `with` and earlier releases keep the fields that they do not write themselves.
   func withoutPlacement() -> Record { Record(bytes: bytes + [FieldTag.recordNoPlacement, 0]) }
+
+  /// Returns this record with the name of its member's election strategy, as the last field.
+  package func with(election: String) -> Record {
+    var longer = bytes
+    longer.writeField(FieldTag.recordElection) { $0.writeString(election) }
+    return Record(bytes: longer)
+  }
 
   /// Returns this record with another credential, which comes last like the fields of later versions.
   package func with(credential: [UInt8]) -> Record {
@@ -257,6 +265,15 @@ extension Record {
   var lacksPlacement: Bool {
     var found = false
     eachField(FieldTag.recordNoPlacement) { _ throws(WireError) in found = true }
+    return found
+  }
+
+  /// The name of the member's election strategy; nil for the built-in rule.
+  var election: String? {
+    var found: String?
+    eachField(FieldTag.recordElection) { field throws(WireError) in
+      found = try field.readString(limit: RecordLimits.nameBytes)
+    }
     return found
   }
 

@@ -7,7 +7,7 @@ public enum Refusal: UInt8, Sendable, Hashable, BitwiseCopyable, CaseIterable, E
   case nameTaken = 1
   /// The two processes have no protocol version in common. Trying again cannot help.
   case noCommonVersion = 2
-  /// The joiner's record is invalid. Trying again cannot help.
+  /// The joiner's record is invalid, or names another election strategy. Trying again cannot help.
   case invalidRecord = 3
   /// The asked process is not in a cluster itself yet. Try again.
   case notAdmitted = 4

@@ -76,6 +76,7 @@ extension World {
   package func wipe(_ name: String, keepingState: Bool = false) {
     guard let machine = machineByName[name], process(on: machine) == nil else { return }
     let state = keepingState ? machines[Int(machine)].states[PlacementComponent.name]?.state : nil
+    if !keepingState { machines[Int(machine)].states = [:] }
     machines[Int(machine)].states[PlacementComponent.name] = ComponentMemory(state: state, records: [:])
     if !keepingState { machines[Int(machine)].memory = nil }
     wiped.insert(name)

@@ -66,7 +66,7 @@ struct SafetyChecks {
 
   /// Checks that a node names the same coordinator as all nodes with an equal view. O(1).
   mutating func checkNamed(_ node: VirtualNode, now: Instant) {
-    guard node.isAdmitted else { return }
+    guard node.isAdmitted, node.engine.candidacy == nil else { return }
     let finding = coordinators.check(
       named: node.engine.namedCoordinator, fingerprint: node.engine.coordinationFingerprint)
     if let finding { report(finding, at: node, about: nil, now: now) }
@@ -83,7 +83,8 @@ struct SafetyChecks {
       candidates.append(CoordinatorCandidate(member.record))
     }
     let findings = [
-      CoordinatorLedger.check(named: node.engine.namedCoordinator, among: candidates, policy: policy),
+      node.engine.candidacy != nil
+        ? nil : CoordinatorLedger.check(named: node.engine.namedCoordinator, among: candidates, policy: policy),
       reigns[Int(node.index)].compare(node.engine.coordinator),
     ]
     for finding in findings.compactMap({ $0 }) { report(finding, at: node, about: nil, now: now) }

@@ -101,7 +101,7 @@ package final class VirtualNode {
     salt = identity.salt
     let engine = Engine(
       identity: identity, configuration: configuration, randomSeed: seed, interner: interner,
-      memory: memory, now: clock.now(at: instant))
+      memory: memory, election: components.electionName, now: clock.now(at: instant))
     core = Node(
       engine, identity: identity.id, configuration: configuration.messaging, randomSeed: StableHash.combine(seed, 5),
       components: components, states: states)

@@ -93,6 +93,7 @@ extension World {
     for action in outbox.streamActions { carryOut(action, of: node) }
     if let memory = outbox.memory { keep(memory, of: node) }
     for state in outbox.states { write(state, of: node) }
+    if onResult != nil { unreported += outbox.results.map { (node.name, $0.value) } }
     let events = outbox.events
     for event in events { publish(event, of: node) }
     carryOutMessages(of: node)

@@ -121,6 +121,11 @@ public final class World {
   public var onEvent: ((_ world: World, _ node: String, _ event: MeshEvent) -> Void)?
   var unobserved: [(node: String, event: MeshEvent)] = []
 
+  /// Called with each value that a component passes to `context.emit`, between two steps of the world. The closure may
+  /// call any method of the world, except those that let time pass.
+  public var onResult: ((_ world: World, _ node: String, _ result: any Sendable) -> Void)?
+  var unreported: [(node: String, result: any Sendable)] = []
+
   /// Called with each message that a node gets from `send` or `request`, between two steps of the world. The returned
   /// bytes answer a request; nil gives no answer. The closure may call any method of the world, except those that let
   /// time pass.
@@ -248,13 +253,14 @@ public final class World {
     if case .checkpoint = event {} else { eventsHandled += 1 }
     handle(event)
     if eventsHandled % 4_096 == 0 { onProgress?(self) }
-    if !unobserved.isEmpty || !unhandled.isEmpty { tellObserver() }
+    if !unobserved.isEmpty || !unhandled.isEmpty || !unreported.isEmpty { tellObserver() }
     return true
   }
 
-  /// Calls `onEvent` and `onMessage` with all events and messages that they have not seen yet.
+  /// Calls `onEvent`, `onResult` and `onMessage` with all that they have not seen yet.
   private func tellObserver() {
-    while !unobserved.isEmpty || !unhandled.isEmpty {
+    while !unobserved.isEmpty || !unhandled.isEmpty || !unreported.isEmpty {
+      for (node, result) in exchange(&unreported, with: []) { onResult?(self, node, result) }
       let events = unobserved
       unobserved.removeAll()
       for (node, event) in events { onEvent?(self, node, event) }
@@ -284,7 +290,8 @@ public final class World {
     if notEligible.contains(place.name) { configuration.coordination.isEligible = false }
     let node = VirtualNode(
       index: Int32(nodes.count), machine: machine, identity: identity, configuration: configuration,
-      seed: identities.next(), interner: interner, memory: remembered(on: machine), components: components,
+      seed: identities.next(), interner: interner, memory: remembered(on: machine),
+      components: restoredComponents(on: place),
       states: keepsState ? place.states : nil, clock: place.clock, at: clock)
     node.build = place.build
     node.keyGeneration = sealing.accepted.lowerBound
@@ -298,8 +305,22 @@ public final class World {
       .subscribe(MessageTraffic.subscribed, gained: []), now: node.now(at: clock), into: &outbox)
     machines[Int(machine)].process = node.index
     machines[Int(machine)].isPowered = true
-    if checks == .all { safety.addNode(hasQuorum: configuration.coordination.quorum != .none) }
+    if checks == .all {
+      safety.addNode(hasQuorum: configuration.coordination.quorum != .none || components.electionName != nil)
+    }
     return node
+  }
+
+  private func restoredComponents(on machine: Machine) -> [any Component] {
+    components.map { component in
+      let (name, needsStateFile) = (type(of: component).name, type(of: component).needsStateFile)
+      precondition(keepsState || !needsStateFile, "the component \(name) needs a disk; set keepsState")
+      var component = component
+      do { if keepsState { try component.restore(log: machine.states[name]?.log ?? []) } } catch {
+        preconditionFailure("the component \(name) cannot start at \(machine.name), with seed \(seed): \(error)")
+      }
+      return component
+    }
   }
 
   /// The coordination state that a new process finds in its state file; nil when nothing is kept.

@@ -27,6 +27,9 @@ final class MemoryDisk: Disk, DiskThread, EntryStorage {
   }
   func read(_ path: String, limit: Int) -> [UInt8]? { content.withLock { $0.files[path] } }
   func replace(_ path: String, with bytes: [UInt8]) { content.withLock { $0.files[path] = bytes } }
+  func put(_ bytes: [UInt8], into path: String, at offset: Int) {
+    content.withLock { $0.files[path]?.replaceSubrange(offset..., with: bytes) }
+  }
   func move(_ path: String, to other: String) {
     content.withLock { content in
       if let bytes = content.files.removeValue(forKey: path) { content.files[other] = bytes }

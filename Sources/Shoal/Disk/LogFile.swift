@@ -1,0 +1,87 @@
+import ShoalCore
+
+/// The log of one component on disk, `STATE+log.NAME`. One thread at a time uses it.
+///
+/// The file has the line `shoal log 1`, and then one batch for each write. Numbers are big-endian.
+///
+/// | bytes | field of a batch |
+/// |---|---|
+/// | 8 | length of the records |
+/// | 8 | hash of that length and of the batch's offset in the file |
+/// | 8 | hash of the records |
+/// | rest | records, each after its length as a varint |
+///
+/// The first batch is written with the file, atomically. A crash can only tear the last one of the others, which is
+/// then dropped. Damage anywhere else is an error.
+package final class LogFile: @unchecked Sendable {
+  package let path: String
+  private let disk: any Disk
+  /// The length of the file without a failed write at its end; 0 while there is no file.
+  private var length = 0
+
+  private static let head = Array("shoal log 1\n".utf8)
+  private static let batchHeadBytes = 24
+
+  package init(path: String, on disk: any Disk) { (self.path, self.disk) = (path, disk) }
+
+  /// Returns all records. Writes the file anew, because a killed process may have left a batch that is not synced.
+  package func load() throws(MeshError) -> [[UInt8]] {
+    let content: [UInt8]?
+    do { content = try disk.read(path, limit: .max) } catch { throw MeshError(error, of: path) }
+    guard let content else { return [] }
+    guard content.starts(with: Self.head) else {
+      throw unusable("is damaged, or was written by a later version of Shoal")
+    }
+    var (records, offset) = ([[UInt8]](), Self.head.count)
+    while let batch = try? Self.batch(at: offset, in: content) {
+      records += batch.records
+      offset = batch.end
+    }
+    let isFollowed = (offset..<content.count).contains { (try? Self.batch(at: $0, in: content)) != nil }
+    guard offset > Self.head.count, !isFollowed else { throw unusable("is damaged at byte \(offset)") }
+    try write(LogChange(records: records, replacesLog: true))
+    return records
+  }
+
+  /// Returns when the change is safe from a crash. After a failure, the next change must include this one.
+  package func write(_ change: LogChange) throws(MeshError) {
+    let isWhole = change.replacesLog || length == 0
+    var body: [UInt8] = []
+    for record in change.records {
+      body.writeVarint(UInt64(record.count))
+      body += record
+    }
+    var bytes = isWhole ? Self.head : []
+    bytes.write(UInt64(body.count))
+    bytes.write(Self.hash(ofLength: UInt64(body.count), at: isWhole ? Self.head.count : length))
+    bytes.write(StableHash.hash(of: body))
+    bytes += body
+    do {
+      if isWhole { try disk.replace(path, with: bytes) } else { try disk.put(bytes, into: path, at: length) }
+    } catch { throw MeshError(error, of: path) }
+    length = (isWhole ? 0 : length) + bytes.count
+  }
+
+  private static func hash(ofLength length: UInt64, at offset: Int) -> UInt64 {
+    StableHash.combine(StableHash.combine(0, length), UInt64(offset))
+  }
+
+  private static func batch(at offset: Int, in content: [UInt8]) throws(WireError) -> (records: [[UInt8]], end: Int) {
+    var reader = ByteReader(content.rawSpan.extracting(offset..<content.count))
+    let length = try reader.readUInt64()
+    guard try reader.readUInt64() == hash(ofLength: length, at: offset) else { throw .malformed }
+    let expected = try reader.readUInt64()
+    let body = try reader.readSpan(Int(clamping: length))
+    guard StableHash.hash(of: body) == expected else { throw .malformed }
+    var rest = ByteReader(body)
+    var records: [[UInt8]] = []
+    while rest.remaining > 0 { records.append(try rest.readBytes(rest.readLength())) }
+    return (records, offset + batchHeadBytes + body.byteCount)
+  }
+
+  private func unusable(_ reason: String) -> MeshError {
+    MeshError(
+      .invalidConfiguration,
+      "\(path) \(reason); if the other members have its data, move it away and start this member with an empty log")
+  }
+}

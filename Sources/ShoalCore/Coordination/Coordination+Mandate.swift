@@ -1,0 +1,72 @@
+/// Coordination with a plugged-in election strategy. The winner's mandate becomes the claim in its record, which other
+/// members follow as they follow any claim.
+extension Coordination {
+  /// What this member's election strategy has given it.
+  struct Elected {
+    /// The epoch of the present mandate; nil without one.
+    var epoch: UInt64?
+    var validUntil = Instant.zero
+    /// The latest epoch under which this process has coordinated.
+    var claimed: UInt64?
+  }
+
+  func candidacy(in context: borrowing Context) -> Candidacy {
+    Candidacy(
+      isWilling: context.phase == .admitted
+        && (CoordinatorCandidate.isEligible(context.members.me) || keepsReignWhileDrained(in: context)),
+      lowestEpoch: isForced ? context.members.highestEpoch &+ 1 : lowestEpoch(in: context))
+  }
+
+  private func lowestEpoch(in context: borrowing Context) -> UInt64 {
+    let highest = context.members.highestEpoch
+    return elected.claimed == highest ? highest : highest &+ 1
+  }
+
+  mutating func take(_ mandate: Mandate?) {
+    if mandate?.epoch != elected.epoch { operators.version += 1 }
+    elected.epoch = mandate?.epoch
+    elected.validUntil = Instant(nanoseconds: mandate?.validUntil.map { Nanoseconds($0) } ?? .max)
+  }
+
+  /// Makes this member's record agree with its mandate, and names the claimant with the highest epoch.
+  mutating func followMandate(in context: inout Context) {
+    if context.phase == .admitted { publishMandate(in: &context) }
+    context.members.forgetCandidates()
+    let members = context.members.table.coordination.claimants.map {
+      ($0, context.members.record($0).reign?.epoch ?? 0)
+    }
+    named = members.max { $0.1 < $1.1 }.map { Named(id: context.members.id($0.0), index: $0.0) }
+  }
+
+  private mutating func publishMandate(in context: inout Context) {
+    let published = context.members.me.reign?.epoch
+    let epoch = mayCoordinate(in: context) ? usableEpoch(in: &context) : nil
+    if published != nil, !isSuspended, epoch != published { context.counters.reignsEnded += 1 }
+    guard mayCoordinate(in: context) else { return isSuspended = published != nil }
+    if let epoch, epoch != published {
+      elected.claimed = epoch
+      beginReign(ReignClaim(epoch: epoch, reason: reasonToClaim(in: context)), in: &context)
+    } else if epoch != published {
+      publishReign(nil, in: &context)
+    }
+    isSuspended = false
+    // The strategy may be unable to elect any other member, so an abdication also ends after a vacancy.
+    let flags = context.members.me.flags
+    if flags.contains(.abdicated), highestFollowed > operators.abdicatedAfter || vacantPeriods >= Self.abdicationPeriods
+    {
+      change(flags: flags.subtracting(.abdicated), in: &context)
+    }
+  }
+
+  /// Probe periods without a coordinator after which a member that has stepped down stands for election again.
+  static let abdicationPeriods = 5
+
+  private func usableEpoch(in context: inout Context) -> UInt64? {
+    guard let epoch = elected.epoch, candidacy(in: context).isWilling, epoch >= lowestEpoch(in: context) else {
+      return nil
+    }
+    if context.members.table.coordination.accepts(epoch: epoch) { return epoch }
+    context.outbox.notices.append(.epochRefused)
+    return nil
+  }
+}

@@ -1,0 +1,181 @@
+public import Shoal
+
+/// The end of a call of a `RaftGroup`, which the group emits as a component's result.
+public struct RaftOutcome<Output: Sendable>: Sendable {
+  /// The number that the call has returned.
+  public let call: Int
+  /// The output of a command, or nil for a read or a change.
+  public let result: Result<Output?, RaftError>
+}
+
+/// One member's replica of a state machine, kept in step by Raft.
+///
+/// Add it to `MeshConfiguration.components`, and use it through `Mesh.raft(_:)`. A member with the group that is no
+/// voter is a learner: it has the state and takes calls, but does not count for the majority.
+///
+/// The methods of this type are for the simulator's `World`, and for components that contain a group. Each call returns
+/// a number, and ends with a `RaftOutcome`.
+public struct RaftGroup<Machine: RaftStateMachine>: Component {
+  public static var name: String { "raft." + Machine.name }
+  public static var needsStateFile: Bool { true }
+
+  var consensus: Consensus
+  private(set) var applied: AppliedState<Machine>
+  private var calls = Calls()
+  /// Why this replica has halted. Skipping a command would let the replicas diverge.
+  private(set) var failure: String?
+  /// For `RaftElection`: the term in which this replica last asked for an epoch, and when it may ask again.
+  var epochRequest: (term: Int, repeatAt: Duration)?
+
+  /// The most entries that are applied before other work on the event loop runs.
+  private static var applyLimit: Int { 2_048 }
+
+  /// Creates a replica.
+  ///
+  /// - Parameter machine: the state before the first command. It must be equal on all members, and at every start.
+  public init(_ machine: Machine, configuration: RaftConfiguration) {
+    (consensus, applied) = (Consensus(configuration), AppliedState(machine, configuration))
+  }
+
+  /// Creates a replica with the default settings; see `RaftConfiguration.initialVoters`.
+  public init(_ machine: Machine, initialVoters: Set<String>) {
+    self.init(machine, configuration: RaftConfiguration(initialVoters: initialVoters))
+  }
+
+  /// This replica's state, which may lack the latest commands.
+  public var machine: Machine { applied.machine }
+
+  // MARK: Calls
+
+  /// Begins what `Raft.propose(_:id:timeout:)` does.
+  public mutating func propose(
+    _ command: Machine.Command, id: RaftCommandID? = nil, timeout: Duration, in context: inout ComponentContext
+  ) throws(RaftError) -> Int {
+    let bytes: [UInt8]
+    do {
+      bytes = try consensus.configuration.serializer.encode(command)
+      // A command that cannot be decoded would halt every replica.
+      _ = try consensus.configuration.serializer.decode(Machine.Command.self, from: bytes)
+    } catch { throw RaftError(.invalidCommand, "the command cannot be encoded and decoded again: \(error)") }
+    let limit = min(1 << 20, context.messageLimit / 2)
+    guard bytes.count <= limit else {
+      throw RaftError(.invalidCommand, "the command has \(bytes.count) bytes, but may have at most \(limit)")
+    }
+    guard let key = id == nil ? Proposal.Key(session: context.nodeID, sequence: calls.nextNumber) : id?.key else {
+      throw RaftError(.invalidCommand, "the command's ID is invalid; get one from openSession()")
+    }
+    return try begin(.command(bytes, key, since: id?.since), timeout: timeout, in: context)
+  }
+
+  /// Begins a linearizable read. After its outcome, `machine` has all commands that were committed before this call.
+  public mutating func read(timeout: Duration, in context: inout ComponentContext) throws(RaftError) -> Int {
+    try begin(.read, timeout: timeout, in: context)
+  }
+
+  /// Begins what `Raft.perform(_:timeout:)` does.
+  public mutating func perform(
+    _ change: RaftChange, timeout: Duration, in context: inout ComponentContext
+  ) throws(RaftError) -> Int {
+    guard change.kind == .removeVoter || context.member(named: change.name) != nil else {
+      throw RaftError(.refused, "no living member is named \"\(change.name)\"; start it first")
+    }
+    return try begin(.change(change), timeout: timeout, in: context)
+  }
+
+  private mutating func begin(
+    _ request: Calls.Request, timeout: Duration, in context: ComponentContext
+  ) throws(RaftError) -> Int {
+    if let failure { throw RaftError(.halted, failure) }
+    return try calls.add(request, deadline: context.now + min(timeout, .seconds(86_400)))
+  }
+
+  // MARK: Component
+
+  public mutating func restore(log records: [[UInt8]]) throws {
+    try consensus.configuration.validate(name: Machine.name)
+    try consensus.log.restore(records)
+    consensus.commit = consensus.log.snapshot.index
+    if consensus.commit > 0 { try applied.restore(consensus.log.snapshot) }
+  }
+
+  public mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {
+    consensus.follow(event, in: &context)
+  }
+
+  public mutating func receive(_ message: [UInt8], from sender: NodeID, in context: inout ComponentContext) {
+    guard failure == nil, let message = try? Message(message) else { return }
+    consensus.receive(message, from: sender, in: &context)
+  }
+
+  public mutating func wake(in context: inout ComponentContext) { if isActive { consensus.wake(in: &context) } }
+
+  public mutating func finishStep(in context: inout ComponentContext) {
+    guard failure == nil else { return }
+    for (call, mayBeApplied) in calls.expire(at: context.now) {
+      end(call, .failure(RaftError(.timedOut, timeoutReason(in: context), mayBeApplied: mayBeApplied)), in: &context)
+    }
+    calls.send(by: &consensus, in: &context)
+    consensus.finishStep(in: &context)
+    for answer in exchange(&consensus.answers, with: []) {
+      if let error = calls.take(answer) { end(answer.call, .failure(error), in: &context) }
+    }
+    do { try applyCommitted(in: &context) } catch { return halt(because: error, in: &context) }
+    for call in calls.complete(upTo: applied.index) { end(call, .success(nil), in: &context) }
+    do {
+      if let snapshot = try applied.snapshotIfDue(of: consensus.log) {
+        consensus.log.compact(to: snapshot, in: &context)
+      }
+    } catch { context.warn("the state machine cannot make a snapshot, so the Raft log keeps growing: \(error)") }
+    let deadlines = [
+      calls.due, isActive ? consensus.nextDeadline : nil, applied.index < consensus.commit ? .zero : nil,
+    ]
+    if let due = deadlines.compactMap(\.self).min() { context.wake(after: max(due - context.now, .microseconds(1))) }
+  }
+
+  /// Whether this replica looks for the leader. In an election group, members without a vote do so only for a call.
+  private var isActive: Bool {
+    failure == nil && !consensus.name.isEmpty
+      && (consensus.isWilling == nil || consensus.mayStand || consensus.leader != nil || !calls.isEmpty)
+  }
+
+  private mutating func applyCommitted(in context: inout ComponentContext) throws {
+    if applied.index < consensus.log.snapshot.index {
+      try applied.restore(consensus.log.snapshot)
+      // The snapshot may hide commands of this replica. Their repetitions get the outputs from the sessions.
+      calls.repeatAll()
+    }
+    for index in (applied.index + 1..<consensus.commit + 1).prefix(Self.applyLimit) {
+      guard let (key, output) = try applied.apply(consensus.log[index]) else { continue }
+      for call in calls.complete(key) {
+        let expired = "the session has expired or gone on to a later command; read the state, and open a new session"
+        end(
+          call, output.map { .success($0) } ?? .failure(RaftError(.sessionExpired, expired, mayBeApplied: true)),
+          in: &context)
+      }
+    }
+  }
+
+  private mutating func halt(because error: any Error, in context: inout ComponentContext) {
+    let reason =
+      "this Raft replica has halted, since it cannot decode what follows entry \(applied.index); "
+      + "restart it with a version of the program that can: \(error)"
+    (failure, consensus.leader, consensus.leadership) = (reason, nil, nil)
+    context.warn(reason)
+    for (call, mayBeApplied) in calls.removeAll(whereDeadline: { _ in true }) {
+      end(call, .failure(RaftError(.halted, reason, mayBeApplied: mayBeApplied)), in: &context)
+    }
+  }
+
+  private func timeoutReason(in context: ComponentContext) -> String {
+    guard let leader = consensus.leader.flatMap({ context.member($0.id) }) else {
+      return
+        "the Raft group \(Machine.name) has no leader that this member reaches; \(consensus.leaderAdvice(in: context))"
+    }
+    return "\(leader.name), the leader of the Raft group \(Machine.name), has not completed the call in time; "
+      + "check that the voters, and any new voter, run the group and keep up"
+  }
+
+  private func end(_ call: Int, _ result: Result<Machine.Output?, RaftError>, in context: inout ComponentContext) {
+    context.emit(RaftOutcome(call: call, result: result))
+  }
+}

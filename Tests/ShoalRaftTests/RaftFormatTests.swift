@@ -1,0 +1,107 @@
+import Foundation
+import Shoal
+import ShoalCore
+import ShoalRaft
+import ShoalSimulator
+import Testing
+
+@Suite("Raft's files and messages") struct RaftFormatTests {
+  private func withPath(_ body: (URL) async throws -> Void) async throws {
+    let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-\(UUID().uuidString)")
+    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: folder) }
+    try await body(folder.appendingPathComponent("state+log.raft.journal"))
+  }
+
+  @Test("a torn last write of a log is dropped, and damage before it is an error that leaves the file alone")
+  func damage() async throws {
+    try await withPath { url in
+      func open() -> LogFile { LogFile(path: url.path, on: SystemDisk()) }
+      let log = open()
+      for records: [[UInt8]] in [[[1], []], [[2]]] { try log.write(LogChange(records: records, replacesLog: false)) }
+      let lastStart = try Data(contentsOf: url).count
+      try log.write(LogChange(records: [[3], [4]], replacesLog: false))
+      let whole = try Data(contentsOf: url)
+      #expect(try open().load() == [[1], [], [2], [3], [4]])
+      for place in whole.indices {
+        var damaged = whole
+        damaged[place] ^= 0x40
+        for content in place < lastStart ? [damaged] : [damaged, whole[..<place], whole[..<place] + Data(count: 99)] {
+          try content.write(to: url)
+          let log = open()
+          guard place >= lastStart else {
+            #expect(throws: MeshError.self) { try log.load() }
+            #expect(try Data(contentsOf: url) == content)
+            continue
+          }
+          #expect(try log.load() == [[1], [], [2]])
+          try log.write(LogChange(records: [[5]], replacesLog: false))
+          #expect(try open().load() == [[1], [], [2], [5]])
+        }
+      }
+    }
+  }
+
+  /// A log of format 1, with a snapshot and later entries.
+  private static let firstFormat = """
+    c2hvYWwgbG9nIDEKAAAAAAAAAFk54HR4oEyRx61fFpjYFk5FEgHGvr8yj7gPpAHGvr8yj7gPpEUDAwHLCYliK1Pu6AEBYca+vzKPuA+kAC0AAT
+    lD8KS1IOszKPbNezk4STUAAwIBAgEyE3sibGluZXMiOlsiYSIsImIiXX0AAAAAAAAAHf1D1DH8oTYv+F1XK5L0S70cAgQBARc5Q/CktSDrMyj2
+    zXs5OEk1AwMDAyJjIg==
+    """
+
+  @Test("a log of the first format opens whole")
+  func stored() async throws {
+    try await withPath { url in
+      var configuration = MeshConfiguration(name: "a", key: try ClusterKey.generate(), bind: "127.0.0.1:0")
+      configuration.stateFile = url.deletingLastPathComponent().appendingPathComponent("state").path
+      try Data(base64Encoded: Self.firstFormat, options: .ignoreUnknownCharacters)?.write(to: url)
+      configuration.components = [RaftGroup(Journal(), initialVoters: ["a"])]
+      let mesh = try await Mesh.start(configuration)
+      let lines = try? await mesh.raft(Journal.self).read(timeout: .seconds(120), \.lines)
+      await mesh.shutdown()
+      #expect(lines == ["a", "b", "c"])
+    }
+  }
+
+  /// A replica that also gets a damaged copy of some messages.
+  private struct Garbled: Component {
+    static let name = "garbled"
+    var group: RaftGroup<Journal>
+    var count = 0
+
+    mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) { group.follow(event, in: &context) }
+    mutating func wake(in context: inout ComponentContext) { group.wake(in: &context) }
+    mutating func finishStep(in context: inout ComponentContext) { group.finishStep(in: &context) }
+
+    mutating func receive(_ message: [UInt8], from sender: NodeID, in context: inout ComponentContext) {
+      if context.next() % 8 == 0 {
+        var damaged = message
+        damaged[Int.random(in: message.indices, using: &context)] = UInt8.random(in: 0...255, using: &context)
+        group.receive(context.next() % 4 == 0 ? damaged.dropLast(3) : damaged, from: sender, in: &context)
+        count += 1
+      }
+      group.receive(message, from: sender, in: &context)
+    }
+  }
+
+  @Test("damaged messages never make a replica trap or loop")
+  func garbled() {
+    var count = 0
+    for seed: UInt64 in 1...200 {
+      var raft = RaftConfiguration(initialVoters: threeVoters)
+      raft.snapshotThreshold = 200
+      let world = World(seed: seed, checks: .off)
+      world.components = [Garbled(group: RaftGroup(Journal(), configuration: raft))]
+      let names = world.start(4)
+      for step in 0..<60 {
+        world.run(for: .milliseconds(50))
+        world.withComponent(Garbled.self, at: names[step % 4]) { garbled, context in
+          _ = try? garbled.group.propose("a", timeout: .seconds(1), in: &context)
+          _ = try? garbled.group.read(timeout: .seconds(1), in: &context)
+          count += exchange(&garbled.count, with: 0)
+        }
+      }
+    }
+    #expect(count > 5_000)
+  }
+}
