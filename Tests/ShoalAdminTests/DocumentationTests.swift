@@ -39,6 +39,9 @@ struct DocumentationTests {
       ("docs/EMBEDDING.md", "Tests/ShoalTests/UnitTestExampleTests.swift"),
       ("docs/CONFIGURATION.md", "Tests/ShoalAdminTests/MemberSettingsTests.swift"),
       ("docs/CRDTS.md", "Tests/ShoalCRDTTests/ReplicationTests.swift"),
+      ("docs/RAFT.md", "Tests/ShoalRaftTests/RaftTests.swift"),
+      ("docs/EXTENDING.md", "Tests/ShoalRaftTests/ElectionTests.swift"),
+      ("docs/EXTENDING.md", "Tests/ShoalRaftTests/SuspicionPolicyTests.swift"),
       ("docs/ACTORS.md", "Tests/ShoalActorsTests/ActorExampleTests.swift"),
       ("docs/TESTING.md", "Tests/ShoalTestingTests/TestingExampleTests.swift"),
       ("docs/ROLLING_RESTARTS.md", "Examples/Orders/Orders.swift"),
@@ -108,9 +111,9 @@ struct DocumentationTests {
     let phrases = page.matches(of: /`([^`]+)`/).flatMap { match in
       match.1.split(separator: "…").map { $0.trimmingCharacters(in: .whitespaces) }
     }.filter { $0.count > 10 }
-    let calls = /(?:\.(?:warning|error)|complain|noteUnhandled)\(\s*(?:message, )?"((?:[^"\\]|\\.)*)"/
+    let calls = /(?:\.(?:warning|error|warn)|complain|noteUnhandled)\(\s*(?:message, )?"((?:[^"\\]|\\.)*)"/
     var count = 0
-    for module in ["Shoal", "ShoalAdmin", "ShoalCLI", "ShoalCRDT", "ShoalConfiguration", "ShoalOptions"] {
+    for module in ["Shoal", "ShoalAdmin", "ShoalCLI", "ShoalCRDT", "ShoalConfiguration", "ShoalOptions", "ShoalRaft"] {
       let folder = Self.root.appendingPathComponent("Sources/\(module)")
       let files = try #require(FileManager.default.enumerator(at: folder, includingPropertiesForKeys: nil))
       for case let file as URL in files where file.pathExtension == "swift" {
