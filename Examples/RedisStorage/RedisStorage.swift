@@ -7,7 +7,7 @@ import Synchronization
 final class RedisStorage: EntryStorage {
   private struct State {
     var connection: RedisConnection?
-    /// The number of the last write that Redis has confirmed, and of the last one that was sent.
+    /// The numbers of the last confirmed write and of the last sent write.
     var confirmed = 0
     var sent = 0
   }

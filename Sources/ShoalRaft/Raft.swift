@@ -19,7 +19,7 @@ public struct Raft<Machine: RaftStateMachine>: Sendable {
   /// Nil if another type of state machine has taken the name.
   fileprivate let waiters: Waiters<Machine>?
 
-  /// Applies a command exactly once, and returns its output when a majority of the voters has the command on disk.
+  /// Applies a command, never twice, and returns its output when a majority of the voters has the command on disk.
   ///
   /// - Parameters:
   ///   - command: at most 1 MiB when encoded, and at most half of `messaging.messageLimit`.
@@ -84,11 +84,15 @@ public struct Raft<Machine: RaftStateMachine>: Sendable {
   ) async throws(RaftError) -> Machine.Output? {
     guard !Task.isCancelled else { throw RaftError(.cancelled, "the task was cancelled") }
     let (outcomes, waiter) = AsyncStream.makeStream(of: RaftOutcome<Machine.Output>.self)
-    try await withGroup { group, context throws(RaftError) in waiters?.add(waiter, for: try begin(&group, &context)) }
+    let call = try await withGroup { group, context throws(RaftError) in
+      let call = try begin(&group, &context)
+      waiters?.add(waiter, for: call)
+      return call
+    }
     for await outcome in outcomes { return try outcome.result.get() }
-    throw Task.isCancelled
-      ? RaftError(.cancelled, "the task was cancelled", mayBeApplied: isWrite)
-      : RaftError(.stopped, "the member has stopped", mayBeApplied: isWrite)
+    guard Task.isCancelled else { throw RaftError(.stopped, "the member has stopped", mayBeApplied: isWrite) }
+    let mayBeApplied = try? await withGroup { $0.cancel(call, in: &$1) }
+    throw RaftError(.cancelled, "the task was cancelled", mayBeApplied: mayBeApplied ?? isWrite)
   }
 
   private func withGroup<Value: Sendable>(

@@ -13,7 +13,7 @@ public struct RaftError: Error, Sendable, Hashable, CustomStringConvertible {
     case invalidCommand
     /// The group has forgotten the session, or the session has gone on to a later command.
     case sessionExpired
-    /// The change of voters or of the leader is impossible.
+    /// The change of voters or of the leader is impossible, or the leader cannot decode the command.
     case refused
     /// A setting is invalid, or the member has no `RaftGroup` for the state machine.
     case invalidConfiguration

@@ -61,7 +61,7 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
     guard bytes.count <= limit else {
       throw RaftError(.invalidCommand, "the command has \(bytes.count) bytes, but may have at most \(limit)")
     }
-    guard let key = id == nil ? Proposal.Key(session: context.nodeID, sequence: calls.nextNumber) : id?.key else {
+    guard let key = id == nil ? CallKey(session: context.nodeID, sequence: calls.nextNumber) : id?.key else {
       throw RaftError(.invalidCommand, "the command's ID is invalid; get one from openSession()")
     }
     return try begin(.command(bytes, key, since: id?.since), timeout: timeout, in: context)
@@ -82,6 +82,13 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
     return try begin(.change(change), timeout: timeout, in: context)
   }
 
+  /// Ends a call early. Returns whether it may be applied; nil if it has ended before.
+  mutating func cancel(_ call: Int, in context: inout ComponentContext) -> Bool? {
+    guard let mayBeApplied = calls.withdraw(call) else { return nil }
+    end(call, .failure(RaftError(.cancelled, "the task was cancelled", mayBeApplied: mayBeApplied)), in: &context)
+    return mayBeApplied
+  }
+
   private mutating func begin(
     _ request: Calls.Request, timeout: Duration, in context: ComponentContext
   ) throws(RaftError) -> Int {
@@ -94,8 +101,8 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
   public mutating func restore(log records: [[UInt8]]) throws {
     try consensus.configuration.validate(name: Machine.name)
     try consensus.log.restore(records)
-    consensus.commit = consensus.log.snapshot.index
-    if consensus.commit > 0 { try applied.restore(consensus.log.snapshot) }
+    consensus.commit = consensus.log.commit
+    if consensus.log.snapshot.index > 0 { try applied.restore(consensus.log.snapshot) }
   }
 
   public mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {
@@ -103,7 +110,10 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
   }
 
   public mutating func receive(_ message: [UInt8], from sender: NodeID, in context: inout ComponentContext) {
-    guard failure == nil, let message = try? Message(message) else { return }
+    guard failure == nil, var message = try? Message(message) else { return }
+    if case .propose(let proposals) = message.body {
+      message.body = .propose(proposals.filter { admits($0, from: sender, in: &context) })
+    }
     consensus.receive(message, from: sender, in: &context)
   }
 
@@ -114,7 +124,8 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
     for (call, mayBeApplied) in calls.expire(at: context.now) {
       end(call, .failure(RaftError(.timedOut, timeoutReason(in: context), mayBeApplied: mayBeApplied)), in: &context)
     }
-    calls.send(by: &consensus, in: &context)
+    endTransfers(in: &context)
+    calls.send(by: &consensus, applied: applied.index, in: &context)
     consensus.finishStep(in: &context)
     for answer in exchange(&consensus.answers, with: []) {
       if let error = calls.take(answer) { end(answer.call, .failure(error), in: &context) }
@@ -126,9 +137,8 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
         consensus.log.compact(to: snapshot, in: &context)
       }
     } catch { context.warn("the state machine cannot make a snapshot, so the Raft log keeps growing: \(error)") }
-    let deadlines = [
-      calls.due, isActive ? consensus.nextDeadline : nil, applied.index < consensus.commit ? .zero : nil,
-    ]
+    let hasWork = applied.index < consensus.commit || calls.hasSendable && consensus.leader != nil
+    let deadlines = [calls.due, isActive ? consensus.nextDeadline : nil, hasWork ? .zero : nil]
     if let due = deadlines.compactMap(\.self).min() { context.wake(after: max(due - context.now, .microseconds(1))) }
   }
 
@@ -138,6 +148,29 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
       && (consensus.isWilling == nil || consensus.mayStand || consensus.leader != nil || !calls.isEmpty)
   }
 
+  /// Whether this replica can decode a forwarded command. Otherwise one member with a newer program would halt all others.
+  private func admits(_ bytes: [UInt8], from sender: NodeID, in context: inout ComponentContext) -> Bool {
+    guard let proposal = try? Proposal(bytes) else { return false }
+    do { _ = try consensus.configuration.serializer.decode(Machine.Command.self, from: proposal.command) } catch {
+      let reason = "the Raft leader cannot decode a command; upgrade all members before proposing it"
+      context.warn(reason)
+      if proposal.key.session == sender {
+        consensus.send(.answer(Message.Answer(call: proposal.key.sequence, refusal: reason)), to: sender, in: &context)
+      }
+      return false
+    }
+    return true
+  }
+
+  private mutating func endTransfers(in context: inout ComponentContext) {
+    guard let id = consensus.leader?.id else { return }
+    for (call, target) in calls.endTransfers(before: consensus.log.term) {
+      let error = RaftError(
+        .refused, "another member than \(target) was elected meanwhile; try again", mayBeApplied: true)
+      end(call, context.member(id)?.name == target ? .success(nil) : .failure(error), in: &context)
+    }
+  }
+
   private mutating func applyCommitted(in context: inout ComponentContext) throws {
     if applied.index < consensus.log.snapshot.index {
       try applied.restore(consensus.log.snapshot)
@@ -145,6 +178,9 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
       calls.repeatAll()
     }
     for index in (applied.index + 1..<consensus.commit + 1).prefix(Self.applyLimit) {
+      if case .voters(let list) = consensus.log[index].content, let key = list.request, key.session == context.nodeID {
+        calls.complete(change: key.sequence, at: index)
+      }
       guard let (key, output) = try applied.apply(consensus.log[index]) else { continue }
       for call in calls.complete(key) {
         let expired = "the session has expired or gone on to a later command; read the state, and open a new session"
@@ -167,6 +203,9 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
   }
 
   private func timeoutReason(in context: ComponentContext) -> String {
+    if consensus.isDiskStalled(at: context.now) {
+      return "this member cannot write the log of the Raft group \(Machine.name); mesh.stateFailure says why"
+    }
     guard let leader = consensus.leader.flatMap({ context.member($0.id) }) else {
       return
         "the Raft group \(Machine.name) has no leader that this member reaches; \(consensus.leaderAdvice(in: context))"

@@ -50,6 +50,14 @@ struct OutsideLock: Election {
     }
   }
 
+  @Test("a coordinator that leaves hands over first")
+  func leave() async throws {
+    try await TestCluster.run(members: 4, configure: Self.raft) { cluster in
+      await cluster.leave(try #require(cluster[3].coordinator).name)
+      #expect(cluster[3].coordinator?.reason == .left)
+    }
+  }
+
   @Test("operators can elect, step down, drain and change the voters, and total order follows")
   func operations() async throws {
     try await TestCluster.run(members: 4, configure: Self.raft) { cluster in

@@ -26,7 +26,7 @@ import Testing
       for place in whole.indices {
         var damaged = whole
         damaged[place] ^= 0x40
-        for content in place < lastStart ? [damaged] : [damaged, whole[..<place], whole[..<place] + Data(count: 99)] {
+        for content in [damaged, whole[..<place], whole[..<place] + Data(repeating: 0xAA, count: 99)] {
           try content.write(to: url)
           let log = open()
           guard place >= lastStart else {
@@ -44,9 +44,9 @@ import Testing
 
   /// A log of format 1, with a snapshot and later entries.
   private static let firstFormat = """
-    c2hvYWwgbG9nIDEKAAAAAAAAAFk54HR4oEyRx61fFpjYFk5FEgHGvr8yj7gPpAHGvr8yj7gPpEUDAwHLCYliK1Pu6AEBYca+vzKPuA+kAC0AAT
-    lD8KS1IOszKPbNezk4STUAAwIBAgEyE3sibGluZXMiOlsiYSIsImIiXX0AAAAAAAAAHf1D1DH8oTYv+F1XK5L0S70cAgQBARc5Q/CktSDrMyj2
-    zXs5OEk1AwMDAyJjIg==
+    c2hvYWwgbG9nIDEKAAAAAAAAAMWazwMCENaNpgAAAAAAAABcC3DlfjriFkPCzjzlmzYLjxQByLPZzvXK4rAByLPZzvXK4rABYUYDAwHD31PWFN
+    loSgEBYciz2c71yuKwAAAtAAGEFo0sB7IPr70Y3AasEszBAAMCAQIBMhN7ImxpbmVzIjpbImEiLCJiIl19AAAAAAAAAB0SxICudG3O9+WcwKLH
+    xZ3THAIEAQEXhBaNLAeyD6+9GNwGrBLMwQMDAwMiYyIAAAAAAAAAAw8Ki3XaLWQsnxVdKK+Ra/QCBAQ=
     """
 
   @Test("a log of the first format opens whole")
@@ -60,6 +60,33 @@ import Testing
       let lines = try? await mesh.raft(Journal.self).read(timeout: .seconds(120), \.lines)
       await mesh.shutdown()
       #expect(lines == ["a", "b", "c"])
+    }
+  }
+
+  @Test("a log that was copied from another member gets its own ID")
+  func copied() throws {
+    // The record of a ballot: disk 7, term 1, no vote, and the owner's name.
+    var group = RaftGroup(Journal(), initialVoters: ["node-0", "node-1"])
+    try group.restore(log: [[1, 7, 1, 0, 6] + "node-0".utf8])
+    let world = World(seed: 1)
+    world.components = [Disks(group: group)]
+    world.start(2)
+    world.run(for: .seconds(5))
+    #expect(world.withComponent(Disks.self, at: "node-1") { disks, _ in disks.heard } == 7)
+    #expect(world.withComponent(Disks.self, at: "node-0") { disks, _ in disks.heard } ?? 0 > 7)
+  }
+
+  /// A replica that only notes the first byte of the disk ID in its peer's messages.
+  private struct Disks: Component {
+    static let name = "disks"
+    var group: RaftGroup<Journal>
+    var heard: UInt8 = 0
+
+    mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) { group.follow(event, in: &context) }
+    mutating func wake(in context: inout ComponentContext) { group.wake(in: &context) }
+    mutating func finishStep(in context: inout ComponentContext) { group.finishStep(in: &context) }
+    mutating func receive(_ message: [UInt8], from sender: NodeID, in context: inout ComponentContext) {
+      heard = message[1]
     }
   }
 

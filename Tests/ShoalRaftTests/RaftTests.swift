@@ -226,16 +226,73 @@ extension TestCluster {
     }
   }
 
+  @Test("the last member with its disk has the state after a restart")
+  func survivor() async throws {
+    try await withJournal { cluster in
+      try await cluster.journal(0).propose("a")
+      try await cluster.run(for: .seconds(2))
+      for member in 0..<3 { await cluster.crash(member) }
+      for member in 0..<3 { _ = try await cluster.restart(member, keepingDisk: member == 1) }
+      try await cluster.run(for: .seconds(10))
+      #expect(try await cluster.journal(1).readLocal(\.lines) == ["a"])
+    }
+  }
+
+  @Test("opposite changes each take effect at most once")
+  func opposites() async throws {
+    try await withJournal(members: 4) { cluster in
+      let term = try await cluster.journal(0).status().term
+      let calls = [(1, 2), (2, 1)].map { caller, target in
+        cluster.task { try await cluster.journal(caller).perform(.transferLeadership(to: "node-\(target)")) }
+      }
+      for call in calls { _ = await call.result }
+      #expect(try await cluster.journal(0).status().term == term + 1)
+      let adding = cluster.task { try await cluster.journal(0).perform(.addVoter("node-3")) }
+      try await cluster.wait { try await cluster.journal(3).status().isVoter }
+      try await cluster.journal(1).perform(.removeVoter("node-3"))
+      try await adding.value
+      try await cluster.run(for: .seconds(2))
+      #expect(try await cluster.journal(0).status().voters.count == 3)
+    }
+  }
+
+  @Test("a command that is cancelled before a leader has got it is never applied")
+  func cancellation() async throws {
+    try await withJournal { cluster in
+      for member in 0..<2 { await cluster.crash(member) }
+      try await cluster.run(for: .seconds(3))
+      let call = cluster.task { await failure { try await cluster.journal(2).propose("a", timeout: .seconds(100)) } }
+      try await cluster.run(for: .seconds(1))
+      call.cancel()
+      #expect(try await call.value?.mayBeApplied == false)
+      _ = try await cluster.restart(0)
+      #expect(try await cluster.journal(2).propose("b") == 1)
+    }
+  }
+
+  @Test("long commands wait for their turn, and none is dropped on the way")
+  func longCommands() async throws {
+    try await withJournal { cluster in
+      let line = String(repeating: "x", count: 900_000)
+      try await withThrowingDiscardingTaskGroup { group in
+        for _ in 0..<16 { group.addTask { try await cluster.journal(1).propose(line, timeout: .milliseconds(900)) } }
+      }
+      #expect(try await cluster.journal(2).read(\.lines.count) == 16)
+    }
+  }
+
   private struct OlderJournal: RaftStateMachine, Codable {
     static let name = "journal"
     func apply(_ command: Int) -> Int { command }
   }
 
-  @Test("a replica that cannot decode a command halts, and the others go on")
+  @Test("a leader refuses a command that it cannot decode, and a follower halts")
   func olderProgram() async throws {
     try await withJournal {
       if $0.name == "node-2" { $0.components = [RaftGroup(OlderJournal(), initialVoters: threeVoters)] }
     } test: { cluster in
+      let error = await failure { try await cluster[2].raft(OlderJournal.self).propose(1) }
+      #expect(error?.code == .refused && error?.mayBeApplied == false)
       try await cluster.journal(0).propose("a")
       #expect(await failure { try await cluster[2].raft(OlderJournal.self).read { _ in 0 } }?.code == .halted)
       #expect(try await cluster.journal(1).propose("b") == 2)

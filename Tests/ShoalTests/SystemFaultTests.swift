@@ -182,9 +182,9 @@ private struct FailingDisk: Disk {
     try disk.replace(path, with: bytes)
   }
 
-  func put(_ bytes: [UInt8], into path: String, at offset: Int) throws(DiskFailure) {
+  func put(_ parts: [(offset: Int, bytes: [UInt8])], into path: String) throws(DiskFailure) {
     guard !fails() else { throw DiskFailure(what: "cannot be written", code: ENOSPC) }
-    try disk.put(bytes, into: path, at: offset)
+    try disk.put(parts, into: path)
   }
 
   func target(of path: String) -> String { disk.target(of: path) }

@@ -2,7 +2,8 @@ import ShoalCore
 
 /// The log of one component on disk, `STATE+log.NAME`. One thread at a time uses it.
 ///
-/// The file has the line `shoal log 1`, and then one batch for each write. Numbers are big-endian.
+/// The file has the line `shoal log 1`, a mark, and then one batch for each write. The mark is a length (8 bytes) and
+/// its hash (8). Numbers are big-endian.
 ///
 /// | bytes | field of a batch |
 /// |---|---|
@@ -11,8 +12,8 @@ import ShoalCore
 /// | 8 | hash of the records |
 /// | rest | records, each after its length as a varint |
 ///
-/// The first batch is written with the file, atomically. A crash can only tear the last one of the others, which is
-/// then dropped. Damage anywhere else is an error.
+/// Each write sets the mark to the length that was synced before. A crash can only tear what lies beyond the mark,
+/// which is then dropped. Damage or truncation below the mark is an error.
 package final class LogFile: @unchecked Sendable {
   package let path: String
   private let disk: any Disk
@@ -21,6 +22,7 @@ package final class LogFile: @unchecked Sendable {
 
   private static let head = Array("shoal log 1\n".utf8)
   private static let batchHeadBytes = 24
+  private static let firstBatch = head.count + 16
 
   package init(path: String, on disk: any Disk) { (self.path, self.disk) = (path, disk) }
 
@@ -32,13 +34,15 @@ package final class LogFile: @unchecked Sendable {
     guard content.starts(with: Self.head) else {
       throw unusable("is damaged, or was written by a later version of Shoal")
     }
-    var (records, offset) = ([[UInt8]](), Self.head.count)
+    var (records, offset) = ([[UInt8]](), min(Self.firstBatch, content.count))
+    let mark = Array(content[Self.head.count..<offset])
+    var isMarkReached = false
     while let batch = try? Self.batch(at: offset, in: content) {
       records += batch.records
       offset = batch.end
+      isMarkReached = isMarkReached || mark == Self.mark(offset)
     }
-    let isFollowed = (offset..<content.count).contains { (try? Self.batch(at: $0, in: content)) != nil }
-    guard offset > Self.head.count, !isFollowed else { throw unusable("is damaged at byte \(offset)") }
+    guard isMarkReached else { throw unusable("is damaged or cut off, at or before byte \(offset)") }
     try write(LogChange(records: records, replacesLog: true))
     return records
   }
@@ -51,15 +55,26 @@ package final class LogFile: @unchecked Sendable {
       body.writeVarint(UInt64(record.count))
       body += record
     }
-    var bytes = isWhole ? Self.head : []
+    var bytes = isWhole ? Self.head + Self.mark(Self.firstBatch + Self.batchHeadBytes + body.count) : []
     bytes.write(UInt64(body.count))
-    bytes.write(Self.hash(ofLength: UInt64(body.count), at: isWhole ? Self.head.count : length))
+    bytes.write(Self.hash(ofLength: UInt64(body.count), at: isWhole ? Self.firstBatch : length))
     bytes.write(StableHash.hash(of: body))
     bytes += body
     do {
-      if isWhole { try disk.replace(path, with: bytes) } else { try disk.put(bytes, into: path, at: length) }
+      if isWhole {
+        try disk.replace(path, with: bytes)
+      } else {
+        try disk.put([(length, bytes), (Self.head.count, Self.mark(length))], into: path)
+      }
     } catch { throw MeshError(error, of: path) }
     length = (isWhole ? 0 : length) + bytes.count
+  }
+
+  private static func mark(_ length: Int) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.write(UInt64(length))
+    bytes.write(hash(ofLength: UInt64(length), at: 0))
+    return bytes
   }
 
   private static func hash(ofLength length: UInt64, at offset: Int) -> UInt64 {

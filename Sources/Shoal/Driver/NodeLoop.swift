@@ -278,7 +278,11 @@ extension NodeLoop: ConnectionsOwner, MessageLoop where Membership: ~Copyable {
   /// With several peers, the output waits until the event loop has read all their connections. Messages to one peer
   /// then share a system call.
   func streamsRead() {
-    guard node.messenger.connectionCount > 1 else { return carryOut() }
+    if node.messenger.connectionCount > 1 { carryOutSoon() } else { carryOut() }
+  }
+
+  /// Carries out the output after the work that waits on the event loop already.
+  func carryOutSoon() {
     guard !isGathering else { return }
     isGathering = true
     reporter.eventLoop.execute {

@@ -184,7 +184,11 @@ public final class Mesh: MessageSender {
   public func withComponent<Kind: Component, Result: Sendable>(
     _ type: Kind.Type, _ body: @escaping @Sendable (inout Kind, inout ComponentContext) -> Result
   ) async -> Result? {
-    try? await driver.eventLoop.submit { [driver] in driver.withComponent(type, body) }.get()
+    try? await driver.eventLoop.submit { [driver] in
+      // Calls that arrive together share one step, and so their messages and writes.
+      defer { driver.loop.carryOutSoon() }
+      return driver.loop.change { node, _ in node.withComponent(type, now: driver.runtime.now, body) }
+    }.get()
   }
 
   /// Returns the values of one type that a component passes to `context.emit` from now on, in order. The stream ends

@@ -11,8 +11,8 @@ package protocol Disk: Sendable {
   func read(_ path: String, limit: Int) throws(DiskFailure) -> [UInt8]?
   /// Replaces the content of a file. Returns when the new content is safe from a crash.
   func replace(_ path: String, with bytes: [UInt8]) throws(DiskFailure)
-  /// Writes bytes into an existing file, from an offset on. Returns when they are safe from a crash.
-  func put(_ bytes: [UInt8], into path: String, at offset: Int) throws(DiskFailure)
+  /// Writes parts of an existing file. Returns when they are safe from a crash.
+  func put(_ parts: [(offset: Int, bytes: [UInt8])], into path: String) throws(DiskFailure)
   /// Gives a file another path, and replaces a file that has this path.
   func move(_ path: String, to other: String) throws(DiskFailure)
   /// Keeps other processes from locking a path, until the returned function is called. Nil when another process has the

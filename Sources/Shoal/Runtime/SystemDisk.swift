@@ -57,12 +57,14 @@ package struct SystemDisk: Disk {
     try move(draft, to: path)
   }
 
-  package func put(_ bytes: [UInt8], into path: String, at offset: Int) throws(DiskFailure) {
+  package func put(_ parts: [(offset: Int, bytes: [UInt8])], into path: String) throws(DiskFailure) {
     let descriptor = unsafe open(path, O_WRONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw Self.failure("cannot be opened") }
     defer { close(descriptor) }
-    guard lseek(descriptor, off_t(offset), SEEK_SET) >= 0, Self.writeAll(bytes, to: descriptor), fsync(descriptor) == 0
-    else { throw Self.failure("cannot be written") }
+    let isWritten = parts.allSatisfy {
+      lseek(descriptor, off_t($0), SEEK_SET) >= 0 && Self.writeAll($1, to: descriptor)
+    }
+    guard isWritten, fsync(descriptor) == 0 else { throw Self.failure("cannot be written") }
   }
 
   package func move(_ path: String, to other: String) throws(DiskFailure) {

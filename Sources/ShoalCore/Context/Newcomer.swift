@@ -5,6 +5,8 @@ struct Newcomer {
   /// The protocol version that the newcomer and this member use.
   let version: UInt8
   let answersChecks: Bool
+  /// False if only an open port was found at its address. That port may belong to a later process of its name.
+  var hasAnswered = true
 }
 
 /// The progress of the check that a newcomer can be reached at its address.

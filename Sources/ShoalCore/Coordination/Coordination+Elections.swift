@@ -12,7 +12,7 @@ extension Coordination {
       throw context.settings.election == nil ? .nobodyEligible : .notCoordinating(follows: nil)
     }
     guard hasLivingMajority(in: context) else { throw .noQuorum }
-    operators.election = OperatorState.Election(
+    operators.election = OperatorState.ElectionRequest(
       epoch: context.members.highestEpoch, until: context.now + OperatorState.forceTime, againAt: context.now)
     pursueElection(in: &context)
   }

@@ -95,6 +95,7 @@ extension Coordination {
   func withdrawal(of id: NodeID, in context: borrowing Context) -> ReignReason? {
     guard let index = context.members.find(id), context.members.status(index).isLiving else { return nil }
     let flags = context.members.record(index).flags
+    if flags.contains(.leaving), context.settings.election != nil { return .left }
     if flags.contains(.abdicated) { return .abdicated }
     return flags.contains(.draining) ? .drained : nil
   }

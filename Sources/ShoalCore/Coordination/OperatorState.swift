@@ -13,14 +13,14 @@ struct OperatorState {
   /// When this member last agreed to begin a new epoch because an operator had asked for an election.
   var lastForcedAt: Instant?
   /// The election that an operator has started at this member; nil when there is none.
-  var election: Election?
+  var election: ElectionRequest?
   /// The version of this state. It rises with every request of an operator that can change the coordinator, and when
   /// such a request ends.
   var version: UInt64 = 0
 
   /// A request to elect a coordinator. It is repeated until a coordinator has an epoch above `epoch`, or until its time
   /// is over.
-  struct Election {
+  struct ElectionRequest {
     let epoch: UInt64
     let until: Instant
     var againAt: Instant

@@ -117,7 +117,7 @@ extension AdmissionDesk {
       let dead = context.members.table.deadNamesake(of: wanted).map { context.members.id($0) }
       return Grant(newcomer: wanted, version: version, supersedes: dead)
     }
-    if context.members.endpoint(holder) == wanted.endpoint, holder != context.members.myIndex {
+    if newcomer.hasAnswered, context.members.endpoint(holder) == wanted.endpoint, holder != context.members.myIndex {
       // Two processes cannot share a port, so the earlier process of this name is gone.
       return Grant(newcomer: wanted, version: version, supersedes: context.members.id(holder))
     }

@@ -42,7 +42,9 @@ extension AdmissionDesk {
     guard check.attempts < Exchange.attempts else {
       // An open port is enough, unless another member has this address. That member may have opened the port, and be
       // too busy to answer.
-      if check.isPortOpen, context.otherMember(atAddressOf: newcomer) == nil { return reached(id, in: &context) }
+      if check.isPortOpen, context.otherMember(atAddressOf: newcomer) == nil {
+        return reached(id, hasAnswered: false, in: &context)
+      }
       context.outbox.notices.append(.newcomerUnreachable(name: newcomer.name, newcomer.endpoint))
       context.refuse(id, .unreachable) { bytes in
         bytes.writeField(FieldTag.endpoint) { newcomer.endpoint.write(to: &$0) }
@@ -82,12 +84,14 @@ extension AdmissionDesk {
   }
 
   /// Accepts a newcomer's address. The newcomer is admitted together with others that answer at about the same time.
-  private func reached(_ id: StreamID, in context: inout Context) {
+  private func reached(_ id: StreamID, hasAnswered: Bool = true, in context: inout Context) {
     guard case .checking(let check) = context.streams[id] else { return }
     if context.streams.checkedNewcomers.isEmpty {
       context.timers.set(.admitChecked, at: context.now + AddressCheck.gatherTime)
     }
-    context.streams[id] = .checked(check.newcomer)
+    var newcomer = check.newcomer
+    newcomer.hasAnswered = hasAnswered
+    context.streams[id] = .checked(newcomer)
   }
 
   /// Notes how a connection to a newcomer's address goes: accepted by the kernel there, ready, or ended.

@@ -98,8 +98,11 @@ extension Consensus {
   /// Says what an election needs, and which voters are missing.
   func leaderAdvice(in context: ComponentContext) -> String {
     let missing = voterNames.filter { context.member(named: $0) == nil }
-    let needed = log.lastIndex == 0 ? "the first election needs all of" : "an election needs a majority of"
-    return "\(needed) \(voterNames.joined(separator: ", ")), each with the group and its log"
+    let needed =
+      log.lastIndex == 0
+      ? "this member's log is empty; an existing group needs a majority of its logs, and a new group needs all of"
+      : "an election needs the logs of a majority of"
+    return "\(needed) \(voterNames.joined(separator: ", "))"
       + (missing.isEmpty ? "" : " (not in the mesh: \(missing.joined(separator: ", ")))")
   }
 }

@@ -57,7 +57,7 @@ extension Consensus {
     guard var leading = leadership.take() else { return }
     if case .read(let call) = request { leading.confirm(call, of: caller) }
     if case .change(let call, let known, let change) = request {
-      switch pursue(change, known: known, &leading, in: &context) {
+      switch pursue(change, of: CallKey(session: caller, sequence: call), known: known, &leading, in: &context) {
       case .done: leading.confirm(call, of: caller)
       case .refused(let reason): reply(Message.Answer(call: call, refusal: reason), to: caller, in: &context)
       case .pending: break

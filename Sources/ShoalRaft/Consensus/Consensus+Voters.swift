@@ -9,12 +9,13 @@ extension Consensus {
 
   /// Takes the next step towards a change. The caller asks again until it is done, so the leader remembers nothing.
   mutating func pursue(
-    _ change: RaftChange, known: Int, _ leading: inout Leadership, in context: inout ComponentContext
+    _ change: RaftChange, of call: CallKey, known: Int, _ leading: inout Leadership, in context: inout ComponentContext
   ) -> ChangeState {
     guard mayChangeVoters(leading, at: context.now), known >= log.listIndex else { return .pending }
     let isVoter = log.list.voters.contains { $0.name == change.name }
     let follower = current(leading, at: context.now).last { $0.voter.name == change.name }
     var list = log.list.removing(change.name)
+    list.request = call
     switch change.kind {
     case .addVoter:
       guard !isVoter else { return .done }
@@ -25,7 +26,7 @@ extension Consensus {
       guard let voter = change.name == name ? me : follower?.voter else { return .pending }
       list.voters.append(voter)
     case .removeVoter:
-      guard list != log.list else { return .done }
+      guard log.list.names.contains(change.name) else { return .done }
       guard list.hasMajority({ context.member(named: $0.name) != nil }) else {
         return .refused(
           "without \(change.name), no majority of the voters would be running; add or start a voter first")

@@ -37,6 +37,7 @@ struct Consensus: Sendable {
   private(set) var name = ""
   /// The version that was on disk when a write last made progress; nil while nothing waits for the disk.
   private var diskWait: (version: UInt64, since: Duration)?
+  private var commitRecordDue = Duration.zero
 
   /// A replica whose disk has finished no write for this time acts as if it had crashed, so that nothing piles up.
   private static let diskPatience = Duration.seconds(5)
@@ -49,7 +50,7 @@ struct Consensus: Sendable {
 
   func batchSize(in context: ComponentContext) -> Int { min(configuration.batchSize, context.messageLimit / 2) }
 
-  private func isDiskStalled(at now: Duration) -> Bool { diskWait.map { now - $0.since > Self.diskPatience } ?? false }
+  func isDiskStalled(at now: Duration) -> Bool { diskWait.map { now - $0.since > Self.diskPatience } ?? false }
 
   // MARK: Input
 
@@ -57,7 +58,7 @@ struct Consensus: Sendable {
     guard let member = event.member else { return }
     if name.isEmpty, member.id == context.nodeID {
       name = member.name
-      log.begin(in: &context)
+      log.begin(as: name, in: &context)
       electionDue = context.now + configuration.heartbeatInterval * Double.random(in: 0...2, using: &context)
     }
     guard !member.status.isLiving else { return }
@@ -92,10 +93,13 @@ struct Consensus: Sendable {
     case .vote(let isPreVote, let isGranted): count(voter, isPreVote: isPreVote, isGranted: isGranted, in: &context)
     case .append(let stamp, let after, let afterTerm, let commit, let entries):
       guard heard(leader: sender, in: &context) else { return }
-      acknowledge(append(entries, after: (after, afterTerm), commit: commit, in: &context), stamp, in: &context)
+      // Nested in the next call, this would copy the whole log.
+      let verdict = append(entries, after: (after, afterTerm), commit: commit, in: &context)
+      acknowledge(verdict, stamp, in: &context)
     case .snapshot(let stamp, let offset, let length, let part):
       guard heard(leader: sender, in: &context) else { return }
-      acknowledge(install(part, at: offset, of: length, in: &context), stamp, in: &context)
+      let verdict = install(part, at: offset, of: length, in: &context)
+      acknowledge(verdict, stamp, in: &context)
     case .ack(let stamp, let index, let isAccepted):
       let index = min(index, log.lastIndex)
       leadership?.update(sender) { $0.acknowledge(stamp, index: index, isAccepted: isAccepted, disk: message.disk) }
@@ -118,6 +122,10 @@ struct Consensus: Sendable {
     if var leading = leadership.take() {
       lead(&leading, in: &context)
       leadership = leading
+    }
+    if commit > log.commit, context.now >= commitRecordDue {
+      log.set(commit: commit, in: &context)
+      commitRecordDue = context.now + .seconds(1)
     }
     if context.writtenVersion == context.stateVersion {
       diskWait = nil

@@ -27,7 +27,7 @@ struct Message {
     case propose([[UInt8]])
     /// Asks for the read index of all reads of the sender up to this call.
     case read(call: Int)
-    /// `known` is the sender's commit index. A request from before the latest change of voters has no effect.
+    /// `known` is the sender's applied index. A request from before the latest change of voters has no effect.
     case change(call: Int, known: Int, RaftChange)
     case answer(Answer)
   }
@@ -36,14 +36,14 @@ struct Message {
   struct Answer {
     let call: Int
     var index = 0
-    /// Why a change is impossible; empty otherwise.
+    /// Why a call is impossible; empty otherwise.
     var refusal = ""
   }
 
   let group: Int
   let disk: Int
   let term: Int
-  let body: Body
+  var body: Body
 }
 
 extension Message {

@@ -1,10 +1,17 @@
 import NIOCore
+import Shoal
 
 /// A member name with the random ID of its log. A member that loses its disk is another voter afterwards, so it cannot
 /// contradict the votes and acknowledgements that it has forgotten.
 struct Voter: Hashable, Sendable {
   var name: String
   var disk: Int
+}
+
+/// Identifies a call in the log. The session of a process is its NodeID.
+struct CallKey: Hashable, Sendable {
+  let session: NodeID
+  let sequence: Int
 }
 
 /// Raft's cluster configuration. It takes effect when it is appended to the log (§4.1).
@@ -17,6 +24,8 @@ struct VoterList: Hashable, Sendable {
   var voters: [Voter] = []
   /// Voters that have lost their disks. They get their votes back when they have caught up.
   var returning: [String] = []
+  /// The call that has asked for this list; nil if the leader has made it by itself.
+  var request: CallKey?
 
   var names: [String] { voters.map(\.name) + returning }
 
@@ -49,7 +58,7 @@ struct Entry: Hashable, Sendable {
     switch content {
     case .blank: 16
     case .command(let bytes): 16 + bytes.count
-    case .voters(let list): 32 + 80 * list.names.count
+    case .voters(let list): 64 + 80 * list.names.count
     }
   }
 }
@@ -63,6 +72,13 @@ struct Snapshot: Sendable {
 }
 
 extension ByteBuffer {
+  mutating func put(_ key: CallKey) {
+    put(key.session)
+    put(key.sequence)
+  }
+
+  mutating func key() throws -> CallKey { try CallKey(session: id(), sequence: number()) }
+
   mutating func put(_ list: VoterList) {
     put(list.group)
     put(list.voters) {
@@ -70,11 +86,14 @@ extension ByteBuffer {
       $0.put($1.disk)
     }
     put(list.returning) { $0.put($1) }
+    put(list.request == nil ? 0 : 1)
+    if let request = list.request { put(request) }
   }
 
   mutating func voterList() throws -> VoterList {
     try VoterList(
-      group: number(), voters: list { try Voter(name: $0.text(), disk: $0.number()) }, returning: list { try $0.text() }
+      group: number(), voters: list { try Voter(name: $0.text(), disk: $0.number()) },
+      returning: list { try $0.text() }, request: flag() ? key() : nil
     )
   }
 

@@ -5,10 +5,14 @@ import Shoal
 ///
 /// Each change is also a record in the component's log. A record of an entry replaces the entries from its index on.
 struct RaftLog: Sendable {
-  private enum Kind: Int { case ballot = 1, entry, snapshot }
+  private enum Kind: Int { case ballot = 1, entry, snapshot, commit }
 
   /// The random ID of this log; 0 until `begin`.
   private(set) var disk = 0
+  /// The name of the member that has drawn `disk`.
+  private var owner = ""
+  /// A recent commit index, so that a restarted replica has its state without a leader.
+  private(set) var commit = 0
   private(set) var term = 0
   /// The disk ID of the candidate that has this replica's vote in `term`; 0 for none.
   private(set) var vote = 0
@@ -51,20 +55,22 @@ struct RaftLog: Sendable {
     for record in records {
       var fields = ByteBuffer(bytes: record)
       switch Kind(rawValue: try fields.number()) {
-      case .ballot: (disk, term, vote) = try (fields.number(), fields.number(), fields.number())
+      case .ballot: (disk, term, vote, owner) = try (fields.number(), fields.number(), fields.number(), fields.text())
+      case .commit: commit = max(commit, min(try fields.number(), lastIndex))
       case .snapshot: take(try fields.snapshot())
       case .entry:
         let index = try fields.number()
-        guard index > snapshot.index, index <= lastIndex + 1 else { throw MalformedBytes() }
+        guard index > commit, index <= lastIndex + 1 else { throw MalformedBytes() }
         take(try fields.entry(), at: index)
       case nil: throw MalformedBytes()
       }
     }
   }
 
-  /// Gives an empty log its ID.
-  mutating func begin(in context: inout ComponentContext) {
-    guard disk == 0 else { return }
+  /// Gives a log its ID, if it is empty or was copied from another member.
+  mutating func begin(as name: String, in context: inout ComponentContext) {
+    guard owner != name else { return }
+    owner = name
     disk = Int.random(in: 1..<ByteBuffer.numberLimit, using: &context)
     context.append(ballotRecord)
   }
@@ -73,6 +79,11 @@ struct RaftLog: Sendable {
     guard (term, vote) != (self.term, self.vote) else { return }
     (self.term, self.vote) = (term, vote)
     context.append(ballotRecord)
+  }
+
+  mutating func set(commit: Int, in context: inout ComponentContext) {
+    self.commit = commit
+    context.append(ByteBuffer.encode { $0.put(Kind.commit.rawValue, commit) })
   }
 
   /// Puts an entry at an index after the snapshot, and removes all later entries.
@@ -108,10 +119,15 @@ struct RaftLog: Sendable {
     } else {
       (entries, lists, base) = ([], [], (newer.index, newer.term))
     }
-    snapshot = newer
+    (snapshot, commit) = (newer, newer.index)
   }
 
-  private var ballotRecord: [UInt8] { ByteBuffer.encode { $0.put(Kind.ballot.rawValue, disk, term, vote) } }
+  private var ballotRecord: [UInt8] {
+    ByteBuffer.encode {
+      $0.put(Kind.ballot.rawValue, disk, term, vote)
+      $0.put(owner)
+    }
+  }
 
   private func record(at index: Int) -> [UInt8] {
     ByteBuffer.encode {

@@ -15,8 +15,8 @@ struct AppliedState<Machine: RaftStateMachine>: Sendable {
   }
 
   /// Applies the next entry. For a command, returns its output, which is nil if its session has expired.
-  mutating func apply(_ entry: Entry) throws -> (key: Proposal.Key, output: Machine.Output?)? {
-    var result: (Proposal.Key, Machine.Output?)?
+  mutating func apply(_ entry: Entry) throws -> (key: CallKey, output: Machine.Output?)? {
+    var result: (CallKey, Machine.Output?)?
     if case .command(let bytes) = entry.content {
       let proposal = try Proposal(bytes)
       let command = try configuration.serializer.decode(Machine.Command.self, from: proposal.command)

@@ -4,7 +4,7 @@ import Shoal
 struct Calls: Sendable {
   enum Request {
     /// In the session of this process, `since` is set when the command is first sent.
-    case command([UInt8], Proposal.Key, since: Int?)
+    case command([UInt8], CallKey, since: Int?)
     case read
     case change(RaftChange)
   }
@@ -25,17 +25,23 @@ struct Calls: Sendable {
   /// When a call next times out or is repeated.
   private(set) var due: Duration?
   private var calls: [Int: Call] = [:]
-  private var numbers: [Proposal.Key: [Int]] = [:]
+  private var numbers: [CallKey: [Int]] = [:]
   private var unsent: [Int] = []
   private var unansweredReads: [Int] = []
   private var answered: [Int] = []
   private var size = 0
+  /// The bytes of the unfinished commands that have been sent.
+  private var sentSize = 0
   /// No command of this process's session below this number is unfinished.
   private var floor = 1
-  /// The term of the leader that has got the calls; nil after all calls have to be sent again.
-  private var term: Int?
+  /// The term of the leader that has got the calls.
+  private var term = 0
+
+  /// The most bytes of commands on their way. Further commands wait here, so that they do not delay this replica's acks.
+  private static let window = 2 << 20
 
   var isEmpty: Bool { calls.isEmpty }
+  var hasSendable: Bool { !unsent.isEmpty && sentSize < Self.window }
 
   mutating func add(_ request: Request, deadline: Duration) throws(RaftError) -> Int {
     guard calls.count < 4_096, size < 16 << 20 else {
@@ -54,13 +60,13 @@ struct Calls: Sendable {
   }
 
   /// Makes the next `send` repeat all calls.
-  mutating func repeatAll() { term = nil }
+  mutating func repeatAll() { unsent = calls.keys.sorted() }
 
   /// Sends the calls that the leader lacks, in as few messages as possible.
-  mutating func send(by consensus: inout Consensus, in context: inout ComponentContext) {
+  mutating func send(by consensus: inout Consensus, applied: Int, in context: inout ComponentContext) {
     guard consensus.leader != nil else { return }
-    if exchange(&term, with: consensus.log.term) != consensus.log.term { unsent = calls.keys.sorted() }
-    while floor < nextNumber, numbers[Proposal.Key(session: context.nodeID, sequence: floor)] == nil { floor += 1 }
+    if exchange(&term, with: consensus.log.term) != consensus.log.term { repeatAll() }
+    while floor < nextNumber, numbers[CallKey(session: context.nodeID, sequence: floor)] == nil { floor += 1 }
     var (batch, batchSize, lastRead) = ([[UInt8]](), 0, Int?.none)
     for number in exchange(&unsent, with: []) {
       guard var call = calls[number], call.index == nil else { continue }
@@ -69,8 +75,15 @@ struct Calls: Sendable {
       case .read: lastRead = number
       case .change(let change):
         call.repeatAt = context.now + consensus.configuration.heartbeatInterval
-        consensus.ask(.change(call: number, known: consensus.commit, change), in: &context)
+        consensus.ask(.change(call: number, known: applied, change), in: &context)
       case .command(let command, let key, let since):
+        if call.attempts == 0 {
+          guard sentSize < Self.window else {
+            unsent.append(number)
+            continue
+          }
+          sentSize += command.count
+        }
         let since = since ?? max(consensus.commit, consensus.heardCommit)
         call.request = .command(command, key, since: since)
         let floor = key.session == context.nodeID ? floor : key.sequence
@@ -90,7 +103,7 @@ struct Calls: Sendable {
     if let lastRead { consensus.ask(.read(call: lastRead), in: &context) }
   }
 
-  /// Notes the leader's answer. Returns the error of a change that it has refused.
+  /// Notes the leader's answer. Returns the error of a call that it has refused.
   mutating func take(_ answer: Message.Answer) -> RaftError? {
     guard answer.refusal.isEmpty else {
       return remove(answer.call).map { RaftError(.refused, answer.refusal, mayBeApplied: $0.attempts > 1) }
@@ -106,8 +119,33 @@ struct Calls: Sendable {
     return nil
   }
 
+  /// Removes and returns the transfers that were sent in an earlier term. Repeating them could undo other transfers.
+  mutating func endTransfers(before present: Int) -> [(number: Int, target: String)] {
+    guard term != present else { return [] }
+    return calls.keys.sorted().compactMap { number in
+      guard let call = calls[number], case .change(let change) = call.request, change.kind == .transferLeadership,
+        call.attempts > 0, call.index == nil
+      else { return nil }
+      return remove(number).map { _ in (number, change.name) }
+    }
+  }
+
+  /// Notes the entry that a change has caused.
+  mutating func complete(change number: Int, at index: Int) {
+    guard case .change = calls[number]?.request else { return }
+    calls[number]?.index = index
+    answered.append(number)
+  }
+
+  /// Removes a call. Returns whether it may be applied; nil if it has ended before.
+  mutating func withdraw(_ number: Int) -> Bool? {
+    unsent.removeAll { $0 == number }
+    unansweredReads.removeAll { $0 == number }
+    return remove(number)?.mayBeApplied
+  }
+
   /// Removes and returns the calls that wait for a command.
-  mutating func complete(_ key: Proposal.Key) -> [Int] { (numbers[key] ?? []).filter { remove($0) != nil } }
+  mutating func complete(_ key: CallKey) -> [Int] { (numbers[key] ?? []).filter { remove($0) != nil } }
 
   /// Removes and returns the reads and changes that have waited for entries up to an index.
   mutating func complete(upTo index: Int) -> [Int] {
@@ -138,6 +176,7 @@ struct Calls: Sendable {
       let others = numbers[key, default: []].filter { $0 != number }
       numbers[key] = others.isEmpty ? nil : others
       size -= bytes.count
+      if call.attempts > 0 { sentSize -= bytes.count }
     }
     return call
   }

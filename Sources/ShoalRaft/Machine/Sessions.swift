@@ -21,22 +21,17 @@ public struct RaftCommandID: Sendable, Hashable, Codable {
   }
 
   /// Nil if the ID was decoded from invalid values.
-  var key: Proposal.Key? {
+  var key: CallKey? {
     guard let id = NodeID(session), [since, sequence].allSatisfy((0..<ByteBuffer.numberLimit).contains) else {
       return nil
     }
-    return Proposal.Key(session: id, sequence: sequence)
+    return CallKey(session: id, sequence: sequence)
   }
 }
 
 /// A command as it stands in the log.
 struct Proposal {
-  struct Key: Hashable {
-    let session: NodeID
-    let sequence: Int
-  }
-
-  let key: Key
+  let key: CallKey
   /// The session no longer waits for commands below this sequence number.
   let floor: Int
   /// A commit index from before the command was first sent. No copy of the command is at or below it.
@@ -47,14 +42,14 @@ struct Proposal {
 extension Proposal {
   init(_ bytes: [UInt8]) throws {
     var fields = ByteBuffer(bytes: bytes)
-    key = try Key(session: fields.id(), sequence: fields.number())
+    key = try fields.key()
     (floor, since, command) = try (fields.number(), fields.number(), fields.block())
   }
 
   var bytes: [UInt8] {
     ByteBuffer.encode {
-      $0.put(key.session)
-      $0.put(key.sequence, floor, since)
+      $0.put(key)
+      $0.put(floor, since)
       $0.put(command)
     }
   }

@@ -27,8 +27,13 @@ final class MemoryDisk: Disk, DiskThread, EntryStorage {
   }
   func read(_ path: String, limit: Int) -> [UInt8]? { content.withLock { $0.files[path] } }
   func replace(_ path: String, with bytes: [UInt8]) { content.withLock { $0.files[path] = bytes } }
-  func put(_ bytes: [UInt8], into path: String, at offset: Int) {
-    content.withLock { $0.files[path]?.replaceSubrange(offset..., with: bytes) }
+  func put(_ parts: [(offset: Int, bytes: [UInt8])], into path: String) {
+    content.withLock { content in
+      for (offset, bytes) in parts {
+        let end = min(offset + bytes.count, content.files[path]?.count ?? 0)
+        content.files[path]?.replaceSubrange(offset..<end, with: bytes)
+      }
+    }
   }
   func move(_ path: String, to other: String) {
     content.withLock { content in

@@ -67,6 +67,27 @@ import Testing
     }
   }
 
+  @Test("a newcomer that has died during the check does not replace its own successor", arguments: [true, false])
+  func successor(isRunning: Bool) throws {
+    var node = LoneNode(name: "me", seed: 1)
+    _ = try Self.hello(Self.alice, to: &node, answersChecks: false)
+    node.advance(by: .seconds(1))
+    node.reachPort(of: try #require(node.dialled.last?.id))
+    let successor = Record(
+      id: WireSamples.bob, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 1,
+      endpoint: Self.alice.endpoint, name: "alice", tags: [:], supersedes: nil)
+    node.meet(successor)
+    for _ in 0..<400 {
+      node.clear()
+      node.advance(by: .milliseconds(10))
+      for ping in node.transmits where isRunning && ping.receiver == successor.id {
+        try node.acknowledge(ping.bytes, from: successor.id)
+      }
+    }
+    let holder = node.engine.livingMember(named: "alice")?.id
+    #expect(holder == (isRunning ? successor.id : Self.alice.id))
+  }
+
   @Test(
     "a newcomer that does not know its address gets the address that it comes from, and over loopback this machine's",
     arguments: [("10.9.9.9:50000", "10.9.9.9:7946"), ("127.0.0.1:50000", "10.0.0.1:7946")])
