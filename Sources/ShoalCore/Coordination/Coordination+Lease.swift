@@ -103,9 +103,9 @@ extension Coordination {
     self.lease = lease
     let request = lease.request
     for name in lease.seats.names + (lease.before?.names.filter { !lease.seats.contains($0) } ?? []) {
-      guard name != context.members.me.nameHash, let index = context.members.table.livingHolder(ofName: name) else {
-        continue
-      }
+      guard name != context.members.me.nameHash, let index = context.members.table.livingHolder(ofName: name),
+        lease.asksSilentVoters || !routes.isSilent(context.members.id(index))
+      else { continue }
       context.counters.leaseRequestsSent += 1
       sendLease(.leaseRequest, sequence: sequence, to: index, in: &context) { request.write(to: &$0) }
     }

@@ -1,8 +1,6 @@
 /// What a member does while too few voters can be reached: it calls the absent ones, or lets a better connected member
 /// coordinate.
 extension Coordination {
-  /// Requests in a row that a voter must have missed before its link is doubted: those of one whole lease.
-  private static let missLimit = 5
   /// Probe periods without a coordinator after which a member steps aside although another one has abdicated before.
   private static let vacancyLimit = 10
 
@@ -58,7 +56,8 @@ extension Coordination {
     var doubted: [SlotIndex] = []
     for name in seats.names where name != context.members.me.nameHash {
       guard let index = context.members.table.livingHolder(ofName: name) else { continue }
-      if vacantPeriods >= 3 || routes.misses(of: context.members.id(index)) > Self.missLimit { doubted.append(index) }
+      let misses = routes.misses(of: context.members.id(index))
+      if vacantPeriods >= 3 || misses > CoordinationRoutes.missLimit { doubted.append(index) }
     }
     return lacksMajority(without: doubted.count, in: context) ? doubted : []
   }

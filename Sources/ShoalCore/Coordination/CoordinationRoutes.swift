@@ -17,10 +17,17 @@ struct CoordinationRoutes {
 
   /// Capacity, enough for all voters and the members that confirm a view. When it is full, the oldest route is dropped.
   private static let limit = 48
+  /// Requests in a row that a voter must have missed before its link is doubted: those of one whole lease.
+  static let missLimit = 5
   private var routes: [Route] = []
 
   /// Number of requests in a row that a member has not answered directly.
   func misses(of id: NodeID) -> Int { routes.first { $0.id == id }?.misses ?? 0 }
+
+  /// Whether a member has answered the last requests neither directly nor through a helper.
+  func isSilent(_ id: NodeID) -> Bool {
+    routes.contains { $0.id == id && $0.misses > Self.missLimit && $0.helper == nil }
+  }
 
   /// Notes by which way a member's datagram has come. `helper` is nil for the direct way.
   mutating func heard(_ id: NodeID, via helper: NodeID?) {

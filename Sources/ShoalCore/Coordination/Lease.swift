@@ -17,6 +17,8 @@ struct Lease {
 
   private var grants: [Grant] = []
   private var rounds: [Round] = []
+  /// How many rounds of requests have begun.
+  private var roundCount = 0
   /// When the lease ends; zero before a majority has granted it.
   private(set) var end = Instant.zero
   /// Whether a majority of voters has granted the lease, so that this member coordinates.
@@ -45,12 +47,15 @@ struct Lease {
   /// How many lease requests are remembered. The oldest is forgotten first. Answers to older requests come too late to
   /// count.
   private static let roundLimit = 16
+  /// How many rounds at the beginning of an attempt ask every voter.
+  private static let eagerRounds = 5
+  private static let retriesPerRenewal = 4
   /// Returns how long a voter is bound to its vote. That is longer than the coordinator relies on the vote.
   static func promise(_ leaseTime: Nanoseconds) -> Nanoseconds { leaseTime + leaseTime / 8 }
   /// Returns the time between two renewals of a lease.
   static func renewal(_ leaseTime: Nanoseconds) -> Nanoseconds { leaseTime / 5 }
   /// Returns the time between two requests for a lease that is not granted yet.
-  static func retry(_ leaseTime: Nanoseconds) -> Nanoseconds { leaseTime / 20 }
+  static func retry(_ leaseTime: Nanoseconds) -> Nanoseconds { renewal(leaseTime) / UInt64(retriesPerRenewal) }
 
   init(
     epoch: UInt64, reason: ReignReason, seats: SeatList, isFirst: Bool, leaseTime: Nanoseconds, now: Instant
@@ -63,6 +68,10 @@ struct Lease {
     giveUpAt = now + Self.promise(leaseTime) + leaseTime / 2
     grants = seats.names.map { Grant(name: $0) }
   }
+
+  /// Whether the current round also asks voters that answer neither directly nor through a helper. Each attempt asks
+  /// them in its first rounds, in case packets were lost, and then only as often as a lease is renewed.
+  var asksSilentVoters: Bool { isHeld || roundCount <= Self.eagerRounds || roundCount % Self.retriesPerRenewal == 0 }
 
   var request: LeaseRequest {
     LeaseRequest(
@@ -83,6 +92,7 @@ struct Lease {
   }
 
   mutating func beginRound(sequence: UInt32, now: Instant) {
+    roundCount += 1
     if rounds.count == Self.roundLimit { rounds.removeFirst() }
     rounds.append(Round(sequence: sequence, sentAt: now, change: seats.change))
   }

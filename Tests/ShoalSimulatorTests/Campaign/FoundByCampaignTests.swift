@@ -123,4 +123,21 @@ import Testing
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
     #expect(outcome.virtualTime > .seconds(80))
   }
+
+  @Test(
+    "a candidate that hears from few of its many voters keeps to its packet budget",
+    arguments: [17, 31], [Fault.starve("node-0"), .split([["node-0", "node-1"]])])
+  func silentVoters(count: Int, fault: Fault) {
+    var configuration = CoreConfiguration.lan
+    configuration.coordination.quorum = .voters(Set((0..<count).map { "node-\($0)" }))
+    for start in [400, 600] {
+      let scenario = Scenario(
+        seed: 1, nodes: count, configuration: configuration, length: .seconds(15),
+        faults: [.from(.milliseconds(start), for: .seconds(7), fault)])
+      #expect(scenario.run().violations == [])
+    }
+  }
+
+  @Test("a candidate with 13 voters that receives nothing keeps to its packet budget")
+  func starvedCandidate() { #expect(Scenario(seed: 650_040).run().violations == []) }
 }
