@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Shoal
 
@@ -77,3 +78,4 @@ struct LoadTest {
     return writes
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Shoal
 
@@ -54,3 +55,4 @@ final class Servers {
     try? FileManager.default.removeItem(at: folder)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ServiceLifecycle
 import Shoal
@@ -41,3 +42,4 @@ func serve(name: String, seeds: [String]) async throws {
   try await ServiceGroup(services: [mesh, admin], gracefulShutdownSignals: [.sigterm], logger: configuration.logger)
     .run()
 }
+#endif

@@ -8,7 +8,7 @@ import Shoal
 public struct ActorCallError: DistributedActorSystemError, Hashable, CustomStringConvertible {
   /// The kinds of failure that a program can distinguish.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Code: String, Sendable, Hashable, CaseIterable {
     /// No member took the call in time: the actor's key has no owner, its owner has died or is leaving, or the call

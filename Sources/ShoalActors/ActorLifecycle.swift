@@ -35,7 +35,7 @@ public protocol ActorLifecycle: DistributedActor where ActorSystem == MeshActorS
 
 /// The reason why an instance of an actor has stopped.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum DeactivationReason: Sendable, Hashable {
   /// The actor has had no call for the `idleTime` of its actor system.

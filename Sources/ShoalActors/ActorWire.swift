@@ -2,9 +2,9 @@ import Distributed
 import Shoal
 
 #if canImport(FoundationEssentials)
-  import FoundationEssentials
+import FoundationEssentials
 #else
-  import Foundation
+import Foundation
 #endif
 
 /// Encodes and decodes the arguments and results of calls, and the values that actors keep in stores.

@@ -105,21 +105,21 @@ import Synchronization
 
 // `swift_distributed_execute_target` is called only with the versions of Swift in which it is known to have this form.
 #if os(Linux) && compiler(<6.4)
-  private let canRunTarget = true
+private let canRunTarget = true
 
-  /// Runs a distributed method with arguments from a decoder, and stores its result.
-  @_silgen_name("swift_distributed_execute_target")
-  @concurrent private func runTarget<Arguments: DistributedTargetInvocationDecoder>(
-    on actor: any AnyObject & Sendable, _ name: UnsafePointer<UInt8>?, _ nameLength: UInt,
-    arguments: inout Arguments, types: UnsafePointer<any Any.Type>?, result: UnsafeMutableRawPointer,
-    substitutions: UnsafeRawPointer?, witnessTables: UnsafeRawPointer?, witnessTableCount: UInt
-  ) async throws
+/// Runs a distributed method with arguments from a decoder, and stores its result.
+@_silgen_name("swift_distributed_execute_target")
+@concurrent private func runTarget<Arguments: DistributedTargetInvocationDecoder>(
+  on actor: any AnyObject & Sendable, _ name: UnsafePointer<UInt8>?, _ nameLength: UInt,
+  arguments: inout Arguments, types: UnsafePointer<any Any.Type>?, result: UnsafeMutableRawPointer,
+  substitutions: UnsafeRawPointer?, witnessTables: UnsafeRawPointer?, witnessTableCount: UInt
+) async throws
 #else
-  private let canRunTarget = false
+private let canRunTarget = false
 
-  @concurrent private func runTarget<Arguments: DistributedTargetInvocationDecoder>(
-    on actor: any AnyObject & Sendable, _ name: UnsafePointer<UInt8>?, _ nameLength: UInt,
-    arguments: inout Arguments, types: UnsafePointer<any Any.Type>?, result: UnsafeMutableRawPointer,
-    substitutions: UnsafeRawPointer?, witnessTables: UnsafeRawPointer?, witnessTableCount: UInt
-  ) async throws { throw ExecuteDistributedTargetError(message: "not supported") }
+@concurrent private func runTarget<Arguments: DistributedTargetInvocationDecoder>(
+  on actor: any AnyObject & Sendable, _ name: UnsafePointer<UInt8>?, _ nameLength: UInt,
+  arguments: inout Arguments, types: UnsafePointer<any Any.Type>?, result: UnsafeMutableRawPointer,
+  substitutions: UnsafeRawPointer?, witnessTables: UnsafeRawPointer?, witnessTableCount: UInt
+) async throws { throw ExecuteDistributedTargetError(message: "not supported") }
 #endif

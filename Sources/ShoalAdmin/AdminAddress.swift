@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 
 /// Where an agent serves its HTTP API: a host and a port, over TCP.
@@ -43,3 +44,4 @@ package struct AdminAddress: Sendable, Hashable {
 extension AdminAddress: CustomStringConvertible {
   package var description: String { HostPort(host: host, port: port).description }
 }
+#endif

@@ -1,8 +1,9 @@
+#if Tools
 /// An error of the HTTP API's server or client: a code for programs, a sentence for people.
 public struct AdminError: Error, Sendable, Hashable, CustomStringConvertible {
   /// The reason of an error, for programs.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Code: String, Sendable, CaseIterable {
     /// The address is not of the form HOST:PORT.
@@ -55,3 +56,4 @@ public struct AdminError: Error, Sendable, Hashable, CustomStringConvertible {
     AdminError(.invalidAddress, "\"\(text)\" is not an address; write HOST:PORT, as in 127.0.0.1:7947.")
   }
 }
+#endif

@@ -1,3 +1,7 @@
 #if !Tools
-  #error("this target needs the package trait Tools: swift build --traits Tools, or make build")
+/// Tells a program that has forgotten the trait why this module is empty.
+@available(
+  *, unavailable, message: "ShoalAdmin needs the package trait Tools: add traits: [\"Tools\"] to the dependency"
+)
+public final class AdminServer {}
 #endif

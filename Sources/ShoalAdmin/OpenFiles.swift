@@ -1,11 +1,12 @@
+#if Tools
 import Foundation
 
 /// How many files and sockets this process may have open.
 package enum OpenFiles {
   #if canImport(Glibc)
-    private static let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
+  private static let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
   #else
-    private static let resource = RLIMIT_NOFILE
+  private static let resource = RLIMIT_NOFILE
   #endif
 
   /// The soft limit; 0 if the system does not tell it.
@@ -26,3 +27,4 @@ package enum OpenFiles {
     return limits
   }
 }
+#endif

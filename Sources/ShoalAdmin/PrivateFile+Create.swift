@@ -1,3 +1,4 @@
+#if Tools
 package import Foundation
 package import Shoal
 
@@ -16,3 +17,4 @@ extension PrivateFile {
     }
   }
 }
+#endif

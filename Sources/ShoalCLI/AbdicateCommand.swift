@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 
@@ -23,3 +24,4 @@ struct AbdicateCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: "\(report.name) has abdicated: \(next).")
   }
 }
+#endif

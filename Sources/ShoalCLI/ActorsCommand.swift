@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Shoal
 import ShoalAdmin
@@ -78,3 +79,4 @@ struct ActorTable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -89,3 +90,4 @@ struct AdminOptions: ParsableArguments {
     return paths.lazy.compactMap { try? AdminTokens.read(from: $0).strongest }.first
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Logging
 import Shoal
 import ShoalAdmin
@@ -150,3 +151,4 @@ struct Agent {
     }
   }
 }
+#endif

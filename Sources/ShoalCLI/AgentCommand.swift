@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Logging
@@ -248,3 +249,4 @@ struct AgentCommand: AsyncParsableCommand {
     } catch { throw Agent.explained(error) }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Logging
 import Shoal
@@ -100,3 +101,4 @@ struct AgentLogHandler: PromptLogHandler {
     return isPlain ? value : value.debugDescription
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalOptions
 
@@ -45,3 +46,4 @@ struct Setting {
         .map { isSecret ? HeaderOption(argument: $0).name + "=(not shown)" : $0 }
   }
 }
+#endif

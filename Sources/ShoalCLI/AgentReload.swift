@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Logging
 import Shoal
@@ -51,3 +52,4 @@ actor AgentReload {
     return ReloadReport(name: mesh.myself.name, applied: applied, waiting: waiting)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -132,3 +133,4 @@ extension Setting {
       "\(name) in \(source) is \"\(value)\": variables are not replaced in files; set SHOAL_\(name.uppercased().replacing("-", with: "_")) instead"
   }
 }
+#endif

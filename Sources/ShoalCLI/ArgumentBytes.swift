@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 
 /// Reads the arguments as the system passed them. Swift replaces invalid UTF-8 before a command sees it.
@@ -15,3 +16,4 @@ enum ArgumentBytes {
     }
   }
 }
+#endif

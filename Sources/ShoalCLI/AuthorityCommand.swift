@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -177,3 +178,4 @@ struct AuthorityCommand: ParsableCommand {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -109,3 +110,4 @@ private func reportingBackupErrors<Result>(_ body: () async throws -> Result) as
   defer { StandardError.clear() }
   do { return try await body() } catch let error as BackupError { throw CommandFailure("\(error).") }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Shoal
 import ShoalAdmin
@@ -103,3 +104,4 @@ struct BansCommand: AsyncParsableCommand {
 
   func run() async throws { try await options.bans { try await $0.bans() } }
 }
+#endif

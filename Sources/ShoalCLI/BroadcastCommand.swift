@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Shoal
 import ShoalAdmin
@@ -60,3 +61,4 @@ enum ReceiptTable {
     [node.name ?? "", String(node.id.prefix(8)), receipt, why]
   }
 }
+#endif

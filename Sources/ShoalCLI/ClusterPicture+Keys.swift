@@ -1,3 +1,4 @@
+#if Tools
 import ShoalAdmin
 import ShoalCore
 
@@ -131,3 +132,4 @@ extension ClusterPicture {
     return nil
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ShoalAdmin
 import ShoalCore
 
@@ -207,3 +208,4 @@ extension ClusterPicture {
     return "\(time / 86_400_000 == now / 86_400_000 ? text.suffix(8) : text)Z"
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ShoalAdmin
 import ShoalCore
 
@@ -80,3 +81,4 @@ extension ClusterPicture {
     return hints.joined(separator: "  ")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ShoalAdmin
 import ShoalCore
 
@@ -220,3 +221,4 @@ extension ClusterPicture {
       || member.tags.contains { "\($0.key)=\($0.value)".lowercased().contains(text) }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ShoalAdmin
 import ShoalCore
 
@@ -112,3 +113,4 @@ struct ClusterStory {
     return "has changed \(names.sorted().map { "\($0)=\(member.tags[$0] ?? "")" }.joined(separator: " "))"
   }
 }
+#endif

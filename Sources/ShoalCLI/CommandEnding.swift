@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalOptions
 
@@ -19,3 +20,4 @@ struct CommandEnding {
     Foundation.exit(status)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 /// Ends a command with a sentence on stderr and a non-zero status.
 struct CommandFailure: Error, CustomStringConvertible {
   let description: String
@@ -31,3 +32,4 @@ enum ExitStatus: Int32 {
   /// There is no command of that name.
   case noSuchCommand = 127
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -128,3 +129,4 @@ struct TagsCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: "\(report.name) has the tags: \(all.isEmpty ? "none" : all)")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -47,3 +48,4 @@ enum ReignTable {
 
   private static func clock(_ milliseconds: UInt64) -> String { RecordReport.clock(milliseconds) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -126,3 +127,4 @@ struct UndrainCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: report.sentence)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 
@@ -24,3 +25,4 @@ struct ElectCommand: AsyncParsableCommand {
       or: "\(report.reign.name) coordinates under epoch \(report.reign.epoch), for the reason \(report.reign.reason).")
   }
 }
+#endif

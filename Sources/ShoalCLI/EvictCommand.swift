@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -45,3 +46,4 @@ struct EvictCommand: AsyncParsableCommand {
       report, asJSON: json, or: "\(report.name) (\(report.id.prefix(8))), which was \(report.status), is evicted.")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 
 /// A small shell process that watches over a command's process group while it waits for a line from this program.
@@ -48,3 +49,4 @@ struct GroupWatcher {
     return status
   }
 }
+#endif

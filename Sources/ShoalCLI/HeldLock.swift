@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalAdmin
 import Synchronization
@@ -179,3 +180,4 @@ final class HeldLock: Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 
 struct IdentitiesCommand: ParsableCommand {
@@ -39,3 +40,4 @@ struct IdentitiesCommand: ParsableCommand {
     func run() async throws { try await options.identities(requiring: false) }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalOptions
 
@@ -61,3 +62,4 @@ struct JobControl {
     unsafe pthread_sigmask(SIG_SETMASK, &former, nil)
   }
 }
+#endif

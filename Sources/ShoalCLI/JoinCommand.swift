@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 import ShoalCore
@@ -27,3 +28,4 @@ struct JoinCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: "\(report.name) is in one cluster with \(report.seed.name).")
   }
 }
+#endif

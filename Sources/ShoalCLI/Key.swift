@@ -1,3 +1,4 @@
+#if Tools
 /// A key that was pressed in a terminal.
 enum Key: Hashable, Sendable {
   case character(Character)
@@ -45,3 +46,4 @@ enum Key: Hashable, Sendable {
     }
   }
 }
+#endif

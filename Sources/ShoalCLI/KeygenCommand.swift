@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -22,3 +23,4 @@ struct KeygenCommand: ParsableCommand {
     try PrivateFile.create(out, containing: Data("\(key)\n".utf8))
   }
 }
+#endif

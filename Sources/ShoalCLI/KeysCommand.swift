@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Shoal
 import ShoalAdmin
@@ -100,3 +101,4 @@ struct KeysCommand: ParsableCommand {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 
@@ -21,3 +22,4 @@ struct LeaveCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: "\(report.name) has left its cluster.")
   }
 }
+#endif

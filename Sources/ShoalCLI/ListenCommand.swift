@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -87,3 +88,4 @@ struct ListenCommand: AsyncParsableCommand {
     return date.formatted(.iso8601.time(includingFractionalSeconds: true)) + "Z"
   }
 }
+#endif

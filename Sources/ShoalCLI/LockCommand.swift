@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -69,3 +70,4 @@ struct LockArguments: ParsableArguments {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalAdmin
 
@@ -56,3 +57,4 @@ extension AdminError {
   /// Whether the same request may work soon, when the agent is back or its store can be reached.
   var isTemporary: Bool { mayPass || [.noAgent, .notAnAgent, .notJoined].contains(code) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Shoal
 import ShoalAdmin
@@ -38,3 +39,4 @@ struct LogCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: "\(report.name) logs \(names).")
   }
 }
+#endif

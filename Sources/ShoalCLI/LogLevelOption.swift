@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Logging
 
@@ -15,3 +16,4 @@ enum LogLevelOption: String, ExpressibleByArgument, CaseIterable {
 
   var level: Logger.Level { Logger.Level(rawValue: rawValue) ?? .info }
 }
+#endif

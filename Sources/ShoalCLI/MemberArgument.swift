@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 
 /// The argument NODE of commands about one member.
@@ -9,3 +10,4 @@ struct MemberArgument: ParsableArguments {
     if node.isEmpty { throw ValidationError("NODE is empty; give a member's name, as shoal members lists them.") }
   }
 }
+#endif

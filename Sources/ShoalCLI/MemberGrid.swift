@@ -1,3 +1,4 @@
+#if Tools
 import ShoalAdmin
 import ShoalCore
 
@@ -66,3 +67,4 @@ struct Paint {
     return codes.isEmpty || text.isEmpty ? text : "\u{1B}[\(codes.joined(separator: ";"))m\(text)\u{1B}[0m"
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -91,3 +92,4 @@ enum MemberTable {
     }.joined(separator: "\n")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 
 /// The memory that this process may use: the limit of its container or service manager, and at most what the machine
@@ -38,3 +39,4 @@ enum MemoryLimit {
       + "and would be killed; lower it, or allow more memory"
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -22,3 +23,4 @@ struct MetadataCommand: AsyncParsableCommand {
     try StandardOutput.write(Data(metadata))
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -244,3 +245,4 @@ private struct Monitor {
     } catch { return "\(error)" }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -124,3 +125,4 @@ struct OnceCommand: AsyncParsableCommand {
 extension Period: ExpressibleByArgument {
   public init?(argument: String) { self.init(argument) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Shoal
 import ShoalAdmin
@@ -70,3 +71,4 @@ struct PeerFile {
     try? PrivateFile.replace(path, by: Data(addresses.map { "\($0)\n" }.joined().utf8))
   }
 }
+#endif

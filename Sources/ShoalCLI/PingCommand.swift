@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -95,3 +96,4 @@ enum PingTable {
     nanoseconds.map { String(format: "%.2f ms", Double($0) / 1e6) } ?? "-"
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 import ShoalCore
@@ -57,3 +58,4 @@ struct PlacementCommand: AsyncParsableCommand {
       "\(table)\n\n\(report.partitions.count) partitions, version \(report.version)\(homes.joined())\(rest)")
   }
 }
+#endif

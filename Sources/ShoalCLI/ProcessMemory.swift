@@ -1,5 +1,6 @@
+#if Tools
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #endif
 
 /// Sets how this process manages its memory.
@@ -10,10 +11,11 @@ enum ProcessMemory {
   /// replaces them, so an agent would keep up to twice their size.
   static func shareHeap() {
     #if canImport(Glibc)
-      // Swift's module Glibc has neither this function nor the name of its option, M_ARENA_MAX.
-      guard let symbol = unsafe dlsym(nil, "mallopt") else { return }
-      let setOption = unsafe unsafeBitCast(symbol, to: (@convention(c) (_ option: Int32, _ value: Int32) -> Int32).self)
-      _ = setOption(-8, 1)
+    // Swift's module Glibc has neither this function nor the name of its option, M_ARENA_MAX.
+    guard let symbol = unsafe dlsym(nil, "mallopt") else { return }
+    let setOption = unsafe unsafeBitCast(symbol, to: (@convention(c) (_ option: Int32, _ value: Int32) -> Int32).self)
+    _ = setOption(-8, 1)
     #endif
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 
@@ -44,3 +45,4 @@ struct RecoverCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: report.text)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -46,3 +47,4 @@ struct RoundTripsCommand: AsyncParsableCommand {
 
   private static let silence = "none"
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 import ShoalOptions
@@ -56,3 +57,4 @@ struct SafeCommand: AsyncParsableCommand {
 
   private func isEarly(_ start: ContinuousClock.Instant) -> Bool { .now < start + .seconds(timeout) }
 }
+#endif

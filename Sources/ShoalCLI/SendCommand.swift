@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 
@@ -40,3 +41,4 @@ struct SendCommand: AsyncParsableCommand {
     try StandardOutput.say(report.acknowledged ? "\(name) has it." : "Queued for \(name).")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Shoal
 
@@ -47,8 +48,9 @@ struct ServiceManager: Sendable {
   }
 
   #if canImport(Glibc)
-    private static let datagram = Int32(SOCK_DGRAM.rawValue)
+  private static let datagram = Int32(SOCK_DGRAM.rawValue)
   #else
-    private static let datagram = SOCK_DGRAM
+  private static let datagram = SOCK_DGRAM
   #endif
 }
+#endif

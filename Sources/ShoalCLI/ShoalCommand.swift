@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalAdmin
@@ -64,3 +65,4 @@ struct ShoalCommand: AsyncParsableCommand {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalOptions
 import Synchronization
@@ -54,3 +55,4 @@ final class SignalWatch: Sendable {
     if let action { Task { await action() } }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 
 /// Starts programs as new processes.
@@ -46,11 +47,11 @@ enum Spawn {
     group: pid_t = 0, input: Int32? = nil
   ) throws(Failure) -> pid_t {
     #if canImport(Darwin)
-      var attributes: posix_spawnattr_t?
-      var actions: posix_spawn_file_actions_t?
+    var attributes: posix_spawnattr_t?
+    var actions: posix_spawn_file_actions_t?
     #else
-      var attributes = posix_spawnattr_t()
-      var actions = unsafe posix_spawn_file_actions_t()
+    var attributes = posix_spawnattr_t()
+    var actions = unsafe posix_spawn_file_actions_t()
     #endif
     unsafe posix_spawnattr_init(&attributes)
     unsafe posix_spawn_file_actions_init(&actions)
@@ -82,3 +83,4 @@ enum Spawn {
     return processID
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalAdmin
 
@@ -27,3 +28,4 @@ enum StandardError {
 
   private static func write(_ text: String) { try? FileHandle.standardError.write(contentsOf: Data(text.utf8)) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalAdmin
 
@@ -47,3 +48,4 @@ func jsonLine(_ report: some Encodable) throws -> JSONText {
 func jsonText(_ report: some Encodable) throws -> JSONText {
   JSONText(bytes: try ReportCoding.encode(report, pretty: true))
 }
+#endif

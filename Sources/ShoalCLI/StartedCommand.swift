@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalOptions
 import Synchronization
@@ -174,10 +175,11 @@ final class StartedCommand: Sendable {
   /// status, and the group would never become empty.
   private static func adoptOrphans() {
     #if os(Linux)
-      // Swift imports neither this variadic function nor the name of its option, PR_SET_CHILD_SUBREAPER.
-      guard let symbol = unsafe dlsym(nil, "prctl") else { return }
-      _ = unsafe unsafeBitCast(symbol, to: (@convention(c) (Int32, UInt, UInt, UInt, UInt) -> Int32).self)(
-        36, 1, 0, 0, 0)
+    // Swift imports neither this variadic function nor the name of its option, PR_SET_CHILD_SUBREAPER.
+    guard let symbol = unsafe dlsym(nil, "prctl") else { return }
+    _ = unsafe unsafeBitCast(symbol, to: (@convention(c) (Int32, UInt, UInt, UInt, UInt) -> Int32).self)(
+      36, 1, 0, 0, 0)
     #endif
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 
@@ -25,3 +26,4 @@ struct StatusCommand: AsyncParsableCommand {
     if !report.findings.isEmpty { throw ExitCode.failure }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -179,3 +180,4 @@ struct ChangeOptions: ParsableArguments {
 extension ConfirmationName: ExpressibleByArgument {
   package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Synchronization
 
@@ -108,3 +109,4 @@ struct Screen {
     if !text.isEmpty { try StandardOutput.write(Data(text.utf8)) }
   }
 }
+#endif

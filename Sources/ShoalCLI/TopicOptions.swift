@@ -1,3 +1,4 @@
+#if Tools
 public import ArgumentParser
 public import Shoal
 
@@ -30,3 +31,4 @@ extension TopicOrder: ExpressibleByArgument {
   public static var allValueStrings: [String] { allCases.map { "\($0)" } }
   public var defaultValueDescription: String { "\(self)" }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Shoal
@@ -153,3 +154,4 @@ private struct TracePicture {
     return page
   }
 }
+#endif

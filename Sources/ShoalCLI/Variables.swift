@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalOptions
 
@@ -40,3 +41,4 @@ struct Variables {
     name.contains("_SERVICE_") || name.contains(/_PORT(_[0-9]+_(TCP|UDP|SCTP)(_[A-Z]+)?)?$/)
   }
 }
+#endif

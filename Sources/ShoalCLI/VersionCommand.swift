@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Shoal
 import ShoalCore
@@ -17,3 +18,4 @@ struct VersionCommand: ParsableCommand {
 
   func run() throws { try StandardOutput.say(Self.sentence) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalAdmin
 
@@ -26,3 +27,4 @@ struct WhyCommand: AsyncParsableCommand {
       report.records.map { $0.sentences(now: report.now).joined(separator: "\n") }.joined(separator: "\n\n"))
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Configuration
 import ArgumentParser
 public import Configuration
 import Foundation
@@ -84,3 +85,4 @@ extension ConfigReader {
     stringArray(forKey: key) ?? intArray(forKey: key)?.map { "\($0)" } ?? doubleArray(forKey: key)?.map { "\($0)" }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if GRPC
 public import Shoal
 public import SwiftProtobuf
 
@@ -26,3 +27,4 @@ extension ProtobufMessage {
     return try serializedBytes(options: options)
   }
 }
+#endif

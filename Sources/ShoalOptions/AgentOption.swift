@@ -1,3 +1,4 @@
+#if Configuration
 package import ArgumentParser
 import Foundation
 
@@ -72,3 +73,4 @@ package struct AgentOption: Decodable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Configuration
 package import ArgumentParser
 import Shoal
 
@@ -69,3 +70,4 @@ package struct CoordinationOptions: ParsableArguments {
     if let expectedSize { configuration.coordination.quorum = .expectedSize(expectedSize) }
   }
 }
+#endif

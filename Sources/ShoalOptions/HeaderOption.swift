@@ -1,3 +1,4 @@
+#if Configuration
 import ArgumentParser
 import Shoal
 
@@ -14,3 +15,4 @@ package struct HeaderOption: ExpressibleByArgument {
     isValid = name != argument && WebClient.isHeader(name, value)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Configuration
 import ArgumentParser
 package import Shoal
 
@@ -23,3 +24,4 @@ package struct StoreHomeOption: ExpressibleByArgument {
     (store, self.home) = (pair.name, home)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Configuration
 import Foundation
 package import Logging
 package import Shoal
@@ -75,3 +76,4 @@ package enum KeySource {
 
   private static let copyRemedy = "Copy it again from another member; \"shoal keygen\" makes one for a new cluster."
 }
+#endif

@@ -1,3 +1,4 @@
+#if Configuration
 import ArgumentParser
 package import Shoal
 
@@ -86,3 +87,4 @@ package struct TagOption: ExpressibleByArgument {
 package enum IdentitiesOption: String, CaseIterable, ExpressibleByArgument {
   case require, accept
 }
+#endif

@@ -1,10 +1,11 @@
+#if Configuration
 import Foundation
 package import Logging
 package import Shoal
 import ShoalCompression
 
 #if Disk
-  import ShoalDisk
+import ShoalDisk
 #endif
 
 extension MemberOptions {
@@ -70,15 +71,16 @@ extension MemberOptions {
     }
     if let storeFile {
       #if Disk
-        configuration.entryStorage = SQLiteStorage(path: storeFile)
+      configuration.entryStorage = SQLiteStorage(path: storeFile)
       #else
-        throw MeshError(
-          .invalidConfiguration,
-          "--store-file is \(storeFile), but this program was built without the package trait Disk; add it in Package.swift"
-        )
+      throw MeshError(
+        .invalidConfiguration,
+        "--store-file is \(storeFile), but this program was built without the package trait Disk; add it in Package.swift"
+      )
       #endif
     }
     configuration.logger = logger
     return configuration
   }
 }
+#endif

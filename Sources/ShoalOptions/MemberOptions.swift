@@ -1,3 +1,4 @@
+#if Configuration
 package import ArgumentParser
 
 /// The options that an agent and a member in another program have in common.
@@ -237,3 +238,4 @@ package struct MemberOptions: ParsableArguments {
     if insecure, keyFile != nil { throw ValidationError("--insecure and --key-file exclude each other; drop one.") }
   }
 }
+#endif

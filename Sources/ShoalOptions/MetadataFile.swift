@@ -1,3 +1,4 @@
+#if Configuration
 import Foundation
 package import Shoal
 import ShoalCore
@@ -26,3 +27,4 @@ package enum MetadataFile {
     return [UInt8](data)
   }
 }
+#endif

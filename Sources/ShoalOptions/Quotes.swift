@@ -1,3 +1,4 @@
+#if Configuration
 /// Finds quotes and spaces that came into a name by mistake, as from an environment file.
 package enum Quotes {
   package static let all: Set<Character> = ["\"", "'", "“", "”", "‘", "’"]
@@ -9,3 +10,4 @@ package enum Quotes {
     return all.contains(first) || all.contains(last) ? "begins or ends with a quote" : nil
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Configuration
 /// Finds what a mistyped name probably means.
 package enum Spelling {
   /// Returns the name that begins like the mistyped one, or differs from it in few letters; nil when none is close.
@@ -9,3 +10,4 @@ package enum Spelling {
     return names.min { distance($0) < distance($1) }.flatMap { distance($0) <= 3 && typed.count >= 3 ? $0 : nil }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Configuration
 /// Reads times and sizes as people type them.
 package enum Units {
   private struct Failure: Error, CustomStringConvertible { let description: String }
@@ -29,3 +30,4 @@ package enum Units {
     return (0..<power).reduce(count) { size, _ in size * (match.3 == "b" ? 1_000 : 1_024) } / 1_048_576
   }
 }
+#endif

@@ -2,7 +2,7 @@
 public struct RaftError: Error, Sendable, Hashable, CustomStringConvertible {
   /// The kind of failure.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Code: Sendable, Hashable {
     /// No leader with a majority has completed the call in time.

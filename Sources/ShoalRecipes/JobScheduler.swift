@@ -1,9 +1,9 @@
 public import Shoal
 
 #if canImport(FoundationEssentials)
-  import FoundationEssentials
+import FoundationEssentials
 #else
-  import Foundation
+import Foundation
 #endif
 
 /// Runs jobs at their times, each on one member of the cluster.

@@ -14,7 +14,7 @@ public import Shoal
 public struct RateLimiter: Sendable {
   /// How a limiter counts uses. Limiters with equal names share their counts only if they have the same algorithm.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Algorithm: String, Sendable, CaseIterable {
     /// A bucket holds up to `limit` tokens, starts full, and refills evenly by `limit` tokens in each span. Each use

@@ -17,7 +17,7 @@ package import Shoal
 public struct Timetable: Codable, Hashable, Sendable {
   /// A day of the week.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Weekday: String, Codable, Hashable, Sendable, CaseIterable {
     case sunday, monday, tuesday, wednesday, thursday, friday, saturday

@@ -2,7 +2,7 @@
 public struct BackupError: Error, Sendable, Hashable, CustomStringConvertible {
   /// The kinds of failure that a program can distinguish.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Code: String, Sendable, Hashable, CaseIterable {
     /// The file cannot be read or written.

@@ -2,9 +2,9 @@ import ShoalCore
 import ShoalSecurity
 
 #if canImport(FoundationEssentials)
-  public import FoundationEssentials
+public import FoundationEssentials
 #else
-  public import Foundation
+public import Foundation
 #endif
 
 /// A name whose certificates all members refuse.

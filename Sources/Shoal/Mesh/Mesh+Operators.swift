@@ -1,9 +1,9 @@
 import Logging
 import NIOCore
 #if canImport(FoundationEssentials)
-  import FoundationEssentials
+import FoundationEssentials
 #else
-  import Foundation
+import Foundation
 #endif
 package import ShoalCore
 import ShoalStore

@@ -3,7 +3,7 @@ import ShoalStore
 
 /// How `Mesh.pick` chooses a member for a request.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum PickRule: Sendable {
   /// Takes the members in turn, by name.

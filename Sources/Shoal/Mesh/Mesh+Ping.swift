@@ -3,7 +3,7 @@ public import ShoalCore
 
 /// The transport of a ping.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum PingPath: Sendable, Hashable, CaseIterable {
   /// One UDP packet each way, as the failure detector sends them. Either may be lost.

@@ -2,9 +2,9 @@ import ShoalCore
 public import ShoalSecurity
 
 #if canImport(FoundationEssentials)
-  public import FoundationEssentials
+public import FoundationEssentials
 #else
-  public import Foundation
+public import Foundation
 #endif
 
 /// Issues certificates and signs bans. None of this needs a running cluster.

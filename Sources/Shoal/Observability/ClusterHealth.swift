@@ -9,7 +9,7 @@ import ShoalCore
 public struct ClusterHealth: Sendable, Hashable {
   /// How serious a problem is.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Level: Int, Sendable, Hashable, Comparable, CaseIterable {
     /// Healthy: everything works.

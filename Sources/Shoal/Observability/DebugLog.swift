@@ -4,7 +4,7 @@ import Synchronization
 
 /// A part of a member's work that it can log step by step; see `Mesh.logTopics`.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum LogTopic: String, Sendable, Hashable, CaseIterable, Codable {
   /// The pings, indirect ping requests and acks that this member sends and receives.

@@ -2,7 +2,7 @@
 public struct MeshMetric: Sendable, Hashable {
   /// The kind of a figure.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Kind: String, Sendable {
     /// A metric that only grows, from 0 at the start of the process.

@@ -4,7 +4,7 @@ import ShoalCore
 public struct MeshError: Error, Sendable, CustomStringConvertible {
   /// The kinds of failure that a program can distinguish.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Code: String, Sendable, Hashable, CaseIterable {
     /// No key was given and `insecure` was not set.

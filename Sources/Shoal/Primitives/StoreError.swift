@@ -4,7 +4,7 @@ import ShoalStore
 public struct StoreError: Error, Sendable, Hashable, CustomStringConvertible {
   /// The kinds of failure that a program can distinguish.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Code: String, Sendable, Hashable, CaseIterable {
     /// A compare-and-set failed: the current entry does not meet the condition of the call.

@@ -1,18 +1,18 @@
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// Reads the machine's clocks, in nanoseconds. Only `SystemRuntime` uses it.
 enum SystemClock {
   #if canImport(Glibc)
-    // On Linux, CLOCK_MONOTONIC stops while the machine is suspended. CLOCK_BOOTTIME goes on, as deadlines require.
-    private static let steadyClock = CLOCK_BOOTTIME
-    private static let stopwatches = (exact: CLOCK_MONOTONIC, rough: CLOCK_MONOTONIC_COARSE)
+  // On Linux, CLOCK_MONOTONIC stops while the machine is suspended. CLOCK_BOOTTIME goes on, as deadlines require.
+  private static let steadyClock = CLOCK_BOOTTIME
+  private static let stopwatches = (exact: CLOCK_MONOTONIC, rough: CLOCK_MONOTONIC_COARSE)
   #else
-    private static let steadyClock = CLOCK_MONOTONIC
-    private static let stopwatches = (exact: CLOCK_MONOTONIC_RAW, rough: CLOCK_MONOTONIC_RAW_APPROX)
+  private static let steadyClock = CLOCK_MONOTONIC
+  private static let stopwatches = (exact: CLOCK_MONOTONIC_RAW, rough: CLOCK_MONOTONIC_RAW_APPROX)
   #endif
 
   static var monotonic: UInt64 { nanoseconds(steadyClock) }

@@ -57,7 +57,7 @@ public struct ByteStore: Sendable {
   /// This setting does not affect reads: they wait until all replicas have the value that they return. So do writes
   /// whose condition fails, and `Store.update` with a closure, which begins with a read.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Confirmation: Sendable, Hashable, CaseIterable {
     /// All replicas (copies). The write survives as long as one of them lives. When one of them dies or hangs, writes
@@ -77,7 +77,7 @@ public struct ByteStore: Sendable {
 
   /// The replica that answers a read.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum ReadSource: String, Sendable, Hashable, CaseIterable {
     /// The owner of the key. The read sees every acknowledged write.

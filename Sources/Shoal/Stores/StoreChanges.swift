@@ -2,7 +2,7 @@ import ShoalStore
 
 /// A change of an entry in a store.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum StoreChange<Value: Sendable>: Sendable {
   /// The entry under this key has this value now.

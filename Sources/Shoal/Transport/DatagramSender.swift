@@ -3,9 +3,9 @@ import NIOPosix
 import ShoalCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// Sends datagrams with the system's own call, so that an error only affects one packet.

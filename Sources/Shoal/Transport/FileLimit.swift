@@ -1,9 +1,9 @@
 import NIOCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// The limit of open files and sockets for this process.
@@ -34,9 +34,9 @@ package enum FileLimit {
   private static var limits: rlimit {
     var limit = rlimit()
     #if canImport(Glibc)
-      let status = unsafe getrlimit(__rlimit_resource_t(UInt32(RLIMIT_NOFILE.rawValue)), &limit)
+    let status = unsafe getrlimit(__rlimit_resource_t(UInt32(RLIMIT_NOFILE.rawValue)), &limit)
     #else
-      let status = unsafe getrlimit(RLIMIT_NOFILE, &limit)
+    let status = unsafe getrlimit(RLIMIT_NOFILE, &limit)
     #endif
     // The usual limit of open files is assumed if the system does not report it.
     return status == 0 ? limit : rlimit(rlim_cur: 1_024, rlim_max: 1_024)
@@ -44,9 +44,9 @@ package enum FileLimit {
 
   private static func set(_ limit: inout rlimit) -> Bool {
     #if canImport(Glibc)
-      unsafe setrlimit(__rlimit_resource_t(UInt32(RLIMIT_NOFILE.rawValue)), &limit) == 0
+    unsafe setrlimit(__rlimit_resource_t(UInt32(RLIMIT_NOFILE.rawValue)), &limit) == 0
     #else
-      unsafe setrlimit(RLIMIT_NOFILE, &limit) == 0
+    unsafe setrlimit(RLIMIT_NOFILE, &limit) == 0
     #endif
   }
 }

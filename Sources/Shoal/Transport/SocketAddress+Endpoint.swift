@@ -2,9 +2,9 @@ package import NIOCore
 package import ShoalCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 extension Endpoint {
@@ -84,10 +84,10 @@ extension Endpoint {
 
   private func writeHead(_ family: Int32, length: Int, into bytes: UnsafeMutableRawBufferPointer) {
     #if canImport(Darwin)
-      unsafe bytes.storeBytes(of: UInt8(length), as: UInt8.self)
-      unsafe bytes.storeBytes(of: UInt8(family), toByteOffset: 1, as: UInt8.self)
+    unsafe bytes.storeBytes(of: UInt8(length), as: UInt8.self)
+    unsafe bytes.storeBytes(of: UInt8(family), toByteOffset: 1, as: UInt8.self)
     #else
-      unsafe bytes.storeBytes(of: UInt16(family), as: UInt16.self)
+    unsafe bytes.storeBytes(of: UInt16(family), as: UInt16.self)
     #endif
     unsafe bytes.storeBytes(of: port.bigEndian, toByteOffset: 2, as: UInt16.self)
   }

@@ -4,9 +4,9 @@ import NIOPosix
 package import ShoalCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// The two listening sockets of a member.

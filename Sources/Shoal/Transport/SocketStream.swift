@@ -3,9 +3,9 @@ import NIOPosix
 package import ShoalCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// One TCP connection. Confined to the event loop of its port.

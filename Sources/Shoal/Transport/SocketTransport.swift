@@ -3,9 +3,9 @@ import NIOPosix
 import ShoalCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// The default transport: UDP for datagrams and TCP for streams, on one port number.

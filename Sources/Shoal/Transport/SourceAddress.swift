@@ -2,9 +2,9 @@ import NIOCore
 package import ShoalCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// Finds the local address from which this machine sends packets to other machines.
@@ -12,9 +12,9 @@ enum SourceAddress {
   /// Returns the local address for packets to an endpoint, with port 0; nil when there is no route. Nothing is sent.
   static func towards(_ endpoint: Endpoint) -> Endpoint? {
     #if canImport(Glibc)
-      let kind = CInt(SOCK_DGRAM.rawValue)
+    let kind = CInt(SOCK_DGRAM.rawValue)
     #else
-      let kind = SOCK_DGRAM
+    let kind = SOCK_DGRAM
     #endif
     let descriptor = socket(endpoint.family == .v4 ? AF_INET : AF_INET6, kind, 0)
     guard descriptor >= 0 else { return nil }

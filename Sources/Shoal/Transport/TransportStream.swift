@@ -42,7 +42,7 @@ public protocol StreamReceiver: AnyObject, Sendable {
 
 /// Why a stream has ended, or a dial has failed.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum StreamEnd: Sendable, Hashable {
   /// The other machine has answered that no process listens at the address. Members treat this as proof of a crash, and

@@ -1,3 +1,4 @@
+#if Tools
 /// What the holder of a token may do with the HTTP API. Each role also allows what the roles before it allow.
 package enum AccessRole: String, Sendable, CaseIterable, Comparable {
   /// Allows requests that change nothing, except for reading entries of stores.
@@ -17,3 +18,4 @@ package enum AccessRole: String, Sendable, CaseIterable, Comparable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Logging
 package import NIOSSL
@@ -155,3 +156,4 @@ private enum PEMFile {
 
   private static func failure(_ message: String) -> AdminError { AdminError(.unusableCertificate, message) }
 }
+#endif

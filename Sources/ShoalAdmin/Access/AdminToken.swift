@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Shoal
 
@@ -79,3 +80,4 @@ extension AdminToken {
     }
   }
 }
+#endif

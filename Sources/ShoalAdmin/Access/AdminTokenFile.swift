@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 
 /// The paths of token files: one file per port of the HTTP API, under the user's state directory.
@@ -24,3 +25,4 @@ package enum AdminTokenFile {
     return home + "/.local/state"
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 
 /// The tokens that an HTTP API accepts, each with what it allows.
@@ -68,3 +69,4 @@ package struct AdminTokens: Sendable {
   /// The role that an `Authorization` header grants; nil for an unknown token, and for a token for stores.
   package func role(for authorization: String) -> AccessRole? { grants(for: authorization).compactMap(\.role).max() }
 }
+#endif

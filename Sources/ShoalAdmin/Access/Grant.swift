@@ -1,3 +1,4 @@
+#if Tools
 /// What one token allows: a role for the whole cluster, or only the use of some stores.
 package enum Grant: Sendable, Hashable {
   case role(AccessRole)
@@ -43,3 +44,4 @@ package enum Grant: Sendable, Hashable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Logging
 import Shoal
@@ -58,3 +59,4 @@ final class WatchedFiles<Value: Sendable>: Sendable {
       changed: found[.modificationDate] as? Date, size: found[.size] as? Int, number: found[.systemFileNumber] as? Int)
   }
 }
+#endif

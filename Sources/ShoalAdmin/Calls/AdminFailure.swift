@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// Why a client's call has failed, with a sentence for people. HTTP and gRPC each turn its kind into their own status.
@@ -79,3 +80,4 @@ package struct AdminFailure: Error {
     self.init(refusal == .missingToken || refusal == .wrongToken ? .unauthenticated : .forbidden, refusal.message)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Logging
 import Synchronization
 
@@ -55,3 +56,4 @@ package final class CallBudgets: Sendable {
       "\(crowd.limit) \(kind.rawValue) are under way, and no more are taken; ask again, or at another agent.")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// What programs in any language may ask of a member. `AdminServer` serves it over HTTP, and ShoalGRPC over gRPC.
@@ -80,3 +81,4 @@ package struct ClientCalls: Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 /// What a client asks of a member, over HTTP or gRPC. Each operation has one role and one budget, in both protocols.
 ///
 /// The raw value of an operation is the name of its call in `shoal.proto`, if it has one.
@@ -45,3 +46,4 @@ package enum ClientOperation: String, Sendable, CaseIterable {
     [.findKey, .getEntry, .setEntry, .removeEntry, .listEntries, .watchEntries].contains(self)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Synchronization
 
 /// Counts what a server handles at a time, such as calls or connections, and refuses more than a limit.
@@ -26,3 +27,4 @@ package final class Crowd: Sendable {
     return isFree ? Place(in: self) : nil
   }
 }
+#endif

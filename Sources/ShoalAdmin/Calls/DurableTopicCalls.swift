@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 package import ShoalRecipes
 
@@ -41,3 +42,4 @@ package struct DurableTopicCalls: Sendable {
     return consumer
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Shoal
 import ShoalCore
@@ -204,3 +205,4 @@ package final class EventFeed: Sendable {
     return report
   }
 }
+#endif

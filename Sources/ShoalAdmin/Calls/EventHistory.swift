@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Shoal
 import ShoalCore
@@ -79,3 +80,4 @@ package struct HistoryReport: Codable, Sendable, Hashable {
   package var since: UInt64
   package var events: [EventReport]
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 package import Shoal
 import ShoalCore
@@ -65,3 +66,4 @@ extension HeardReport: ListenedMessage {
     position = message.position
   }
 }
+#endif

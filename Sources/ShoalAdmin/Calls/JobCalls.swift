@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 import ShoalRecipes
 import Synchronization
@@ -98,3 +99,4 @@ package final class JobCalls: Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalRecipes
 
@@ -134,3 +135,4 @@ private struct Checker {
     return UInt16(String(decoding: bytes[position - 4..<position], as: UTF8.self), radix: 16)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 package import ShoalRecipes
 
@@ -29,3 +30,4 @@ package struct LimitCalls: Sendable {
     return LimitReport(allowed: decision.isAllowed, retryAfter: decision.retryAfter.map { $0 / .seconds(1) })
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 import ShoalRecipes
 import Synchronization
@@ -64,3 +65,4 @@ package final class LockCalls: Sendable {
     )
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import ShoalCore
 
@@ -43,3 +44,4 @@ extension Mesh {
     return drainProgress.isDraining ? "the node is draining" : nil
   }
 }
+#endif

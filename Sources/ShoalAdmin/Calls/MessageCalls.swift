@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import ShoalCore
 
@@ -106,3 +107,4 @@ package struct MessageCalls: Sendable {
     CorrelationID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
   }
 }
+#endif

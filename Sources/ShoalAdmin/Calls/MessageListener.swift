@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import ShoalCore
 import Synchronization
@@ -128,3 +129,4 @@ package final class ListenerQueue<Message: ListenedMessage>: Sendable {
     return .message(report)
   }
 }
+#endif

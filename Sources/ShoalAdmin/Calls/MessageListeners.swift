@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import Synchronization
 
@@ -155,3 +156,4 @@ private protocol MessageQueue: AnyObject, Sendable {
 extension ListenerQueue: MessageQueue {
   fileprivate func hear(_ message: HeardMessage) { put(Message(message)) }
 }
+#endif

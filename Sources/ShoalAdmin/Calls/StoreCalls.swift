@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// The entries of stores, for programs in any language.
@@ -69,3 +70,4 @@ extension EntriesReport.Entry {
     self.init(key: item.key, version: item.version, bytes: Int(item.digest.bytes), timeLeft: item.digest.timeLeft)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import Synchronization
 
@@ -96,3 +97,4 @@ package final class StoreWatch: Sendable {
 
   package func finish() { outlet.finish() }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 import Synchronization
 
@@ -49,3 +50,4 @@ package final class StoreWatches: Sendable {
     for watch in watches { watch.finish() }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 
 /// Requests about identities and bans.
@@ -24,3 +25,4 @@ extension AdminClient {
     try await ask("POST", "/v1/bans", body: Data(text.utf8), for: BansReport.self)
   }
 }
+#endif

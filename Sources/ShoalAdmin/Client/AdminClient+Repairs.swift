@@ -1,3 +1,4 @@
+#if Tools
 package import Foundation
 package import Shoal
 
@@ -55,3 +56,4 @@ extension AdminClient {
     return AdminError(.refused, "The agent at \(address) runs a release before 0.4; upgrade it, or ask another agent.")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 package import NIOSSL
 package import Shoal
@@ -462,3 +463,4 @@ package struct AdminClient: Sendable {
     }
   }
 }
+#endif

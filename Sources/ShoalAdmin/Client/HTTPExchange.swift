@@ -1,3 +1,4 @@
+#if Tools
 package import Foundation
 import NIOConcurrencyHelpers
 import NIOCore
@@ -292,3 +293,4 @@ private final class AnswerCollector: ChannelInboundHandler {
 
   func channelInactive(context: ChannelHandlerContext) { promise.fail(HTTPExchange.Failure.invalid) }
 }
+#endif

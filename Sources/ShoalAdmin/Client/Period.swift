@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 
 /// A stretch of time that repeats by the local clock, as a day from midnight to midnight.
@@ -70,3 +71,4 @@ package struct Period: Sendable {
     String(Date(timeIntervalSince1970: Double(seconds)).formatted(.iso8601).dropLast())
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import NIOSSL
 package import Shoal
@@ -35,3 +36,4 @@ package enum SecurePage {
     }
   }
 }
+#endif

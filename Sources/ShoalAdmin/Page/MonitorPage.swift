@@ -1,3 +1,4 @@
+#if Tools
 /// The live page of the agent, as one HTML text. It loads no other file; all data comes from the agent's API.
 ///
 /// The files of this folder are compiled into the program. The style sheet and the scripts take the places of their
@@ -30,3 +31,4 @@ enum MonitorPage {
 
   private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// One event of `GET /v1/stores/{store}/changes`.
@@ -33,3 +34,4 @@ package struct ChangeReport: Codable, Sendable, Hashable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 
 /// The replicas that must acknowledge a write, as the HTTP API and the command line name them.
@@ -14,3 +15,4 @@ package enum ConfirmationName: String, CaseIterable, Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// `GET /v1/coordinator`: the coordinator that the reporting member follows, and the member's own part in coordination.
@@ -163,3 +164,4 @@ extension CoordinatorReport {
     }
   }
 }
+#endif

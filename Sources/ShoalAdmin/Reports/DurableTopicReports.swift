@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalRecipes
 
@@ -58,3 +59,4 @@ struct BatchReport: Encodable {
     missed = batch.missed.last.map { Missed(first: batch.missed.lowerBound, last: $0) }
   }
 }
+#endif

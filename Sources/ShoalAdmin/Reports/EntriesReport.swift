@@ -1,3 +1,4 @@
+#if Tools
 /// The entries of a store, without their values. Answer to `GET /v1/stores/{store}/entries`.
 package struct EntriesReport: Codable, Sendable, Hashable {
   package struct Entry: Codable, Sendable, Hashable {
@@ -14,3 +15,4 @@ package struct EntriesReport: Codable, Sendable, Hashable {
   /// The token for the next page. Absent in JSON on the last page.
   package var nextPageToken: String?
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Foundation
 
 /// The body of every answer that is not a success.
@@ -40,3 +41,4 @@ package enum ReportCoding {
     try JSONDecoder().decode(type, from: data)
   }
 }
+#endif

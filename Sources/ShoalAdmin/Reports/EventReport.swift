@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Shoal
 import ShoalCore
@@ -78,3 +79,4 @@ extension EventReport {
     if keys.byteLimit > 0 { stores = StoresReport(bytes: keys.usedBytes, limit: keys.byteLimit) }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// `GET /v1/members/{name}`: the records of all members with one name, newest first, with what led to their status.
@@ -105,3 +106,4 @@ extension RecordReport.Accusation {
     paths = known.filter { evidence.paths.contains($0.0) }.map(\.1)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// `GET /v1/health`: whether the cluster is healthy, as the reporting member sees it.
@@ -23,3 +24,4 @@ package struct HealthReport: Codable, Sendable, Hashable {
     }
   }
 }
+#endif

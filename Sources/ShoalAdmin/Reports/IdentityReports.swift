@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import ShoalSecurity
 
@@ -79,3 +80,4 @@ package struct BansReport: Codable, Sendable, Hashable {
     return lines.joined(separator: "\n")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 
 /// Any JSON value, for members whose serializer is not the default. Numbers keep up to 38 digits.
@@ -43,3 +44,4 @@ enum JSONValue: Codable, Sendable, Hashable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// The cluster's keys: the answer to `GET /v1/keys` and to each change of the keys.
@@ -35,3 +36,4 @@ package struct KeysReport: Codable, Sendable, Hashable {
     return lines.joined(separator: "\n")
   }
 }
+#endif

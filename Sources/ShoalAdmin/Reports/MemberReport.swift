@@ -1,3 +1,4 @@
+#if Tools
 import HeapModule
 package import Shoal
 import ShoalCore
@@ -87,3 +88,4 @@ package struct MembersReport: Codable, Sendable, Hashable {
     members = listed.map { MemberReport($0, myself: myself) }
   }
 }
+#endif

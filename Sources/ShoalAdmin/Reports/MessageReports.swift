@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// Answer to `POST /v1/members/{name}/messages`, once the agent has accepted the message.
@@ -83,3 +84,4 @@ package struct HeardReport: Codable, Sendable, Hashable {
     lost = 0
   }
 }
+#endif

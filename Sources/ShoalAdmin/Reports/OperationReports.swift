@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import ShoalStore
 
@@ -157,3 +158,4 @@ package struct RestoreReport: Codable, Sendable, Hashable {
   /// Number of entries that had not expired.
   package var entries: Int
 }
+#endif

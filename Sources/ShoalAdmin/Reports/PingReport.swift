@@ -1,3 +1,4 @@
+#if Tools
 /// `POST /v1/members/{name}/ping`: one round trip over UDP and one over TCP, at the same time.
 package struct RoundTripReport: Codable, Sendable, Hashable {
   package struct Answer: Codable, Sendable, Hashable {
@@ -61,3 +62,4 @@ package struct PingReport: Codable, Sendable, Hashable {
     channel = Path(trips.map(\.channel))
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import ShoalCore
 import ShoalStore
@@ -128,3 +129,4 @@ package struct KeyPlacementReport: Codable, Sendable, Hashable {
     return "\(key) lies in partition \(partition), which \(owner.name) (\(owner.address)) owns\(rest)."
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// Partitions that move to other members: a part of the events `rebalancing` and `rebalancing ended`.
@@ -22,3 +23,4 @@ package struct RebalancingReport: Codable, Sendable, Hashable {
     seconds = rebalancing.duration.map { $0 / .seconds(1) }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalRecipes
 
@@ -43,3 +44,4 @@ package struct JobReport: Codable, Sendable, Hashable {
     }
   }
 }
+#endif

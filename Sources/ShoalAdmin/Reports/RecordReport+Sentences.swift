@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalCore
 
@@ -133,3 +134,4 @@ extension RecordReport.Accusation {
     parts.count < 2 ? parts.joined() : parts.dropLast().joined(separator: ", ") + " and " + parts[parts.count - 1]
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import ShoalStore
 
@@ -113,3 +114,4 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
 
   private static let splitWarning = "Make sure that they do not run elsewhere, or there will be two clusters."
 }
+#endif

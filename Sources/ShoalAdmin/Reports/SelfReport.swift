@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 import ShoalCore
 
@@ -38,3 +39,4 @@ package struct SelfReport: Codable, Sendable, Hashable {
     counters = Dictionary(mesh.counters.map { ($0.name, $0.value) }, uniquingKeysWith: { $0 &+ $1 })
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 /// Measures and wraps texts for terminals, where a Chinese character or an emoji takes two cells.
 extension ShownText {
   /// The number of cells that a text takes on a terminal.
@@ -81,3 +82,4 @@ extension ShownText {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 
 /// Makes untrusted bytes safe to show in a line of a terminal: nothing in them ends the line, moves the cursor, or
@@ -64,3 +65,4 @@ package enum ShownText {
     return "\\x" + (byte < 16 ? "0" : "") + String(byte, radix: 16)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Shoal
 
 /// `POST /v1/trace`: how a marker has spread from the agent to the other members.
@@ -16,3 +17,4 @@ package struct TraceReport: Codable, Sendable, Hashable {
   /// The members that were asked, in the order in which the marker reached them.
   package var members: [TracedMember]
 }
+#endif

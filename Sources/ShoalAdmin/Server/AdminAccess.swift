@@ -1,3 +1,4 @@
+#if Tools
 package import NIOSSL
 
 /// The tokens and certificates of an HTTP API, from files that may change while it is served.
@@ -60,3 +61,4 @@ extension AdminServer.Configuration {
         + "give a file that holds one with --admin-token-file, or serve on 127.0.0.1.")
   }
 }
+#endif

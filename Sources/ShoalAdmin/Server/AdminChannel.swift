@@ -1,3 +1,4 @@
+#if Tools
 import HummingbirdCore
 import Logging
 import NIOCore
@@ -27,3 +28,4 @@ struct AdminChannel: ServerChildChannel {
     await ClientConnection.$current.withValue(value.connection) { await http.handle(value: value.http, logger: logger) }
   }
 }
+#endif

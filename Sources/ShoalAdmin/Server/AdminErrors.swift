@@ -1,3 +1,4 @@
+#if Tools
 import HTTPTypes
 import Hummingbird
 import Shoal
@@ -52,3 +53,4 @@ final class AdminErrors: RouterMiddleware {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 /// Decides whether a request to the HTTP API is allowed. Depends only on the facts in the request.
 ///
 /// On loopback, every process of the machine can connect, and so can a web page in a browser of the machine. Hence
@@ -119,3 +120,4 @@ extension AdminGuard.Refusal {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -153,3 +154,4 @@ enum AdminRoutes {
     ByteBuffer(bytes: Data("data: ".utf8) + (try ReportCoding.encode(report)) + Data("\n\n".utf8))
   }
 }
+#endif

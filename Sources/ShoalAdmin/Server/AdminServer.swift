@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -378,3 +379,4 @@ public final class AdminServer: Service {
     )
   }
 }
+#endif

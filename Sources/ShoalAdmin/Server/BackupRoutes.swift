@@ -1,3 +1,4 @@
+#if Tools
 import HTTPTypes
 import Hummingbird
 import NIOCore
@@ -56,3 +57,4 @@ struct BackupRoutes: Sendable {
     }
   }
 }
+#endif

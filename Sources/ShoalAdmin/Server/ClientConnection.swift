@@ -1,3 +1,4 @@
+#if Tools
 import NIOCore
 import NIOHTTP1
 import Synchronization
@@ -93,3 +94,4 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
     context.fireChannelInactive()
   }
 }
+#endif

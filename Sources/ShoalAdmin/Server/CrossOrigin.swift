@@ -1,3 +1,4 @@
+#if Tools
 import HTTPTypes
 import Hummingbird
 
@@ -36,3 +37,4 @@ package enum CrossOrigin {
     return response
   }
 }
+#endif

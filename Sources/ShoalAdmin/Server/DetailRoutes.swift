@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Hummingbird
 package import Shoal
@@ -84,3 +85,4 @@ package struct DetailsReport: Codable, Sendable, Hashable {
 
   package var members: [Entry]
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Hummingbird
 import NIOCore
 import Shoal
@@ -76,3 +77,4 @@ struct DurableTopicRoutes: Sendable {
     try topics.consumer(AdminRoutes.text("consumer", in: context), of: name(in: context))
   }
 }
+#endif

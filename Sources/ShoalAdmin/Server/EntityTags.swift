@@ -1,3 +1,4 @@
+#if Tools
 /// The tags that `If-Match` or `If-None-Match` names: `*`, or versions such as `"5", W/"7"`.
 struct EntityTags {
   private let tags: [(text: Substring, isWeak: Bool)]
@@ -25,3 +26,4 @@ struct EntityTags {
     isAny || tags.contains { $0.text == version.description && (weakly || !$0.isWeak) }
   }
 }
+#endif

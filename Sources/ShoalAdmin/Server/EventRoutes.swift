@@ -1,3 +1,4 @@
+#if Tools
 import HTTPTypes
 import Hummingbird
 import NIOCore
@@ -33,3 +34,4 @@ struct EventRoutes: Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Hummingbird
 import NIOCore
 import Shoal
@@ -58,3 +59,4 @@ struct IdentityRoutes: Sendable {
     }
   }
 }
+#endif

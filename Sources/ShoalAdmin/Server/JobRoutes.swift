@@ -1,3 +1,4 @@
+#if Tools
 import Hummingbird
 import Shoal
 
@@ -48,3 +49,4 @@ struct JobRoutes: Sendable {
     (try AdminRoutes.text("scheduler", in: context), try AdminRoutes.text("id", in: context))
   }
 }
+#endif

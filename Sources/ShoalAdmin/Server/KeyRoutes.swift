@@ -1,3 +1,4 @@
+#if Tools
 import Hummingbird
 import NIOCore
 import Shoal
@@ -54,3 +55,4 @@ struct KeyRoutes: Sendable {
     }
   }
 }
+#endif

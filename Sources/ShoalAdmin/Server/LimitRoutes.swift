@@ -1,3 +1,4 @@
+#if Tools
 import HTTPTypes
 import Hummingbird
 import ShoalRecipes
@@ -29,3 +30,4 @@ struct LimitRoutes: Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import HTTPTypes
 import Hummingbird
 
@@ -32,3 +33,4 @@ struct LockRoutes: Sendable {
     }
   }
 }
+#endif

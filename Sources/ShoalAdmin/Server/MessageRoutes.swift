@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -124,3 +125,4 @@ struct MessageRoutes: Sendable {
     }
   }
 }
+#endif

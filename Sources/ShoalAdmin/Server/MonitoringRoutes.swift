@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Hummingbird
 import Shoal
@@ -79,3 +80,4 @@ package enum MonitoringRoutes {
     return lines.joined(separator: "\n") + "\n"
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Hummingbird
 import Shoal
@@ -163,3 +164,4 @@ struct OperationRoutes: Sendable {
     do { return try await body() } catch { throw AdminFailure(.refused, "\(error).") }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import HTTPTypes
 import Hummingbird
 import Shoal
@@ -38,3 +39,4 @@ struct PickRoute: Sendable {
     }
   }
 }
+#endif

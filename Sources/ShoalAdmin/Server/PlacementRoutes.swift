@@ -1,3 +1,4 @@
+#if Tools
 import Hummingbird
 import Shoal
 
@@ -47,3 +48,4 @@ struct PlacementRoutes: Sendable {
     }
   }
 }
+#endif

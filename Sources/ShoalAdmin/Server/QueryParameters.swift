@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Hummingbird
 
@@ -108,3 +109,4 @@ struct QueryParameters {
 
   func list(_ name: String) -> [String] { parameters.filter { $0.name == name }.map(\.value) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Hummingbird
 import Shoal
 
@@ -33,3 +34,4 @@ extension Mesh {
   /// The name of a member that runs placement, if this member does not.
   var otherMemberWithPlacement: String? { placement.isEnabled ? nil : members.first { $0.runsPlacement }?.name }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import HTTPTypes
 import Hummingbird
 
@@ -97,3 +98,4 @@ extension ClientOperation {
       }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 
 /// Why members should not be restarted now. Problems that a restart does not make worse do not count.
@@ -56,3 +57,4 @@ package struct RestartRisks: Codable, Sendable, Hashable {
     present >= seats || present > seats / 2 + 1
   }
 }
+#endif

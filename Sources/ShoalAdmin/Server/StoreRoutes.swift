@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -167,3 +168,4 @@ struct StoreRoutes: Sendable {
     do throws(StoreError) { return try await body() } catch { throw AdminFailure(error) }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import InMemoryTracing
 package import Logging
@@ -103,3 +104,4 @@ package struct OTLPExporter: Sendable {
     } while !Task.isCancelled
   }
 }
+#endif

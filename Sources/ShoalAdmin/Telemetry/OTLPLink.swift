@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Logging
 import NIOSSL
@@ -124,3 +125,4 @@ extension OTLPLink.Target {
       headers: headers, authorities: authorities)
   }
 }
+#endif

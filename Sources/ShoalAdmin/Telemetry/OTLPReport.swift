@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import InMemoryTracing
 import Shoal
@@ -102,3 +103,4 @@ struct OTLPReport: Sendable {
 
   private static func nanoseconds(_ date: Date) -> String { "\(UInt64(max(0, date.timeIntervalSince1970) * 1e6))000" }
 }
+#endif

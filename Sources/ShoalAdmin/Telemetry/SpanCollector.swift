@@ -1,3 +1,4 @@
+#if Tools
 package import InMemoryTracing
 package import Tracing
 
@@ -54,3 +55,4 @@ private func hex(_ word: UInt64) -> String {
   let digits = String(word, radix: 16)
   return String(repeating: "0", count: 16 - digits.count) + digits
 }
+#endif

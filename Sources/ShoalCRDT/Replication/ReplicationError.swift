@@ -2,7 +2,7 @@
 public struct ReplicationError: Error, Sendable, Hashable, CustomStringConvertible {
   /// The kinds of failure that a program can distinguish.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Code: String, Sendable, Hashable {
     /// The update would make the value larger than its limit.

@@ -1,9 +1,9 @@
 import Shoal
 
 #if canImport(FoundationEssentials)
-  import FoundationEssentials
+import FoundationEssentials
 #else
-  import Foundation
+import Foundation
 #endif
 
 /// A conflict-free replicated data type: a value that all members can change at once, because any two states merge.

@@ -1,6 +1,6 @@
 /// State of a member in leader election, which chooses the cluster's coordinator.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum CoordinationState: String, Sendable, Hashable, CaseIterable {
   /// The node is not a member, or coordination is off.

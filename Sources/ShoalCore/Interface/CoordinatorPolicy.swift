@@ -5,7 +5,7 @@
 /// changing the coordinator. All members of a cluster need the same policy. Members compare hashes of their policies,
 /// so members with different policies never confirm each other as coordinators.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum CoordinatorPolicy: Sendable, Hashable {
   /// The member that joined first: lowest seniority, then lowest NodeID. The default, because joins never change the

@@ -1,6 +1,6 @@
 /// Event in the cluster, as this member sees it.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum MeshEvent: Sendable, Equatable {
   /// The living members at the moment the sequence begins; always the first event.
@@ -52,7 +52,7 @@ public enum MeshEvent: Sendable, Equatable {
 
 /// Why a node is no longer in the cluster.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum MeshStopReason: Sendable, Hashable {
   /// `shutdown()` stopped the node without telling the other members.

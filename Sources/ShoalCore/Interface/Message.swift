@@ -139,7 +139,7 @@ extension CorrelationID: CustomStringConvertible {
 
 /// Outcome of a message. Each accepted message gets exactly one.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum MessageOutcome: UInt8, Sendable, Hashable, CaseIterable {
   /// The peer's process received the message, whole and in order.

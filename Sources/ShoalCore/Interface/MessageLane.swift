@@ -3,7 +3,7 @@
 ///
 /// Acknowledgements and pings have a flow of their own, which always goes first and carries no messages.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum MessageLane: UInt8, Sendable, Hashable, CaseIterable {
   /// Ordinary messages. The default lane.

@@ -49,7 +49,7 @@ package enum MessengerEvent: Sendable, Equatable {
 
 /// Reason why a session between two processes has ended.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum SessionEnd: UInt8, Sendable, Hashable {
   /// The peer left, died or was replaced by a newer process of its name, as far as this node knows. Or the peer is a

@@ -5,7 +5,7 @@
 /// voters count, whether they run or not, so the smaller side of a network partition never has a majority. See
 /// `docs/COORDINATION.md` for the guarantees.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum Quorum: Sendable, Hashable {
   /// No quorum: each side of a network partition may have a coordinator. The default.

@@ -53,7 +53,7 @@ public struct Topic: Hashable, Sendable {
 
 /// In which order the publications of a topic reach its subscribers.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum TopicOrder: UInt8, Sendable, Hashable, CaseIterable {
   /// Publications of one publisher in the order in which it published them. The default.

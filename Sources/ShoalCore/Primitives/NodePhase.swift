@@ -1,6 +1,6 @@
 /// Phase of a member's lifecycle, from start to stop.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum NodePhase: String, Sendable, Hashable, CaseIterable {
   /// Started, but not told to join a cluster yet.

@@ -1,6 +1,6 @@
 /// The reason why a member has the status `left`.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum LeaveReason: UInt8, Sendable, Hashable, BitwiseCopyable, CaseIterable {
   /// The member left gracefully.

@@ -1,6 +1,6 @@
 /// The role of a member in the cluster.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum MemberRole: UInt8, Sendable, Hashable, BitwiseCopyable, CaseIterable {
   /// Takes part in everything.

@@ -7,7 +7,7 @@
 /// any ──left──▶ left                            for good: this cannot be refuted
 /// ```
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum MemberStatus: UInt8, Sendable, Hashable, BitwiseCopyable, CaseIterable {
   /// The member lives: there is no accusation against it.

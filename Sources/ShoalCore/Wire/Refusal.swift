@@ -1,6 +1,6 @@
 /// The reason why a member refuses a joiner or a client.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum Refusal: UInt8, Sendable, Hashable, BitwiseCopyable, CaseIterable, Error {
   /// A living member has the same name. Trying again cannot help.

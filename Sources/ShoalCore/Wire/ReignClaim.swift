@@ -39,7 +39,7 @@ package struct ReignClaim: Hashable, Sendable {
 
 /// The reason why a coordinator's term ended and the next one began.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum ReignReason: UInt8, Sendable, Hashable, BitwiseCopyable, CaseIterable {
   /// There was no coordinator before.

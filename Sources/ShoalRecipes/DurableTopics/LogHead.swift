@@ -1,9 +1,9 @@
 import Shoal
 
 #if canImport(FoundationEssentials)
-  import FoundationEssentials
+import FoundationEssentials
 #else
-  import Foundation
+import Foundation
 #endif
 
 /// One publication as it is stored: the three numbers of its mark, the length of its payload, and the payload.

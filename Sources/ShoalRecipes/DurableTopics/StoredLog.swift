@@ -1,9 +1,9 @@
 import Shoal
 
 #if canImport(FoundationEssentials)
-  import FoundationEssentials
+import FoundationEssentials
 #else
-  import Foundation
+import Foundation
 #endif
 
 /// The records of one durable topic, in stores.

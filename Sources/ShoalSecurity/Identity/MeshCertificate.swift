@@ -4,7 +4,7 @@ import ShoalCore
 public struct MeshCertificate: Sendable, Hashable {
   /// What the holder of a certificate may do.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Role: String, Sendable, Hashable, CaseIterable {
     /// May join the cluster under the certificate's name, or connect as a client.

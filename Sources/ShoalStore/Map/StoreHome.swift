@@ -2,7 +2,7 @@ import ShoalCore
 
 /// Keeps partitions in one region, or has their owners there. Regions are named by the members' tag `region`.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum StoreHome: Sendable, Hashable {
   /// All replicas are in this region. Writes wait for no other region, and the entries are unavailable without it. The

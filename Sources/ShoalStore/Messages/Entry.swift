@@ -114,7 +114,7 @@ package struct StoreUpdate: Sendable, Hashable {
 
 /// The condition of a compare-and-set: what must be true of an entry for a write to be applied.
 #if hasAttribute(nonexhaustive)
-  @nonexhaustive(warn)
+@nonexhaustive(warn)
 #endif
 public enum StoreCondition: Sendable, Hashable {
   /// No condition: the write is applied whether or not there is an entry.

@@ -40,7 +40,7 @@ extension PlacementMap {
 
     /// A change to a member that causes partitions to move.
     #if hasAttribute(nonexhaustive)
-      @nonexhaustive(warn)
+    @nonexhaustive(warn)
     #endif
     public enum Change: String, Sendable, Hashable, CaseIterable {
       /// The member is new.

@@ -6,7 +6,7 @@ import Synchronization
 extension TestCluster {
   /// The kinds of fault that `injectFaults` draws from.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Fault: Sendable, Hashable, CaseIterable {
     /// Creates a network partition that divides the members into two sides.

@@ -15,7 +15,7 @@ import ShoalCore
 public struct TransportConformance: Sendable {
   /// One guarantee that a transport must provide.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Check: String, Sendable, CaseIterable {
     /// Port 0 gets a free port. A taken port fails as `.portInUse`, and is free again after `close()`.
