@@ -38,6 +38,8 @@ struct JobControl {
   static func signalOwnGroup(_ number: Int32) {
     let former = signal(number, SIG_IGN)
     kill(0, number)
+    // The signal stays pending while the main thread blocks it, and would act twice. Ignoring it again discards it.
+    signal(number, SIG_IGN)
     signal(number, former)
   }
 

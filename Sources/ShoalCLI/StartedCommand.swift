@@ -16,6 +16,8 @@ final class StartedCommand: Sendable {
     var interruption: Int32?
     /// Whether the command has ended, and the user was told that other programs of its group still run.
     var hasLeftovers = false
+    /// Whether this program has passed Ctrl-Z on to the command, and has not stopped since.
+    var isSuspending = false
     /// Ends the group if this program dies.
     var killer: GroupWatcher?
     /// Reports the terminal's signals.
@@ -87,7 +89,10 @@ final class StartedCommand: Sendable {
     guard [SIGTSTP, SIGTTIN, SIGTTOU].contains(number) else { return send(number) }
     // Without a terminal these signals are dropped: no shell would continue the job, and its lock would expire.
     guard let jobControl, let group = state.withLock({ $0.group }) else { return }
-    guard number != SIGTSTP else { return send(SIGTSTP) }
+    guard number != SIGTSTP else {
+      state.withLock { $0.isSuspending = true }
+      return send(SIGTSTP)
+    }
     // Another program of this group was stopped, because it has used the terminal.
     jobControl.take(from: group)
     if jobControl.foreground == getpgrp() { kill(0, SIGCONT) } else { send(SIGTSTP) }
@@ -97,12 +102,20 @@ final class StartedCommand: Sendable {
   private func stopped(by number: Int32, group: pid_t, isLeader: Bool) {
     guard let jobControl else { return }
     if number == SIGTTIN || number == SIGTTOU {
-      jobControl.give(to: group)
-      if jobControl.foreground != group { jobControl.suspend(with: group) }
+      // SIGCONT discards a pending SIGTSTP, so the command goes on only if no Ctrl-Z is on its way.
+      let goesOn = state.withLock { state in
+        guard !state.isSuspending else { return false }
+        jobControl.give(to: group)
+        guard jobControl.foreground == group else { return false }
+        resume(group)
+        return true
+      }
+      if goesOn { return }
     } else {
       guard isLeader, number == SIGTSTP || jobControl.foreground == group else { return }
-      jobControl.suspend(with: group)
     }
+    jobControl.suspend(with: group)
+    state.withLock { $0.isSuspending = false }
     resume(group)
   }
 
