@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Logging
@@ -31,6 +32,8 @@ struct CRDTCommand: ParsableCommand {
   @Option(help: ArgumentHelp("Write the curves as an image.", valueName: "file"))
   var svg: String?
 
+  @OptionGroup var file: ReportFile
+
   private static let idleSeconds = 128
 
   func validate() throws {
@@ -40,25 +43,31 @@ struct CRDTCommand: ParsableCommand {
 
   func run() throws {
     if let svg { try Terminal.checkWritable(svg) }
-    let ((lines, rows), sizes) = try MultiThreadedEventLoopGroup.singleton.next().makeFutureWithTask { [self] in
+    try file.begin()
+    let ((lines, rows, measured), sizes) = try MultiThreadedEventLoopGroup.singleton.next().makeFutureWithTask {
+      [self] in
       async let sizes = counterSizes()
       return try await (spread(), sizes)
     }.wait()
     let chart = Chart("Members that have the update", over: "time since the update", lines: lines)
     let title = "\(Text.count(nodes, "member")) in virtual time, Shoal \(ShoalVersion.current)"
-    Terminal.say("\(title):\n\n```\n\(chart.text)\n```\n")
-    Terminal.say(
-      Text.markdown([["", "median member has it", "all have it", "bytes per member, mean", "busiest member"]] + rows))
-    let ratio = Double(sizes.last) / Double(sizes.first)
-    Terminal.say(
-      Text.markdown([
-        ["scenario", "figure", "measured", "goal", ""],
-        [
-          "crdt, N=3",
-          "counter after \(Text.grouped(restarts)) restarts (\(sizes.last) B), as a multiple of its size after 100 (\(sizes.first) B)",
-          Text.number(ratio), "≤ 2", ratio <= 2 ? "met" : "missed",
-        ],
-      ]))
+    var samples = measured
+    samples.add(Metric("counter_growth", "1"), Double(sizes.last) / Double(sizes.first))
+    let head = ["", "median member has it", "all have it", "bytes per member, mean", "busiest member"]
+    let text = """
+      \(title):
+
+      ```
+      \(chart.text)
+      ```
+
+      \(Text.markdown([head] + rows))
+      Among three members, a counter has \(sizes.first) B after 100 restarts, and \(sizes.last) B after \(Text.grouped(restarts)).
+      """
+    try file.finish(
+      Report(
+        "crdt --nodes \(nodes) --restarts \(restarts) --seed \(seed)", transport: .simulated, nodes: nodes, seed: seed,
+        samples: samples, markdown: text))
     if let svg { try Terminal.write(Data(chart.svg(subtitle: title).utf8), to: svg) }
   }
 
@@ -67,7 +76,7 @@ struct CRDTCommand: ParsableCommand {
   }
 
   /// Measures two updates of a map with 100 entries, and then the idle cluster.
-  private func spread() async throws -> ([Line], [[String]]) {
+  private func spread() async throws -> ([Line], [[String]], Samples) {
     try await TestCluster.run(members: 1, seed: seed, configure: Self.configure) { cluster in
       try await withThrowingDiscardingTaskGroup { group in
         for _ in 1..<nodes { group.addTask { try await cluster.addMember() } }
@@ -78,24 +87,26 @@ struct CRDTCommand: ParsableCommand {
       replicas[0].update { for number in 0..<100 { $0["flag-\(number)"] = false } }
       // Repairs slow down, and connections close.
       try await cluster.run(for: .seconds(Self.idleSeconds))
-      func bytes(since before: [Double], per seconds: Int? = nil) -> [String] {
+      var samples = Samples()
+      func bytes(_ name: String, since before: [Double], per seconds: Int? = nil) -> [String] {
         let sent = zip(members, before).map { ($0.streamBytes - $1) / Double(seconds ?? 1) }
-        return [sent.reduce(0, +) / Double(nodes), sent.max()].map {
-          Text.figure($0, unit: seconds == nil ? "B" : "B/s")
-        }
+        let metric = Metric("\(name)_bytes", seconds == nil ? "B" : "B/s")
+        for bytes in sent { samples.add(metric, bytes) }
+        return ["mean", "max"].map { Text.figure(samples.figures(of: metric)[$0], unit: metric.unit) }
       }
       var before = members.map(\.streamBytes)
       try await cluster.run(for: .seconds(Self.idleSeconds))
-      var (lines, rows) = ([Line](), [["idle", "", ""] + bytes(since: before, per: Self.idleSeconds)])
+      var (lines, rows) = ([Line](), [["idle", "", ""] + bytes("idle", since: before, per: Self.idleSeconds)])
       for (place, name) in ["an update that opens connections", "the next update"].enumerated() {
         before = members.map(\.streamBytes)
         let curve = try await update("flag-\(place)", of: replicas, in: cluster)
         try await cluster.run(for: .milliseconds(500))
         lines.append(Line(name, curves: [curve]))
+        for time in curve.values { samples.add(Metric("update_\(place + 1)_time", "s"), time) }
         let times = [50, 100].map { Text.figure(curve.value(percent: $0), unit: "s") }
-        rows.append(["\(Chart.letter(ofLine: place)): \(name)"] + times + bytes(since: before))
+        rows.append(["\(Chart.letter(ofLine: place)): \(name)"] + times + bytes("update_\(place + 1)", since: before))
       }
-      return (lines, rows)
+      return (lines, rows, samples)
     }
   }
 
@@ -131,3 +142,4 @@ struct CRDTCommand: ParsableCommand {
     }
   }
 }
+#endif

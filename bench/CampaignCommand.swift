@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalCharts
@@ -147,3 +148,4 @@ enum FailureText {
     "shoal-bench campaign --seeds \(count) --seed \(seed) --ticks \(ticks)\(stores ? " --stores" : "")"
   }
 }
+#endif

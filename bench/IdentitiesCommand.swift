@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Logging
@@ -28,6 +29,8 @@ struct IdentitiesCommand: ParsableCommand {
   @Option(help: "How many runs. Each figure is their median.")
   var runs = 3
 
+  @OptionGroup var file: ReportFile
+
   /// What one cluster has shown. Times are in seconds, and bytes are for one member.
   private struct Costs {
     let join, joinBytes, idleBytes, silent, killed: Double
@@ -43,32 +46,37 @@ struct IdentitiesCommand: ParsableCommand {
   }
 
   func run() throws {
+    try file.begin()
     let results = try (0..<UInt64(runs)).map { run in
       try MultiThreadedEventLoopGroup.singleton.next().makeFutureWithTask { [self] in
         async let identified = measure(seed: seed &+ run, authority: MeshAuthority.generate())
         return try await [measure(seed: seed &+ run), measure(seed: seed &+ run, tags: Self.padding), identified]
       }.wait()
     }
-    func medians(_ figure: KeyPath<Costs, Double>) -> [Double] {
-      (0..<3).map { kind in results.map { $0[kind][keyPath: figure] }.sorted()[runs / 2] }
-    }
-    let figures: [(String, KeyPath<Costs, Double>, String)] = [
-      ("all join at once through one seed node: time to converge", \.join, "s"),
-      ("bytes sent per member until then", \.joinBytes, "B"), ("idle: bytes sent per member", \.idleBytes, "B/s"),
-      ("silent machine: time until all declare it dead, median", \.silent, "s"),
-      ("killed process: time until all declare it dead, median", \.killed, "s"),
+    let figures: [(name: String, title: String, value: KeyPath<Costs, Double>, unit: String)] = [
+      ("join", "all join at once through one seed node: time to converge", \.join, "s"),
+      ("join_bytes", "bytes sent per member until then", \.joinBytes, "B"),
+      ("idle_bytes", "idle: bytes sent per member", \.idleBytes, "B/s"),
+      ("silent", "2 % of the machines fall silent at once: time until all declare one dead", \.silent, "s"),
+      ("killed", "2 % of the processes are killed at once: time until all declare one dead", \.killed, "s"),
     ]
-    let rows = figures.map { title, figure, unit in [title] + medians(figure).map { Text.figure($0, unit: unit) } }
-    let goals = [
-      ("join time, as a multiple of the time without", medians(\.join)[2] / medians(\.join)[0], 2.0),
-      ("idle bytes a second", medians(\.idleBytes)[2], 200),
-    ].map { title, value, goal in
-      ["identities, N=\(nodes)", title, Text.number(value), "≤ \(Text.plain(goal))", value <= goal ? "met" : "missed"]
+    var samples = Samples()
+    for costs in results { samples.add(Metric("join_ratio", "1"), costs[2].join / costs[0].join) }
+    let rows = figures.map { figure in
+      [figure.title]
+        + ["key", "padded", "identities"].enumerated().map { place, kind in
+          let metric = Metric("\(kind)_\(figure.name)", figure.unit)
+          for costs in results { samples.add(metric, costs[place][keyPath: figure.value]) }
+          return Text.figure(samples.figures(of: metric).p50, unit: figure.unit)
+        }
     }
-    Terminal.say(
-      "\(Text.count(nodes, "member")) in virtual time, \(Text.count(runs, "run")), Shoal \(ShoalVersion.current):\n")
-    Terminal.say(Text.markdown([["", "cluster key", "cluster key, records as long", "identities"]] + rows))
-    Terminal.say(Text.markdown([["scenario", "figure", "measured", "goal", ""]] + goals))
+    let text =
+      "\(Text.count(nodes, "whole member")) in virtual time, medians of \(Text.count(runs, "run")).\n\n"
+      + Text.markdown([["", "cluster key", "cluster key, records as long", "identities"]] + rows)
+    try file.finish(
+      Report(
+        "identities --nodes \(nodes) --seed \(seed) --runs \(runs)", transport: .simulated, nodes: nodes, seed: seed,
+        runs: runs, samples: samples, markdown: text))
   }
 
   private func measure(seed: UInt64, authority: MeshAuthority? = nil, tags: [String: String] = [:]) async throws
@@ -125,3 +133,4 @@ struct IdentitiesCommand: ParsableCommand {
     return times[times.count / 2]
   }
 }
+#endif

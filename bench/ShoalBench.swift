@@ -1,3 +1,4 @@
+#if Tools
 package import ArgumentParser
 
 /// Measures what Shoal's protocol engine does, how fast, and at what cost.
@@ -29,7 +30,7 @@ package struct ShoalBench: ParsableCommand {
         subcommands: [
           AdviseCommand.self, TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self,
           ReportCommand.self,
-          CompareCommand.self, IdentitiesCommand.self, CRDTCommand.self,
+          CompareCommand.self, IdentitiesCommand.self, CRDTCommand.self, BuildCommand.self,
         ]),
       CommandGroup(
         name: "Single nodes",
@@ -42,7 +43,7 @@ package struct ShoalBench: ParsableCommand {
 
   static let scenarios: [any ParsableCommand.Type] = [
     Converge.self, Disseminate.self, Metadata.self, Detect.self, Leave.self, Coordinator.self, Steady.self, Split.self,
-    Churn.self, Pause.self, Outage.self, Anomaly.self, Rapid.self,
+    Churn.self, Pause.self, Isolate.self, Outage.self, Anomaly.self, Rapid.self,
   ]
 
   package init() {}
@@ -55,3 +56,4 @@ package struct ShoalBench: ParsableCommand {
     } catch { exit(withError: error) }
   }
 }
+#endif

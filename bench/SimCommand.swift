@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator
@@ -94,3 +95,4 @@ struct SimCommand: ParsableCommand {
       samples: { "seconds,percent_correct\n" + points.map { "\($0.x),\($0.percent)\n" }.joined() })
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Logging
 import NIOCore
@@ -100,3 +101,4 @@ distributed actor Keeper {
     func change(by number: Int) { count.wrappingAdd(number, ordering: .relaxed) }
   }
 }
+#endif

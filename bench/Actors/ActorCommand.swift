@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import NIOCore
@@ -137,3 +138,4 @@ struct ActorCommand: ParsableCommand {
     return samples
   }
 }
+#endif

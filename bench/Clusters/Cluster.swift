@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalCore
@@ -44,6 +45,8 @@ protocol Cluster: AnyObject {
   func standStill(_ name: String, _ kind: PauseName, for duration: Duration) throws
   /// Cuts members off from all others for a while.
   func split(_ names: [String], for duration: Duration) throws
+  /// Cuts each of these members off from all others. They return one after the other.
+  func isolate(_ names: [String], returningEvery interval: Duration) throws
   /// Publishes an update of a member, and records how the update spreads.
   func publish(_ value: Int, by name: String) throws
 
@@ -116,3 +119,4 @@ enum PauseName: String, ExpressibleByArgument, CaseIterable, Sendable {
   /// The whole machine stops, as a virtual machine can: nothing answers.
   case freeze
 }
+#endif

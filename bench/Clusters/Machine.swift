@@ -1,3 +1,4 @@
+#if Tools
 import AllocationCounter
 import Foundation
 
@@ -79,3 +80,4 @@ struct Machine {
     .joined(separator: ", ")
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 import ShoalCore
 
@@ -12,3 +13,4 @@ extension Mesh {
 
   private func counter(_ name: String) -> Double { Double(counters.first { $0.name == name }?.value ?? 0) }
 }
+#endif

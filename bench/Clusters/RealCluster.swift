@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Logging
 import NIOCore
@@ -254,6 +255,18 @@ final class RealCluster: Cluster {
     try wait { for mesh in all { try await mesh.cutLinks(to: []) } }
   }
 
+  func isolate(_ names: [String], returningEvery interval: Duration) throws {
+    let (all, start) = (try running.map(mesh), ContinuousClock.now)
+    for name in names { recorder?.watch(name, try mesh(name).id, isRunning: true, isHealthy: false) }
+    for returned in 0...names.count {
+      run(for: start + interval * returned - .now)
+      let away = Set(try names.dropFirst(returned).map { try mesh($0).endpoint })
+      try wait {
+        for mesh in all { try await mesh.cutLinks(to: away.contains(mesh.endpoint) ? Set(all.map(\.endpoint)) : away) }
+      }
+    }
+  }
+
   func publish(_ value: Int, by name: String) throws {
     let mesh = try mesh(name)
     recorder?.watchUpdate(of: mesh.myself.id, incarnation: mesh.readEngine { $0.myself.incarnation + 1 })
@@ -325,3 +338,4 @@ extension NodeFigures {
     return sent
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Shoal
 import ShoalCore
 import Synchronization
@@ -212,3 +213,4 @@ final class NodeObserver: DriverObserver {
     recorder.sends(claims)
   }
 }
+#endif

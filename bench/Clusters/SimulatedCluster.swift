@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCharts
 import ShoalCore
 import ShoalSimulator
@@ -140,6 +141,15 @@ final class SimulatedCluster: Cluster {
     world.heal()
   }
 
+  func isolate(_ names: [String], returningEvery interval: Duration) {
+    for name in names { watch(name) }
+    afflict(names)
+    if let name = names.last { world.followNews(that: name, .returned) }
+    world.schedule(
+      names.enumerated().map { .from(world.now, for: interval * ($0 + 1), .cut(.touching(.named([$1])))) })
+    run(for: interval * names.count)
+  }
+
   func publish(_ value: Int, by name: String) {
     guard let node = world.node(named: name) else { return }
     world.measurement?.watchUpdate(about: node.id, incarnation: node.engine.myself.incarnation + 1, at: world.now)
@@ -212,3 +222,4 @@ final class SimulatedCluster: Cluster {
     return Double(traffic.crossRegionBytes) / Double(max(1, traffic.bytes))
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import NIOCore
@@ -14,8 +15,8 @@ struct MessageCommand: ParsableCommand {
       Runs real nodes with encryption on 127.0.0.1, in this process; each end has its own event loop thread. As a \
       baseline, bare SwiftNIO handlers carry the same bytes over TLS 1.3 in batches. They have no acknowledgements, no \
       ordering across reconnections and no tasks, so they show the lowest possible cost. The two are measured \
-      alternately. One-way messages have 100 B, 1 KiB and 64 KiB. Requests, which a fast handler answers, replies and \
-      broadcasts have 100 B.
+      alternately. One-way messages have 100 B, 1 KiB and 64 KiB. Requests, replies and broadcasts have \
+      100 B. A synchronous handler answers requests on the event loop, except in task_request, which has an ordinary one.
       In the stalled-reader test, the handler never returns; the figures show how much is queued at each end.
 
       The baseline runs in shoal-bench-tls, in the same directory as this program. --beside grpc compares with gRPC \
@@ -43,6 +44,7 @@ struct MessageCommand: ParsableCommand {
   private static let shared =
     sizes.flatMap { [Metric("messages_per_second_\($0)", "1/s"), Metric("cpu_seconds_per_message_\($0)", "s")] }
     + inFlights.flatMap { [Metric("request_p50_\($0)", "s"), Metric("request_p99_\($0)", "s")] }
+    + [Metric("task_request_p50_1", "s")]
   private static let broadcasts = peers.map { Metric("broadcast_\($0)", "s") }
   private static let stalledSender = Metric("stalled_sender_bytes", "B")
   private static let stalledReceiver = Metric("stalled_receiver_bytes", "B")
@@ -67,7 +69,11 @@ struct MessageCommand: ParsableCommand {
   static func measure(rounds: Int, seconds: Double, beside rival: MessageRival) throws -> Report {
     var samples = Samples()
     try rival.requireProgram()
-    func other() throws -> [Double] { try rival.measure(shared.count, seconds: seconds) }
+    // A rival has one kind of handler, so its latency of one request stands beside both of Shoal's.
+    func other() throws -> [Double] {
+      let values = try rival.measure(shared.count - 1, seconds: seconds)
+      return values + [values[2 * sizes.count]]
+    }
     try stall(&samples)
     let cluster = try messageCluster(2)
     defer { cluster.end() }
@@ -154,12 +160,14 @@ extension RealCluster {
 
   /// Measures the metrics that rivals have too, and returns their values in the order of `MessageCommand.shared`.
   fileprivate func exchanges(_ seconds: Double) throws -> [Double] {
-    try MessageCommand.sizes.flatMap { try oneWay(bytes: $0, seconds) }
-      + MessageCommand.inFlights.flatMap { inFlight in
-        let times = try requests(inFlight: inFlight, bytes: 100, until: Machine.now + UInt64(seconds * 1e9))
-        let figures = Figures(of: times, unit: "s")
-        return [figures.p50 ?? 0, figures.p99 ?? 0]
-      }
+    func latency(inFlight: Int, isInline: Bool) throws -> [Double] {
+      let end = Machine.now + UInt64(seconds * 1e9)
+      let figures = Figures(of: try requests(inFlight: inFlight, isInline: isInline, until: end), unit: "s")
+      return [figures.p50 ?? 0, figures.p99 ?? 0]
+    }
+    return try MessageCommand.sizes.flatMap { try oneWay(bytes: $0, seconds) }
+      + MessageCommand.inFlights.flatMap { try latency(inFlight: $0, isInline: true) }
+      + latency(inFlight: 1, isInline: false).prefix(1)
   }
 
   /// Sends messages from one task of the first member to the second, as fast as they are taken.
@@ -186,10 +194,10 @@ extension RealCluster {
 
   /// Sends requests from `inFlight` tasks of the first member to the second, in each task one after the other. Returns
   /// the seconds that each took.
-  private func requests(inFlight: Int, bytes: Int, until end: UInt64) throws -> [Double] {
+  private func requests(inFlight: Int, isInline: Bool, until end: UInt64) throws -> [Double] {
     let (asker, answerer) = (try mesh("node-0"), try mesh("node-1"))
-    let payload = [UInt8](repeating: 7, count: bytes)
-    answerer.handlers.onInlineRequest { $0.bytes }
+    let payload = [UInt8](repeating: 7, count: 100)
+    if isInline { answerer.handlers.onInlineRequest { $0.bytes } } else { answerer.handlers.onRequest { $0.bytes } }
     return try wait {
       try await withThrowingTaskGroup(of: [Double].self) { group in
         for _ in 0..<inFlight {
@@ -236,3 +244,4 @@ final class Counter: Sendable {
   var value: Int { count.load(ordering: .relaxed) }
   func add() { count.wrappingAdd(1, ordering: .relaxed) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import Programs
@@ -56,3 +57,4 @@ enum MessageRival: String, ExpressibleByArgument, CaseIterable {
     -----END PRIVATE KEY-----
     """
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Programs
 
@@ -64,3 +65,4 @@ package final class InstructionCounter {
     text.split(separator: "\n").first { $0.contains("Collected :") }?.split(separator: " ").last.flatMap { Int($0) }
   }
 }
+#endif

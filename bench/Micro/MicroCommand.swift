@@ -1,3 +1,4 @@
+#if Tools
 import AllocationCounter
 import ArgumentParser
 
@@ -105,3 +106,4 @@ struct MicroCommand: ParsableCommand {
     }
   }
 }
+#endif

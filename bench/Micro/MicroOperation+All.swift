@@ -1,3 +1,4 @@
+#if Tools
 import EngineWorkload
 import ShoalCore
 import ShoalSecurity
@@ -146,3 +147,4 @@ extension MicroOperation {
       name: "engine_step_\(size)", prepare: prepare, step: step, successes: { successes })
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCore
 import ShoalSecurity
 
@@ -59,3 +60,4 @@ struct PacketStore {
     return unsafe bytes.withUnsafeMutableBytes { unsafe body(UnsafeMutableRawBufferPointer(rebasing: $0[start..<end])) }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Logging
 import Shoal
@@ -45,3 +46,4 @@ struct AgentFile: Sendable {
     return (configuration, preset ?? PresetName(rawValue: member.preset.rawValue) ?? .lan)
   }
 }
+#endif

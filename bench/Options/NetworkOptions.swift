@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator
@@ -86,3 +87,4 @@ struct Latency: Sendable {
 
 /// Whether packets from one member to another are lost evenly or in bursts, which follow Gilbert (1960).
 enum LossPatternName: String, ExpressibleByArgument, CaseIterable, Sendable { case even, bursts }
+#endif

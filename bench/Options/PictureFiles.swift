@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalCharts
@@ -55,3 +56,4 @@ extension [String] {
     }.joined(separator: " ")
   }
 }
+#endif

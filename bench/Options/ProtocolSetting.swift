@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalCore
@@ -141,3 +142,4 @@ extension Quorum: SettingValue {
   /// The first members of a scenario's cluster as its voters.
   static func firstNodes(_ count: Int) -> Quorum { .voters(Set((0..<count).map { "node-\($0)" })) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 
@@ -35,3 +36,4 @@ enum Quantity {
     return "\(Text.number(bits / size)) \(prefix)bit/s"
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalCharts
@@ -135,3 +136,4 @@ struct TopologyFile: Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCore
 
@@ -140,3 +141,4 @@ struct FeatureName: ExpressibleByArgument, Sendable {
 
   static var allValueStrings: [String] { Features.named.map(\.name) }
 }
+#endif

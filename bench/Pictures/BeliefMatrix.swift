@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCharts
 import ShoalSimulator
 
@@ -164,3 +165,4 @@ struct BeliefMatrix {
     return UInt8(state * 4 + (state == alive ? 3 : Int(most * 3 / all)))
   }
 }
+#endif

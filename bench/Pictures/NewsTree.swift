@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCharts
 import ShoalCore
 import ShoalSimulator
@@ -100,3 +101,4 @@ struct NewsTree {
     return losses.isEmpty ? reason : "\(reason) On the way, \(losses.joined(separator: ", and "))."
   }
 }
+#endif

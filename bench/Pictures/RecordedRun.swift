@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCharts
 import ShoalCore
 import ShoalSimulator
@@ -113,3 +114,4 @@ extension MemberStatus {
     }
   }
 }
+#endif

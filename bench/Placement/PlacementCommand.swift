@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalCore
@@ -27,50 +28,69 @@ struct PlacementCommand: ParsableCommand {
   @Option(help: "Random seed for generating the members.")
   var seed: UInt64 = 1
 
+  @OptionGroup var file: ReportFile
+
   func validate() throws {
     try check("--nodes", nodes, in: 2...1_000)
     try check("--partitions", partitions, in: 1...PlacementMap.partitionLimit)
     try check("--copies", copies, in: 1...16)
   }
 
-  func run() {
+  func run() throws {
+    try file.begin()
+    var (samples, step) = (Samples(), "start")
     var random = PRNG(seed: seed)
     var members = (0..<nodes).map { _ in PlacementPlanner.Node(id: NodeID(drawnFrom: &random)) }
     var planned = PlacementMap(count: partitions)
     var hashed = rendezvous(members)
     _ = settle(&planned, members)
-    print("\(partitions) partitions on \(nodes) members, \(copies) copies each\n")
-    print("                     owned by a member   held by a member     copies made")
-    print("                      least     most      least     most     (least possible)")
-    func show(_ name: String, _ partitions: [[NodeID]], _ moves: String) {
+    file.say("\(partitions) partitions on \(nodes) members, \(copies) copies each\n")
+    file.say("                     owned by a member   held by a member     copies made")
+    file.say("                      least     most      least     most     (least possible)")
+    func show(_ name: String, _ partitions: [[NodeID]], moves: (made: Int, least: Int)? = nil) {
       let owned = members.map { member in partitions.count { $0.first == member.id } }
       let held = members.map { member in partitions.count { $0.contains(member.id) } }
+      let prefix = "\(step)_\(name.lowercased().prefix { $0 != " " })"
+      for count in owned { samples.add(Metric("\(prefix)_owned", "1"), count) }
+      for count in held { samples.add(Metric("\(prefix)_held", "1"), count) }
+      if let moves { samples.add(Metric("\(prefix)_copies_made", "1"), moves.made) }
       let columns = [owned.min(), owned.max(), held.min(), held.max()].map { "\($0 ?? 0)" }
-      print(pad(name, 20, left: false) + columns.map { pad($0, 9) }.joined() + "     " + moves)
+      file.say(
+        pad(name, 20, left: false) + columns.map { pad($0, 9) }.joined() + "     "
+          + (moves.map { "\($0) (\($1))" } ?? ""))
     }
-    show("Shoal", planned.partitions.map(\.holders), "")
-    show("rendezvous hashing", hashed, "")
+    show("Shoal", planned.partitions.map(\.holders))
+    show("rendezvous hashing", hashed)
 
     members.append(.init(id: NodeID(drawnFrom: &random)))
     let share = partitions * min(copies, members.count) / members.count
     let before = hashed
     hashed = rendezvous(members)
-    print("\na member joins")
+    file.say("\na member joins")
+    step = "join"
     let moves = settle(&planned, members)
-    show("Shoal", planned.partitions.map(\.holders), "\(moves) (\(share))")
-    show("rendezvous hashing", hashed, "\(copiesMade(before, hashed)) (\(share))")
+    show("Shoal", planned.partitions.map(\.holders), moves: (moves, share))
+    show("rendezvous hashing", hashed, moves: (copiesMade(before, hashed), share))
 
     let gone = members.removeFirst().id
-    print("\na member dies")
+    file.say("\na member dies")
+    step = "death"
     let (lost, lostByHash) = (
       planned.partitions.count { $0.holders.contains(gone) }, hashed.count { $0.contains(gone) }
     )
     let repairs = settle(&planned, members)
     let old = hashed
     hashed = rendezvous(members)
-    show("Shoal", planned.partitions.map(\.holders), "\(repairs) (\(lost))")
-    show("rendezvous hashing", hashed, "\(copiesMade(old, hashed)) (\(lostByHash))")
-    print("\na look-up takes \(lookUp(in: planned)) ns")
+    show("Shoal", planned.partitions.map(\.holders), moves: (repairs, lost))
+    show("rendezvous hashing", hashed, moves: (copiesMade(old, hashed), lostByHash))
+    let time = lookUp(in: planned)
+    file.say("\na look-up takes \(time) ns")
+    samples.add(Metric("look_up", "s"), Duration.nanoseconds(time))
+    try file.finish(
+      Report(
+        "placement --nodes \(nodes) --partitions \(partitions) --copies \(copies) --seed \(seed)",
+        transport: .simulated,
+        nodes: nodes, seed: seed, samples: samples))
   }
 
   /// Carries out the planner's moves of partitions between members until it plans no more. Returns how many copies were
@@ -112,3 +132,4 @@ struct PlacementCommand: ParsableCommand {
     return Int(time / .nanoseconds(1)) / max(1, found)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCharts
 
 /// Reports of one scenario side by side: the median, the worst run, and whether a difference is noise.
@@ -104,3 +105,4 @@ struct Comparison {
     return "The median of \(metric.name) goes from \(range)\(verdict)."
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 /// Whether the runs of two experiments differ by more than chance, by the rank test of Mann and Whitney (1947).
 package enum Difference: String, Sendable {
   /// All runs have equal values.
@@ -35,3 +36,4 @@ package enum Difference: String, Sendable {
     self = excess - 0.5 > 1.96 * deviation ? .real : .noise
   }
 }
+#endif

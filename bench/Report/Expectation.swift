@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 
@@ -61,3 +62,4 @@ package struct Expectation: Sendable {
     return "\(signs[comparison] ?? comparison) \(Text.figure(bound, unit: metric.unit))"
   }
 }
+#endif

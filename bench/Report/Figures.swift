@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCharts
 
 /// The figures of a metric over all its samples. An awaited event that did not happen counts as
@@ -88,9 +89,13 @@ package struct Samples: Sendable {
     curves += other.curves
   }
 
+  /// The metrics that have samples, by name.
+  var metrics: [Metric] { Set(values.keys).union(missing.keys).sorted { $0.name < $1.name } }
+
   func has(_ metric: Metric) -> Bool { values[metric] != nil || missing[metric] != nil }
 
   func figures(of metric: Metric) -> Figures {
     Figures(of: values[metric] ?? [], missing: missing[metric] ?? 0, unit: metric.unit)
   }
 }
+#endif

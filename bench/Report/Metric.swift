@@ -1,3 +1,4 @@
+#if Tools
 /// A figure that commands measure, by the name that tables, JSON and `--expect` use.
 package struct Metric: Sendable, Hashable {
   package let name: String
@@ -94,3 +95,4 @@ package struct Metric: Sendable, Hashable {
     cpuSeconds, cpuSecondsPerNodeSecond, rssBytesPerNode, allocationsPerNodeSecond, guardedShare, othersCPUShare,
   ]
 }
+#endif

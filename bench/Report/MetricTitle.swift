@@ -1,3 +1,4 @@
+#if Tools
 /// What the names of metrics mean, for pages that people read. Terminal tables, JSON and `--expect` use the names.
 enum MetricTitle {
   /// The title of a metric, or its name where there is none.
@@ -24,6 +25,9 @@ enum MetricTitle {
       (.deadEverywhere, "time until all members declare it dead"),
       (.falseDeaths, "healthy members declared dead"),
       (.falseDeathsAtHealthyPerNodeHour, "false deaths among healthy members, per member"),
+      (.timeToNextReign, "time until another member coordinates"),
+      (.timeToOneCoordinator, "failover time: until all members follow the next coordinator"),
+      (.overlap, "time with several coordinators"),
       (.takeover, "failover time after the death is known"),
       (.coordinatorShare, "share of time with a coordinator"),
       (.leftEverywhere, "time until all members know"),
@@ -55,7 +59,11 @@ enum MetricTitle {
   /// The scenarios of `compare`, with which its metrics begin.
   private static let scenarios = [
     "converge": "join", "steady": "idle", "mute": "silent crash", "killed": "killed process",
-    "leave": "graceful leave", "disseminate": "one update",
+    "leave": "graceful leave", "disseminate": "one update", "isolate": "ten members cut off for 1 to 10 s",
+    "shortmute": "both with Shoal's timeout, silent crash",
+    "shortisolate": "both with Shoal's timeout, ten members cut off for 1 to 10 s",
+    "longmute": "both with memberlist's timeout, silent crash",
+    "longisolate": "both with memberlist's timeout, ten members cut off for 1 to 10 s",
   ]
 
   private static func ofMessages(_ name: String) -> String? {
@@ -63,8 +71,9 @@ enum MetricTitle {
     return [
       "messages_per_second": "throughput of \(match.2)-byte messages",
       "cpu_seconds_per_message": "CPU time per \(match.2)-byte message",
-      "request_p50": "median request latency, \(match.2) in flight",
-      "request_p99": "p99 request latency, \(match.2) in flight",
+      "task_request_p50": "median request latency, \(match.2) in flight",
+      "request_p50": "median request latency with a synchronous handler, \(match.2) in flight",
+      "request_p99": "p99 request latency with a synchronous handler, \(match.2) in flight",
       "broadcast": "time of an acknowledged broadcast to \(match.2) members",
     ][match.1]
   }
@@ -82,3 +91,4 @@ enum MetricTitle {
     "seal": "encrypt a datagram", "open": "decrypt a datagram", "reject_forgery": "reject a forged datagram",
   ]
 }
+#endif

@@ -1,12 +1,32 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalCharts
 
-/// Where a command writes its figures, and what is expected of them.
-struct Output: ParsableArguments, Sendable {
+/// The file to which a command writes its figures.
+struct ReportFile: ParsableArguments, Sendable {
   @Option(
     help: "Write the report to this file as JSON; - is standard output, and the table then goes to standard error.")
   var json: String?
+
+  /// Checks before any work is done that the report can be written afterwards.
+  func begin() throws { if let json { try Terminal.checkWritable(json) } }
+
+  /// Prints a result, unless standard output is kept for the report.
+  func say(_ text: String) { if json == "-" { Terminal.note(text) } else { Terminal.say(text) } }
+
+  /// Prints a report that has its own layout, and writes it to its file.
+  func finish(_ report: Report) throws {
+    if let markdown = report.markdown { say(markdown) }
+    if let json { try Terminal.write(report.json, to: json) }
+  }
+}
+
+/// Where a command writes its figures, and what is expected of them.
+struct Output: ParsableArguments, Sendable {
+  @OptionGroup var file: ReportFile
+
+  var json: String? { file.json }
 
   @Option(help: "A bound such as 'dead_everywhere.p50<=2.7'. Unmet, the exit status is 1. May be repeated.")
   var expect: [String] = []
@@ -15,13 +35,11 @@ struct Output: ParsableArguments, Sendable {
     try expect.map { try Expectation($0, among: metrics) }
   }
 
-  /// Checks before any work is done that the report can be written afterwards.
-  func begin() throws { if let json { try Terminal.checkWritable(json) } }
+  func begin() throws { try file.begin() }
 
   /// Prints a report and writes it to its file. Ends with status 1 when it is not valid, or not what was expected.
   func finish(_ report: Report, metrics: [Metric]) throws {
-    let text = ([Text.table(report.rows)] + report.remarks).joined(separator: "\n")
-    if json == "-" { Terminal.note(text) } else { Terminal.say(text) }
+    file.say(([Text.table(report.rows)] + report.remarks).joined(separator: "\n"))
     try conclude([report], asList: false, metrics: metrics)
   }
 
@@ -43,3 +61,4 @@ package struct StepFailure: Error, CustomStringConvertible {
   package let description: String
   init(_ sentence: String) { description = sentence }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 package import Foundation
 import ShoalCharts
 import ShoalCore
@@ -24,11 +25,14 @@ package struct Report: Codable, Sendable {
   /// For each metric, the median of each run; nil in a run where the awaited event did not happen. Only scenarios have
   /// these values.
   package private(set) var byRun: [String: [Double?]]?
+  /// The figures as the command has printed them, if it lays them out itself.
+  package var markdown: String?
   /// The names of the metrics, in the order in which a table lists them.
   private var order: [String] = []
 
   private enum CodingKeys: String, CodingKey {
-    case scenario, command, transport, nodes, seed, runs, preset, machine, version, date, valid, failed, metrics
+    case scenario, command, transport, nodes, seed, runs, preset, machine, version, date, valid, failed, metrics,
+      markdown
     case byRun = "by_run"
   }
 
@@ -59,6 +63,18 @@ package struct Report: Codable, Sendable {
     }
     guard transport == .loopback else { return }
     date = Date().formatted(.iso8601.year().month().day())
+  }
+
+  /// A report of all metrics that have samples, for a command that lays them out itself.
+  init(
+    _ command: String, transport: TransportName, nodes: Int, seed: UInt64 = 0, runs: Int = 1, samples: Samples,
+    markdown: String? = nil
+  ) {
+    self.init(
+      String(command.prefix { $0 != " " }), command: command, transport: transport, nodes: nodes, seed: seed,
+      runs: runs,
+      figures: samples.metrics.map { ($0, samples.figures(of: $0)) })
+    self.markdown = markdown
   }
 
   /// Reads a report from a file, or from what a program has printed.
@@ -114,16 +130,26 @@ package struct Report: Codable, Sendable {
       }
   }
 
-  /// `rows`, with titles in place of the names of metrics, figures and programs.
+  /// `rows` for a page: with titles in place of the names of metrics, figures and programs, without the metrics that only
+  /// judge the machine, and without a p99 of fewer than 100 samples.
   var titledRows: [[String]] {
     let head = rows[0].map { MetricTitle.rival(MetricTitle.figure($0)) }
-    return [head] + rows.dropFirst().map { [MetricTitle.of($0[0])] + $0.dropFirst() }
+    let hidden = [Metric.guardedShare.name, Metric.othersCPUShare.name]
+    return [head]
+      + rows.dropFirst().filter { !hidden.contains($0[0]) }.map { row in
+        var row = row
+        if let column = head.firstIndex(of: "p99"), metrics[row[0]]?.n ?? 0 < 100 { row[column] = "-" }
+        return [MetricTitle.of(row[0])] + row.dropFirst()
+      }
   }
 
   /// Why the figures say more about the machine than about Shoal; nil when they can be published.
   package var flaw: String? {
     if let remark = remarks.first { return remark }
-    guard let share = metrics[Metric.guardedShare.name]?.max, share > RealCluster.guardedLimit else { return nil }
+    // A mass join is expected to keep the machine busy, and its time is published all the same.
+    guard scenario != Converge.name, let share = metrics[Metric.guardedShare.name]?.max,
+      share > RealCluster.guardedLimit
+    else { return nil }
     return "The machine was overloaded: timers were late in \(Int((share * 100).rounded(.up))) % of the probe periods."
   }
 
@@ -152,3 +178,4 @@ package struct Report: Codable, Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Synchronization
 
@@ -52,3 +53,4 @@ enum Terminal {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import ShoalCharts
@@ -130,3 +131,4 @@ extension BenchScenario {
     try Study([Experiment(self, words: words)], words: words).run()
   }
 }
+#endif

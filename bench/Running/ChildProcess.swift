@@ -1,3 +1,4 @@
+#if Tools
 import Dispatch
 package import Foundation
 package import Programs
@@ -53,3 +54,4 @@ private final class PipeContent: @unchecked Sendable {
   /// Whether the pipe was read to its end. Waits for up to 200 ms.
   var isComplete: Bool { group.wait(timeout: .now() + .milliseconds(200)) == .success }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Programs
 import ShoalOptions
@@ -43,3 +44,4 @@ enum Children {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Dispatch
 import Foundation
@@ -163,3 +164,4 @@ package struct Experiment: Sendable {
     return Double(world.knownMembers) / Double(plan.nodes * plan.nodes)
   }
 }
+#endif

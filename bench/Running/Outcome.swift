@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCharts
 
 /// What the runs of one experiment have measured.
@@ -46,3 +47,4 @@ struct Outcome {
     }
   }
 }
+#endif

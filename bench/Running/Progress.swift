@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCharts
 import Synchronization
 
@@ -36,3 +37,4 @@ final class Progress: Sendable {
     Terminal.progress(line)
   }
 }
+#endif

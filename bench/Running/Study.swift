@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 
@@ -86,3 +87,4 @@ struct Study {
       && options.preset != .classic && options.transport == .simulated
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 
@@ -80,3 +81,4 @@ package struct Sweep {
     return List(place: place, prefix: word[..<start], title: title, values: values)
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import AllocationCounter
 import ArgumentParser
 import Shoal
@@ -151,3 +152,4 @@ struct ScaleCommand: ParsableCommand {
       datagrams: Double(cluster.datagramsSent - datagrams), streamBytes: cluster.streamBytes - streamBytes)
   }
 }
+#endif

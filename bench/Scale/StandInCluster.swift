@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCore
 
 /// A cluster of any size in virtual time, with two real members. All others are stand-ins.
@@ -226,3 +227,4 @@ final class StandInCluster {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ShoalCore
 
 /// Members that exist only as records. They write the updates that real members would.
@@ -66,3 +67,4 @@ struct StandIns {
     return bytes
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import ShoalCore
 
@@ -44,3 +45,4 @@ final class TimedNode {
     return read() - start
   }
 }
+#endif

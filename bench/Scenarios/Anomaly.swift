@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator
@@ -101,3 +102,4 @@ struct Anomaly: SimulatedScenario {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator
@@ -97,3 +98,4 @@ extension Samples {
     add(.bytesPerNodeSecond, Double(sent.bytes) / Double(nodes * seconds))
   }
 }
+#endif

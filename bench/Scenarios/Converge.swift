@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalSimulator
 
@@ -35,3 +36,4 @@ struct Converge: BenchScenario {
     return samples
   }
 }
+#endif

@@ -1,9 +1,11 @@
+#if Tools
 import ArgumentParser
+import Shoal
 import ShoalCharts
 import ShoalCore
 import ShoalSimulator
 
-struct Coordinator: SimulatedScenario {
+struct Coordinator: BenchScenario {
   static let configuration = CommandConfiguration(
     commandName: "coordinator",
     abstract: "The coordinator (leader) crashes: failover time, time until all members know, and overlap of terms.",
@@ -33,6 +35,11 @@ struct Coordinator: SimulatedScenario {
     help: "With --quorum: length of the coordinator's lease in seconds, 0.2 to 60. Default: 2.")
   var lease: Double?
 
+  /// If a second coordinator appears by mistake, it does so within this time.
+  private static let aftermath = Duration.seconds(5)
+  /// How long real members may take to agree on a coordinator.
+  private static let realLimit = Duration.seconds(180)
+
   func checkOptions() throws {
     // With fewer than three voters, no majority is left once one has crashed.
     if let quorum { try check("--quorum", quorum, in: 3...max(3, min(nodes, Quorum.seatLimit))) }
@@ -41,7 +48,7 @@ struct Coordinator: SimulatedScenario {
     try check("--lease", lease, in: 0.2...60, " seconds")
   }
 
-  func configure(_ configuration: inout CoreConfiguration) {
+  func configure(_ configuration: inout ShoalCore.CoreConfiguration) {
     if let quorum { configuration.coordination.quorum = .firstNodes(quorum) }
     if let lease { configuration.coordination.leaseTime = .milliseconds(Int((lease * 1_000).rounded())) }
   }
@@ -52,7 +59,47 @@ struct Coordinator: SimulatedScenario {
       metric: .timeToOneCoordinator, length: 8)
   }
 
-  func simulate(in cluster: SimulatedCluster) throws -> Samples {
+  func measure(in cluster: any Cluster) throws -> Samples {
+    switch cluster {
+    case let cluster as SimulatedCluster: try simulate(in: cluster)
+    case let cluster as RealCluster: try play(in: cluster)
+    default: throw StepFailure("\(Self.name) runs on no other cluster.")
+    }
+  }
+
+  /// Asks the real members every few milliseconds for their coordinator.
+  private func play(in cluster: RealCluster) throws -> Samples {
+    try cluster.form()
+    var meshes = Array(cluster.meshes.values)
+    var coordinators: [Mesh] { meshes.filter(\.isCoordinator) }
+    func haveOneCoordinator() -> Bool {
+      let found = coordinators
+      return found.count == 1 && meshes.allSatisfy { $0.coordinator?.coordinator == found[0].id }
+    }
+    guard cluster.wait(limit: Self.realLimit, until: haveOneCoordinator), let victim = coordinators.first else {
+      throw StepFailure("No member coordinates; with --preset classic none ever does.")
+    }
+    meshes.removeAll { $0.id == victim.id }
+    try cluster.beginMeasuring()
+    let start = ContinuousClock.now
+    try cluster.crash(victim.myself.name, crash)
+    var (watch, followedAfter) = (ReignWatch(since: .zero), [NodeID: Duration]())
+    var known: Duration?
+    _ = cluster.wait(limit: Self.realLimit) {
+      let now = ContinuousClock.now - start
+      watch.note(coordinators: coordinators.count, at: now)
+      for mesh in meshes
+      where followedAfter[mesh.id] == nil && mesh.coordinator.map({ $0.coordinator != victim.id }) == true {
+        followedAfter[mesh.id] = now
+      }
+      if known == nil, haveOneCoordinator() { known = now }
+      return known.map { now >= $0 + Self.aftermath } ?? false
+    }
+    return samples(
+      cluster.verdicts(on: victim.myself.name), watch, known: known, followedAfter: Array(followedAfter.values))
+  }
+
+  private func simulate(in cluster: SimulatedCluster) throws -> Samples {
     let world = cluster.world
     try cluster.form()
     guard world.run(until: \.hasOneCoordinator, limit: SimulatedCluster.limit) != nil,
@@ -67,18 +114,23 @@ struct Coordinator: SimulatedScenario {
     }
     let known = world.run(
       until: { world in
-        watch.look(at: world)
+        watch.note(coordinators: world.coordinators.count, at: world.now)
         return world.hasOneCoordinator
       }, limit: SimulatedCluster.limit)
     world.onEvent = nil
-    // If a second coordinator appears by mistake, it does so within this time.
-    let end = world.now + .seconds(5)
+    let end = world.now + Self.aftermath
     _ = world.run(
       until: { world in
-        watch.look(at: world)
+        watch.note(coordinators: world.coordinators.count, at: world.now)
         return world.now >= end
-      }, limit: .seconds(5))
-    let verdicts = cluster.verdicts(on: victim)
+      }, limit: Self.aftermath)
+    return samples(cluster.verdicts(on: victim), watch, known: known, followedAfter: Array(followedAfter.values))
+  }
+
+  /// - Parameter known: the time until all members followed the next coordinator; nil if they never did.
+  private func samples(_ verdicts: Verdicts, _ watch: ReignWatch, known: Duration?, followedAfter: [Duration])
+    -> Samples
+  {
     var samples = Samples()
     samples.add(.firstDead, verdicts.firstDead)
     samples.add(.deadEverywhere, verdicts.lastDead)
@@ -86,7 +138,7 @@ struct Coordinator: SimulatedScenario {
     samples.add(.timeToOneCoordinator, known)
     samples.add(.takeover, known.flatMap { known in verdicts.lastDead.map { max(.zero, known - $0) } })
     samples.add(.overlap, watch.overlap)
-    samples.add(Curve(times: known == nil ? [] : Array(followedAfter.values), of: cluster.plan.nodes - 1))
+    samples.add(Curve(times: known == nil ? [] : followedAfter, of: nodes - 1))
     return samples
   }
 }
@@ -106,10 +158,10 @@ private struct ReignWatch {
     last = since
   }
 
-  mutating func look(at world: World) {
-    if count > 1 { overlap += world.now - last }
-    last = world.now
-    count = world.coordinators.count
-    if count > 0, firstReign == nil { firstReign = world.now - since }
+  mutating func note(coordinators: Int, at now: Duration) {
+    if count > 1 { overlap += now - last }
+    (last, count) = (now, coordinators)
+    if count > 0, firstReign == nil { firstReign = now - since }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 
@@ -38,3 +39,4 @@ struct Detect: BenchScenario {
     return samples
   }
 }
+#endif

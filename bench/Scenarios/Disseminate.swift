@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator
@@ -58,3 +59,4 @@ struct Disseminate: BenchScenario {
     return samples
   }
 }
+#endif

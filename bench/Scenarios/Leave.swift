@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 
@@ -30,3 +31,4 @@ struct Leave: BenchScenario {
     return samples
   }
 }
+#endif

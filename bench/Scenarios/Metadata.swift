@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator
@@ -47,3 +48,4 @@ struct Metadata: SimulatedScenario {
     return samples
   }
 }
+#endif

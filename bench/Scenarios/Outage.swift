@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator
@@ -51,3 +52,4 @@ struct Outage: SimulatedScenario {
     return samples
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 
@@ -40,3 +41,4 @@ struct Pause: BenchScenario {
     return samples
   }
 }
+#endif

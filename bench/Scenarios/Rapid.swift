@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalCore
@@ -97,3 +98,4 @@ struct Rapid: SimulatedScenario {
     return samples
   }
 }
+#endif

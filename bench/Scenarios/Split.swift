@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 
 struct Split: BenchScenario {
@@ -32,3 +33,4 @@ struct Split: BenchScenario {
     return samples
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator
@@ -45,3 +46,4 @@ struct Steady: BenchScenario {
     return samples
   }
 }
+#endif

@@ -1,15 +1,18 @@
+#if Tools
 import Synchronization
 
-/// A connection to a random member of a cluster. After an error, the next request goes to another member.
+/// A connection to one member of a cluster. After an error, the next request goes to another member.
 final class AnyMember: Sendable {
   private let ports: [Int]
   private let length: @Sendable ([UInt8]) -> Int?
   private let state: Mutex<(place: Int, connection: Exchange?)>
 
-  /// - Parameter length: as in `Exchange.connect`.
-  init(_ ports: [Int], length: @escaping @Sendable ([UInt8]) -> Int?) {
+  /// - Parameters:
+  ///   - first: the place of the member that gets the first request.
+  ///   - length: as in `Exchange.connect`.
+  init(_ ports: [Int], first: Int, length: @escaping @Sendable ([UInt8]) -> Int?) {
     (self.ports, self.length) = (ports, length)
-    state = Mutex((Int.random(in: 0..<ports.count), nil))
+    state = Mutex((first, nil))
   }
 
   /// - Parameter read: returns nil for an answer that reports a failure.
@@ -28,3 +31,4 @@ final class AnyMember: Sendable {
     }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Programs
 import Shoal
@@ -8,14 +9,16 @@ struct BackupStory {
   let entryCount: Int
   let bytes: Int
 
-  static let titles = [
-    "entries", "file", "backup", "writes meanwhile", "memory: command", "memory: agent", "restore", "memory: command",
-    "missing",
+  /// What is measured. The last figure counts the entries that are missing or wrong after the restore.
+  static let columns: [(name: String, title: String, unit: String)] = [
+    ("file_bytes", "file", "B"), ("backup_time", "backup", "s"), ("writes", "writes meanwhile", "1"),
+    ("backup_memory", "memory: command", "B"), ("agent_growth", "memory: growth of the agent", "B"),
+    ("restore_time", "restore", "s"), ("restore_memory", "memory: command", "B"), ("missing", "missing", "1"),
   ]
   private static let writerCount = 32
 
-  /// Returns the cells under `titles`, and the number of entries that are missing or wrong after the restore.
-  func play(in folder: URL) async throws -> (cells: [String], missing: Int) {
+  /// Returns the figures in the order of `columns`.
+  func play(in folder: URL) async throws -> [Double] {
     let file = folder.appendingPathComponent("backup").path
     let backup = try await withAgents(5, in: folder) { subject, folder in
       let store = subject.mesh.store("bench")
@@ -35,14 +38,14 @@ struct BackupStory {
       }
       let run = try await shoal(["backup", file], at: subject, in: folder)
       writing.cancel()
-      return [run.time, "\(await writing.value)", run.memory, run.agentGrowth]
+      return [run.time, Double(await writing.value), run.memory, run.agentGrowth]
     }
     let size = (try FileManager.default.attributesOfItem(atPath: file)[.size] as? Int) ?? 0
     return try await withAgents(3, in: folder) { subject, folder in
       let run = try await shoal(["restore", file], at: subject, in: folder)
       let found = try await subject.mesh.store("bench").entries()
       let missing = (0..<entryCount).count { found["key:\($0)"]?.value != value($0) }
-      return (["\(entryCount)", Self.megabytes(size)] + backup + [run.time, run.memory, "\(missing)"], missing)
+      return [Double(size)] + backup + [run.time, run.memory, Double(missing)]
     }
   }
 
@@ -71,7 +74,7 @@ struct BackupStory {
   /// Runs a command at the first agent. Returns its time, its peak private memory, and the agent's peak growth.
   private func shoal(
     _ arguments: [String], at subject: ShoalSubject, in folder: URL
-  ) async throws -> (time: String, memory: String, agentGrowth: String) {
+  ) async throws -> (time: Double, memory: Double, agentGrowth: Double) {
     let log = try String(contentsOf: folder.appendingPathComponent("0/log"), encoding: .utf8)
     guard let admin = log.firstMatch(of: /control API on (\S+)/)?.1 else {
       throw Exchange.Broken(description: "the first agent has not started: \(log)")
@@ -88,11 +91,8 @@ struct BackupStory {
       }
     }
     guard result.status == 0 else { throw Exchange.Broken(description: result.errors) }
-    let seconds = String(format: "%.1f s", (ContinuousClock.now - start) / .seconds(1))
-    return (seconds, Self.megabytes(peak.command), "+" + Self.megabytes(peak.agent - before))
+    return ((ContinuousClock.now - start) / .seconds(1), Double(peak.command), Double(peak.agent - before))
   }
-
-  private static func megabytes(_ bytes: Int) -> String { String(format: "%.1f MB", Double(bytes) / 1e6) }
 }
 
 extension StartedProgram {
@@ -102,3 +102,4 @@ extension StartedProgram {
     return status?.firstMatch(of: /RssAnon:\s+(\d+)/).flatMap { Int($0.1) }.map { $0 << 10 }
   }
 }
+#endif

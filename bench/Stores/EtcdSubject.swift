@@ -1,9 +1,11 @@
+#if Tools
 import Foundation
 import Programs
 
-/// etcd: three members, asked through their JSON gateway.
+/// etcd: three members. Its Go client measures speed over gRPC, and the tests of faults use the JSON gateway.
 struct EtcdSubject: StoreSubject {
   private let servers: Servers
+  private let leader: Int
 
   static func start(in folder: URL) async throws -> EtcdSubject {
     let servers = try await Servers.start(3, in: folder) { number, ports, path in
@@ -16,21 +18,26 @@ struct EtcdSubject: StoreSubject {
     }
     let client = EtcdClient(servers.ports)
     try await Servers.until { try await client.set("ready", to: [1]) }
-    return EtcdSubject(servers: servers)
+    return EtcdSubject(servers: servers, leader: try await leader(among: servers.ports))
   }
 
-  func client() -> any StoreClient { EtcdClient(servers.ports) }
+  func client() -> any StoreClient { EtcdClient(servers.ports, first: leader) }
+  func owner(of key: String) -> StartedProgram { servers.programs[leader] }
 
-  func owner(of key: String) async throws -> StartedProgram {
+  func generate(_ load: StoreLoad) async throws -> StoreLoad.Result? {
+    try await load.runInGo("etcd", port: servers.ports[leader])
+  }
+
+  private static func leader(among ports: [Int]) async throws -> Int {
     struct Status: Decodable {
       struct Header: Decodable { var member_id: String }
       var header: Header
       var leader: String
     }
-    for (number, port) in servers.ports.enumerated() {
+    for (number, port) in ports.enumerated() {
       let answer = try await EtcdClient([port]).ask("maintenance/status", "{}")
       let status = try JSONDecoder().decode(Status.self, from: Data(answer))
-      if status.leader == status.header.member_id { return servers.programs[number] }
+      if status.leader == status.header.member_id { return number }
     }
     throw Exchange.Broken(description: "etcd has no leader")
   }
@@ -41,7 +48,7 @@ struct EtcdSubject: StoreSubject {
 private struct EtcdClient: StoreClient {
   private let members: AnyMember
 
-  init(_ ports: [Int]) { members = AnyMember(ports, length: Self.length) }
+  init(_ ports: [Int], first: Int = 0) { members = AnyMember(ports, first: first, length: Self.length) }
 
   func set(_ key: String, to value: [UInt8]) async throws {
     _ = try await ask("kv/put", "{\"key\":\"\(Self.base64(key))\",\"value\":\"\(Data(value).base64EncodedString())\"}")
@@ -84,3 +91,4 @@ private struct EtcdClient: StoreClient {
     return bytes.count >= length ? length : nil
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import NIOCore
 import NIOPosix
 
@@ -94,3 +95,4 @@ extension [UInt8] {
 
   func text(_ range: Range<Int>? = nil) -> String { String(decoding: self[range ?? 0..<count], as: UTF8.self) }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Programs
 import Shoal
@@ -18,8 +19,11 @@ struct FaultStory: Sendable {
     var refused = 0
   }
 
-  /// Plays the faults. Returns whether all counters are right.
-  func play(in folder: URL) async throws -> Bool {
+  /// The number of counters whose values contradict the results of their writes.
+  static let wrong = Metric("wrong_counters", "1")
+
+  /// Plays the faults. Returns the figures, and sentences about them.
+  func play(in folder: URL) async throws -> (Samples, String) {
     let subject = try await ShoalSubject.start(in: folder, onDisk: onDisk, count: Self.agentCount)
     var programs = subject.servers.programs
     defer { for program in programs { program.send(SIGKILL) } }
@@ -58,24 +62,30 @@ struct FaultStory: Sendable {
     }
 
     let counts = await raised
-    var wrong = 0
+    var wrong: [String] = []
     for key in Self.keys {
       let count = counts[key] ?? Count()
       let value = try await Servers.until { try await counters.get(key)?.value ?? 0 }
       guard !(count.done...(count.done + count.unknown)).contains(value) else { continue }
-      wrong += 1
-      print("\(key) is \(value), after \(count.done) changes that were done and \(count.unknown) that may be")
+      wrong.append("\(key) is \(value), after \(count.done) changes that were done and \(count.unknown) that may be")
     }
     let total = counts.values.reduce(into: Count()) {
       $0.done += $1.done
       $0.unknown += $1.unknown
       $0.refused += $1.refused
     }
-    print(
+    let summary =
       "\(Self.agentCount) agents\(onDisk ? " on disk" : ""), \(killed) killed and \(stopped) stopped in \(Int(seconds)) s: \(total.done) changes done, "
-        + "\(total.refused) refused, \(total.unknown) unknown; \(wrong) of \(Self.keys.count) counters are wrong")
+      + "\(total.refused) refused, \(total.unknown) unknown; \(wrong.count) of \(Self.keys.count) counters are wrong"
     await subject.mesh.shutdown()
-    return wrong == 0
+    var samples = Samples()
+    samples.add(Self.wrong, wrong.count)
+    for (name, count) in [
+      "killed": killed, "paused": stopped, "done": total.done, "refused": total.refused, "unknown": total.unknown,
+    ] {
+      samples.add(Metric(name, "1"), count)
+    }
+    return (samples, (wrong + [summary]).joined(separator: "\n"))
   }
 
   /// Raises counters in 64 tasks at once, and counts the results.
@@ -108,3 +118,4 @@ struct FaultStory: Sendable {
     }
   }
 }
+#endif

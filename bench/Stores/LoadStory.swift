@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Programs
 import Shoal
@@ -9,7 +10,8 @@ struct LoadStory: Sendable {
   private static let value = [UInt8](repeating: 7, count: 1_000)
   private static let rounds = 5
 
-  func play(in folder: URL) async throws {
+  /// Returns the figures, and sentences about them.
+  func play(in folder: URL) async throws -> (Samples, String) {
     let subject = try await ShoalSubject.start(in: folder, limit: Self.limit)
     var programs = subject.servers.programs
     defer { for program in programs { program.send(SIGKILL) } }
@@ -41,12 +43,21 @@ struct LoadStory: Sendable {
     let growth = zip(programs.map(Self.resident), before).map { Double($0 - $1) / Double(Self.limit << 20) }
     await subject.mesh.shutdown()
     let suspicions = await suspected.value
-    print(
-      """
+    var samples = Samples()
+    for (name, found) in zip(
+      ["idle_detection", "busy_detection", "idle_read_p99", "hot_key_read_p99"], times + [[atRest], [beside]])
+    {
+      for time in found { samples.add(Metric(name, "s"), time) }
+    }
+    samples.add(.falseDeaths, suspicions)
+    samples.add(Metric("refused_writes", "1"), refused)
+    for share in growth { samples.add(Metric("memory_per_limit", "1"), share) }
+    let text = """
       a killed agent is known after \(medians[0]) at rest, and after \(medians[1]) while 64 tasks make changes; \(suspicions) living agents were held dead
       99 % of reads take less than \(Self.text(atRest)) at rest, and \(Self.text(beside)) while 64 tasks change one other key
       after changes for ten times the limit, of which \(refused) were refused, an agent takes up \(Self.share(growth.max() ?? 0)) times its limit
-      """)
+      """
+    return (samples, text)
   }
 
   /// Counts how often a suspect or dead member proved to be alive.
@@ -126,3 +137,4 @@ struct LoadStory: Sendable {
     "\((duration / .milliseconds(1)).formatted(.number.precision(.fractionLength(1)))) ms"
   }
 }
+#endif

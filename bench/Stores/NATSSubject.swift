@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Programs
 import Synchronization
@@ -5,6 +6,7 @@ import Synchronization
 /// NATS JetStream: a stream of the latest value of each key, with three replicas on disk, as its key/value buckets are.
 struct NATSSubject: StoreSubject {
   private let servers: Servers
+  private let leader: Int
 
   static func start(in folder: URL) async throws -> NATSSubject {
     let servers = try await Servers.start(3, in: folder) { number, ports, path in
@@ -18,25 +20,30 @@ struct NATSSubject: StoreSubject {
     }
     let client = NATSClient(servers.ports)
     let stream =
-      "{\"name\":\"KV_bench\",\"subjects\":[\"$KV.bench.>\"],\"max_msgs_per_subject\":1,\"num_replicas\":3,\"discard\":\"new\"}"
+      "{\"name\":\"KV_bench\",\"subjects\":[\"$KV.bench.>\"],\"max_msgs_per_subject\":1,\"num_replicas\":3,\"discard\":\"new\",\"allow_direct\":true}"
     try await Servers.until {
       let answer = try await client.ask("$JS.API.STREAM.CREATE.KV_bench", Array(stream.utf8))
       guard answer.text().contains("\"config\"") else { throw Exchange.Broken(description: answer.text()) }
     }
     try await Servers.until { try await client.set("ready", to: [1]) }
-    return NATSSubject(servers: servers)
+    return NATSSubject(servers: servers, leader: try await leader(among: servers.ports))
   }
 
-  func client() -> any StoreClient { NATSClient(servers.ports) }
+  func client() -> any StoreClient { NATSClient(servers.ports, first: leader) }
+  func owner(of key: String) -> StartedProgram { servers.programs[leader] }
 
-  func owner(of key: String) async throws -> StartedProgram {
+  func generate(_ load: StoreLoad) async throws -> StoreLoad.Result? {
+    try await load.runInGo("nats", port: servers.ports[leader])
+  }
+
+  private static func leader(among ports: [Int]) async throws -> Int {
     struct Answer: Decodable {
       struct Cluster: Decodable { var leader: String }
       var cluster: Cluster
     }
-    let answer = try await NATSClient(servers.ports).ask("$JS.API.STREAM.INFO.KV_bench", [])
+    let answer = try await NATSClient(ports).ask("$JS.API.STREAM.INFO.KV_bench", [])
     let leader = try JSONDecoder().decode(Answer.self, from: Data(answer)).cluster.leader
-    return servers.programs[Int(leader.dropFirst()) ?? 0]
+    return Int(leader.dropFirst()) ?? 0
   }
 
   func stop() { servers.stop() }
@@ -47,9 +54,9 @@ private final class NATSClient: StoreClient {
   private let inbox = "_INBOX.\(UInt64.random(in: 1...UInt64.max))"
   private let state: Mutex<(place: Int, connection: Exchange?, number: Int)>
 
-  init(_ ports: [Int]) {
+  init(_ ports: [Int], first: Int = 0) {
     self.ports = ports
-    state = Mutex((Int.random(in: 0..<ports.count), nil, 0))
+    state = Mutex((first, nil, 0))
   }
 
   func set(_ key: String, to value: [UInt8]) async throws {
@@ -60,11 +67,16 @@ private final class NATSClient: StoreClient {
   func get(_ key: String) async throws -> [UInt8]? {
     struct Answer: Decodable {
       struct Message: Decodable { var data: Data? }
+      struct Failure: Decodable { var code: Int }
       var message: Message?
+      var error: Failure?
     }
     let subject = "{\"last_by_subj\":\"$KV.bench.\(key.replacing(":", with: "."))\"}"
     let answer = try await ask("$JS.API.STREAM.MSG.GET.KV_bench", Array(subject.utf8))
-    return try JSONDecoder().decode(Answer.self, from: Data(answer)).message.map { Array($0.data ?? Data()) }
+    let found = try JSONDecoder().decode(Answer.self, from: Data(answer))
+    // Only "not found" says that a key is missing.
+    guard found.message != nil || found.error?.code == 404 else { throw Exchange.Broken(description: answer.text()) }
+    return found.message.map { Array($0.data ?? Data()) }
   }
 
   func ask(_ subject: String, _ body: [UInt8]) async throws -> [UInt8] {
@@ -105,3 +117,4 @@ private final class NATSClient: StoreClient {
     return bytes.count >= line + count + 2 ? line + count + 2 : nil
   }
 }
+#endif

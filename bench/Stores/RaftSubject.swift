@@ -1,11 +1,13 @@
+#if Tools
 import Foundation
 import Programs
 import Shoal
 
-/// Three processes of the example `Registers`, which keep a Raft log on disk. As with etcd, each caller has its own
-/// connection to a random member.
+/// Three processes of the example `Registers`, which keep a Raft log on disk. Each caller has its own connection, which
+/// leads to the leader until a call fails.
 struct RaftSubject: StoreSubject {
   private let servers: Servers
+  private let leader: Int
 
   static func start(in folder: URL) async throws -> RaftSubject {
     let program = BuiltPrograms.path(of: "Registers")
@@ -16,27 +18,23 @@ struct RaftSubject: StoreSubject {
     let servers = try await Servers.start(3, in: folder) { number, ports, _ in
       ["-C", folder.path, program, "\(number)"] + ports.indices.map { "\($0)=127.0.0.1:\(ports[$0])" }
     }
-    let client = RegistersClient(servers.ports)
+    let client = RegistersClient(servers.ports, first: 0)
     try await Servers.until { try await client.set("ready", to: [1]) }
-    return RaftSubject(servers: servers)
-  }
-
-  func client() -> any StoreClient { RegistersClient(servers.ports) }
-
-  func owner(of key: String) async throws -> StartedProgram {
-    guard let number = Int(try await RegistersClient(servers.ports).ask("leader")) else {
+    guard let leader = Int(try await client.ask("leader")) else {
       throw Exchange.Broken(description: "the Raft group has no leader")
     }
-    return servers.programs[number]
+    return RaftSubject(servers: servers, leader: leader)
   }
 
+  func client() -> any StoreClient { RegistersClient(servers.ports, first: leader) }
+  func owner(of key: String) -> StartedProgram { servers.programs[leader] }
   func stop() { servers.stop() }
 }
 
 private struct RegistersClient: StoreClient {
   private let members: AnyMember
 
-  init(_ ports: [Int]) { members = AnyMember(ports.map { $0 + 1 }) { $0.lineEnd() } }
+  init(_ ports: [Int], first: Int) { members = AnyMember(ports.map { $0 + 1 }, first: first) { $0.lineEnd() } }
 
   func set(_ key: String, to value: [UInt8]) async throws {
     _ = try await ask("set \(key) \(Data(value).base64EncodedString())")
@@ -51,3 +49,4 @@ private struct RegistersClient: StoreClient {
     }
   }
 }
+#endif

@@ -1,19 +1,24 @@
+#if Tools
 import Foundation
 import Programs
 import Synchronization
 
-/// Redis Cluster: three masters, each with a replica.
+/// Redis Cluster: three primaries, each with a replica.
 struct RedisSubject: StoreSubject {
   private let servers: Servers
+  private let slots: RedisSlots
+  /// Whether `redis-benchmark` keeps its calls in flight on one connection to each primary, instead of one for each call.
+  private let isPipelined: Bool
 
-  static func start(in folder: URL) async throws -> RedisSubject {
+  static func start(in folder: URL, isPipelined: Bool) async throws -> RedisSubject {
     let servers = try await Servers.start(6, in: folder) { number, ports, path in
       [
         "redis-server", "--port", "\(ports[number])", "--bind", "127.0.0.1", "--dir", path, "--cluster-enabled", "yes",
-        "--cluster-node-timeout", "5000", "--save", "", "--appendonly", "no",
+        "--cluster-node-timeout", "2000", "--save", "", "--appendonly", "no",
       ]
     }
-    let client = RedisClient(servers.ports)
+    let slots = RedisSlots()
+    let client = RedisClient(servers.ports, slots)
     for port in servers.ports { _ = try await Servers.until { try await client.ask(port, "PING") } }
     let maker = try Children.server {
       try StartedProgram(
@@ -30,14 +35,40 @@ struct RedisSubject: StoreSubject {
       }
     }
     try await Servers.until { try await client.set("ready", to: [1]) }
-    return RedisSubject(servers: servers)
+    try await client.learnSlots()
+    return RedisSubject(servers: servers, slots: slots, isPipelined: isPipelined)
   }
 
-  func client() -> any StoreClient { RedisClient(servers.ports) }
+  func client() -> any StoreClient { RedisClient(servers.ports, slots) }
+
+  /// Runs `redis-benchmark`, which takes a number of calls: first a few, to learn how many fill the time.
+  func generate(_ load: StoreLoad) async throws -> StoreLoad.Result? {
+    let connections = isPipelined ? min(3, load.inFlight) : load.inFlight
+    func run(calls: Double) async throws -> StoreLoad.Result {
+      let text = try await StoreLoad.output(of: [
+        "redis-benchmark", "--cluster", "-p", "\(servers.ports[0])", "-c", "\(connections)", "-P",
+        "\(load.inFlight / connections)", "-n", "\(Int(calls))", "-d", "\(load.bytes)", "-r", "\(StoreLoad.keys.count)",
+        "-t", load.isWrite ? "set" : "get", "--csv",
+      ])
+      // The last line has calls per second, and the mean, least, median, p95, p99 and greatest latency in milliseconds.
+      let figures = (text.split(separator: "\n").last ?? "").split(separator: ",").compactMap {
+        Double($0.filter { $0 != "\"" })
+      }
+      guard figures.count == 7 else { throw StepFailure("redis-benchmark has printed no figures: \(text)") }
+      return StoreLoad.Result(perSecond: figures[0], p50: figures[3] / 1e3, p99: figures[5] / 1e3)
+    }
+    // Its clock stops up to 250 ms late, so only a run of some seconds counts.
+    let seconds = max(load.seconds, 5)
+    var calls = 1e6 * Double(min(load.inFlight, 20)) / Double(100 + load.bytes)
+    while true {
+      let result = try await run(calls: calls)
+      if calls / result.perSecond >= 0.9 * seconds { return result }
+      calls = result.perSecond * seconds * 1.1
+    }
+  }
 
   func owner(of key: String) async throws -> StartedProgram {
-    let client = RedisClient(servers.ports)
-    try await client.set(key, to: [1])
+    let client = RedisClient(servers.ports, slots)
     guard let place = servers.ports.firstIndex(of: client.port(of: key)) else {
       throw RedisClient.Refusal(text: "no owner")
     }
@@ -47,22 +78,45 @@ struct RedisSubject: StoreSubject {
   func stop() { servers.stop() }
 }
 
-/// Asks the server that the cluster names for a key, and a random one after a failure.
+/// The port of the primary of each hash slot. All clients share it, as the connections of a cluster client do.
+private final class RedisSlots: Sendable {
+  let ports = Mutex([Int?](repeating: nil, count: 16_384))
+
+  /// The hash slot of a key without a hash tag: its CRC-16/XMODEM, modulo the number of slots.
+  static func slot(of key: String) -> Int {
+    let sum = key.utf8.reduce(UInt16(0)) { sum, byte in
+      (0..<8).reduce(sum ^ UInt16(byte) << 8) { sum, _ in sum & 0x8000 == 0 ? sum << 1 : sum << 1 ^ 0x1021 }
+    }
+    return Int(sum % 16_384)
+  }
+}
+
+/// Asks the primary of a key's hash slot, and a random server after a failure.
 private final class RedisClient: StoreClient {
   struct Refusal: Error {
     let text: String
   }
 
   private let ports: [Int]
-  private let state = Mutex<(owners: [String: Int], connections: [Int: Exchange])>(([:], [:]))
+  private let slots: RedisSlots
+  private let connections = Mutex<[Int: Exchange]>([:])
 
-  init(_ ports: [Int]) { self.ports = ports }
+  init(_ ports: [Int], _ slots: RedisSlots) { (self.ports, self.slots) = (ports, slots) }
 
-  func port(of key: String) -> Int { state.withLock { $0.owners[key] } ?? ports[0] }
+  func port(of key: String) -> Int { slots.ports.withLock { $0[RedisSlots.slot(of: key)] } ?? ports[0] }
+
+  /// Reads which primary has which slots, from lines such as `ID 127.0.0.1:7001@17001 master … 0-5460`.
+  func learnSlots() async throws {
+    for match in try await ask(ports[0], "CLUSTER", "NODES").text().matches(of: /:(\d+)@.* (\d+)-(\d+)\n/) {
+      guard let first = Int(match.2), let last = Int(match.3) else { continue }
+      slots.ports.withLock { for slot in first...last { $0[slot] = Int(match.1) } }
+    }
+    guard slots.ports.withLock({ !$0.contains(nil) }) else { throw Refusal(text: "a hash slot has no primary") }
+  }
 
   func set(_ key: String, to value: [UInt8]) async throws {
     let answer = try await route(key, ["SET", key], value)
-    guard answer.text().hasPrefix("+OK") else { throw Refusal(text: answer.text()) }
+    guard answer.starts(with: "+OK".utf8) else { throw Refusal(text: answer.text()) }
   }
 
   func get(_ key: String) async throws -> [UInt8]? {
@@ -78,14 +132,14 @@ private final class RedisClient: StoreClient {
     for _ in 0..<5 {
       let answer: [UInt8]
       do { answer = try await ask(port, words, value) } catch {
-        state.withLock { $0.owners[key] = ports.randomElement() }
+        slots.ports.withLock { $0[RedisSlots.slot(of: key)] = ports.randomElement() }
         throw error
       }
-      guard answer.text().hasPrefix("-MOVED"), let next = answer.text().split(separator: ":").last else {
+      guard answer.starts(with: "-MOVED".utf8), let next = answer.text().split(separator: ":").last else {
         return answer
       }
       port = Int(next.filter(\.isNumber)) ?? port
-      state.withLock { $0.owners[key] = port }
+      slots.ports.withLock { $0[RedisSlots.slot(of: key)] = port }
     }
     throw Refusal(text: "sent from one to the next")
   }
@@ -95,11 +149,11 @@ private final class RedisClient: StoreClient {
     let request = parts.reduce(into: Array("*\(parts.count)\r\n".utf8)) { request, part in
       request += Array("$\(part.count)\r\n".utf8) + part + [13, 10]
     }
-    let known = state.withLock { $0.connections[port] }
+    let known = connections.withLock { $0[port] }
     let connection = if let known { known } else { try await Exchange.connect(to: port, length: Self.length) }
-    state.withLock { $0.connections[port] = connection }
+    connections.withLock { $0[port] = connection }
     do { return try await connection.ask(request) } catch {
-      state.withLock { $0.connections[port] = nil }
+      connections.withLock { $0[port] = nil }
       connection.close()
       throw error
     }
@@ -111,3 +165,4 @@ private final class RedisClient: StoreClient {
     return bytes.count >= line + count + 2 ? line + count + 2 : nil
   }
 }
+#endif

@@ -1,37 +1,22 @@
+#if Tools
 import Foundation
 import Logging
 import Programs
 import Shoal
 
-/// Three agents of Shoal that keep the entries of stores in SQLite files as well.
-struct ShoalDiskSubject: StoreSubject {
-  private let subject: ShoalSubject
-
-  static func start(in folder: URL) async throws -> ShoalDiskSubject {
-    ShoalDiskSubject(subject: try await ShoalSubject.start(in: folder, onDisk: true))
-  }
-
-  func client() -> any StoreClient { subject.client() }
-  func owner(of key: String) async throws -> StartedProgram { try await subject.owner(of: key) }
-  func stop() async { await subject.stop() }
-}
-
 /// Three agents of Shoal with a quorum, and this process as a member that keeps no entries itself.
 struct ShoalSubject: StoreSubject {
   let servers: Servers
   let mesh: Mesh
-  private let confirmation = ShoalSubject.chosenConfirmation
-
-  /// Which replicas must acknowledge the writes of subjects that this task starts.
-  @TaskLocal static var chosenConfirmation = ByteStore.Confirmation.allCopies
-
-  static func start(in folder: URL) async throws -> ShoalSubject { try await start(in: folder, onDisk: false) }
+  private let copies: Int
+  private let confirmation: ByteStore.Confirmation
 
   /// Starts the agents and this process's member, and waits until all partitions have their copies.
   ///
   /// - Parameter limit: how much each agent keeps, in MiB.
   static func start(
-    in folder: URL, onDisk: Bool = false, count: Int = 3, limit: Int = 512
+    in folder: URL, onDisk: Bool = false, count: Int = 3, limit: Int = 512, copies: Int = 3,
+    confirmation: ByteStore.Confirmation = .allCopies
   ) async throws -> ShoalSubject {
     let key = try ClusterKey.generate()
     let keyFile = folder.appendingPathComponent("key").path
@@ -40,7 +25,8 @@ struct ShoalSubject: StoreSubject {
     let servers = try await Servers.start(count, in: folder) { number, ports, path in
       [
         "XDG_STATE_HOME=\(path)", BuiltPrograms.path(of: "shoal"), "agent", "--name", "n\(number)", "--bind",
-        "127.0.0.1:\(ports[number])", "--admin", "127.0.0.1:0", "--key-file", keyFile, "--copies", "3", "--store-limit",
+        "127.0.0.1:\(ports[number])", "--admin", "127.0.0.1:0", "--key-file", keyFile, "--copies", "\(copies)",
+        "--store-limit",
         "\(limit)", "--expected-size", "\(count)", "--state", "\(path)/state", "--seed", "127.0.0.1:\(ports[0])",
       ] + (onDisk ? ["--store-file", "\(path)/entries"] : [])
     }
@@ -49,19 +35,19 @@ struct ShoalSubject: StoreSubject {
     configuration.tags["weight"] = "0"
     configuration.coordination.quorum = .expectedSize(count)
     configuration.placement = PlacementConfiguration()
-    configuration.placement?.copies = 3
+    configuration.placement?.copies = copies
     configuration.placement?.storeMemoryLimit = 1 << 20
     configuration.logger = Logger(label: "store") { _ in SwiftLogNoOpLogHandler() }
     let start = configuration
     let mesh = try await Servers.until { try await Mesh.start(start) }
-    let subject = ShoalSubject(servers: servers, mesh: mesh)
+    let subject = ShoalSubject(servers: servers, mesh: mesh, copies: copies, confirmation: confirmation)
     try await subject.waitForCopies()
     return subject
   }
 
   func waitForCopies() async throws {
     try await Servers.until {
-      guard mesh.placement.map.partitions.allSatisfy({ $0.holders.count == 3 && $0.moves.isEmpty }) else {
+      guard mesh.placement.map.partitions.allSatisfy({ $0.holders.count == copies && $0.moves.isEmpty }) else {
         throw Exchange.Broken(description: "copies are missing; \(mesh.members.count - 1) agents are there")
       }
     }
@@ -92,3 +78,4 @@ struct ShoalSubject: StoreSubject {
     func get(_ key: String) async throws -> [UInt8]? { try await store.get(key)?.value }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import Foundation
 import NIOCore
@@ -5,7 +6,6 @@ import NIOPosix
 import Programs
 import Shoal
 import ShoalCharts
-import ShoalCore
 
 struct StoreCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -17,37 +17,13 @@ struct StoreCommand: ParsableCommand {
       is the client. An owner is paused for some seconds under load, then resumed; afterwards, every acknowledged \
       write is verified. Finally, an owner is killed.
 
-      --beside repeats this with agents that keep entries on disk, with the Raft example Registers, or with redis, \
-      etcd or nats; install those with make rivals.
+      --beside repeats this with two replicas of which only the owner confirms (owner), with entries on disk (disk), \
+      with the Raft example Registers (raft), or with redis, etcd or nats; install those with make rivals. Other \
+      systems are also driven by their own clients, redis-benchmark and the Go clients, and the faster client counts. \
+      redis adds a second column, in which redis-benchmark pipelines its calls.
 
       Example: shoal-bench store --seconds 5 --beside redis --beside etcd
       """)
-
-  enum System: String, CaseIterable, ExpressibleByArgument {
-    case shoal, disk, raft, redis, etcd, nats
-
-    var name: String {
-      switch self {
-      case .shoal: "Shoal"
-      case .disk: "Shoal on disk"
-      case .raft: "ShoalRaft"
-      case .redis: "Redis Cluster"
-      case .etcd: "etcd"
-      case .nats: "NATS JetStream"
-      }
-    }
-
-    var type: any StoreSubject.Type {
-      switch self {
-      case .shoal: ShoalSubject.self
-      case .disk: ShoalDiskSubject.self
-      case .raft: RaftSubject.self
-      case .redis: RedisSubject.self
-      case .etcd: EtcdSubject.self
-      case .nats: NATSSubject.self
-      }
-    }
-  }
 
   enum Confirmation: String, CaseIterable, ExpressibleByArgument {
     case all, majority, owner
@@ -67,6 +43,9 @@ struct StoreCommand: ParsableCommand {
   @Option(help: "Duration of each measurement, in seconds.")
   var seconds = 3.0
 
+  @Option(help: "How often speed is measured. The systems take turns, and each figure is a median.")
+  var rounds = 1
+
   @Option(help: "Size of each value, in bytes.")
   var bytes = 100
 
@@ -74,8 +53,8 @@ struct StoreCommand: ParsableCommand {
   var pause = 9.0
 
   @Option(
-    help: "Also measure this: \(System.allCases.dropFirst().map(\.rawValue).joined(separator: ", ")); repeatable.")
-  var beside: [System] = []
+    help: "Also measure this: \(StoreSystem.allCases.dropFirst().map(\.rawValue).joined(separator: ", ")); repeatable.")
+  var beside: [StoreSystem] = []
 
   @Option(
     help: ArgumentHelp(
@@ -95,7 +74,10 @@ struct StoreCommand: ParsableCommand {
       valueName: "entries"))
   var backup: [Int] = []
 
+  @OptionGroup var file: ReportFile
+
   func validate() throws {
+    try check("--rounds", rounds, in: 1...100)
     let stories = [load, faults != nil, !backup.isEmpty].count { $0 }
     if stories > 1 { throw ValidationError("--backup, --load and --faults are different stories; give one.") }
     if confirmation != .all, stories > 0 {
@@ -109,55 +91,106 @@ struct StoreCommand: ParsableCommand {
   }
 
   func run() throws {
+    try file.begin()
     if let faults {
       let story = FaultStory(seconds: faults, onDisk: beside.contains(.disk))
-      let isRight = try Self.inFolder { try await story.play(in: $0) }
-      if !isRight { throw ExitCode.failure }
-      return
+      let (samples, text) = try Self.inFolder { try await story.play(in: $0) }
+      try finish("--faults \(Text.plain(faults))\(story.onDisk ? " --beside disk" : "")", nodes: 5, samples, text)
+      if samples.figures(of: FaultStory.wrong).max != 0 { throw ExitCode.failure }
+    } else if load {
+      let (samples, text) = try Self.inFolder { try await LoadStory().play(in: $0) }
+      try finish("--load", samples, text)
+    } else if !backup.isEmpty {
+      try measureBackups()
+    } else {
+      try compare()
     }
-    if load { return try Self.inFolder { try await LoadStory().play(in: $0) } }
-    if !backup.isEmpty { return try measureBackups() }
-    let systems = [.shoal] + beside.filter { $0 != .shoal }
-    let answers = try systems.map { system in
-      Terminal.note(system.name)
-      return try StoreMeasurement.parts.flatMap { part in
-        let figures = try measure(system, part)
-        for figure in figures { Terminal.note("  \(figure.question): \(figure.answer)") }
-        return figures
+  }
+
+  private func finish(_ options: String, nodes: Int = 3, runs: Int = 1, _ samples: Samples, _ text: String) throws {
+    try file.finish(
+      Report("store \(options)", transport: .loopback, nodes: nodes, runs: runs, samples: samples, markdown: text))
+  }
+
+  private func compare() throws {
+    let systems = StoreSystem.allCases.filter {
+      $0 == .shoal || beside.contains($0) || $0 == .pipelined && beside.contains(.redis)
+    }
+    let titles = try systems.map(title)
+    var samples = Samples()
+    for round in 0..<rounds {
+      var found = Samples()
+      for system in round.isMultiple(of: 2) ? systems : systems.reversed() {
+        Terminal.note("round \(round + 1) of \(rounds): \(system.name)")
+        found.append(try measure(system) { try await $0.speed() })
       }
+      for (own, rival) in StoreSystem.pairs {
+        let rates = [own, rival].compactMap { found.figures(of: $0.metric("writes_64", "1/s")).p50 }
+        if rates.count == 2 { found.add(own.metric("over_\(rival.rawValue)", "1"), rates[0] / rates[1]) }
+      }
+      samples.append(found)
     }
-    let rows = answers[0].indices.map { row in [answers[0][row].question] + answers.map { $0[row].answer } }
-    Terminal.say(
-      "Three members on one machine (\(Machine.description)), Shoal \(ShoalVersion.current), three replicas, values of \(bytes) B"
-        + (confirmation == .all ? ":\n" : ", Shoal with --confirmation \(confirmation.rawValue):\n")
-    )
-    Terminal.say(Text.markdown([[""] + systems.map(\.name)] + rows))
+    for system in systems where system != .pipelined {
+      Terminal.note("faults: \(system.name)")
+      samples.append(try measure(system) { try await $0.stopOwner() })
+      samples.append(try measure(system) { try await $0.killOwner() })
+    }
+    let tables = StoreTables(
+      systems: Array(zip(systems, titles)), confirmation: confirmation.value, pause: pause, samples: samples)
+    let options =
+      "--rounds \(rounds) --seconds \(Text.plain(seconds)) --bytes \(bytes) --pause \(Text.plain(pause))"
+      + (confirmation == .all ? "" : " --confirmation \(confirmation.rawValue)")
+      + beside.map { " --beside \($0.rawValue)" }.joined()
+    try finish(
+      options, runs: rounds, samples,
+      "All servers and the client share one machine and one disk. Values have \(bytes) B.\n\n\(tables.text)")
+  }
+
+  /// The name of a system with the version of its server. Throws if the system or its client is not installed.
+  private func title(of system: StoreSystem) throws -> String {
+    guard let command = system.versionCommand else { return system.name }
+    let text = try? Self.inFolder { _ in try await StoreLoad.output(of: command) }
+    guard let version = text?.firstMatch(of: /\d+\.\d+\.\d+/)?.0 else {
+      throw StepFailure("\(command[0]) is not installed: 'make rivals' installs it.")
+    }
+    guard system != .etcd && system != .nats || FileManager.default.isExecutableFile(atPath: StoreLoad.goClients) else {
+      throw StepFailure(
+        "'\(StoreLoad.goClients)' is not there: run 'make rivals', and this command, in the project's folder.")
+    }
+    return "\(system.name) (\(version))"
   }
 
   private func measureBackups() throws {
     let results = try backup.map { [bytes] count in
       try Self.inFolder { try await BackupStory(entryCount: count, bytes: bytes).play(in: $0) }
     }
-    Terminal.say(
-      "Five agents backed up and three restored, on one machine (\(Machine.description)), Shoal \(ShoalVersion.current), three replicas, values of \(bytes) B:\n"
-    )
-    Terminal.say(Text.markdown([BackupStory.titles] + results.map(\.cells)))
-    if results.contains(where: { $0.missing > 0 }) { throw ExitCode.failure }
+    var samples = Samples()
+    let rows = zip(backup, results).map { count, values in
+      [Text.grouped(count)]
+        + zip(BackupStory.columns, values).map { column, value in
+          samples.add(Metric("\(column.name)_\(count)", column.unit), value)
+          return Text.figure(value, unit: column.unit)
+        }
+    }
+    try finish(
+      backup.map { "--backup \($0) " }.joined() + "--bytes \(bytes)", nodes: 5, samples,
+      "Five agents are backed up and three restored, with three replicas and values of \(bytes) B.\n\n"
+        + Text.markdown([["entries"] + BackupStory.columns.map(\.title)] + rows))
+    if results.contains(where: { $0.last != 0 }) { throw ExitCode.failure }
   }
 
   /// Starts the servers of a system, measures one part, and ends the servers.
-  private func measure(
-    _ system: System, _ part: @Sendable @escaping (StoreMeasurement) async throws -> [StoreMeasurement.Figure]
-  ) throws -> [StoreMeasurement.Figure] {
+  private func measure(_ system: StoreSystem, _ part: @Sendable @escaping (StoreMeasurement) async throws -> Samples)
+    throws -> Samples
+  {
     let (seconds, bytes, pause, confirmation) = (seconds, bytes, pause, confirmation.value)
     return try Self.inFolder { folder in
-      let subject = try await ShoalSubject.$chosenConfirmation.withValue(confirmation) {
-        try await system.type.start(in: folder)
-      }
+      let subject = try await system.start(in: folder, confirmation: confirmation)
       do {
-        let figures = try await part(StoreMeasurement(subject: subject, seconds: seconds, bytes: bytes, pause: pause))
+        let samples = try await part(
+          StoreMeasurement(system: system, subject: subject, seconds: seconds, bytes: bytes, pause: pause))
         await subject.stop()
-        return figures
+        return samples
       } catch {
         await subject.stop()
         throw error
@@ -177,3 +210,4 @@ struct StoreCommand: ParsableCommand {
     }.wait()
   }
 }
+#endif

@@ -1,39 +1,43 @@
+#if Tools
 import Foundation
 import Programs
-import ShoalCharts
 
-/// Measures one store, such as Shoal or etcd.
+/// Measures one store, such as Shoal or etcd. The names of its metrics begin with that of the system.
 struct StoreMeasurement: Sendable {
+  let system: StoreSystem
   let subject: any StoreSubject
   let seconds: Double
   let bytes: Int
   let pause: Double
 
-  private static let keys = (0..<1_000).map { "key:\($0)" }
+  private static let keys = StoreLoad.keys
 
-  /// A result as text, with the question that it answers.
-  typealias Figure = (question: String, answer: String)
-
-  /// The parts of the measurement. Each runs on servers that have just been started for it.
-  static let parts: [@Sendable (StoreMeasurement) async throws -> [Figure]] = [
-    { try await $0.takeFigures() }, { try await $0.stopOwner() }, { try await $0.killOwner() },
-  ]
-
-  private func takeFigures() async throws -> [Figure] {
-    let value = [UInt8](repeating: 7, count: bytes)
-    for key in Self.keys { try await subject.client().set(key, to: value) }
-    var figures: [Figure] = []
-    for inFlight in [1, 64] {
-      figures += summary(
-        "writes, \(inFlight) in flight", try await repeated(inFlight) { try await $0.set($1, to: value) })
+  /// Measures throughput and latency with this benchmark's client and with the system's own. The faster one counts.
+  func speed() async throws -> Samples {
+    let (value, client) = ([UInt8](repeating: 7, count: bytes), try await subject.client())
+    for key in Self.keys { try await client.set(key, to: value) }
+    var samples = Samples()
+    for (isWrite, inFlight) in [(true, 1), (true, 64), (false, 1), (false, 64)] {
+      let load = StoreLoad(isWrite: isWrite, inFlight: inFlight, seconds: seconds, bytes: bytes)
+      let times = try await repeated(inFlight) {
+        if isWrite { try await $0.set($1, to: value) } else { _ = try await $0.get($1) }
+      }
+      let figures = Figures(of: times.map { $0 / .seconds(1) }, unit: "s")
+      var best = StoreLoad.Result(
+        perSecond: Double(times.count) / seconds, p50: figures.p50 ?? 0, p99: figures.p99 ?? 0)
+      samples.add(system.metric("\(load.name)_by_bench", "1/s"), best.perSecond)
+      if let own = try await subject.generate(load) {
+        samples.add(system.metric("\(load.name)_by_own_client", "1/s"), own.perSecond)
+        if own.perSecond > best.perSecond { best = own }
+      }
+      samples.add(system.metric(load.name, "1/s"), best.perSecond)
+      samples.add(system.metric("\(load.name)_p50", "s"), best.p50)
+      samples.add(system.metric("\(load.name)_p99", "s"), best.p99)
     }
-    for inFlight in [1, 64] {
-      figures += summary("reads, \(inFlight) in flight", try await repeated(inFlight) { _ = try await $0.get($1) })
-    }
-    return figures
+    return samples
   }
 
-  /// Calls `body` for one key after the other, in `inFlight` tasks at once. Returns how long each call took, sorted.
+  /// Calls `body` for one key after the other, in `inFlight` tasks at once. Returns how long each call took.
   private func repeated(
     _ inFlight: Int, _ body: @Sendable @escaping (any StoreClient, String) async throws -> Void
   ) async throws -> [Duration] {
@@ -51,14 +55,14 @@ struct StoreMeasurement: Sendable {
           return times
         }
       }
-      return try await group.reduce(into: []) { $0 += $1 }.sorted()
+      return try await group.reduce(into: []) { $0 += $1 }
     }
   }
 
   // MARK: Behaviour under faults
 
   /// Stops the owner of a key while values are added, lets it go on, and looks for all values that were acknowledged.
-  private func stopOwner() async throws -> [Figure] {
+  func stopOwner() async throws -> Samples {
     let owner = try await subject.owner(of: Self.keys[0])
     let end = ContinuousClock.now + .seconds(1 + pause + 4)
     let stopping = Task {
@@ -69,29 +73,25 @@ struct StoreMeasurement: Sendable {
     }
     let results = try await inTasks { writer in
       let client = try await subject.client()
-      var (acknowledged, slowest): ([String], Duration) = ([], .zero)
+      var acknowledged: [String] = []
       for number in 0... {
-        let start = ContinuousClock.now
-        guard start < end else { break }
+        guard ContinuousClock.now < end else { break }
         let key = "\(writer)-\(number)"
         if (try? await client.set(key, to: [UInt8](repeating: 7, count: bytes))) != nil { acknowledged.append(key) }
-        slowest = max(slowest, ContinuousClock.now - start)
       }
-      return (acknowledged, slowest)
+      return acknowledged
     }
     try await stopping.value
     let lost = try await inTasks { writer in
       let client = try await subject.client()
       var lost = 0
-      for key in results[writer].0 where try await Servers.until({ try await client.get(key) }) == nil { lost += 1 }
+      for key in results[writer] where try await Servers.until({ try await client.get(key) }) == nil { lost += 1 }
       return lost
     }
-    let count = results.reduce(0) { $0 + $1.0.count }
-    let stop = "owner paused for \(Int(pause)) s"
-    return [
-      ("\(stop): acknowledged writes lost", "\(lost.reduce(0, +)) of \(Text.grouped(count))"),
-      ("\(stop): slowest write", Self.text(results.map(\.1).max() ?? .zero)),
-    ]
+    var samples = Samples()
+    samples.add(system.metric("acknowledged", "1"), results.joined().count)
+    samples.add(system.metric("lost", "1"), lost.reduce(0, +))
+    return samples
   }
 
   /// Runs `body` in 64 tasks. Returns the results in the order of the tasks.
@@ -104,30 +104,16 @@ struct StoreMeasurement: Sendable {
     }
   }
 
-  private func killOwner() async throws -> [Figure] {
+  func killOwner() async throws -> Samples {
     let client = try await subject.client()
     let value = [UInt8](repeating: 7, count: bytes)
     try await Servers.until { try await client.set(Self.keys[0], to: value) }
     try await subject.owner(of: Self.keys[0]).send(SIGKILL)
     let start = ContinuousClock.now
     let isBack = (try? await Servers.until { try await client.set(Self.keys[0], to: value) }) != nil
-    let time = Self.text(ContinuousClock.now - start)
-    return [("owner killed: failover time", isBack ? time : "more than \(time)")]
-  }
-
-  // MARK: Results as text
-
-  private func summary(_ name: String, _ times: [Duration]) -> [Figure] {
-    [
-      ("\(name): throughput per second", Text.grouped(Int(Double(times.count) / seconds))),
-      ("\(name): median latency", Self.text(times[times.count / 2])),
-      ("\(name): p99 latency", Self.text(times[times.count * 99 / 100])),
-    ]
-  }
-
-  private static func text(_ duration: Duration) -> String {
-    duration < .seconds(1)
-      ? "\((duration / .milliseconds(1)).formatted(.number.precision(.fractionLength(2)))) ms"
-      : "\((duration / .seconds(1)).formatted(.number.precision(.fractionLength(1)))) s"
+    var samples = Samples()
+    samples.add(system.metric("failover", "s"), isBack ? ContinuousClock.now - start : nil)
+    return samples
   }
 }
+#endif

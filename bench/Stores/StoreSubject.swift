@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import NIOCore
 import NIOPosix
@@ -5,13 +6,52 @@ import Programs
 
 /// A store that is measured, such as etcd. It keeps values on three machines, here in three processes or more.
 protocol StoreSubject: Sendable {
-  /// Starts the system, and returns when values can be stored.
-  static func start(in folder: URL) async throws -> Self
   /// Makes a client. Each caller has one of its own.
   func client() async throws -> any StoreClient
   /// The server process that owns a key, and decides about its changes.
   func owner(of key: String) async throws -> StartedProgram
+  /// Runs a load with the system's own load generator or official client. Nil for a system that has none but `client()`.
+  func generate(_ load: StoreLoad) async throws -> StoreLoad.Result?
   func stop() async
+}
+
+extension StoreSubject {
+  func generate(_ load: StoreLoad) async throws -> StoreLoad.Result? { nil }
+}
+
+/// Calls on 1,000 keys, of which a fixed number is under way at any time.
+struct StoreLoad: Sendable {
+  struct Result: Decodable, Sendable {
+    let perSecond: Double
+    /// Latencies, in seconds.
+    let p50, p99: Double
+  }
+
+  let isWrite: Bool
+  let inFlight: Int
+  let seconds: Double
+  /// The size of each value.
+  let bytes: Int
+
+  static let keys = (0..<1_000).map { "key:\($0)" }
+  /// The program with the official Go clients of etcd and NATS.
+  static let goClients = ".build/rivals/store-load"
+
+  var name: String { "\(isWrite ? "writes" : "reads")_\(inFlight)" }
+
+  /// Runs the load with the official Go client of a system, against one server.
+  func runInGo(_ system: String, port: Int) async throws -> Result {
+    let arguments = [system, "127.0.0.1:\(port)", isWrite ? "write" : "read", "\(inFlight)", "\(seconds)", "\(bytes)"]
+    return try JSONDecoder().decode(
+      Result.self, from: Data(try await Self.output(of: [Self.goClients] + arguments).utf8))
+  }
+
+  /// Runs a load generator to its end, and returns what it has printed.
+  static func output(of command: [String]) async throws -> String {
+    let program = try await FinishedProgram.run(["/usr/bin/env"] + command, environment: ["PATH": Servers.path])
+    guard program.status == 0 else { throw StepFailure("\(command[0]) has failed: \(program.errors)") }
+    return program.text
+  }
 }
 
 /// A client of a measured system. Its calls throw when there is no certain answer.
@@ -22,6 +62,9 @@ protocol StoreClient: Sendable {
 
 /// Server processes that are measured, with a folder for what they write.
 struct Servers: Sendable {
+  /// Where the programs of other systems are looked for.
+  static let path = "/usr/bin:/usr/sbin:/bin"
+
   let ports: [Int]
   private(set) var programs: [StartedProgram] = []
   private let commands: [[String]]
@@ -35,7 +78,10 @@ struct Servers: Sendable {
     var ports: [Int] = []
     // Picks ports below the range that systems use for outgoing connections. Some servers also listen on a second port,
     // which is 10,000 higher.
-    while ports.count < count { ports.append(Int.random(in: 6_000..<11_000) * 2) }
+    while ports.count < count {
+      let port = Int.random(in: 6_000..<11_000) * 2
+      if !ports.contains(port) { ports.append(port) }
+    }
     let commands = ports.indices.map { command($0, ports, folder.appendingPathComponent("\($0)").path) }
     var servers = Servers(ports: ports, commands: commands, folder: folder)
     servers.programs = try ports.indices.map { try servers.launch($0) }
@@ -50,7 +96,7 @@ struct Servers: Sendable {
     let log = FileHandle(forWritingAtPath: path + "/log") ?? .nullDevice
     return try Children.server {
       try StartedProgram(
-        ["/usr/bin/env"] + commands[number], environment: ["PATH": "/usr/bin:/usr/sbin:/bin"], output: .handle(log),
+        ["/usr/bin/env"] + commands[number], environment: ["PATH": Self.path], output: .handle(log),
         errors: .handle(log))
     }
   }
@@ -71,3 +117,4 @@ struct Servers: Sendable {
     for program in programs { program.wait() }
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalCore
@@ -22,6 +23,8 @@ struct AblationCommand: ParsableCommand {
 
   @Option(help: "Measure only this feature, besides lan and classic. May be repeated.")
   var without: [FeatureName] = []
+
+  @OptionGroup var file: ReportFile
 
   private static let columns: [(title: String, command: String, metric: Metric, figure: String)] = [
     ("first suspicion, p99", "detect", .firstSuspect, "p99"),
@@ -51,6 +54,8 @@ struct AblationCommand: ParsableCommand {
   private func complete(_ command: String) -> String { "\(command) --nodes \(nodes) --seed \(seed) --runs \(runs)" }
 
   func run() throws {
+    try file.begin()
+    var samples = Samples()
     // These clusters have no regions, so that feature would change no figure.
     let chosen = without.isEmpty ? Features.named.filter { $0.feature != .regions }.map(\.name) : without.map(\.name)
     let variants =
@@ -63,7 +68,9 @@ struct AblationCommand: ParsableCommand {
         do {
           let report = try reports[command] ?? Experiment(command).run(label: "\(title), \(column.title): ")
           reports[command] = report
-          row.append(Text.figure(report.figures(column.metric)[column.figure], unit: column.metric.unit))
+          let value = report.figures(column.metric)[column.figure]
+          if let value { samples.add(Metric("\(title): \(column.title)", column.metric.unit), value) }
+          row.append(Text.figure(value, unit: column.metric.unit))
         } catch let failure as StepFailure {
           // Reports a scenario that fails without a feature, and goes on: the failure is a result, too.
           Terminal.note("shoal-bench \(command): \(failure)")
@@ -73,8 +80,13 @@ struct AblationCommand: ParsableCommand {
       Terminal.note(row.joined(separator: "  "))
       rows.append(row)
     }
-    Terminal.say(Text.markdown(rows))
-    Terminal.say("The commands, to which each row adds its feature:\n")
-    for column in Self.columns { Terminal.say("- \(column.title): `shoal-bench \(complete(column.command))`") }
+    let commands = Self.columns.map { "- \($0.title): `shoal-bench \(complete($0.command))`" }
+    let text = ([Text.markdown(rows), "The commands, to which each row adds its feature:\n"] + commands).joined(
+      separator: "\n")
+    try file.finish(
+      Report(
+        complete("ablation") + without.map { " --without \($0.name)" }.joined(), transport: .simulated, nodes: nodes,
+        seed: seed, runs: runs, samples: samples, markdown: text))
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 import ShoalCore
@@ -96,9 +97,12 @@ struct AdviseCommand: ParsableCommand {
     return Experiment(trial, words: [])
   }
 
+  @OptionGroup var file: ReportFile
+
   func run() throws {
+    try file.begin()
     let facts = network.facts + ["freezes of \(Quantity.text(longestFreeze))", "\(Text.count(runCount, "run")) each"]
-    Terminal.say("Settings for \(Text.count(nodes, "simulated member")): \(facts.joined(separator: ", "))\n")
+    file.say("Settings for \(Text.count(nodes, "simulated member")): \(facts.joined(separator: ", "))\n")
     var rows = [["setting", "detection", "worst", "false deaths", "idle traffic"]]
     var (results, failures) = ([Result](), [StepFailure]())
     for (place, candidate) in candidates.enumerated() {
@@ -115,11 +119,12 @@ struct AdviseCommand: ParsableCommand {
         rows.append([candidate.name, "no stable cluster"])
       }
     }
-    Terminal.say(Text.table(rows))
+    file.say(Text.table(rows))
+    if let path = file.json { try Terminal.write(Report.json(of: results.map(\.report)), to: path) }
     if results.isEmpty, let failure = failures.last {
       throw StepFailure("No setting gives a stable cluster. \(failure)")
     }
-    Terminal.say(
+    file.say(
       "\nDetection is the median time from a silent crash until all members know. False deaths are those of all runs.\n"
     )
     guard let best = choose(from: results) else {
@@ -128,11 +133,11 @@ struct AdviseCommand: ParsableCommand {
           + "--set detection.toleratedPause=60s, with your options for the network.")
     }
     let isDefault = best.candidate.yaml == ["preset: lan"]
-    Terminal.say(
+    file.say(
       "Recommended: \(best.candidate.name)\(isDefault ? ", which is the default" : ""). All members know of a crash after "
         + "\(Text.figure(best.detection, unit: "s")), and no healthy member was declared dead.")
     for (title, lines) in [("agent.yaml", best.candidate.yaml), ("Swift", best.candidate.swift)] {
-      Terminal.say("\nIn \(title):\n" + lines.map { "  \($0)" }.joined(separator: "\n"))
+      file.say("\nIn \(title):\n" + lines.map { "  \($0)" }.joined(separator: "\n"))
     }
   }
 
@@ -181,3 +186,4 @@ private struct Trial: SimulatedScenario {
     return samples
   }
 }
+#endif

@@ -1,5 +1,7 @@
+#if Tools
 import ArgumentParser
 import Foundation
+import ShoalCore
 
 struct CompareCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -7,7 +9,8 @@ struct CompareCommand: ParsableCommand {
     abstract: "Run Shoal and memberlist alternately on this machine, on real sockets, and print the ratios.",
     discussion: """
       Both run the same scenarios with the same number of nodes on 127.0.0.1, with encryption and LAN defaults. Each \
-      run is a separate process.
+      run is a separate process. The scenarios that begin with short give both systems Shoal's suspicion timeout, and \
+      those that begin with long give both memberlist's; they run only when named.
       A pair in which other programs took too much of the CPU time is run again. make rivals builds memberlist.
       Example: shoal-bench compare memberlist --nodes 100 --pairs 5
       """)
@@ -31,19 +34,51 @@ struct CompareCommand: ParsableCommand {
 
   @OptionGroup var output: Output
 
-  /// Scenarios that both Shoal's benchmark and the rival's program have, under equal names and options, with the
-  /// metrics to compare.
-  private static let scenarios: [(name: String, command: String, metrics: [Metric])] = [
-    ("converge", "converge", [.timeToOneView, .cpuSeconds, .totalBytes]),
-    (
-      "steady", "steady", [.cpuSecondsPerNodeSecond, .packetsPerNodeSecond, .bytesPerNodeSecond, .rssBytesPerNode]
-    ),
-    ("mute", "detect --crash mute", [.deadEverywhere]), ("killed", "detect --crash killed", [.deadEverywhere]),
-    ("leave", "leave", [.leftEverywhere]), ("disseminate", "disseminate", [.t100]),
-  ]
+  /// A scenario that both Shoal's benchmark and the rival's program have, under one name and with equal options.
+  private struct Scenario {
+    /// Whose suspicion timeout both systems use.
+    enum Timeout { case own, shoal, rival }
 
-  private var chosen: [(name: String, command: String, metrics: [Metric])] {
-    Self.scenarios.filter { scenario.isEmpty || scenario.contains($0.name) }
+    let name: String
+    let command: String
+    let metrics: [Metric]
+    var timeout = Timeout.own
+  }
+
+  private static let scenarios: [Scenario] =
+    [
+      Scenario(name: "converge", command: "converge", metrics: [.timeToOneView, .cpuSeconds, .totalBytes]),
+      Scenario(
+        name: "steady", command: "steady",
+        metrics: [.cpuSecondsPerNodeSecond, .packetsPerNodeSecond, .bytesPerNodeSecond, .rssBytesPerNode]),
+      Scenario(name: "killed", command: "detect --crash killed", metrics: [.deadEverywhere]),
+      Scenario(name: "leave", command: "leave", metrics: [.leftEverywhere]),
+      Scenario(name: "disseminate", command: "disseminate", metrics: [.t100]),
+    ]
+    + [("", Scenario.Timeout.own), ("short", .shoal), ("long", .rival)].flatMap { prefix, timeout in
+      [
+        Scenario(name: prefix + "mute", command: "detect --crash mute", metrics: [.deadEverywhere], timeout: timeout),
+        Scenario(name: prefix + "isolate", command: "isolate", metrics: [.falseDeaths], timeout: timeout),
+      ]
+    }
+
+  private var chosen: [Scenario] {
+    Self.scenarios.filter {
+      guard scenario.isEmpty else { return scenario.contains($0.name) }
+      return $0.timeout == .own && ($0.command != Isolate.name || nodes >= Isolate.minimumNodes)
+    }
+  }
+
+  /// The options that give Shoal and memberlist equal suspicion timeouts. That of memberlist is a whole multiple of
+  /// log10(nodes) seconds, 4 by default. The multiple that comes nearest to Shoal's default sets the short timeout.
+  private func options(for timeout: Scenario.Timeout) -> (own: [String], rival: [String]) {
+    guard timeout != .own else { return ([], []) }
+    let unit = max(1, log10(Double(nodes)))
+    let shoal = CoreConfiguration.lan.detection.toleratedFreeze / .seconds(1)
+    let multiple = timeout == .rival ? 4 : max(1, (shoal / unit).rounded())
+    return (
+      ["--set", "detection.toleratedFreeze=\(Int(multiple * unit * 1_000))ms"], ["--suspicion", "\(Int(multiple))"]
+    )
   }
 
   /// For each metric: its source, and the names of Shoal's figure, the rival's figure, and their ratio.
@@ -76,12 +111,14 @@ struct CompareCommand: ParsableCommand {
     }
     var samples = Samples()
     for scenario in chosen {
-      for (shoal, other) in try play(scenario.command, name: scenario.name) {
+      for (shoal, other) in try play(scenario) {
         for (source, own, rival, ratio) in metrics where own.name == "\(scenario.name)_\(source.name)" {
           // Each report covers one run, so its mean is the only value of that run, or the average over the run's
           // members.
           let values = [shoal, other].map { $0.metrics[source.name]?.mean }
-          for (metric, value) in zip([own, rival], values) { if let value { samples.add(metric, value) } }
+          for (metric, value) in zip([own, rival], values) {
+            if let value { samples.add(metric, value) } else { samples.add(metric, nil) }
+          }
           if let left = values[0], let right = values[1], right != 0 { samples.add(ratio, left / right) }
         }
       }
@@ -97,14 +134,17 @@ struct CompareCommand: ParsableCommand {
 
   /// Runs pairs of measurements until enough of them were undisturbed by other programs, twice as many at most. Shoal
   /// and its rival take turns to begin.
-  private func play(_ command: String, name: String) throws -> [(Report, Report)] {
+  private func play(_ scenario: Scenario) throws -> [(Report, Report)] {
+    let (command, name, extra) = (scenario.command, scenario.name, options(for: scenario.timeout))
     var counted: [(Report, Report)] = []
     for seed in 1...pairs * 2 where counted.count < pairs {
       let words = command.split(separator: " ").map(String.init)
       // Measures long enough that each node of memberlist makes one full-state sync.
       let duration = name == "steady" ? ["--duration", "\(Self.syncInterval(nodes: nodes))"] : []
       let common = words + duration + ["--nodes", "\(nodes)", "--seed", "\(seed)", "--runs", "1", "--json", "-"]
-      let sides = [(ChildProcess.ownPath, common + ["--transport", "loopback"]), (program, common)]
+      let sides = [
+        (ChildProcess.ownPath, common + ["--transport", "loopback"] + extra.own), (program, common + extra.rival),
+      ]
       let order = seed.isMultiple(of: 2) ? [1, 0] : [0, 1]
       var reports: [Int: Report] = [:]
       for side in order {
@@ -133,3 +173,4 @@ struct CompareCommand: ParsableCommand {
     return interval
   }
 }
+#endif

@@ -1,3 +1,4 @@
+#if Tools
 import ArgumentParser
 import ShoalCharts
 
@@ -29,3 +30,4 @@ struct ReportCommand: ParsableCommand {
     Terminal.say(([Text.table(comparison.pairRows, leftAligned: [6])] + comparison.remarks).joined(separator: "\n"))
   }
 }
+#endif

@@ -30,9 +30,10 @@ const (
 
 // cluster is all nodes of one run, and what they report to the bench.
 type cluster struct {
-	nodes  []*node
-	logger *log.Logger
-	log    *logSink
+	nodes     []*node
+	logger    *log.Logger
+	log       *logSink
+	suspicion int
 
 	formed      chan time.Time // when every node that runs saw all that run for the first time
 	failedJoins atomic.Int64
@@ -56,11 +57,11 @@ type node struct {
 	metadata  atomic.Pointer[[]byte]
 }
 
-func newCluster(size int) *cluster {
+func newCluster(size, suspicion int) *cluster {
 	sink := newLogSink()
 	c := &cluster{
 		nodes: make([]*node, size), logger: sink.logger, log: sink, formed: make(chan time.Time, 1),
-		sizes: make([]int, size), heldDead: map[string]bool{},
+		sizes: make([]int, size), heldDead: map[string]bool{}, suspicion: suspicion,
 	}
 	for i := range c.nodes {
 		c.nodes[i] = &node{cluster: c, index: i}
@@ -216,6 +217,7 @@ func (n *node) start() error {
 	}
 	n.transport = t
 	config := memberlist.DefaultLANConfig()
+	config.SuspicionMult = n.cluster.suspicion
 	config.Name = n.name()
 	config.BindAddr = n.address()
 	config.Transport = t

@@ -95,6 +95,7 @@ func (n *node) NotifyLeave(member *memberlist.Node) {
 	c.sizes[n.index]--
 	w := c.watch
 	switch {
+	case isIsolated(n.address()): // What a node concludes without a network does not count.
 	case w != nil && n == w.subject: // Who has crashed may think what it likes.
 	case w != nil && w.metadata == nil && member.Name == w.subject.name():
 		w.note(n, len(c.nodes)-1)

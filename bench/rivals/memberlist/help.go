@@ -10,7 +10,7 @@ func printHelp() {
 	fmt.Fprintf(os.Stdout, `OVERVIEW: Real, sealed memberlist nodes in one process, measured like Shoal's.
 
 USAGE: memberlist SCENARIO [--nodes N] [--runs R] [--seed S] [--limit SECONDS] [--json FILE] [--duration SECONDS]
-                           [--crash mute|killed]
+                           [--crash mute|killed] [--suspicion MULTIPLE]
 
 SCENARIOS:
 `)
@@ -33,6 +33,7 @@ OPTIONS:
                        at 50 nodes, 90 s at 100, 120 s at 200, 150 s at 500. A shorter time misses some or all of them.
   --crash KIND         detect: mute (its sockets stay open, but nothing is read, answered or sent any more) or killed (its
                        sockets are closed without a farewell, so that the port refuses). Default mute.
+  --suspicion MULTIPLE memberlist's SuspicionMult: the shortest suspicion lasts this multiple of log10(N) seconds. Default 4.
   --json FILE          Where the JSON goes; - is standard output. Default -.
 
 OUTPUT: Progress goes to standard error. One JSON object goes to --json:

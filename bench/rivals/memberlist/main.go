@@ -28,8 +28,10 @@ type options struct {
 	limit    time.Duration
 	duration time.Duration // 0: the scenario's own
 	crash    string
-	json     string
-	one      bool
+	// suspicion is memberlist's SuspicionMult.
+	suspicion int
+	json      string
+	one       bool
 }
 
 func main() {
@@ -74,6 +76,7 @@ func parse(arguments []string) (scenario, options, error) {
 	limit := flags.Int("limit", 120, "")
 	duration := flags.Int("duration", 0, "")
 	flags.StringVar(&o.crash, "crash", "mute", "")
+	flags.IntVar(&o.suspicion, "suspicion", 4, "")
 	flags.StringVar(&o.json, "json", "-", "")
 	flags.BoolVar(&o.one, "one", false, "")
 
@@ -107,6 +110,10 @@ func parse(arguments []string) (scenario, options, error) {
 		return scenario{}, o, fmt.Errorf("--limit must be at least 1 second, but is %d", *limit)
 	case o.duration < 0:
 		return scenario{}, o, fmt.Errorf("--duration must not be negative, but is %d", *duration)
+	case o.suspicion < 1:
+		return scenario{}, o, fmt.Errorf("--suspicion must be at least 1, but is %d", o.suspicion)
+	case chosen.name == "isolate" && o.nodes <= 2*isolatedCount:
+		return scenario{}, o, fmt.Errorf("isolate needs more than %d nodes, but --nodes is %d", 2*isolatedCount, o.nodes)
 	case crashes[o.crash] == running:
 		return scenario{}, o, fmt.Errorf("--crash must be mute or killed, but is %q", o.crash)
 	}

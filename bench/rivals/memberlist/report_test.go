@@ -31,7 +31,7 @@ func TestFullStateSyncsGrowRarerAsMemberlistScalesThem(t *testing.T) {
 }
 
 func TestAMuteNodeKeepsItsSocketsAndAnswersNothing(t *testing.T) {
-	c := newCluster(2)
+	c := newCluster(2, 4)
 	if err := c.form(10 * time.Second); err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ type outcome struct {
 
 // measureOnce makes one run in this process.
 func measureOnce(chosen scenario, o options) outcome {
-	c := newCluster(o.nodes)
+	c := newCluster(o.nodes, o.suspicion)
 	result := outcome{Values: samples{}}
 	machine, own, start := machineTime(), cpuTime(), time.Now()
 	if err := chosen.measure(o, c, result.Values); err != nil {
@@ -75,7 +75,7 @@ func spawn(chosen scenario, o options, seed int64) (outcome, error) {
 	seconds := func(d time.Duration) string { return strconv.Itoa(int(d / time.Second)) }
 	command := exec.Command(program, chosen.name, "--one", "--nodes", strconv.Itoa(o.nodes),
 		"--seed", strconv.FormatInt(seed, 10), "--limit", seconds(o.limit), "--duration", seconds(o.duration),
-		"--crash", o.crash)
+		"--crash", o.crash, "--suspicion", strconv.Itoa(o.suspicion))
 	var output bytes.Buffer
 	command.Stdout = &output
 	command.Stderr = os.Stderr

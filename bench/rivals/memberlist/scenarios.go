@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"math/rand"
 	"net"
 	"runtime"
 	"sync"
@@ -16,6 +17,9 @@ const (
 	leaveTimeout = 5 * time.Second
 	// aftermath is how long verdicts that a death brings about by mistake may take to show.
 	aftermath = 5 * time.Second
+
+	// isolatedCount members are cut off by the scenario isolate.
+	isolatedCount = 10
 
 	pingsInFlight = 32
 	pingDuration  = 5 * time.Second
@@ -58,6 +62,12 @@ var scenarios = []scenario{
 		metrics:  []metric{firstSuspect, firstDead, deadEverywhere, falseDeaths},
 		measure:  detect,
 		options:  func(o options) map[string]any { return map[string]any{"crash": o.crash} },
+	},
+	{
+		name:     "isolate",
+		abstract: "Ten members lose their network for 1, 2 … 10 s. Counts the living members that were declared dead.",
+		metrics:  []metric{falseDeaths},
+		measure:  isolate,
 	},
 	{
 		name:     "leave",
@@ -199,6 +209,26 @@ func detect(o options, c *cluster, s samples) error {
 	if !isDone {
 		return fmt.Errorf("%v after the crash %d of %d nodes held the member dead", o.limit, len(times), o.nodes-1)
 	}
+	return nil
+}
+
+func isolate(o options, c *cluster, s samples) error {
+	if err := c.form(o.limit); err != nil {
+		return err
+	}
+	c.mutex.Lock()
+	c.heldDead = map[string]bool{}
+	c.mutex.Unlock()
+	places := rand.New(rand.NewSource(o.seed)).Perm(o.nodes - 1)[:isolatedCount]
+	for _, place := range places {
+		isolated.Store(c.nodes[1+place].address(), true)
+	}
+	for _, place := range places {
+		time.Sleep(time.Second)
+		isolated.Delete(c.nodes[1+place].address())
+	}
+	time.Sleep(3 * aftermath)
+	s.add(falseDeaths, float64(c.falseDeaths()))
 	return nil
 }
 

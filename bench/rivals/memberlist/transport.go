@@ -4,6 +4,8 @@ import (
 	"errors"
 	"log"
 	"net"
+	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,12 +44,27 @@ const (
 // transport is memberlist's own, which counts what it sends and can crash.
 type transport struct {
 	*memberlist.NetTransport
+	address               string
 	streams               chan net.Conn
 	packets, bytes, dials atomic.Uint64
 	condition             atomic.Int32
 
 	mutex sync.Mutex
 	held  []net.Conn // streams of a mute node: collected, they would be closed
+}
+
+// isolated has the IP addresses of the nodes that have lost their network.
+var isolated sync.Map
+
+func isIsolated(address string) bool {
+	_, found := isolated.Load(address)
+	return found
+}
+
+// isCut says whether nothing gets from this node to an address and its port.
+func (t *transport) isCut(address string) bool {
+	host, _, _ := strings.Cut(address, ":")
+	return isIsolated(t.address) || isIsolated(host)
 }
 
 var errCrashed = errors.New("this node has crashed")
@@ -59,7 +76,7 @@ func newTransport(address string, port int, logger *log.Logger) (*transport, err
 	if err != nil {
 		return nil, err
 	}
-	t := &transport{NetTransport: inner, streams: make(chan net.Conn)}
+	t := &transport{NetTransport: inner, address: address, streams: make(chan net.Conn)}
 	go t.relayStreams()
 	return t, nil
 }
@@ -95,7 +112,7 @@ func (t *transport) WriteTo(b []byte, address string) (time.Time, error) {
 }
 
 func (t *transport) WriteToAddress(b []byte, address memberlist.Address) (time.Time, error) {
-	if !t.is(running) {
+	if !t.is(running) || t.isCut(address.Addr) {
 		return time.Now(), nil
 	}
 	t.packets.Add(1)
@@ -110,6 +127,10 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 func (t *transport) DialAddressTimeout(address memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	if !t.is(running) {
 		return nil, errCrashed
+	}
+	if t.isCut(address.Addr) {
+		time.Sleep(timeout)
+		return nil, os.ErrDeadlineExceeded
 	}
 	t.dials.Add(1)
 	conn, err := t.NetTransport.DialAddressTimeout(address, timeout)

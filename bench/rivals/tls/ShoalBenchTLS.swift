@@ -1,3 +1,4 @@
+#if Tools
 import Foundation
 import Synchronization
 
@@ -64,3 +65,4 @@ final class Counter: Sendable {
   var value: Int { count.load(ordering: .relaxed) }
   func add() { count.wrappingAdd(1, ordering: .relaxed) }
 }
+#endif

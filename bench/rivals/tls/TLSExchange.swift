@@ -1,3 +1,4 @@
+#if Tools
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -28,7 +29,7 @@ struct TLSExchange {
   /// One side writes messages as fast as they are taken, until `flag` is set; the other one counts them.
   func flood(bytes: Int, tally: Counter, until flag: Counter, _ body: () -> Void) throws {
     try exchange(
-      { CountingReader { _ in tally.add() } }, { Flood([UInt8](repeating: 7, count: bytes), until: flag) }, body)
+      { Reader(tally: tally) }, { Flood([UInt8](repeating: 7, count: bytes), until: flag) }, body)
   }
 
   /// One side echoes, and the other one always has `inFlight` messages under way. Returns the seconds that each round
@@ -37,7 +38,7 @@ struct TLSExchange {
     let times = group.next().makePromise(of: [Double].self)
     var result: [Double] = []
     try exchange(
-      { CountingReader { $0.answer($1) } }, { Asker(bytes: bytes, inFlight: inFlight, until: end, times) }
+      { Reader(tally: nil) }, { Asker(bytes: bytes, inFlight: inFlight, until: end, times) }
     ) { result = try times.futureResult.wait() }
     return result
   }
@@ -76,44 +77,52 @@ struct TLSExchange {
   }
 }
 
+/// Hands each message on as a slice of the received bytes.
 private struct LengthDecoder: ByteToMessageDecoder {
-  typealias InboundOut = [UInt8]
+  typealias InboundOut = ByteBuffer
 
   mutating func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) throws -> DecodingState {
-    guard let length = buffer.getInteger(at: buffer.readerIndex, as: UInt32.self),
-      let message = buffer.getBytes(at: buffer.readerIndex + 4, length: Int(length))
-    else { return .needMoreData }
-    buffer.moveReaderIndex(forwardBy: 4 + Int(length))
-    context.fireChannelRead(wrapInboundOut(message))
-    return .continue
+    while let message = buffer.readLengthPrefixedSlice(as: UInt32.self) {
+      context.fireChannelRead(wrapInboundOut(message))
+    }
+    return .needMoreData
   }
 }
 
-extension ChannelHandlerContext {
-  /// Writes a message with its length. The flush follows when all received bytes have been read.
-  fileprivate func answer(_ message: [UInt8]) {
-    var buffer = channel.allocator.buffer(capacity: message.count + 4)
-    buffer.writeInteger(UInt32(message.count))
-    buffer.writeBytes(message)
-    write(NIOAny(buffer), promise: nil)
+/// The messages that answer one read. They leave together, so that TLS encrypts them as one record.
+private struct Batch {
+  private var buffer = ByteBuffer()
+
+  mutating func add(_ message: ByteBuffer) {
+    buffer.writeInteger(UInt32(message.readableBytes))
+    buffer.writeImmutableBuffer(message)
+  }
+
+  mutating func send(in context: ChannelHandlerContext) {
+    guard buffer.readableBytes > 0 else { return }
+    context.writeAndFlush(NIOAny(buffer), promise: nil)
+    buffer.clear()
   }
 }
 
-private final class CountingReader: ChannelInboundHandler {
-  typealias InboundIn = [UInt8]
-  private let each: (ChannelHandlerContext, [UInt8]) -> Void
+/// Counts the messages, or sends each one back if there is no counter.
+private final class Reader: ChannelInboundHandler {
+  typealias InboundIn = ByteBuffer
+  private let tally: Counter?
+  private var answers = Batch()
 
-  init(each: @escaping (ChannelHandlerContext, [UInt8]) -> Void) { self.each = each }
+  init(tally: Counter?) { self.tally = tally }
 
-  convenience init(count: @escaping ([UInt8]) -> Void) { self.init { _, message in count(message) } }
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    if let tally { tally.add() } else { answers.add(unwrapInboundIn(data)) }
+  }
 
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) { each(context, unwrapInboundIn(data)) }
-  func channelReadComplete(context: ChannelHandlerContext) { context.flush() }
+  func channelReadComplete(context: ChannelHandlerContext) { answers.send(in: context) }
 }
 
 /// Writes one message again and again, as fast as the connection takes it. Each flush has 256 KiB, like those of Shoal.
 private final class Flood: ChannelInboundHandler {
-  typealias InboundIn = [UInt8]
+  typealias InboundIn = ByteBuffer
   private let message: [UInt8]
   private let flag: Counter
   private static let flushBytes = 1 << 18
@@ -144,8 +153,9 @@ private final class Flood: ChannelInboundHandler {
 
 /// Keeps `inFlight` messages under way, and measures how long each one takes to come back.
 private final class Asker: ChannelInboundHandler {
-  typealias InboundIn = [UInt8]
-  private let message: [UInt8]
+  typealias InboundIn = ByteBuffer
+  private let message: ByteBuffer
+  private var requests = Batch()
   private let inFlight: Int
   private let end: UInt64
   private let promise: EventLoopPromise<[Double]>
@@ -154,7 +164,7 @@ private final class Asker: ChannelInboundHandler {
   private var times: [Double] = []
 
   init(bytes: Int, inFlight: Int, until end: UInt64, _ promise: EventLoopPromise<[Double]>) {
-    message = [UInt8](repeating: 7, count: bytes)
+    message = ByteBuffer(repeating: 7, count: bytes)
     self.inFlight = inFlight
     self.end = end
     self.promise = promise
@@ -162,21 +172,22 @@ private final class Asker: ChannelInboundHandler {
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     guard case TLSUserEvent.handshakeCompleted? = event as? TLSUserEvent else { return }
-    for _ in 0..<inFlight { ask(context) }
-    context.flush()
+    for _ in 0..<inFlight { ask() }
+    requests.send(in: context)
   }
 
-  private func ask(_ context: ChannelHandlerContext) {
+  private func ask() {
     starts.append(now)
-    context.answer(message)
+    requests.add(message)
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     times.append(Double(now - starts[times.count]) / 1e9)
-    if now < end { ask(context) }
+    if now < end { ask() }
     if times.count == starts.count { promise.succeed(times) }
   }
 
-  func channelReadComplete(context: ChannelHandlerContext) { context.flush() }
+  func channelReadComplete(context: ChannelHandlerContext) { requests.send(in: context) }
   func errorCaught(context: ChannelHandlerContext, error: any Error) { promise.fail(error) }
 }
+#endif

@@ -1,0 +1,75 @@
+#if Tools
+import Foundation
+import ShoalCharts
+
+/// RESULTS.md: every goal beside its result, and then the reports that a folder keeps.
+package struct ResultsPage {
+  private var reports: [String: Report] = [:]
+
+  package init(folder: String) throws {
+    for entry in SeriesEntry.results where FileManager.default.fileExists(atPath: "\(folder)/\(entry.name).json") {
+      reports[entry.name] = try Report(path: "\(folder)/\(entry.name).json")
+    }
+  }
+
+  package var text: String {
+    get throws {
+      let verdicts = try Goal.all.map { try $0.verdict(in: reports) }
+      let (met, missed) = (verdicts.filter { $0.outcome == .met }, verdicts.filter { $0.outcome != .met })
+      return """
+        # Results
+
+        `make bench-full` measures these figures and writes this page from [goals.json](goals.json) and the reports in \
+        [results](results). [Benchmarks](../docs/BENCHMARKS.md) explains them.
+
+        ## Missed goals
+
+        \(missed.count) of \(verdicts.count) goals are not met. A goal that no benchmark measures yet counts as missed.
+
+        \(table(missed))
+        ## Goals that are met
+
+        The goals of `make goals` are under [Simulated clusters](#simulated-clusters).
+
+        \(table(met.filter { $0.goal.command == nil }))\(sections(simulated: verdicts.filter { $0.goal.command != nil }))
+        """
+    }
+  }
+
+  /// A table of goals, whose titles lead to their measurements.
+  private func table(_ verdicts: [Goal.Verdict]) -> String {
+    let rows = verdicts.map { verdict in
+      let (goal, isSimulated) = (verdict.goal, verdict.goal.command != nil)
+      let title = (isSimulated ? "simulated: " : "") + goal.title
+      let name = isSimulated ? Goal.simulatedReport : goal.report
+      let entry = SeriesEntry.results.first { $0.name == name && reports[$0.name] != nil }
+      return [entry.map { "[\(title)](#\(Self.anchor($0.title)))" } ?? title] + verdict.cells.dropFirst()
+    }
+    return Text.markdown([Goal.Verdict.head] + rows)
+  }
+
+  private static func anchor(_ title: String) -> String {
+    title.lowercased().replacing(" ", with: "-").filter { $0.isLetter || $0.isNumber || $0 == "-" }
+  }
+
+  private func sections(simulated: [Goal.Verdict]) -> String {
+    var (text, title) = ("", "")
+    for entry in SeriesEntry.results {
+      guard let report = reports[entry.name] else { continue }
+      if entry.title != title { text += "\n## \(entry.title)\n" }
+      title = entry.title
+      let place = report.transport == TransportName.simulated.rawValue ? "simulated" : nil
+      let facts = [
+        "`\(report.command ?? entry.command)`", place, report.machine, "Shoal \(report.version)", report.date,
+      ]
+      let rows =
+        entry.name == Goal.simulatedReport
+        ? [Goal.Verdict.head + ["command"]] + simulated.map { $0.cells + ["`shoal-bench \($0.goal.command ?? "")`"] }
+        : report.titledRows
+      let body = (report.markdown ?? Text.markdown(rows)).trimmingCharacters(in: .newlines)
+      text += "\n\(facts.compactMap(\.self).joined(separator: ", "))\n\n\(body)\n"
+    }
+    return text
+  }
+}
+#endif

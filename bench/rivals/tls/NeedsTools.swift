@@ -1,0 +1,12 @@
+#if !Tools
+import Foundation
+
+/// Stands in for the program in a build without the trait Tools, such as that of a plain `swift test`.
+@main enum NeedsTools {
+  static func main() {
+    FileHandle.standardError.write(
+      Data("shoal-bench-tls needs the package trait Tools; build it with: make build\n".utf8))
+    exit(69)
+  }
+}
+#endif
