@@ -1,24 +1,31 @@
 # Shoal. `make help` lists the targets.
 
 # There are three builds, and none of them makes another one compile again:
-#   .build/debug    the library without traits, as embedders get it: the demo, and a plain `swift run` of an example
+#   .build/debug    the library without traits, as embedders get it: the demo, and a plain `swift run` or `swift test`
 #   .build/release  everything, optimised, with the trait Tools: the agent, the benchmark and the tests
 #   .build/quick    one test target and what it needs, compiled file by file
 # Without the variable, Swift orders the traits at random, and would compile all modules again when their order changes.
-SWIFT := env SWIFT_DETERMINISTIC_HASHING=1 swift
-BUILD := $(SWIFT) build -c release --traits Tools
+SWIFT := env SWIFT_DETERMINISTIC_HASHING=1 SHOAL_ALL_TESTS=1 swift
+# DEBUG_INFO=dwarf adds line numbers for debuggers and profilers, and makes the build slower.
+DEBUG_INFO ?= none
+RELEASE := -c release --traits Tools -debug-info-format $(DEBUG_INFO)
+BUILD := $(SWIFT) build $(RELEASE)
 # The plan that SwiftPM keeps from a build of one product has the programs of all dependencies, even protoc. A build of
 # everything must not reuse it.
 EVERYTHING := --disable-build-manifest-caching
-TEST := $(SWIFT) test -c release --disable-testable-imports --traits Tools $(EVERYTHING)
-# Tests on virtual time keep every thread busy for minutes. Tests with sockets and processes wait for real answers, so they run after them, and
-# have a second try where an answer came too late.
-VIRTUAL := '^Shoal(Core|Security|Simulator|Store)Tests\.|NodeCampaignTests/guarantees|(Bank|Raft|Swarm)CampaignTests|MergeLawTests'
+TEST := $(SWIFT) test $(RELEASE) --skip-build --ignore-lock
+# The test targets with real sockets and processes. Their tests have a second try where an answer came too late.
+REAL := ^(System|Field)Tests[.]
+# Tests in virtual time that keep every thread busy for minutes. They use the time in which the real ones wait.
+LONG := ^Shoal(Core|Security|Simulator|Store)Tests[.]|CampaignTests|MergeLawTests
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
 SERIAL = $(if $(findstring Swift version 6.2,$(shell swift --version 2>&1)),--no-parallel)
-PACKAGE := .ci/package .build/release && .ci/try-packages
+export SHOAL_AXE := $(CURDIR)/.build/field/axe.min.js
+# The release whose members may be in one cluster with this one's.
+LAST_RELEASE := 70d7164a
+HAS_LAST_RELEASE = $(shell git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
 SOURCES := Package.swift Sources Tests bench Examples
 
 NODES ?=
@@ -26,8 +33,8 @@ SEED ?= 7
 SEEDS ?= 100
 STORIES ?= 300
 # The first seed of a campaign: another one each time, unless it is given.
-ifndef FIRST
-FIRST := $(shell date +%s)000
+ifeq ($(FIRST),)
+override FIRST := $(shell date +%s)000
 endif
 # Arguments of your own: make bench ARGS="detect --nodes 50", make goals ARGS=--quick
 ARGS ?=
@@ -35,8 +42,9 @@ ARGS ?=
 ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent shoal-bench build example quick test field upgrade allocations embedding sim campaign scenarios baseline
-.PHONY: planted-bugs bench bench-full goals ablation rivals format lint check spare-time package docs clean
+.PHONY: help demo demo-agent agent shoal-bench build example quick test test-build test-real last-release field upgrade
+.PHONY: allocations embedding sim campaign scenarios baseline planted-bugs bench bench-full goals ablation rivals format lint
+.PHONY: check nightly package docs clean
 
 help: ## List the targets.
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r target text; do \
@@ -75,32 +83,42 @@ quick: ## Run the tests of ShoalCore, or of another module or suite: make quick 
 	@.ci/install
 	@.ci/quick '$(or $(ONLY),ShoalCore)'
 
-test: build ## Run all tests except the long randomised ones; ONLY=NAME selects some. Installs what is missing.
-	@.ci/install-field
+test: ## Run all tests, with few random seeds; ONLY=NAME selects some. Installs what is missing.
 ifneq ($(ONLY),)
+	@$(MAKE) test-build
 	@.ci/test $(TEST) -- --filter '$(ONLY)'
 else
-	.build/release/AllocationProbe
-	@.ci/test $(TEST) -- --filter $(VIRTUAL)
+	@$(if $(HAS_LAST_RELEASE)$(SHOAL_NO_SKIPS),.ci/step "build the dependencies and the last release" $(MAKE) last-release)
+	@.ci/step "build Shoal and its tests" $(MAKE) test-build
+	@.ci/step "allocations" .build/release/AllocationProbe
+	@.ci/step "short tests in virtual time" .ci/test $(TEST) -- --skip '$(REAL)' --skip '$(LONG)'
 # A seed must repeat a run also when sets and dictionaries have a random order, as they do for users.
-	@.ci/test env -u SWIFT_DETERMINISTIC_HASHING swift test -c release --traits Tools --skip-build -- --filter NodeCampaignTests/repeatable
-	@.ci/test --twice $(TEST) $(SERIAL) -- --skip $(VIRTUAL) --skip NodeCampaignTests --skip FieldTests
-	@.ci/test --twice $(TEST) $(SERIAL) -- --filter FieldTests
+	@.ci/step "repeatability" .ci/test $(subst SWIFT_DETERMINISTIC_HASHING=1,-u SWIFT_DETERMINISTIC_HASHING,$(TEST)) -- --filter NodeCampaignTests/repeatable
+	@.ci/beside ".ci/step 'long tests in virtual time, beside the real ones' .ci/test $(TEST) -- --filter '$(LONG)' --skip NodeCampaignTests/repeatable" \
+		'$(MAKE) test-real'
 endif
 
-test field: export SHOAL_AXE = $(CURDIR)/.build/field/axe.min.js
-field: build ## Test agents in network namespaces, with broken links and firewalls. Part of `test`.
+test-build:
+	@.ci/install
 	@.ci/install-field
-	@.ci/test --twice $(TEST) $(SERIAL) -- --filter FieldTests
+	$(BUILD) $(EVERYTHING) --build-tests
 
-# The release whose members may be in one cluster with this one's.
-LAST_RELEASE := eeba5ad4
-HAS_LAST_RELEASE = $(shell git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
+test-real upgrade: export SHOAL_LAST_RELEASE = $(if $(HAS_LAST_RELEASE),$(CURDIR)/.build/last-release/shoal)
+test-real:
+	@.ci/step "tests with sockets and processes" .ci/test --twice $(TEST) $(SERIAL) -- --filter '^SystemTests[.]'
+	@.ci/step "field and upgrade tests" .ci/test --twice $(TEST) $(SERIAL) -- --filter '^FieldTests[.]'
+	@$(if $(HAS_LAST_RELEASE),.ci/step "API of the last release" .ci/check-api .build/last-release/api.json)
 
-upgrade: export SHOAL_LAST_RELEASE = $(CURDIR)/.build/last-release/shoal
-upgrade: build ## Build the last release, compare its interfaces with this one, and upgrade and downgrade five agents.
+field: test-build ## Test agents in network namespaces, with broken links and firewalls. Part of `test`.
+	@.ci/test --twice $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip UpgradeTests
+
+last-release:
+	@.ci/install
 	@.ci/install-field
-	@.ci/build-release $(LAST_RELEASE) .build/last-release
+	@.ci/build-release $(LAST_RELEASE) .build/last-release $(RELEASE)
+
+upgrade: last-release ## Compare the interfaces with the last release, and upgrade and downgrade five agents. Part of `test`.
+	@$(MAKE) test-build
 	@.ci/check-api .build/last-release/api.json
 	@.ci/test --twice $(TEST) $(SERIAL) -- --filter UpgradeTests
 
@@ -119,39 +137,38 @@ ifdef NODES
 	.build/release/shoal-bench detect --nodes $(NODES) --seed $(SEED) --runs 1
 endif
 
-campaign: build ## Run the long randomised tests, with new scenarios and all random seeds of the test suite: make campaign SEEDS=100 STORIES=300
-	$(MAKE) scenarios FIRST=$(FIRST)
-	SHOAL_LONG_SEARCH=1 SHOAL_STORY_SEED=1-60 SHOAL_RAFT_SEEDS=1-5000 $(TEST) --filter '^ShoalSimulatorTests\.|StoreStoryTests|RaftCampaignTests'
+campaign: test-build ## Run every campaign with new random seeds, or with those from FIRST on: make campaign SEEDS=100 STORIES=300
+	@.ci/campaigns $(FIRST) $(SEEDS) $(STORIES) $(TEST)
 
 scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, STORIES with stores on disk, and STORIES with permanent faults.
 	.build/release/shoal-bench campaign --seeds $(SEEDS) --seed $(FIRST)
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --lasting
 
-planted-bugs: ## Check that the campaigns with complete members find bugs planted in leave, recipes, an actor and each CRDT; takes minutes.
+planted-bugs: ## Check that the campaigns with complete members find bugs planted in leave, recipes, an actor, each CRDT and durable topics; takes minutes.
 	@.ci/install
 	@.ci/planted-bugs
 
-baseline: build ## Record the protocol's behaviour again after an intended change; tests compare against this baseline.
+baseline: test-build ## Record the protocol's behaviour again after an intended change; tests compare against this baseline.
 	SHOAL_WRITE_BASELINE=1 $(TEST) --filter BaselineTests
 
 bench: shoal-bench ## Run a benchmark tour of a few minutes, or your own command: make bench ARGS="detect --nodes 50 --loss 0.1"
 	$(if $(filter tour message results,$(or $(ARGS),tour)),$(BUILD) --product shoal-bench-tls)
 	.build/release/shoal-bench $(or $(ARGS),tour)
 
-bench-full: build ## Measure all of bench/RESULTS.md, up to two hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
-	@[ -x .build/rivals/memberlist ] || $(MAKE) rivals
+bench-full: build ## Measure all of bench/RESULTS.md, about four hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
+	@[ -x .build/rivals/memberlist ] && [ -x .build/rivals/store-load ] || $(MAKE) rivals ONLY=go
 	.build/release/shoal-bench results $(ARGS)
 
-goals: shoal-bench ## Measure every performance goal against its target; takes minutes: make goals ARGS=--quick
+goals: shoal-bench ## Measure every simulated goal against its bound; takes minutes: make goals ARGS=--quick
 	.build/release/shoal-bench goals $(ARGS)
 
 ablation: shoal-bench ## Measure the effect of each feature by switching it off; takes minutes.
 	.build/release/shoal-bench ablation $(ARGS)
 
-rivals: ## Build the systems that Shoal is compared with: memberlist and gRPC Swift. Installs what is missing.
+rivals: ## Build and install the systems that Shoal is compared with, and their clients. Installs what is missing.
 	@.ci/install-rivals
-	.ci/build-rivals
+	.ci/build-rivals $(ONLY)
 
 format: ## Format all sources in place.
 	$(SWIFT) format format --in-place --parallel --recursive $(SOURCES)
@@ -159,28 +176,34 @@ format: ## Format all sources in place.
 lint: ## Fail on code that is not formatted as .swift-format says, or needs a later system than the manifest names.
 	$(SWIFT) format lint --strict --parallel --recursive $(SOURCES)
 	.ci/check-portability $(SOURCES)
+	.ci/check-words
 	.ci/check-workflow
 	.ci/planted-bugs --check
 
 # Warnings are errors here and nowhere else; the variable is the same for all steps, so that there is one build.
 check: export SHOAL_WARNINGS_AS_ERRORS := 1
-check: ## Run the CI checks: lint, demos, simulator, tests, embedding, the upgrade from the last release, packages.
-	$(MAKE) lint
-	$(MAKE) demo
-	$(MAKE) build
-	$(MAKE) scenarios SEEDS=30 STORIES=10 FIRST=1
-	$(MAKE) sim
-	$(MAKE) demo-agent
-	.ci/beside '$(MAKE) spare-time' '$(MAKE) test'
-	.ci/beside '$(PACKAGE)' '$(if $(HAS_LAST_RELEASE),$(MAKE) upgrade,echo "check: this clone has no commit $(LAST_RELEASE), so no update from it was tried" >&2)'
+check nightly: export SHOAL_NO_SKIPS := 1
+check: ## Run the CI checks, and print the time of each step: lint, demos, all tests, the simulator.
+	@.ci/step --all "make check" sh -ec '\
+		.ci/step "lint" $(MAKE) lint; \
+		.ci/step "demo, with its build" $(MAKE) demo; \
+		.ci/step "make test, with the steps since the demo" $(MAKE) test; \
+		.ci/step "scenarios" $(MAKE) sim scenarios SEEDS=30 STORIES=10 FIRST=1; \
+		.ci/step "demo of agents" $(MAKE) demo-agent'
 
-# Builds that run beside the tests, at the lowest priority: tests with sockets leave the processors idle much of the time.
-spare-time:
-	.ci/try-embedding
-	$(if $(HAS_LAST_RELEASE),.ci/build-release $(LAST_RELEASE) .build/last-release)
+nightly: ## Run what is too slow for `check`: campaigns with new random seeds, planted bugs, goals, embedding, packages.
+	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
+		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
+		$(MAKE) campaign FIRST=$(FIRST); \
+		.ci/step "planted bugs" $(MAKE) planted-bugs; \
+		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \
+		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test; \
+		.ci/step "embedding" $(MAKE) embedding; \
+		.ci/step "packages" $(MAKE) package'
 
 package: build ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them.
-	$(PACKAGE)
+	.ci/package .build/release
+	.ci/try-packages
 
 docs: build ## Build the documentation site, with all pages and symbols, in .build/docs.
 	.ci/docs

@@ -19,7 +19,7 @@ let settings: [SwiftSetting] =
 let coreSettings = settings + [.enableExperimentalFeature("Lifetimes")]
 
 /// Without optimising the tests themselves, a whole build takes two thirds of the time. What they test is optimised.
-let testSettings = settings + [.unsafeFlags(["-Onone"])]
+let testSettings = settings + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])]
 
 /// Examples are built as a new user's program is.
 let exampleSettings: [SwiftSetting] = warningsAsErrors ? [.treatAllWarnings(as: .error)] : []
@@ -258,6 +258,7 @@ let package = Package(
       ],
       path: "bench",
       exclude: ["results", "rivals", "RESULTS.md"],
+      resources: [.embedInCode("goals.json")],
       swiftSettings: settings
     ),
     .executableTarget(
@@ -339,6 +340,13 @@ let package = Package(
     .target(
       name: "RaftCampaign", dependencies: ["Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator"],
       path: "Tests/RaftCampaign", swiftSettings: settings),
+    .target(
+      name: "TestSupport",
+      dependencies: [
+        "Shoal", .product(name: "Logging", package: "swift-log"), .product(name: "NIOCore", package: "swift-nio"),
+        .product(name: "NIOPosix", package: "swift-nio"),
+      ],
+      path: "Tests/TestSupport", swiftSettings: settings),
     .target(name: "Programs", path: "Tests/Programs", swiftSettings: settings),
     .target(
       name: "EngineWorkload", dependencies: ["ShoalCore"], path: "Tests/EngineWorkload", swiftSettings: settings
@@ -348,41 +356,26 @@ let package = Package(
       path: "Tests/Allocations",
       swiftSettings: settings
     ),
-    .executableTarget(
-      name: "FencingWorker",
-      dependencies: ["Shoal", "ShoalCore", .product(name: "Logging", package: "swift-log")],
-      path: "Tests/FencingWorker",
-      swiftSettings: settings
-    ),
-    .testTarget(name: "ShoalCoreTests", dependencies: ["ShoalCore", "ShoalSimulator"], swiftSettings: testSettings),
     .testTarget(
-      name: "ShoalStoreTests", dependencies: ["ShoalStore", "ShoalCore", "ShoalSimulator"], swiftSettings: testSettings
+      name: "ShoalCoreTests", dependencies: ["TestSupport", "ShoalCore", "ShoalSimulator"], swiftSettings: testSettings),
+    .testTarget(
+      name: "ShoalStoreTests", dependencies: ["TestSupport", "ShoalStore", "ShoalCore", "ShoalSimulator"],
+      swiftSettings: testSettings
     ),
     .testTarget(
-      name: "ShoalSecurityTests", dependencies: ["ShoalSecurity", "ShoalCore", "CSodium"],
+      name: "ShoalSecurityTests", dependencies: ["TestSupport", "ShoalSecurity", "ShoalCore", "CSodium"],
       resources: [.copy("Vectors")],
       swiftSettings: testSettings
     ),
     .testTarget(
-      name: "ShoalSimulatorTests", dependencies: ["ShoalSimulator", "ShoalCore", "ShoalStore"],
+      name: "ShoalSimulatorTests", dependencies: ["TestSupport", "ShoalSimulator", "ShoalCore", "ShoalStore"],
       exclude: ["Baseline/stories", "Baseline/traces.txt", "Baseline/thousand.txt"],
-      swiftSettings: testSettings
-    ),
-    .testTarget(
-      name: "ShoalBenchTests",
-      dependencies: [
-        "ShoalBench", "Shoal", "ShoalCore", "ShoalSecurity", "ShoalSimulator", "PlayedFaults", "Programs",
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
-      ],
       swiftSettings: testSettings
     ),
     .testTarget(
       name: "ShoalTests",
       dependencies: [
-        "Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting", "PlayedFaults",
+        "TestSupport", "Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOEmbedded", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
@@ -396,7 +389,7 @@ let package = Package(
     .testTarget(
       name: "ShoalTestingTests",
       dependencies: [
-        "ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes", "PlayedFaults",
+        "TestSupport", "ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes",
         .product(name: "Logging", package: "swift-log"),
         .product(name: "NIOCore", package: "swift-nio"),
       ],
@@ -405,7 +398,7 @@ let package = Package(
     .testTarget(
       name: "ShoalActorsTests",
       dependencies: [
-        "ShoalActors", "Shoal", "ShoalTesting",
+        "TestSupport", "ShoalActors", "Shoal", "ShoalTesting",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),
@@ -418,48 +411,69 @@ let package = Package(
     .testTarget(
       name: "ShoalCRDTTests",
       dependencies: [
-        "ShoalCRDT", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalTesting",
+        "TestSupport", "ShoalCRDT", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalTesting",
         .product(name: "Logging", package: "swift-log"),
       ],
       swiftSettings: testSettings
     ),
     .testTarget(
       name: "ShoalRaftTests",
-      dependencies: ["RaftCampaign", "Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator", "ShoalTesting"],
-      swiftSettings: testSettings),
-    .testTarget(
-      name: "FieldTests",
       dependencies: [
-        "Programs", "Shoal", "ShoalActors", "ShoalAdmin", "ShoalCRDT", "ShoalCore", "ShoalRaft", "ShoalRecipes",
-        .product(name: "Logging", package: "swift-log"),
+        "TestSupport", "RaftCampaign", "Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator", "ShoalTesting",
       ],
-      exclude: ["consul.py", "registers.py"],
       swiftSettings: testSettings),
-    .testTarget(
-      name: "ShoalGRPCTests", dependencies: ["Programs", "ShoalAdmin"],
-      exclude: ["calls.py", "confirmation.py", "fuzz.py", "load.py"],
-      swiftSettings: testSettings
-    ),
+  ]
+)
+
+// These tests need the trait Tools, which a manifest cannot ask for. The Makefile sets the variable beside the trait.
+if Context.environment["SHOAL_ALL_TESTS"] != nil {
+  let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
+  let shared: [Target.Dependency] = ["Programs", "Shoal", "ShoalCore", "TestSupport", logging]
+  package.targets += [
     .testTarget(
       name: "ShoalAdminTests",
-      dependencies: [
-        "ShoalActors", "ShoalAdmin", "Shoal", "ShoalConfiguration", "ShoalCore", "ShoalDisk", "ShoalOptions",
-        "ShoalRecipes", "ShoalTesting", "PlayedFaults",
-        "Programs",
+      dependencies: shared + [
+        "ShoalAdmin", "ShoalConfiguration", "ShoalDisk", "ShoalOptions", "ShoalRecipes", "ShoalStore", "ShoalTesting",
         .product(name: "Configuration", package: "swift-configuration", condition: configuration),
-        .product(name: "Logging", package: "swift-log"),
+      ],
+      swiftSettings: testSettings),
+    .testTarget(
+      name: "ShoalBenchTests",
+      dependencies: shared + [
+        "ShoalBench", "ShoalSimulator",
+        .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
+      ],
+      swiftSettings: testSettings),
+    .testTarget(name: "FieldProgramTests", dependencies: ["FieldProgram"], swiftSettings: testSettings),
+    // Only the tests of the next two targets wait for real sockets and processes, and only they are ever retried.
+    .testTarget(
+      name: "SystemTests",
+      dependencies: shared + [
+        "PlayedFaults", "ShoalActors", "ShoalAdmin", "ShoalBench", "ShoalCRDT", "ShoalOptions", "ShoalRaft",
+        "ShoalRecipes", "ShoalSecurity", "ShoalTesting",
         .product(name: "CoreMetrics", package: "swift-metrics"),
+        .product(name: "MetricsTestKit", package: "swift-metrics"),
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOHTTP1", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "MetricsTestKit", package: "swift-metrics"),
+        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
         .product(name: "InMemoryTracing", package: "swift-distributed-tracing"),
         .product(name: "Tracing", package: "swift-distributed-tracing"),
       ],
-      swiftSettings: testSettings
-    ),
+      swiftSettings: testSettings),
+    .testTarget(
+      name: "FieldTests",
+      dependencies: shared + ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
+      exclude: ["consul.py", "registers.py"] + ["calls", "confirmation", "fuzz", "load"].map { "GRPC/\($0).py" },
+      swiftSettings: testSettings),
+    .executableTarget(
+      name: "FieldProgram", dependencies: shared + ["ShoalActors", "ShoalRecipes"], path: "Tests/FieldProgram",
+      swiftSettings: settings),
+    .executableTarget(
+      name: "FencingWorker", dependencies: ["Shoal", "ShoalCore", logging], path: "Tests/FencingWorker",
+      swiftSettings: settings),
   ]
-)
+}
 
 // `make quick` names one test target. SwiftPM builds all targets before any test, so the others are left out here.
 if let tests = Context.environment["SHOAL_ONLY_TESTS"] {

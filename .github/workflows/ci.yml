@@ -22,7 +22,7 @@ jobs:
       matrix:
         include:
           # Formatters and warnings differ between releases of Swift, so only the newest one runs `make check`.
-          - { swift: oldest, image: "swift:6.2.0-bookworm", command: make demo embedding test }
+          - { swift: oldest, image: "swift:6.2.0-bookworm", command: make demo embedding test SHOAL_NO_SKIPS=1 }
           - { swift: newest, image: "swift:bookworm", command: .ci/run }
     container:
       image: ${{ matrix.image }}

@@ -3,9 +3,9 @@ import EngineWorkload
 import ShoalCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #else
-  import Darwin
+import Darwin
 #endif
 
 /// Counts the allocations per packet of an engine that has run for a while. Also measures the time per packet and the

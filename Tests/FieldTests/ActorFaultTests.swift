@@ -1,3 +1,4 @@
+import FieldProgram
 import Foundation
 import Programs
 import Testing

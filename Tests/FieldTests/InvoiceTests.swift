@@ -1,3 +1,4 @@
+import FieldProgram
 import Foundation
 import Programs
 import Testing
@@ -72,7 +73,8 @@ extension FieldTests {
       ] {
         try network.startScript("export SHOAL_TOKEN_FILE=\(token); \(command) \(hosts)", on: "office", as: way)
       }
-      try network.start(try InvoiceService.command(in: network.folder), on: "office", as: "swift")
+      let service = try InvoiceService.command(in: network.folder, at: Self.office, agents: Self.agents.map(\.address))
+      try network.start(service, on: "office", as: "swift")
     }
 
     /// Waits until each program has written three more invoices.

@@ -1,3 +1,4 @@
+import FieldProgram
 import Foundation
 import Testing
 
@@ -32,9 +33,9 @@ final class JournalCluster {
   /// Starts the process of a member, for the first time or again.
   func start(_ name: String) throws {
     let seeds = (1...5).map { "n\($0)" }.filter { $0 != name }.map { "\(Self.address(of: $0)):7946" }
-    let settings = JournalProcess.Settings(
+    let command = try JournalProcess.command(
       name: name, address: Self.address(of: name), seeds: seeds, folder: network.folder, pause: pause)
-    try network.start(try JournalProcess.command(settings), on: name, as: name)
+    try network.start(command, on: name, as: name)
   }
 
   /// All calls so far that have begun since a time.
@@ -84,7 +85,7 @@ final class JournalCluster {
         readers.allSatisfy { FileManager.default.fileExists(atPath: file(of: $0).path) }
       }
     }
-    let journals = try JSONDecoder().decode([String: [Journal.Entry]].self, from: Data(contentsOf: file(of: names[0])))
+    let journals = try JSONDecoder().decode([String: [JournalEntry]].self, from: Data(contentsOf: file(of: names[0])))
     return JournalJudge(try calls(), journals).findings
   }
 }

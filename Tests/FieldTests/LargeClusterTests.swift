@@ -1,3 +1,4 @@
+import FieldProgram
 import Foundation
 import Programs
 import Testing
@@ -10,7 +11,7 @@ extension FieldTests {
       try await FieldNetwork.run { network in
         try network.addMachine("n1", "10.77.0.1")
         try network.addMachine("n2", "10.77.0.2")
-        try network.start(try CrowdProcess.command(), on: "n1", as: "crowd")
+        try network.start(CrowdProcess.command(at: FieldNetwork.seed), on: "n1", as: "crowd")
         try await network.until("the seed node is ready") { network.log(of: "crowd").contains("the crowd is here") }
         try network.startAgent(on: "n2", ["--seed", FieldNetwork.seed], preset: "lan")
         let shoal = "HOME=\(network.folder)/n2 \(BuiltPrograms.shoal)"

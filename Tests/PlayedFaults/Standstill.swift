@@ -1,9 +1,9 @@
 import NIOCore
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// The kind of simulated pause, for a member that shares its event loop with others.
@@ -36,9 +36,9 @@ final class Standstill {
     Self.withDescriptor(of: server) { listen($0, 0) }
     while fillers.count < Self.fillerLimit {
       #if canImport(Glibc)
-        let filler = socket(address.protocol == .inet6 ? AF_INET6 : AF_INET, CInt(SOCK_STREAM.rawValue), 0)
+      let filler = socket(address.protocol == .inet6 ? AF_INET6 : AF_INET, CInt(SOCK_STREAM.rawValue), 0)
       #else
-        let filler = socket(address.protocol == .inet6 ? AF_INET6 : AF_INET, SOCK_STREAM, 0)
+      let filler = socket(address.protocol == .inet6 ? AF_INET6 : AF_INET, SOCK_STREAM, 0)
       #endif
       guard filler >= 0 else { return }
       _ = fcntl(filler, F_SETFL, O_NONBLOCK)

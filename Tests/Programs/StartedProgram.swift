@@ -2,9 +2,9 @@ package import Foundation
 import Synchronization
 
 #if canImport(Glibc)
-  import Glibc
+import Glibc
 #elseif canImport(Darwin)
-  import Darwin
+import Darwin
 #endif
 
 /// A program that runs beside this one, in a process group of its own.
@@ -137,50 +137,50 @@ package final class StartedProgram: Sendable {
 
 extension StartedProgram {
   #if canImport(Darwin)
-    private typealias Actions = posix_spawn_file_actions_t?
-    private typealias Attributes = posix_spawnattr_t?
+  private typealias Actions = posix_spawn_file_actions_t?
+  private typealias Attributes = posix_spawnattr_t?
 
-    private static func makeActions() -> Actions {
-      var actions: Actions = nil
-      unsafe posix_spawn_file_actions_init(&actions)
-      return unsafe actions
-    }
+  private static func makeActions() -> Actions {
+    var actions: Actions = nil
+    unsafe posix_spawn_file_actions_init(&actions)
+    return unsafe actions
+  }
 
-    /// Does nothing, because the flag `POSIX_SPAWN_CLOEXEC_DEFAULT` closes all other descriptors.
-    private static func closeAllOthers(_ actions: inout Actions) {}
+  /// Does nothing, because the flag `POSIX_SPAWN_CLOEXEC_DEFAULT` closes all other descriptors.
+  private static func closeAllOthers(_ actions: inout Actions) {}
 
-    private static let flags =
-      POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF
-      | POSIX_SPAWN_CLOEXEC_DEFAULT
+  private static let flags =
+    POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF
+    | POSIX_SPAWN_CLOEXEC_DEFAULT
   #else
-    private typealias Actions = posix_spawn_file_actions_t
-    private typealias Attributes = posix_spawnattr_t
+  private typealias Actions = posix_spawn_file_actions_t
+  private typealias Attributes = posix_spawnattr_t
 
-    private static func makeActions() -> Actions {
-      var actions = unsafe Actions()
-      unsafe posix_spawn_file_actions_init(&actions)
-      return unsafe actions
+  private static func makeActions() -> Actions {
+    var actions = unsafe Actions()
+    unsafe posix_spawn_file_actions_init(&actions)
+    return unsafe actions
+  }
+
+  /// Closes in the program all descriptors that are open now; a descriptor that is closed before causes no error.
+  /// Descriptors that `makePipe` and SwiftNIO open later are marked to be closed when a program starts.
+  private static func closeAllOthers(_ actions: inout Actions) {
+    let open = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
+    for descriptor in open.compactMap(Int32.init) where descriptor > STDERR_FILENO {
+      unsafe posix_spawn_file_actions_addclose(&actions, descriptor)
     }
+  }
 
-    /// Closes in the program all descriptors that are open now; a descriptor that is closed before causes no error.
-    /// Descriptors that `makePipe` and SwiftNIO open later are marked to be closed when a program starts.
-    private static func closeAllOthers(_ actions: inout Actions) {
-      let open = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
-      for descriptor in open.compactMap(Int32.init) where descriptor > STDERR_FILENO {
-        unsafe posix_spawn_file_actions_addclose(&actions, descriptor)
-      }
-    }
-
-    private static let flags = POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF
+  private static let flags = POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF
   #endif
 
   /// Resets signals for the program. Otherwise it would inherit that pool threads block signals, and that tests ignore
   /// SIGPIPE.
   private static func makeAttributes() -> Attributes {
     #if canImport(Darwin)
-      var attributes: Attributes = nil
+    var attributes: Attributes = nil
     #else
-      var attributes = Attributes()
+    var attributes = Attributes()
     #endif
     var signals = sigset_t()
     unsafe posix_spawnattr_init(&attributes)

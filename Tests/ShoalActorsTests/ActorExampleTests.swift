@@ -24,25 +24,8 @@ distributed actor Cart {
 // docs: end
 
 /// The code that docs/ACTORS.md shows, compiled and run as it stands there.
-@Suite("Actor example", .timeLimit(.minutes(5)))
+@Suite("Actor example", .timeLimit(.minutes(20)))
 struct ActorExampleTests {
-  @Test("the service of the documentation runs")
-  func service() async throws {
-    // docs: begin
-    var configuration = MeshConfiguration(name: "shop-1", key: nil, bind: "127.0.0.1:0")
-    configuration.insecure = true  // for a first try, alone
-    configuration.placement = PlacementConfiguration()  // on all members: keys get owners
-    configuration.placement?.storeMemoryLimit = 256 << 20  // bytes for what actors keep
-    let mesh = try await Mesh.start(configuration)
-    let actors = try MeshActorSystem(mesh)
-    actors.host(Cart.self) { key, actors in Cart(actorSystem: actors) }  // on every member that may run carts
-
-    let cart = try actors.actor(Cart.self, "customer:7")  // no network; the cart starts with its first call
-    print(try await cart.add("apple"), "in the cart")
-    await mesh.leave()
-    // docs: end
-  }
-
   // docs: begin
   @Test("a cart takes ten of an article")
   func tenApples() async throws {

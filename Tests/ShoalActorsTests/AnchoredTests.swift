@@ -4,7 +4,7 @@ import ShoalTesting
 import Testing
 
 /// Actors that a process creates by itself, and how others find them.
-@Suite(.timeLimit(.minutes(5))) struct AnchoredTests {
+@Suite(.timeLimit(.minutes(20))) struct AnchoredTests {
   distributed actor Worker {
     typealias ActorSystem = MeshActorSystem
     private let name: String

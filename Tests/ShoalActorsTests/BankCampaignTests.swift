@@ -2,17 +2,12 @@ import Foundation
 import Shoal
 import ShoalActors
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// A bank with transfers between actors, through rolling updates between two versions of its types.
 @Suite struct BankCampaignTests {
-  /// The seeds of the campaign, or those in SHOAL_BANK_SEEDS: one seed, or `FIRST-LAST`.
-  private static var seeds: ClosedRange<UInt64> {
-    let bounds = (ProcessInfo.processInfo.environment["SHOAL_BANK_SEEDS"] ?? "1-12").split(separator: "-").compactMap {
-      UInt64($0)
-    }
-    return (bounds.min() ?? 1)...(bounds.max() ?? 1)
-  }
+  private static let seeds = randomSeeds("SHOAL_BANK_SEEDS", count: 12)
 
   private struct Violations: Error, CustomStringConvertible {
     let description: String

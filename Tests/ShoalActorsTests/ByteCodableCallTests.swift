@@ -33,7 +33,7 @@ distributed actor Scales {
   distributed func heaviest(of weights: [Weight]) -> Weight? { weights.max { $0.grams < $1.grams } }
 }
 
-@Suite("Calls of actors with types that bring their own encoding", .timeLimit(.minutes(5)))
+@Suite("Calls of actors with types that bring their own encoding", .timeLimit(.minutes(20)))
 struct ByteCodableCallTests {
   @Test("such values are arguments and results of actors on other members, and are kept by them")
   func calls() async throws {

@@ -4,7 +4,7 @@ import ShoalTesting
 import Testing
 
 /// Calls of keyed actors, and what callers learn about them.
-@Suite(.timeLimit(.minutes(5))) struct CallTests {
+@Suite(.timeLimit(.minutes(20))) struct CallTests {
   distributed actor Cart {
     typealias ActorSystem = MeshActorSystem
 

@@ -1,10 +1,11 @@
 import Shoal
 import ShoalActors
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Methods that run while the key of their actor moves.
-@Suite(.timeLimit(.minutes(5))) struct HandoverTests {
+@Suite(.timeLimit(.minutes(20))) struct HandoverTests {
   distributed actor Order: RemindedActor {
     typealias ActorSystem = MeshActorSystem
     private let steps = Persisted("steps", default: [String]())

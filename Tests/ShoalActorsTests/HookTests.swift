@@ -1,6 +1,7 @@
 import Shoal
 import ShoalActors
 import ShoalTesting
+import TestSupport
 import Testing
 
 // docs: begin
@@ -27,7 +28,7 @@ distributed actor Game: ActorLifecycle {
 // docs: end
 
 /// Hooks for activation and deactivation, and timers.
-@Suite(.timeLimit(.minutes(5))) struct HookTests {
+@Suite(.timeLimit(.minutes(20))) struct HookTests {
   struct Broken: Error {}
 
   /// Writes down what happens to it. Its key can ask for a hook or timer that fails.

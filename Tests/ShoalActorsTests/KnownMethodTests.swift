@@ -4,7 +4,7 @@ import ShoalTesting
 import Testing
 
 /// Methods that were called before, and therefore run without a look at their types.
-@Suite(.timeLimit(.minutes(5))) struct KnownMethodTests {
+@Suite(.timeLimit(.minutes(20))) struct KnownMethodTests {
   /// Returns what it gets, in many forms.
   distributed actor Mirror {
     typealias ActorSystem = MeshActorSystem

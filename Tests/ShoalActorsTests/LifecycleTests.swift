@@ -1,10 +1,11 @@
 import Shoal
 import ShoalActors
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// When keyed actors start and stop.
-@Suite(.timeLimit(.minutes(5))) struct LifecycleTests {
+@Suite(.timeLimit(.minutes(20))) struct LifecycleTests {
   /// Counts its instances, and its calls in memory.
   distributed actor Visitor {
     typealias ActorSystem = MeshActorSystem

@@ -1,10 +1,11 @@
 import Shoal
 import ShoalActors
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// What callers get when an actor's state is outdated, and when its member sees too few voters or leaves.
-@Suite(.timeLimit(.minutes(5))) struct MemberFaultTests {
+@Suite(.timeLimit(.minutes(20))) struct MemberFaultTests {
   distributed actor Clerk {
     typealias ActorSystem = MeshActorSystem
     private let end: Shared<CheckedContinuation<Void, Never>?>

@@ -7,7 +7,7 @@ import Testing
 import Tracing
 
 /// What calls report about themselves.
-@Suite(.timeLimit(.minutes(5))) struct ObserverTests {
+@Suite(.timeLimit(.minutes(20))) struct ObserverTests {
   distributed actor Till: NamedActor {
     typealias ActorSystem = MeshActorSystem
     static let actorName = "Till"

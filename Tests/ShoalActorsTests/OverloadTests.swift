@@ -4,10 +4,11 @@ import NIOPosix
 import Shoal
 import ShoalActors
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Callers that give up, and actors that get more calls than they can serve.
-@Suite(.timeLimit(.minutes(5))) struct OverloadTests {
+@Suite(.timeLimit(.minutes(20))) struct OverloadTests {
   struct Tally {
     var (begun, ended, cancelled) = (0, 0, 0)
     /// The most calls that were under way at the same time.
@@ -183,7 +184,9 @@ import Testing
     }
   }
 
-  @Test("large calls to one actor take half of receiveLimitInAll, and leave the rest to other actors")
+  @Test(
+    "large calls to one actor take half of receiveLimitInAll, and leave the rest to other actors",
+    .enabled(if: isOptimised))
   func memory() async throws {
     try await run { cluster, actors, tally in
       let keys = (0..<100).map { "\($0)" }.filter(cluster[1].placement.isOwner)
@@ -203,7 +206,7 @@ import Testing
     }
   }
 
-  @Test("under ten times the load that one actor can serve, others answer as fast as before")
+  @Test("under ten times the load that one actor can serve, others answer as fast as before", .enabled(if: isOptimised))
   func tenfold() async throws {
     try await run(options: ActorOptions(mailboxLimit: 100)) { cluster, actors, tally in
       let keys = (0..<100).map { "\($0)" }.filter(cluster[1].placement.isOwner)

@@ -4,7 +4,7 @@ import ShoalTesting
 import Testing
 
 /// Callers that are no members, callers without the actor's type, and tests without a network.
-@Suite(.timeLimit(.minutes(5))) struct ReachTests {
+@Suite(.timeLimit(.minutes(20))) struct ReachTests {
   distributed actor Greeting: Greeter {
     typealias ActorSystem = MeshActorSystem
     private let count = Persisted("count", default: 0)

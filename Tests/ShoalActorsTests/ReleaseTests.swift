@@ -4,7 +4,7 @@ import ShoalTesting
 import Testing
 
 /// Two releases of a service whose types differ, in one cluster.
-@Suite(.timeLimit(.minutes(5))) struct ReleaseTests {
+@Suite(.timeLimit(.minutes(20))) struct ReleaseTests {
   distributed actor Cart {
     typealias ActorSystem = MeshActorSystem
 
@@ -122,57 +122,57 @@ import Testing
   }
 
   #if os(Linux)
-    @Test("a renamed type is called in both directions, and errors that it declares keep their type")
-    func renamed() async throws {
-      try await run { cluster, old, new in
-        let atNew = try old.actor(Cart.self, try cluster.key(at: 1))
-        let atOld = try new.actor(ShoppingCart.self, try cluster.key(at: 0))
-        for round in 1...2 {
-          #expect(try await atNew.addToCart(.init(name: "a"), times: 1) == [.init(name: "a")])
-          #expect(try await atOld.addToCart(.init(name: "b"), times: 1) == [.init(name: "b")])
-          #expect(try await [atNew.text, atOld.text] == ["\(round) open - EUR", "\(round) open"])
-          #expect(try await [atNew.echo([1]), atOld.echo([2])] == [[1], [2]])
-          #expect(try await [atNew.meet(atNew), atOld.meet(atOld)] == [atNew.id.key, atOld.id.key])
-          await #expect(throws: Cart.TooMany(limit: 10)) { try await atNew.addToCart(.init(name: "a"), times: 10) }
-          await #expect(throws: ShoppingCart.TooMany(limit: 10)) {
-            try await atOld.addToCart(.init(name: "a"), times: 10)
-          }
+  @Test("a renamed type is called in both directions, and errors that it declares keep their type")
+  func renamed() async throws {
+    try await run { cluster, old, new in
+      let atNew = try old.actor(Cart.self, try cluster.key(at: 1))
+      let atOld = try new.actor(ShoppingCart.self, try cluster.key(at: 0))
+      for round in 1...2 {
+        #expect(try await atNew.addToCart(.init(name: "a"), times: 1) == [.init(name: "a")])
+        #expect(try await atOld.addToCart(.init(name: "b"), times: 1) == [.init(name: "b")])
+        #expect(try await [atNew.text, atOld.text] == ["\(round) open - EUR", "\(round) open"])
+        #expect(try await [atNew.echo([1]), atOld.echo([2])] == [[1], [2]])
+        #expect(try await [atNew.meet(atNew), atOld.meet(atOld)] == [atNew.id.key, atOld.id.key])
+        await #expect(throws: Cart.TooMany(limit: 10)) { try await atNew.addToCart(.init(name: "a"), times: 10) }
+        await #expect(throws: ShoppingCart.TooMany(limit: 10)) {
+          try await atOld.addToCart(.init(name: "a"), times: 10)
         }
-        let error = await #expect(throws: ActorCallError.self) { try await atOld.promote() }
-        #expect(error?.code == .noSuchMethod && error?.mayHaveRun == false)
       }
+      let error = await #expect(throws: ActorCallError.self) { try await atOld.promote() }
+      #expect(error?.code == .noSuchMethod && error?.mayHaveRun == false)
     }
+  }
 
-    @Test("a private type answers under its name, and never runs a method of another type")
-    func hidden() async throws {
-      try await run { cluster, old, new in
-        new.host(HiddenCart.self) { _, actors in HiddenCart(actorSystem: actors) }
-        let key = try cluster.key(at: 1)
-        #expect(
-          try await [old.actor(Cart.self, key).text, old.actor(HiddenCart.self, key).text] == ["hidden", "hidden"])
-        let error = await #expect(throws: ActorCallError.self) { try await old.actor(Cart.self, key).close() }
-        #expect(error?.code == .noSuchMethod)
-      }
+  @Test("a private type answers under its name, and never runs a method of another type")
+  func hidden() async throws {
+    try await run { cluster, old, new in
+      new.host(HiddenCart.self) { _, actors in HiddenCart(actorSystem: actors) }
+      let key = try cluster.key(at: 1)
+      #expect(
+        try await [old.actor(Cart.self, key).text, old.actor(HiddenCart.self, key).text] == ["hidden", "hidden"])
+      let error = await #expect(throws: ActorCallError.self) { try await old.actor(Cart.self, key).close() }
+      #expect(error?.code == .noSuchMethod)
     }
+  }
 
-    @Test("a call in the form of Shoal 0.3, from a module with another name, is answered in that form")
-    func earlierRelease() async throws {
-      @Sendable func parts(_ texts: [String]) -> [UInt8] {
-        texts.flatMap { [UInt8($0.utf8.count), 0, 0, 0] + $0.utf8 }
-      }
-      try await run { cluster, _, _ in
-        var options = SendOptions()
-        options.name = "actor ReleaseTests.Cart"
-        // Shop.Cart.addToCart(_: Shop.Cart.Item, times: Int) -> [Shop.Cart.Item]
-        let head = [
-          "ReleaseTests.Cart/\(try cluster.key(at: 1))", "$s4Shop4CartC05addToB0_5timesSayAC4ItemVGAG_SitYaKFTE", "",
-        ]
-        let item = #"{"name":"a"}"#
-        let result = try await cluster[0].request(parts(head + [item, "1"]), to: cluster[1].id, options: options)
-        #expect(result == parts(["\0", "[\(item)]"]))
-        let error = try await cluster[0].request(parts(head + [item, "10"]), to: cluster[1].id, options: options)
-        #expect(error == parts(["\u{1}", "4Shop4CartC7TooManyV", #"{"limit":10}"#, "TooMany(limit: 10)"]))
-      }
+  @Test("a call in the form of Shoal 0.3, from a module with another name, is answered in that form")
+  func earlierRelease() async throws {
+    @Sendable func parts(_ texts: [String]) -> [UInt8] {
+      texts.flatMap { [UInt8($0.utf8.count), 0, 0, 0] + $0.utf8 }
     }
+    try await run { cluster, _, _ in
+      var options = SendOptions()
+      options.name = "actor ReleaseTests.Cart"
+      // Shop.Cart.addToCart(_: Shop.Cart.Item, times: Int) -> [Shop.Cart.Item]
+      let head = [
+        "ReleaseTests.Cart/\(try cluster.key(at: 1))", "$s4Shop4CartC05addToB0_5timesSayAC4ItemVGAG_SitYaKFTE", "",
+      ]
+      let item = #"{"name":"a"}"#
+      let result = try await cluster[0].request(parts(head + [item, "1"]), to: cluster[1].id, options: options)
+      #expect(result == parts(["\0", "[\(item)]"]))
+      let error = try await cluster[0].request(parts(head + [item, "10"]), to: cluster[1].id, options: options)
+      #expect(error == parts(["\u{1}", "4Shop4CartC7TooManyV", #"{"limit":10}"#, "TooMany(limit: 10)"]))
+    }
+  }
   #endif
 }

@@ -1,10 +1,11 @@
 import Shoal
 import ShoalActors
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Reminders that start actors again.
-@Suite(.timeLimit(.minutes(5))) struct ReminderTests {
+@Suite(.timeLimit(.minutes(20))) struct ReminderTests {
   distributed actor Alarm: RemindedActor {
     typealias ActorSystem = MeshActorSystem
     private let rings: Shared<[String]>

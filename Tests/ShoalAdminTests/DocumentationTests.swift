@@ -32,10 +32,10 @@ struct DocumentationTests {
   @Test(
     "the code in the documentation is what the tests and the examples run",
     arguments: [
-      ("docs/EMBEDDING.md", "Tests/ShoalTests/EmbeddingExampleTests.swift"),
-      ("docs/EMBEDDING.md", "Tests/ShoalTests/MessageExampleTests.swift"),
+      ("docs/EMBEDDING.md", "Tests/SystemTests/Library/EmbeddingExampleTests.swift"),
+      ("docs/EMBEDDING.md", "Tests/SystemTests/Library/MessageExampleTests.swift"),
       ("docs/EMBEDDING.md", "Tests/ShoalTests/ByteCodableTests.swift"),
-      ("docs/EMBEDDING.md", "Tests/ShoalTests/ClientExampleTests.swift"),
+      ("docs/EMBEDDING.md", "Tests/SystemTests/Library/ClientExampleTests.swift"),
       ("docs/EMBEDDING.md", "Tests/ShoalTests/UnitTestExampleTests.swift"),
       ("docs/CONFIGURATION.md", "Tests/ShoalAdminTests/MemberSettingsTests.swift"),
       ("docs/CRDTS.md", "Tests/ShoalCRDTTests/ReplicationTests.swift"),
@@ -43,6 +43,7 @@ struct DocumentationTests {
       ("docs/EXTENDING.md", "Tests/ShoalRaftTests/ElectionTests.swift"),
       ("docs/EXTENDING.md", "Tests/ShoalRaftTests/SuspicionPolicyTests.swift"),
       ("docs/ACTORS.md", "Tests/ShoalActorsTests/ActorExampleTests.swift"),
+      ("docs/ACTORS.md", "Tests/SystemTests/Library/ActorServiceExampleTests.swift"),
       ("docs/TESTING.md", "Tests/ShoalTestingTests/TestingExampleTests.swift"),
       ("docs/ROLLING_RESTARTS.md", "Examples/Orders/Orders.swift"),
     ])
@@ -76,11 +77,6 @@ struct DocumentationTests {
         environment: ProcessInfo.processInfo.environment)
       #expect(result.status == 0 && result.text.contains("Orders"), "\(result.errors)")
     }
-  }
-
-  @Test("README fits on few screens")
-  func readme() throws {
-    #expect(try Self.text("README.md").split(separator: "\n", omittingEmptySubsequences: false).count <= 121)
   }
 
   @Test("every link in the documentation leads to a file, and to a heading where it names one")

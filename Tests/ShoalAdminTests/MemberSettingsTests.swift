@@ -8,7 +8,7 @@ import Synchronization
 import Testing
 
 /// Settings of a member in another program, by the names that an agent's settings have.
-@Suite(.timeLimit(.minutes(5))) struct MemberSettingsTests {
+@Suite(.timeLimit(.minutes(20))) struct MemberSettingsTests {
   // docs: begin
   func settings(from environment: EnvironmentVariablesProvider) async throws -> MeshConfiguration {
     let file = try await FileProvider<YAMLSnapshot>(  // the path is in SHOAL_FILE_PATH

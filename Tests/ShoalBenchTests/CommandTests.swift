@@ -1,6 +1,8 @@
 import ArgumentParser
 import Foundation
+import Programs
 import ShoalBench
+import TestSupport
 import Testing
 
 /// Command lines that are accepted or refused.
@@ -22,7 +24,8 @@ import Testing
       "anomaly --transport loopback", "detect --loss 0.1 --transport loopback",
       "converge --nodes 100000 --transport loopback",
       "converge --expect cpu_seconds.max<=1", "message --rounds 0", "micro --operation none",
-      "compare memberlist --nodes 1", "detect --latency 40", "detect --latency -1ms", "detect --latency 11s",
+      "compare memberlist --nodes 1", "isolate --nodes 20", "store --rounds 0", "build nothing", "detect --latency 40",
+      "detect --latency -1ms", "detect --latency 11s",
       "detect --latency 0", "detect --jitter 1h", "detect --bandwidth 10", "detect --bandwidth 0Mbit",
       "detect --bandwidth 10MBps",
       "detect --latency 40ms --transport loopback", "detect --bandwidth 1Gbit --transport loopback",
@@ -52,31 +55,75 @@ import Testing
 
   @Test("every goal, and every command of the tour and of the results, can be run as it stands")
   func commands() throws {
-    #expect(Goal.all.count > 20)
-    for goal in Goal.all { try parse(goal.command + goal.bounds.map { " --expect \($0)" }.joined()) }
+    let goals = try Goal.all
+    #expect(goals.count > 20)
+    for goal in goals {
+      if let command = goal.command { try parse("\(command) --expect \(goal.bound)") }
+      if let name = goal.report { #expect(SeriesEntry.results.contains { $0.name == name }, "\(name)") }
+    }
     for entry in SeriesEntry.tour + SeriesEntry.results { try parse(entry.command) }
     #expect(Set(SeriesEntry.results.map(\.name)).count == SeriesEntry.results.count)
   }
 
-  @Test("every published report comes from a quiet machine, and its rows have titles")
+  @Test("RESULTS.md is what the goals and the kept reports give, and all of these come from a quiet machine")
   func published() throws {
-    let bench = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../bench")
-    for entry in SeriesEntry.results where entry.hasReport {
-      #expect(try Report(path: bench.appendingPathComponent("results/\(entry.name).json").path).flaw == nil)
+    let folder = "\(ProjectFile.root)/bench/results"
+    for file in try FileManager.default.contentsOfDirectory(atPath: folder) {
+      #expect(SeriesEntry.results.contains { "\($0.name).json" == file }, "the page leaves out \(file)")
+      #expect(try Report(path: "\(folder)/\(file)").flaw == nil)
     }
-    let page = try String(contentsOf: bench.appendingPathComponent("RESULTS.md"), encoding: .utf8)
-    #expect(page.replacing(/`[^`]*`/, with: "").matches(of: /\w+_\w+/).map(\.0) == [])
+    let page = try ProjectFile.text("bench/RESULTS.md")
+    #expect(try ResultsPage(folder: folder).text == page, "write it again: make bench ARGS=\"results --only none\"")
+    #expect(page.replacing(/```[^`]*```|`[^`]*`/, with: "").matches(of: /\w+_\w+/).map(\.0) == [])
+  }
+
+  private static func report(_ scenario: String, _ metric: String, _ value: String, unit: String = "1") -> Data {
+    let figures = Figures.names.map { "\"\($0)\": \(value)" }.joined(separator: ", ")
+    return Data(
+      """
+      {"scenario": "\(scenario)", "transport": "loopback", "nodes": 2, "seed": 1, "runs": 1, "preset": "lan",
+       "machine": "", "version": "", "metrics": {"\(metric)": {"n": 1, \(figures), "unit": "\(unit)"}}}
+      """.utf8)
+  }
+
+  @Test(
+    "a goal is listed as missed unless a report meets it",
+    arguments: [("9.5", nil), ("48", "48.000 s | missed"), ("null", "never | missed"), (nil, "- | not measured")]
+      as [(String?, String?)])
+  func missed(seconds: String?, cells: String?) async throws {
+    try await withFolder { folder in
+      if let seconds {
+        try Self.report("converge", "time_to_one_view", seconds, unit: "s")
+          .write(to: URL(fileURLWithPath: "\(folder)/join-at-once-2000.json"))
+      }
+      let parts = try ResultsPage(folder: folder).text.components(separatedBy: "## Goals that are met")
+      let row = parts[0].split(separator: "\n").first { $0.contains("2,000 real members") }
+      #expect(cells.map { row?.hasSuffix("| \($0) |") == true } ?? (row == nil), "\(row ?? "")")
+      #expect(parts[1].contains("≤ 10.000 s | 9.500 s | met") == (cells == nil))
+      #expect(try parts[0].ranges(of: "| not measured |").count == Goal.all.count - (seconds == nil ? 0 : 1))
+    }
+  }
+
+  @Test("a goal for a ratio divides the figures of two reports", arguments: [("20", true), ("21", false)])
+  func ratio(seconds: String, isMet: Bool) throws {
+    let goal = try #require(try Goal.all.first { $0.report == "join-identities-1000" })
+    var reports = try ["join-identities-1000": seconds, "join-at-once-1000": "10"].mapValues {
+      try Report(Self.report("converge", "time_to_one_view", $0, unit: "s"), name: "report")
+    }
+    #expect(try goal.verdict(in: reports).outcome == (isMet ? .met : .missed))
+    reports["join-at-once-1000"] = nil
+    #expect(try goal.verdict(in: reports).outcome == .notMeasured)
+  }
+
+  @Test("a mass join is published although it has kept the machine busy")
+  func busyJoin() throws {
+    #expect(try Report(Self.report("converge", "guarded_share", "0.5"), name: "report").flaw == nil)
   }
 
   @Test(
     "a report from a busy or overloaded machine is not fit to publish",
     arguments: [("others_cpu_share", "Other programs took up to 50 %"), ("guarded_share", "late in 50 %")])
   func flawed(metric: String, reason: String) throws {
-    let json = """
-      {"scenario": "converge", "transport": "loopback", "nodes": 2, "seed": 1, "runs": 1, "preset": "lan",
-       "machine": "", "version": "",
-       "metrics": {"\(metric)": {"n": 1, "p50": 0.5, "p99": 0.5, "max": 0.5, "mean": 0.5, "unit": "1"}}}
-      """
-    #expect(try Report(Data(json.utf8), name: "report").flaw?.contains(reason) == true)
+    #expect(try Report(Self.report("detect", metric, "0.5"), name: "report").flaw?.contains(reason) == true)
   }
 }

@@ -68,18 +68,6 @@ import Testing
     }
   }
 
-  @Test("real members draw the curves too", arguments: ["converge", "disseminate --duration 1"])
-  func real(command: String) async throws {
-    try await withFolder { folder in
-      // On a busy machine the run is not valid, and the status is 1.
-      let files = "--csv \(folder)/a.csv --json \(folder)/a.json"
-      _ = try await bench(
-        "\(command) --nodes 5 --runs 1 --preset local --transport loopback \(files)", statuses: [0, 1])
-      let table = try Report(path: "\(folder)/a.json").figures(command == "converge" ? .timeToOneView : .t100)
-      #expect(try table.n == 1 && figures(ofCurves: "\(folder)/a.csv", at: 100) == table)
-    }
-  }
-
   @Test("a page for 1,000 members is under 5 MB")
   func large() async throws {
     try await withFolder { folder in

@@ -165,4 +165,14 @@ import Testing
     #expect(try #require(figures(.falseDeathsPerNodeHour).mean) > 0)
     #expect(figures(.falseDeathsAtHealthyPerNodeHour).mean == 0)
   }
+
+  @Test("a longer timeout spares members that are cut off")
+  func isolate() throws {
+    let deaths = try ["2s", "12s"].map {
+      try Experiment(
+        "isolate --nodes 30 --runs 1 --set detection.toleratedFreeze=\($0) --set detection.toleratedPause=12s"
+      ).run().figures(.falseDeaths).max
+    }
+    #expect((6...9).contains(deaths[0] ?? 0) && deaths[1] == 0, "\(deaths)")
+  }
 }

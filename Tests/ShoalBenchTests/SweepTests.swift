@@ -1,6 +1,7 @@
 import ArgumentParser
 import ShoalBench
 import ShoalCore
+import TestSupport
 import Testing
 
 /// Networks, settings, and comparisons of them.

@@ -57,24 +57,24 @@ import Testing
       deltas.reduce(Value()) { merged($0, $1) }, merged(replicas[0], replicas[1], replicas[2]), "deltas in any order")
   }
 
-  @Test("counters obey the laws", arguments: seeds(4))
+  @Test("counters obey the laws", arguments: crdtSeeds)
   func counter(seed: UInt64) throws {
     try check(seed: seed, read: \PNCounter.value) { $0.increment(by: $1.below(100) - 30) }
   }
 
-  @Test("sets obey the laws", arguments: seeds(4))
+  @Test("sets obey the laws", arguments: crdtSeeds)
   func set(seed: UInt64) throws {
     try check(seed: seed, read: \ORSet<Int>.elements) {
       $1.below(3) == 0 ? $0.remove($1.below(40)) : $0.insert($1.below(40))
     }
   }
 
-  @Test("registers obey the laws", arguments: seeds(4))
+  @Test("registers obey the laws", arguments: crdtSeeds)
   func register(seed: UInt64) throws {
     try check(seed: seed, read: \LWWRegister<Int>.value) { $0.value = $1.below(5) == 0 ? nil : $1.below(1_000) }
   }
 
-  @Test("maps of plain values and of CRDTs obey the laws", arguments: seeds(4))
+  @Test("maps of plain values and of CRDTs obey the laws", arguments: crdtSeeds)
   func map(seed: UInt64) throws {
     try check(seed: seed, read: \ORMap<Int, Int>.entries) {
       $0[$1.below(20)] = $1.below(4) == 0 ? nil : $1.below(1_000)

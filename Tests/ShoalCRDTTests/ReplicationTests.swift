@@ -2,6 +2,7 @@ import Foundation
 import Logging
 import ShoalCRDT
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Runs a test with members that have no stores.
@@ -75,7 +76,9 @@ struct HighScore: CRDT {
     }
   }
 
-  @Test("a repair costs bytes in proportion to the difference, and an idle value almost none", arguments: [2, 200])
+  @Test(
+    "a repair costs bytes in proportion to the difference, and an idle value almost none", .enabled(if: isOptimised),
+    arguments: [2, 200])
   func repairCost(missed: Int) async throws {
     try await withMembers(2) { cluster in
       cluster[0].saved.update { for number in 0..<10_000 { $0.insert(number) } }
@@ -203,7 +206,7 @@ struct HighScore: CRDT {
     }
   }
 
-  @Test("a flood of updates is batched, and a paused member delays no other")
+  @Test("a flood of updates is batched, and a paused member delays no other", .enabled(if: isOptimised))
   func overload() async throws {
     try await withMembers(3) { cluster in
       let counters = cluster.members.map { $0.replicated("hits", of: PNCounter.self) }
@@ -250,21 +253,5 @@ struct HighScore: CRDT {
       }
       #expect(error?.code == .notCodable && numbers.value.elements == [0])
     }
-  }
-
-  @Test("a member on sockets reads its real file after a restart")
-  func realFile() async throws {
-    let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
-    var configuration = MeshConfiguration(name: "a", key: try .generate(), bind: "127.0.0.1:0")
-    (configuration.stateFile, configuration.logger.logLevel) = (folder.path + "/state", .error)
-    for number in 0..<2 {
-      let mesh = try await Mesh.start(configuration)
-      #expect(mesh.saved.value.count == number)
-      mesh.saved.update { $0.insert(number) }
-      await mesh.leave()
-    }
-    #expect(FileManager.default.fileExists(atPath: folder.path + "/state+plugin.crdt.saved"))
   }
 }

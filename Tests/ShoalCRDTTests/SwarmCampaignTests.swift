@@ -7,7 +7,7 @@ import Testing
 
 /// Whole members with every CRDT, presence and a durable topic, under random faults.
 @Suite struct SwarmCampaignTests {
-  @Test("all members converge, and nothing that was saved or acknowledged is missing", arguments: seeds(4))
+  @Test("all members converge, and nothing that was saved or acknowledged is missing", arguments: crdtSeeds)
   func guarantees(seed: UInt64) async {
     do { try await play(seed: seed) } catch { Issue.record(error, command(Self.self, seed: seed)) }
   }
@@ -61,6 +61,7 @@ private final class Swarm: Sendable {
     var acknowledged: [(offset: UInt64, text: String)] = []
     var delivered: [String] = []
     var isOutOfOrder = false
+    var hasAbandoned = false
     var isOver = false
   }
 
@@ -128,6 +129,12 @@ private final class Swarm: Sendable {
   private func consume(_ values: Values) async throws {
     var consumer = values.topic.consumer("workers")
     (consumer.batchSize, consumer.lease) = (7, .seconds(3))
+    // The first worker of each cluster takes a batch and never acknowledges it, as if it had crashed.
+    if records.withLock({ !exchange(&$0.hasAbandoned, with: true) }) {
+      while !Task.isCancelled, (try? await consumer.fetch(waiting: .seconds(10))) == nil {
+        try await values.mesh.clock.sleep(for: .milliseconds(200))
+      }
+    }
     try await consumer.run { batch in
       // A fault can strike between the delivery and the work.
       try await values.mesh.clock.sleep(for: .milliseconds(500))

@@ -5,7 +5,6 @@ struct Source {
   let path: String
   /// Each line up to its first string. Comments are empty lines.
   let code: [Substring]
-  let comments: [Substring]
   var folder: String { String(path.split(separator: "/").first ?? "") }
 
   init(_ path: String, text: String) {
@@ -13,7 +12,6 @@ struct Source {
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
     func isComment(_ line: Substring) -> Bool { line.drop { $0 == " " }.hasPrefix("//") }
     code = lines.map { isComment($0) ? "" : $0.prefix { $0 != "\"" } }
-    comments = lines.filter(isComment)
   }
 
   static func words(of line: Substring) -> [Substring] {

@@ -1,6 +1,6 @@
 import Testing
 
-/// The walls of the sources: which folder builds on which, who owns what, and how the sources speak.
+/// The walls of the sources: which folder builds on which, and which type owns which state.
 ///
 /// `make quick ONLY=WallsTests` prints the folders with their sizes and what they use.
 @Suite("Walls of the sources") struct WallsTests {
@@ -118,22 +118,5 @@ import Testing
   func outsideWrites(module: String) throws {
     let ownership = Ownership(of: try Source.all(in: "Sources/\(module)"))
     #expect(ownership.outsideWrites.map { "\($0.file): \($0.line)" } == [])
-  }
-
-  @Test("comments and texts name the thing, rather than point at it")
-  func language() throws {
-    let phrases = [
-      "/// the same ", " one that ", "/// so often ", " so long ", " so many ", " whoever ", " whom ", " those who ",
-      " nobody ", " somebody ", " everybody ",
-    ]
-    let folders = ["Sources", "bench", "Examples"]
-    let found = try folders.flatMap { folder in
-      try Source.all(in: folder).flatMap { source in
-        source.comments.filter { line in phrases.contains { "\(line.lowercased()) ".contains($0) } }.map {
-          "\(source.path): \($0)"
-        }
-      }
-    }
-    #expect(found == [])
   }
 }

@@ -3,6 +3,7 @@ import ShoalRaft
 import ShoalSimulator
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
 // docs: begin
@@ -22,7 +23,9 @@ struct OutsideLock: Election {
     (configuration.components, configuration.placement) = ([RaftElection(initialVoters: threeVoters)], nil)
   }
 
-  @Test("under faults, each epoch has one coordinator, and whileCoordinating runs in each", arguments: 1...4)
+  @Test(
+    "under faults, each epoch has one coordinator, and whileCoordinating runs in each", .enabled(if: isOptimised),
+    arguments: 1...4)
   func faults(seed: UInt64) async throws {
     let tokens = Mutex<[FencingToken]>([])
     let service: @Sendable (Mesh) async throws -> Void = { mesh in

@@ -1,16 +1,10 @@
-import Foundation
 import RaftCampaign
 @_spi(Testing) import ShoalRaft
+import TestSupport
 import Testing
 
 @Suite("Raft under random faults") struct RaftCampaignTests {
-  /// `SHOAL_RAFT_SEEDS` is one random seed, or a range such as `1-5000`.
-  private static var seeds: ClosedRange<UInt64> {
-    let bounds = (ProcessInfo.processInfo.environment["SHOAL_RAFT_SEEDS"] ?? "").split(separator: "-").compactMap {
-      UInt64($0)
-    }
-    return (bounds.min() ?? 1)...(bounds.max() ?? 100)
-  }
+  private static let seeds = randomSeeds("SHOAL_RAFT_SEEDS", count: 100)
 
   @Test("the five safety properties hold at every step, outcomes are true, and the healed group answers")
   func guarantees() {
@@ -26,7 +20,7 @@ import Testing
     if Self.seeds.count >= 100 { #expect(counts.count { $0.value > 0 } == 12) }
   }
 
-  @Test("a planted bug breaks a safety property", arguments: RaftBug.allCases)
+  @Test("a planted bug breaks a safety property", .enabled(if: LongSearch.isOn), arguments: RaftBug.allCases)
   func planted(bug: RaftBug) {
     for seed: UInt64 in 1...1_000 {
       guard let finding = RaftScenario(seed: seed, bug: bug).run().first, !finding.hasPrefix("liveness") else {

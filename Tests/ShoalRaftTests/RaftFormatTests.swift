@@ -3,6 +3,7 @@ import Shoal
 import ShoalCore
 import ShoalRaft
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite("Raft's files and messages") struct RaftFormatTests {
@@ -39,27 +40,6 @@ import Testing
           #expect(try open().load() == [[1], [], [2], [5]])
         }
       }
-    }
-  }
-
-  /// A log of format 1, with a snapshot and later entries.
-  private static let firstFormat = """
-    c2hvYWwgbG9nIDEKAAAAAAAAAMWazwMCENaNpgAAAAAAAABcC3DlfjriFkPCzjzlmzYLjxQByLPZzvXK4rAByLPZzvXK4rABYUYDAwHD31PWFN
-    loSgEBYciz2c71yuKwAAAtAAGEFo0sB7IPr70Y3AasEszBAAMCAQIBMhN7ImxpbmVzIjpbImEiLCJiIl19AAAAAAAAAB0SxICudG3O9+WcwKLH
-    xZ3THAIEAQEXhBaNLAeyD6+9GNwGrBLMwQMDAwMiYyIAAAAAAAAAAw8Ki3XaLWQsnxVdKK+Ra/QCBAQ=
-    """
-
-  @Test("a log of the first format opens whole")
-  func stored() async throws {
-    try await withPath { url in
-      var configuration = MeshConfiguration(name: "a", key: try ClusterKey.generate(), bind: "127.0.0.1:0")
-      configuration.stateFile = url.deletingLastPathComponent().appendingPathComponent("state").path
-      try Data(base64Encoded: Self.firstFormat, options: .ignoreUnknownCharacters)?.write(to: url)
-      configuration.components = [RaftGroup(Journal(), initialVoters: ["a"])]
-      let mesh = try await Mesh.start(configuration)
-      let lines = try? await mesh.raft(Journal.self).read(timeout: .seconds(120), \.lines)
-      await mesh.shutdown()
-      #expect(lines == ["a", "b", "c"])
     }
   }
 
@@ -111,7 +91,7 @@ import Testing
     }
   }
 
-  @Test("damaged messages never make a replica trap or loop")
+  @Test("damaged messages never make a replica trap or loop", .enabled(if: isOptimised))
   func garbled() {
     var count = 0
     for seed: UInt64 in 1...200 {

@@ -1,5 +1,6 @@
 import Shoal
 import ShoalTesting
+import TestSupport
 import Testing
 
 // docs: begin
@@ -35,7 +36,8 @@ struct PatientWithLaptops: SuspicionPolicy {
     }
   }
 
-  @Test("a policy sets the timeout within its bounds, and cannot shorten it without a witness")
+  @Test(
+    "a policy sets the timeout within its bounds, and cannot shorten it without a witness", .enabled(if: isOptimised))
   func bounds() async throws {
     #expect((2..<2.5).contains(try await detection(LifeguardPolicy())))
     #expect((2..<2.5).contains(try await detection(PatientWithLaptops())))

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSecurity
+import TestSupport
 import Testing
 
 @Suite("Keyring")

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSecurity
+import TestSupport
 import Testing
 
 /// Which senders have to prove themselves, how they do it, and what it costs.
@@ -255,7 +256,7 @@ struct StrangerTests {
     }
   }
 
-  @Test("when the table is full, newcomers are refused until someone has gone")
+  @Test("when the table is full, newcomers are refused until someone has gone", .enabled(if: isOptimised))
   func full() throws {
     var bob = try bob()
     func arrive(_ number: UInt64, at bob: inout Sealer) -> Bool {

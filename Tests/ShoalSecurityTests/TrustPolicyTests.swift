@@ -1,12 +1,12 @@
 import Foundation
 import ShoalCore
 import ShoalSecurity
+import TestSupport
 import Testing
 
 @Suite("Bans, and the formats of identities")
 struct TrustPolicyTests {
-  private static let seeds: [UInt64] =
-    ProcessInfo.processInfo.environment["SHOAL_POLICY_SEED"].flatMap { UInt64($0) }.map { [$0] } ?? Array(1...4)
+  private static let seeds = randomSeeds("SHOAL_POLICY_SEED", count: 4)
 
   private func repetition(_ seed: UInt64) -> Comment { "SHOAL_POLICY_SEED=\(seed) make test ONLY=TrustPolicyTests" }
 
@@ -136,7 +136,8 @@ struct TrustPolicyTests {
   }
 
   @Test(
-    "damaged credentials, policies and files are refused or fail their signatures, and never trap", arguments: seeds)
+    "damaged credentials, policies and files are refused or fail their signatures, and never trap",
+    .enabled(if: isOptimised), arguments: seeds)
   func fuzzing(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     func damaged(_ original: [UInt8]) -> [UInt8] {

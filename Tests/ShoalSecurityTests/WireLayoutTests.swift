@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSecurity
+import TestSupport
 import Testing
 
 /// Checks the layout in docs/SECURITY.md with a second implementation, which uses libsodium alone.

@@ -2,6 +2,7 @@ import ShoalCore
 import ShoalSimulator
 import ShoalStore
 import Synchronization
+import TestSupport
 import Testing
 
 /// Acknowledged writes through reboots, scale-downs, lost disks and broken links. Where a planted bug is an argument, the
@@ -40,7 +41,7 @@ struct DurabilityTests {
   }
 
   @Test(
-    "two members are killed, and then the last replica is wiped or gone",
+    "two members are killed, and then the last replica is wiped or gone", .enabled(if: isOptimised),
     arguments: [nil, PlacementBug.forgetsEligible],
     [false, true])
   func lastCopy(bug: PlacementBug?, returns: Bool) {
@@ -215,7 +216,9 @@ struct DurabilityTests {
     #expect(cluster.map().unacknowledgedLosses == [])
   }
 
-  @Test("with a wait of never, only an operator restarts a partition, even when its disks are replaced")
+  @Test(
+    "with a wait of never, only an operator restarts a partition, even when its disks are replaced",
+    .enabled(if: isOptimised))
   func neverWithoutOperator() {
     var cluster = DurableCluster(4, quorum: .voters(["node-0"])) { ($0.copies, $0.lostPartitionWait) = (2, nil) }
     cluster.write()

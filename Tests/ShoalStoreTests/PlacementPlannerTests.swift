@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalStore
+import TestSupport
 import Testing
 
 /// The distribution of partitions over members, in drawn clusters.
@@ -44,7 +45,9 @@ struct PlacementPlannerTests {
     #expect(owners.max()! - owners.min()! <= 1, "seed \(seed): \(owners)")
   }
 
-  @Test("members that come and go leave partitions and owners even to one, and a join moves just the newcomer's share")
+  @Test(
+    "members that come and go leave partitions and owners even to one, and a join moves just the newcomer's share",
+    .enabled(if: isOptimised))
   func even() {
     for seed in 1...300 as ClosedRange<UInt64> {
       var random = PRNG(seed: seed)

@@ -2,6 +2,7 @@ import ShoalCore
 import ShoalSimulator
 import ShoalStore
 import Synchronization
+import TestSupport
 import Testing
 
 /// What members tell about partitions that move, in whole clusters and from single maps.
@@ -69,7 +70,9 @@ struct RebalancingTests {
     }
   }
 
-  @Test("all members tell when partitions move, how many and why, and when that has ended", arguments: [true, false])
+  @Test(
+    "all members tell when partitions move, how many and why, and when that has ended", .enabled(if: isOptimised),
+    arguments: [true, false])
   func causes(hasStores: Bool) throws {
     let world = cluster(hasStores: hasStores)
     try expect("node-9 joined", in: world) { world.join("node-9", through: ["node-0"]) }

@@ -1,5 +1,6 @@
 import ShoalSimulator
 import ShoalStore
+import TestSupport
 import Testing
 
 /// Every state of a small cluster keeps the promises of docs/STORES.md, and none of the rules can be left out.
@@ -13,6 +14,7 @@ struct ReplicaModelTests {
 
   @Test(
     "no order of crashes, leaves, broken links and one wiped disk loses an acknowledged write",
+    .enabled(if: isOptimised),
     arguments: [all, majority, reboot, memory, scaleDown, longAbsence])
   func holds(limits: ReplicaModel.Limits) {
     var model = ReplicaModel(limits)
@@ -22,7 +24,7 @@ struct ReplicaModelTests {
   }
 
   @Test(
-    "without any one of the rules, the search finds a loss",
+    "without any one of the rules, the search finds a loss", .enabled(if: isOptimised),
     arguments: [
       (PlacementBug.dropsWithoutProof, longAbsence, "no member has"), (.leavesAtOnce, scaleDown, "restarts without"),
       (.forgetsEligible, all, "restarts without"), (.hearsTooFew, majority, "the owner lacks"),

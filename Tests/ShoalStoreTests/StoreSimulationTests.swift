@@ -2,6 +2,7 @@ import ShoalCore
 import ShoalSimulator
 import ShoalStore
 import Synchronization
+import TestSupport
 import Testing
 
 /// Keeps the outcomes of calls, and the failures that members report.
@@ -210,7 +211,7 @@ struct StoreSimulationTests {
     #expect(call(5, .get, on: "second", at: "node-0", in: world) == .found(nil))
   }
 
-  @Test("a key that gets most calls is named, unless there are few", arguments: [1, 10])
+  @Test("a key that gets most calls is named, unless there are few", .enabled(if: isOptimised), arguments: [1, 10])
   func hotKey(milliseconds: Int) {
     let world = cluster(2)
     for number in UInt64(0)..<10_000 {

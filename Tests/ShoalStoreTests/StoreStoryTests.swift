@@ -1,4 +1,4 @@
-import Foundation
+import TestSupport
 import Testing
 
 /// Random stories of a store, in which no answer may contradict another one.
@@ -20,23 +20,16 @@ import Testing
 
   /// - Parameter count: how many stories are played unless SHOAL_STORY_SEED names others.
   private func play(_ plot: StoreStory.Plot, count: UInt64) {
-    let seeds = Self.wantedSeeds ?? 1...count
+    let seeds = randomSeeds("SHOAL_STORY_SEED", count: count)
     var successes = 0
     for seed in seeds {
-      var story = StoreStory(plot, seed: seed, isTold: seeds.count == 1)
+      var story = StoreStory(plot, seed: seed, isTold: chosenSeeds("SHOAL_STORY_SEED")?.count == 1)
       story.play()
       successes += story.judge.successes
       let again = "make test ONLY=StoreStoryTests.\(plot)"
       #expect(story.judge.faults == [], "SHOAL_STORY_SEED=\(seed) \(again)")
     }
     // A store that answers hardly any call would prove nothing. In a single story, that can be right.
-    if Self.wantedSeeds == nil { #expect(successes > 10 * seeds.count) }
-  }
-
-  private static var wantedSeeds: ClosedRange<UInt64>? {
-    let text = ProcessInfo.processInfo.environment["SHOAL_STORY_SEED"] ?? ""
-    let bounds = text.split(separator: "-").compactMap { UInt64($0) }
-    guard let first = bounds.first, let last = bounds.last, first <= last else { return nil }
-    return first...last
+    if seeds.count >= count { #expect(successes > 10 * seeds.count) }
   }
 }

@@ -3,6 +3,7 @@ import Shoal
 import ShoalCore
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("Members with identities")
@@ -285,7 +286,9 @@ struct IdentityTests {
 
   // MARK: Moving a running cluster
 
-  @Test("a cluster moves to identities and back under writes; each step names the members that are not ready")
+  @Test(
+    "a cluster moves to identities and back under writes; each step names the members that are not ready",
+    .enabled(if: isOptimised))
   func migration() async throws {
     let equipped = Mutex<Set<String>>([])
     try await run(5) { configuration in

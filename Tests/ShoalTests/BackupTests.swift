@@ -3,11 +3,12 @@ import Shoal
 import ShoalRecipes
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
 /// Backups of one cluster, restored into another, in virtual time. Each cluster's clock begins at the same time, so a
 /// restored cluster's clock is behind that of the backup.
-@Suite(.timeLimit(.minutes(5))) final class BackupTests: Sendable {
+@Suite(.timeLimit(.minutes(20))) final class BackupTests: Sendable {
   private let folder = FileManager.default.temporaryDirectory.appending(path: "backup-\(UUID())").path
   private var path: String { "\(folder)/backup" }
   private static let keys = (0..<300).map { "key:\($0)" }
@@ -29,6 +30,7 @@ import Testing
 
   @Test(
     "every write that was acknowledged before a backup is restored, whatever happens to members meanwhile",
+    .enabled(if: isOptimised),
     arguments: ["nothing", "crash", "leave", "restart", "cut"])
   func underWrites(fault: String) async throws {
     let expected = Mutex<[String: Int]>([:])

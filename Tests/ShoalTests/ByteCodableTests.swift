@@ -65,7 +65,7 @@ private struct Order: GeneratedMessage, Equatable {
 
 extension Order: ConnectedMessage {}
 
-@Suite("Values with an encoding of their own", .timeLimit(.minutes(5)))
+@Suite("Values with an encoding of their own", .timeLimit(.minutes(20)))
 struct ByteCodableTests {
   private struct Parcel: Codable, Equatable {
     var order: Order

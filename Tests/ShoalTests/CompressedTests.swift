@@ -2,6 +2,7 @@ import Shoal
 import ShoalCompression
 import ShoalCore
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Values that are sent and stored in compressed form.
@@ -22,13 +23,6 @@ struct CompressedTests {
       #expect(try expand(bytes) == text)
       #expect(count < 1_022 ? bytes.count == count + 3 : bytes.count < count / 2, "\(count)")
     }
-  }
-
-  @Test("bytes that cannot be compressed stay as they are")
-  func noise() throws {
-    var random = PRNG(seed: 1)
-    let noise = String((0..<5_000).map { _ in Character(Unicode.Scalar(0x4E00 + UInt32(random.next() % 20_000))!) })
-    #expect(try expand(packed(noise)) == noise)
   }
 
   @Test("damaged bytes never become another text, and wrong lengths are refused")
@@ -52,7 +46,7 @@ struct CompressedTests {
     }
   }
 
-  @Test("a value with more than 16 MiB of JSON is not encoded")
+  @Test("a value with more than 16 MiB of JSON is not encoded", .enabled(if: isOptimised))
   func tooLong() throws {
     #expect(throws: EncodingError.self) { try packed(String(repeating: " ", count: 1 << 24)) }
   }

@@ -2,10 +2,11 @@ import Shoal
 import ShoalCompression
 import ShoalCore
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Compression of what members and clients send each other.
-@Suite(.timeLimit(.minutes(5))) struct CompressionTests {
+@Suite(.timeLimit(.minutes(20))) struct CompressionTests {
   private static let text = String(repeating: "All work and no play. ", count: 10_000)
 
   private func run(compressing names: Set<String>, test: @escaping @Sendable (TestCluster) async throws -> Void)

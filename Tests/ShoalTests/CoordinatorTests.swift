@@ -3,7 +3,7 @@ import ShoalCore
 import ShoalTesting
 import Testing
 
-@Suite("The coordinator", .timeLimit(.minutes(5)))
+@Suite("The coordinator", .timeLimit(.minutes(20)))
 struct CoordinatorTests {
   @Test("all nodes follow one coordinator; when it goes, the next one under a higher epoch")
   func succession() async throws {

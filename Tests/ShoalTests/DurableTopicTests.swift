@@ -1,6 +1,7 @@
 import Shoal
 import ShoalRecipes
 import ShoalTesting
+import TestSupport
 import Testing
 
 @Suite struct DurableTopicTests {
@@ -66,7 +67,9 @@ import Testing
     }
   }
 
-  @Test("600 publishers at once get distinct offsets, and each publication is found at its offset")
+  @Test(
+    "600 publishers at once get distinct offsets, and each publication is found at its offset",
+    .enabled(if: isOptimised))
   func overload() async throws {
     try await withTopic { cluster, topic in
       try await withThrowingDiscardingTaskGroup { group in

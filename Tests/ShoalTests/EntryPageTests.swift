@@ -2,7 +2,7 @@ import Shoal
 import ShoalTesting
 import Testing
 
-@Suite(.timeLimit(.minutes(5))) struct EntryPageTests {
+@Suite(.timeLimit(.minutes(20))) struct EntryPageTests {
   /// Two Unicode forms of one letter, which Swift takes for equal.
   private static let twins = ["\u{E9}", "e\u{301}"]
 

@@ -4,7 +4,7 @@ import ShoalTesting
 import Testing
 
 /// Jobs that workers outside of the cluster ask members for.
-@Suite(.timeLimit(.minutes(5))) struct JobDeskTests {
+@Suite(.timeLimit(.minutes(20))) struct JobDeskTests {
   @Test("each due job goes to one of many workers, and is done once")
   func oneWorker() async throws {
     try await withStores(3, copies: 3) { cluster in

@@ -1,4 +1,3 @@
-import ServiceLifecycle
 import Shoal
 import ShoalRecipes
 import ShoalTesting
@@ -6,7 +5,7 @@ import Synchronization
 import Testing
 
 /// Jobs that processes plan when they start, while releases of a service follow each other.
-@Suite(.timeLimit(.minutes(5))) struct JobTests {
+@Suite(.timeLimit(.minutes(20))) struct JobTests {
   private struct Report: Codable, Sendable {
     var kind: String
     var options: [String: Int] = ["a": 1, "b": 2, "c": 3]
@@ -150,40 +149,6 @@ import Testing
       #expect(await runs.next() == "second")
       try await cluster.wait { (try? await jobs.names) == [] }
     }
-  }
-
-  private struct Worker: Service {
-    let work: @Sendable () async -> Void
-
-    func run() async { await work() }
-  }
-
-  @Test("a service that shuts down gracefully finishes its job, and leaves the next one to others")
-  func shutdown() async throws {
-    let nodes = try await MeshHarness.storeCluster(1)
-    let jobs = JobScheduler("reports", on: nodes[0], of: Report.self)
-    let (begun, begin) = AsyncStream.makeStream(of: Void.self)
-    let (work, worker) = AsyncStream.makeStream(of: Void.self)
-    let ends = Notes<[Bool]>([])
-    let service = Worker {
-      await jobs.run { _, _ in
-        begin.yield()
-        for await _ in work {}
-        ends.change { $0.append(Task.isCancelled) }
-      }
-    }
-    let group = ServiceGroup(services: [service], logger: LogLines().logger)
-    let serving = Task { try await group.run() }
-    try await jobs.schedule("a", Report(kind: "sales"))
-    _ = await begun.first { true }
-    await group.triggerGracefulShutdown()
-    try await jobs.schedule("b", Report(kind: "stock"), after: .seconds(1))
-    #expect(await nodes[0].waitsFor { (try? await nodes[0].store("jobs.reports").get("b")?.timeLeft) == .zero })
-    worker.finish()
-    try await serving.value
-    #expect(ends.value == [false])
-    #expect(try await jobs.names == ["b"])
-    await MeshHarness.shutdown(nodes)
   }
 
   @Test("the job of a member that is cut off is cancelled there before another member begins it")

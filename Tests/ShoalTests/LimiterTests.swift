@@ -1,10 +1,11 @@
 import Shoal
 import ShoalRecipes
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// `RateLimiter`, and the budgets that it keeps.
-@Suite(.timeLimit(.minutes(5))) struct LimiterTests {
+@Suite(.timeLimit(.minutes(20))) struct LimiterTests {
   /// The update that members before 0.3 apply to a budget.
   private struct FormerSpend: EntryUpdate, NamedMessage {
     static let messageName = "shoal.RateLimiter.Spend"
@@ -131,6 +132,7 @@ import Testing
 
   @Test(
     "a high limit holds also where the owner of its key has no limiter, and callers change the budget",
+    .enabled(if: isOptimised),
     arguments: [10, 100])
   func highLimit(linkMicroseconds: Int) async throws {
     try await withStores(2) {

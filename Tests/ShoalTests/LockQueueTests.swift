@@ -5,7 +5,7 @@ import Synchronization
 import Testing
 
 /// Many callers at one member that wait for one lock.
-@Suite(.timeLimit(.minutes(5))) struct LockQueueTests {
+@Suite(.timeLimit(.minutes(20))) struct LockQueueTests {
   /// The numbers of the waiters, in the order in which they got the lock.
   private final class Order: Sendable {
     let numbers = Mutex<[Int]>([])

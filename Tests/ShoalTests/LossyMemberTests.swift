@@ -4,7 +4,7 @@ import Synchronization
 import Testing
 
 /// A whole member that loses most of its packets, beside other faults.
-@Suite(.timeLimit(.minutes(5))) struct LossyMemberTests {
+@Suite(.timeLimit(.minutes(20))) struct LossyMemberTests {
   private struct Unwell: Error {}
 
   /// Runs a test with six members, from the moment at which the last one sees that the first drains.

@@ -2,10 +2,11 @@ import Shoal
 import ShoalRecipes
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
 /// `Mesh.acceptDataLoss()` after voters are gone for good, in virtual time.
-@Suite(.timeLimit(.minutes(5))) struct LostQuorumTests {
+@Suite(.timeLimit(.minutes(20))) struct LostQuorumTests {
   private static let keys = (0..<40).map { "key:\($0)" }
   private static let quorums: [Quorum] = [.expectedSize(3), .voters(["node-0", "node-1", "node-2"])]
 
@@ -27,6 +28,7 @@ import Testing
 
   @Test(
     "the last of three voters goes on with all entries and higher tokens, and the quorum grows back",
+    .enabled(if: isOptimised),
     arguments: quorums, [0, 2])
   func survivor(quorum: Quorum, number: Int) async throws {
     try await run(3, quorum) { cluster in

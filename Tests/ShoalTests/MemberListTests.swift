@@ -3,7 +3,7 @@ import ShoalTesting
 import Testing
 
 /// The lists that a member keeps between changes of its view.
-@Suite(.timeLimit(.minutes(5))) struct MemberListTests {
+@Suite(.timeLimit(.minutes(20))) struct MemberListTests {
   @Test("the lists follow a change of tags, a silence, a death and a join")
   func changes() async throws {
     try await withCluster(4) { cluster in

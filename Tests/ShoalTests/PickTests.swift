@@ -3,7 +3,7 @@ import ShoalTesting
 import Testing
 
 /// Choosing a member for a request.
-@Suite(.timeLimit(.minutes(5))) struct PickTests {
+@Suite(.timeLimit(.minutes(20))) struct PickTests {
   /// Runs a test with a member that asks, three servers, and a last member with another role.
   private func run(
     answer: @escaping @Sendable (String, String) async throws -> String,

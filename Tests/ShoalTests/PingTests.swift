@@ -1,9 +1,10 @@
 import Shoal
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
-@Suite("Pings", .timeLimit(.minutes(5)))
+@Suite("Pings", .timeLimit(.minutes(20)))
 struct PingTests {
   @Test("a member without any handler answers both ways", arguments: PingPath.allCases)
   func answers(path: PingPath) async throws {

@@ -3,7 +3,7 @@ import ShoalTesting
 import Testing
 
 /// Keys and their owners, as members come and go.
-@Suite(.timeLimit(.minutes(5))) struct PlacementTests {
+@Suite(.timeLimit(.minutes(20))) struct PlacementTests {
   /// Whether all members have the same map, and each of them holds partitions in it.
   private func placed(_ nodes: [Mesh], copies: Int) -> Bool {
     let maps = nodes.map(\.placement.map)

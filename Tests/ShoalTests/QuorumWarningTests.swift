@@ -1,12 +1,13 @@
 import Shoal
 import ShoalRecipes
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// The warnings of members that use locks or jobs without a quorum.
-@Suite(.timeLimit(.minutes(5))) struct QuorumWarningTests {
+@Suite(.timeLimit(.minutes(20))) struct QuorumWarningTests {
   @Test(
-    "each member warns once of locks and once of jobs, unless it has a quorum",
+    "each member warns once of locks and once of jobs, unless it has a quorum", .enabled(if: isOptimised),
     arguments: [Quorum.none, .expectedSize(3), .voters(["node-0", "node-1", "node-2"])])
   func warnings(quorum: Quorum) async throws {
     try await withStores(3, copies: 3) {

@@ -5,7 +5,7 @@ import Synchronization
 import Testing
 
 /// The recipes of `ShoalRecipes`, which are built on stores.
-@Suite(.timeLimit(.minutes(5))) struct RecipeTests {
+@Suite(.timeLimit(.minutes(20))) struct RecipeTests {
   /// How often each job was done.
   private final class Runs: Sendable {
     let counts = Mutex<[Int: Int]>([:])

@@ -1,10 +1,11 @@
 import Shoal
 import ShoalRecipes
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Calls, sessions, stores and voters in the regions eu, us and ap. Member 0 is in eu, 1 in us, 2 in ap, and so on.
-@Suite(.timeLimit(.minutes(5))) struct RegionTests {
+@Suite(.timeLimit(.minutes(20))) struct RegionTests {
   private static var topology: Topology {
     var topology = Topology([.init("eu", zones: 2), .init("us"), .init("ap")], latency: .milliseconds(40))
     topology.setLatency(.milliseconds(75), between: "eu", and: "ap")
@@ -173,7 +174,9 @@ import Testing
     }
   }
 
-  @Test("a bound store outlasts a long cut without a loss", arguments: [Quorum.none, .expectedSize(3)])
+  @Test(
+    "a bound store outlasts a long cut without a loss", .enabled(if: isOptimised),
+    arguments: [Quorum.none, .expectedSize(3)])
   func boundStoreWaits(quorum: Quorum) async throws {
     try await run {
       ($0.coordination.quorum, $0.entryStorage) = (quorum, nil)

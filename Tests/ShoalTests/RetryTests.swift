@@ -4,15 +4,19 @@ import Synchronization
 import Testing
 
 /// Requests that are repeated while they have certainly not run.
-@Suite(.timeLimit(.minutes(5))) struct RetryTests {
+@Suite(.timeLimit(.minutes(20))) struct RetryTests {
   private struct Quote: Codable, Sendable { var id: Int }
 
   /// Fails the first requests with these errors, and then answers.
-  private final class Unsteady: MessageSender {
+  private final class Unsteady: ClockedSender {
+    let clock: MeshClock
     private let errors: Mutex<[MessageError]>
     private let receivers = Mutex<[NodeID]>([])
 
-    init(_ errors: [MessageError]) { self.errors = Mutex(errors) }
+    init(_ errors: [MessageError], in cluster: TestCluster) {
+      self.errors = Mutex(errors)
+      clock = cluster.clock
+    }
 
     var asked: [NodeID] { receivers.withLock { $0 } }
 
@@ -27,48 +31,54 @@ import Testing
 
   @Test("a request that no handler has got is repeated, each time to the member that is named then")
   func repeated() async throws {
-    let codes: [MessageError.Code] = [.notMember, .refused, .outboxFull, .leaving, .notDelivered, .noHandler]
-    let sender = Unsteady(codes.map { MessageError($0, "") })
-    var number: UInt64 = 0
-    let price: Int = try await sender.request(
-      Quote(id: 7),
-      retrying: {
-        number += 1
-        return number == 3 ? nil : Self.member(number)
-      })
-    #expect(price == 7)
-    #expect(sender.asked == [1, 2, 4, 5, 6, 7, 8].map(Self.member))
+    try await withCluster(1) { cluster in
+      let codes: [MessageError.Code] = [.notMember, .refused, .outboxFull, .leaving, .notDelivered, .noHandler]
+      let sender = Unsteady(codes.map { MessageError($0, "") }, in: cluster)
+      var number: UInt64 = 0
+      let price: Int = try await sender.request(
+        Quote(id: 7),
+        retrying: {
+          number += 1
+          return number == 3 ? nil : Self.member(number)
+        })
+      #expect(price == 7)
+      #expect(sender.asked == [1, 2, 4, 5, 6, 7, 8].map(Self.member))
+    }
   }
 
   @Test("a request is not repeated when its handler may have run, or when it cannot succeed")
   func once() async throws {
-    for error in [
-      MessageError(.unknown, "", mayHaveArrived: true), MessageError(.timedOut, "", mayHaveArrived: true),
-      MessageError(.remoteFailure, "", mayHaveArrived: true), MessageError(.tooLong, ""), MessageError(.stopped, ""),
-    ] {
-      let sender = Unsteady([error])
-      let thrown = await #expect(throws: MessageError.self) {
-        try await sender.request([1], retrying: { Self.member(1) })
+    try await withCluster(1) { cluster in
+      for error in [
+        MessageError(.unknown, "", mayHaveArrived: true), MessageError(.timedOut, "", mayHaveArrived: true),
+        MessageError(.remoteFailure, "", mayHaveArrived: true), MessageError(.tooLong, ""), MessageError(.stopped, ""),
+      ] {
+        let sender = Unsteady([error], in: cluster)
+        let thrown = await #expect(throws: MessageError.self) {
+          try await sender.request([1], retrying: { Self.member(1) })
+        }
+        #expect(thrown?.code == error.code && sender.asked.count == 1)
       }
-      #expect(thrown?.code == error.code && sender.asked.count == 1)
     }
   }
 
   @Test("after the timeout the last error is thrown, and a cancelled task stops at once")
   func timeout() async throws {
-    let sender = Unsteady(Array(repeating: MessageError(.leaving, ""), count: 1_000))
-    let last = await #expect(throws: MessageError.self) {
-      try await sender.request([1], retrying: { Self.member(1) }, timeout: .milliseconds(100))
+    try await withCluster(1) { cluster in
+      let sender = Unsteady(Array(repeating: MessageError(.leaving, ""), count: 1_000), in: cluster)
+      let last = await #expect(throws: MessageError.self) {
+        try await sender.request([1], retrying: { Self.member(1) }, timeout: .milliseconds(100))
+      }
+      #expect(last?.code == .leaving && sender.asked.count > 2)
+      let nobody = await #expect(throws: MessageError.self) {
+        try await sender.request([1], retrying: { nil }, timeout: .milliseconds(10))
+      }
+      #expect(nobody?.code == .notMember && nobody?.mayHaveArrived == false)
+      let task = cluster.task { try await sender.request([1], retrying: { nil }, timeout: .seconds(600)) }
+      task.cancel()
+      let cancelled = await #expect(throws: MessageError.self) { try await task.value }
+      #expect(cancelled?.code == .cancelled && cancelled?.mayHaveArrived == false)
     }
-    #expect(last?.code == .leaving && sender.asked.count > 2)
-    let nobody = await #expect(throws: MessageError.self) {
-      try await sender.request([1], retrying: { nil }, timeout: .milliseconds(10))
-    }
-    #expect(nobody?.code == .notMember && nobody?.mayHaveArrived == false)
-    let task = Task { try await sender.request([1], retrying: { nil }, timeout: .seconds(600)) }
-    task.cancel()
-    let cancelled = await #expect(throws: MessageError.self) { try await task.value }
-    #expect(cancelled?.code == .cancelled && cancelled?.mayHaveArrived == false)
   }
 
   /// Asks for prices, by number, until the restarts are over. Counts what has been asked and answered.

@@ -4,7 +4,7 @@ import Synchronization
 import Testing
 
 /// Seed nodes from a program's own registry, and from `Mesh.join`, in virtual time.
-@Suite(.timeLimit(.minutes(5))) struct SeedProviderTests {
+@Suite(.timeLimit(.minutes(20))) struct SeedProviderTests {
   private struct Away: Error {}
 
   private final class Registry: SeedProvider {

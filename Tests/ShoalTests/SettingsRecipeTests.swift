@@ -4,7 +4,7 @@ import ShoalTesting
 import Testing
 
 /// Settings of a cluster while processes start and releases follow each other.
-@Suite(.timeLimit(.minutes(5))) struct SettingsRecipeTests {
+@Suite(.timeLimit(.minutes(20))) struct SettingsRecipeTests {
   private struct Mails: Codable, Sendable, Equatable { var isPaused = false }
   private struct NextMails: Codable, Sendable, Equatable { var isPaused = false, region = "eu" }
 

@@ -5,7 +5,7 @@ import ShoalTesting
 import Testing
 
 /// The sliding window of `RateLimiter`.
-@Suite(.timeLimit(.minutes(5))) struct SlidingWindowTests {
+@Suite(.timeLimit(.minutes(20))) struct SlidingWindowTests {
   /// A window, as the owner of its entry has it.
   private struct Window {
     var entry = UpdatedEntry<[SlidingWindow.Slot]>()

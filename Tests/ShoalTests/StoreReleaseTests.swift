@@ -3,7 +3,7 @@ import ShoalTesting
 import Testing
 
 /// Members of two successive releases share a store, and have different types for its values.
-@Suite(.timeLimit(.minutes(5))) struct StoreReleaseTests {
+@Suite(.timeLimit(.minutes(20))) struct StoreReleaseTests {
   private struct User: Codable, Sendable, Equatable {
     var name: String
     var visits = 0

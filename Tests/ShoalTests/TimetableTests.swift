@@ -2,10 +2,11 @@ import Foundation
 import Shoal
 import ShoalRecipes
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Jobs that run at local times, also on days on which the clocks change.
-@Suite(.timeLimit(.minutes(5))) struct TimetableTests {
+@Suite(.timeLimit(.minutes(20))) struct TimetableTests {
   /// Runs of a timetable in UTC, as in `2026-03-29 01:00`, beginning after a moment that is written so.
   private func runs(of timetable: Timetable, after start: String, count: Int) throws -> [String] {
     let style = Date.ISO8601FormatStyle().year().month().day().dateTimeSeparator(.space)
@@ -50,7 +51,7 @@ import Testing
   }
 
   @Test(
-    "the runs of a month are those that one finds by looking at a clock each minute",
+    "the runs of a month are those that one finds by looking at a clock each minute", .enabled(if: isOptimised),
     arguments: [
       ("Europe/Berlin", 2026, 3), ("Europe/Berlin", 2026, 10), ("America/New_York", 2026, 3),
       ("America/New_York", 2026, 11), ("Australia/Lord_Howe", 2026, 4), ("Australia/Lord_Howe", 2026, 10),

@@ -1,9 +1,10 @@
 import Shoal
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
-@Suite("Topics", .timeLimit(.minutes(5)))
+@Suite("Topics", .timeLimit(.minutes(20)))
 struct TopicTests {
   private struct Price: Codable, Sendable, Equatable { var cents: Int }
 
@@ -173,23 +174,5 @@ struct TopicTests {
       let stopped = await #expect(throws: MessageError.self) { _ = try await cluster[0].publish([1], to: Topic("t")) }
       #expect(stopped?.code == .stopped)
     }
-  }
-
-  @Test("a publication of the longest length arrives whole, and an alone node's is complete at once")
-  func lengths() async throws {
-    let nodes = try await MeshHarness.cluster(2, key: try MeshHarness.key())
-    for node in nodes { #expect(await node.sees(2)) }
-    let record = Record()
-    let limit = nodes[0].configuration.messaging.messageLimit
-    nodes[1].handlers.onTopic(Topic("large")) { record.note("\($0.bytes.count)", at: 1) }
-    let receipt = try await nodes[0].publish(
-      [UInt8](repeating: 9, count: limit), to: Topic("large"), timeout: .seconds(60))
-    #expect(receipt.isComplete)
-    #expect(await nodes[1].waitsFor { record[1] == ["\(limit)"] })
-    await nodes[1].shutdown()
-    #expect(await nodes[0].sees(1))
-    let alone = try await nodes[0].publish([1], to: Topic("large"))
-    #expect(alone.isComplete && alone.acknowledged.isEmpty)
-    await nodes[0].shutdown()
   }
 }

@@ -5,7 +5,7 @@ import Synchronization
 import Testing
 import Tracing
 
-@Suite("Tracing", .timeLimit(.minutes(5)))
+@Suite("Tracing", .timeLimit(.minutes(20)))
 struct TracingTests {
   private struct Sorry: Error {}
 

@@ -1,6 +1,9 @@
 import Shoal
 import Testing
 
+private struct Quote: Codable { var id: Int }
+private struct Price: Codable { var cents: Int }
+
 // docs: begin
 /// The code under test asks for a price; any `MessageSender` will do, so a test needs no running node.
 func cents(for id: Int, from member: Member, by sender: some MessageSender) async throws -> Int {

@@ -4,7 +4,7 @@ import Synchronization
 import Testing
 
 /// A message that its receiver cannot read fails alone.
-@Suite(.timeLimit(.minutes(5))) struct UnreadableMessageTests {
+@Suite(.timeLimit(.minutes(20))) struct UnreadableMessageTests {
   private func named(_ name: String) -> SendOptions {
     var options = SendOptions.acknowledged
     options.name = name

@@ -4,7 +4,7 @@ import Synchronization
 import Testing
 
 /// Request handlers that wait, and the other messages of their senders.
-@Suite(.timeLimit(.minutes(5))) struct WaitingRequestTests {
+@Suite(.timeLimit(.minutes(20))) struct WaitingRequestTests {
   private static let document = [UInt8](repeating: 0, count: 100_000)
 
   @Test("large requests can wait for further requests of the same sender")

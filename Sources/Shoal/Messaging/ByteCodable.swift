@@ -1,7 +1,7 @@
 #if canImport(FoundationEssentials)
-  import FoundationEssentials
+import FoundationEssentials
 #else
-  import Foundation
+import Foundation
 #endif
 
 /// A type that brings its own encoding, such as Protobuf. Its values are sent and stored as the bytes of that encoding,

@@ -5,7 +5,7 @@ import ShoalCore
 public struct MessageError: Error, Sendable, Hashable, CustomStringConvertible {
   /// The kinds of failure that a program can distinguish.
   #if hasAttribute(nonexhaustive)
-    @nonexhaustive(warn)
+  @nonexhaustive(warn)
   #endif
   public enum Code: String, Sendable, Hashable, CaseIterable {
     /// The peer is not a living member. Nothing was sent.

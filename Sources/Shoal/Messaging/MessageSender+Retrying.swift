@@ -59,7 +59,7 @@ extension MessageSender {
 }
 
 /// A sender with a clock of its own: a member or a client.
-protocol ClockedSender: MessageSender {
+package protocol ClockedSender: MessageSender {
   var clock: MeshClock { get }
 }
 

@@ -57,7 +57,8 @@ struct SuspicionWindowTests {
   @Test("extreme settings saturate instead of trapping")
   func extremes() {
     #expect(SuspicionWindow.minimum(multiplier: 100, members: .max, interval: .max) == .max)
-    #expect(
-      SuspicionWindow(minimum: 0, maximum: .max, expected: .max - 1).duration(confirmations: 1) <= .max)
+    // One of 2^63 expected confirmations takes a 63rd of the window off.
+    let window = SuspicionWindow(minimum: 0, maximum: .max, expected: .max - 1).duration(confirmations: 1)
+    #expect((.max - .max / 62 ... .max - .max / 64).contains(window))
   }
 }

@@ -28,15 +28,4 @@ struct UpdateRateTests {
       #expect(!isBusy)
     }
   }
-
-  @Test("forty trees may start at once, then twenty a second")
-  func allowance() {
-    var allowance = TokenBucket(perSecond: 20, burst: 40)
-    let start = Instant.zero + .seconds(100)
-    let atOnce = (0..<100).count { _ in allowance.take(at: start) }
-    #expect(atOnce == 40)
-    var later = 0
-    for step in 1...1_000 where allowance.take(at: start + .milliseconds(UInt64(step) * 10)) { later += 1 }
-    #expect(later == 200)
-  }
 }

@@ -122,4 +122,13 @@ struct PrimitivesTests {
     #expect([.seconds(-1), .nanoseconds(1) / 3, .nanoseconds(2)].map(Nanoseconds.init(roundingUp:)) == [0, 1, 2])
     #expect(Nanoseconds(.milliseconds(1_500)) == 1_500_000_000)
   }
+
+  @Test("a token bucket gives its burst at once, and then its rate")
+  func tokenBucket() {
+    var bucket = TokenBucket(perSecond: 20, burst: 40)
+    let start = Instant.zero + .seconds(100)
+    let atOnce = (0..<100).count { _ in bucket.take(at: start) }
+    let later = (1...1_000).count { bucket.take(at: start + .milliseconds(UInt64($0) * 10)) }
+    #expect(atOnce == 40 && later == 200)
+  }
 }

@@ -1,4 +1,5 @@
 import ShoalCore
+import TestSupport
 import Testing
 
 /// Puts the highest and other extreme numbers into every place of every message. A trap ends the test run; that is the check.
@@ -21,7 +22,7 @@ import Testing
     }
   }
 
-  @Test("an engine takes extreme numbers in datagrams and frames, and stays a member")
+  @Test("an engine takes extreme numbers in datagrams and frames, and stays a member", .enabled(if: isOptimised))
   func engine() {
     var node = LoneNode(name: "target", seed: 3)
     node.meet(WireSamples.bobsRecord)

@@ -1,4 +1,5 @@
 import ShoalCore
+import TestSupport
 import Testing
 
 /// Throws damaged messages at every decoder and at a running engine. A trap ends the test run; that is the check.
@@ -15,7 +16,7 @@ struct MutationTests {
       WireSamples.entries(.wanted(WireSamples.buckets, WireSamples.outlines)),
     ]
 
-  @Test("a million mutated inputs go through the decoders without a trap")
+  @Test("a million mutated inputs go through the decoders without a trap", .enabled(if: isOptimised))
   func decoders() {
     var random = PRNG(seed: Self.seed)
     var accepted = 0
@@ -29,7 +30,9 @@ struct MutationTests {
     #expect(refused > 100_000, "seed \(Self.seed)")
   }
 
-  @Test("a running engine takes 200,000 mutated datagrams and frames and still holds itself alive")
+  @Test(
+    "a running engine takes 200,000 mutated datagrams and frames and still holds itself alive",
+    .enabled(if: isOptimised))
   func engine() {
     var node = LoneNode(name: "target", seed: 3)
     node.meet(WireSamples.record.at(endpointPort: 9))

@@ -3,6 +3,7 @@ import Foundation
 import ShoalCore
 import ShoalSimulator
 import Synchronization
+import TestSupport
 import Testing
 
 /// Compares the traces of the protocol with recorded ones, to show whether a change of the code has changed a byte on the wire.
@@ -39,7 +40,9 @@ struct BaselineTests {
     return outcomes.withLock { $0 }
   }
 
-  @Test("random scenarios, with quorums, messages and classic timings among them, have the traces that they had")
+  @Test(
+    "random scenarios, with quorums, messages and classic timings among them, have the traces that they had",
+    .enabled(if: isOptimised))
   func traces() throws {
     let isWhole = Self.isWriting || LongSearch.isOn
     let sorted = Self.play(1..<(isWhole ? 501 : 61)).sorted { $0.seed < $1.seed }
@@ -48,7 +51,7 @@ struct BaselineTests {
     try Self.compare(isWhole ? traces + counts : traces, with: "traces.txt", isWhole: isWhole)
   }
 
-  @Test("a thousand nodes that join, and lose one, have the trace that they had")
+  @Test("a thousand nodes that join, and lose one, have the trace that they had", .enabled(if: isOptimised))
   func thousand() throws {
     let world = World(seed: 1, checks: .off, sealing: .counted)
     world.start(1_000)

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite struct CampaignTests {
@@ -18,7 +19,7 @@ import Testing
     #expect(faults.stalls > 0 && faults.packetsForged > 0 && faults.packetsRefused > 0)
   }
 
-  @Test("the report does not depend on how many scenarios are played at once")
+  @Test("the report does not depend on how many scenarios are played at once", .enabled(if: isOptimised))
   func jobs() {
     let one = Campaign(firstSeed: 50, count: 6, ticks: 100, jobs: 1).run()
     let many = Campaign(firstSeed: 50, count: 6, ticks: 100, jobs: 3).run()
@@ -52,7 +53,7 @@ import Testing
     #expect(Scenario(seed: 5) != Scenario(seed: 6))
   }
 
-  @Test("two runs that differ are found")
+  @Test("two runs that differ are found", .enabled(if: isOptimised))
   func determinism() {
     let first = Scenario(seed: 2).run()
     let second = Scenario(seed: 3).run()

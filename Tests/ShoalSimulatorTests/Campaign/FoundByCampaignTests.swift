@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// What campaigns have found, each kept as the shortest story that shows it.
@@ -98,7 +99,7 @@ import Testing
   /// - 6101517: the scenario started joiners before all first members knew the voters, which `expectedSize` forbids.
   /// - 6102649: an owner with an older disk did not wait for a running replica on a slow connection.
   @Test(
-    "long stories with stores on disk",
+    "long stories with stores on disk", .enabled(if: isOptimised),
     arguments: [
       800_533, 800_625, 801_092, 801_840, 802_259, 810_679, 811_006, 820_817, 830_043, 840_440, 841_219, 851_042,
       5_600_407, 5_600_698, 6_100_173, 6_101_517, 6_102_649,
@@ -109,7 +110,9 @@ import Testing
     #expect(outcome.eventsHandled > 10_000)
   }
 
-  @Test("a partition whose only replica is cut off for too long restarts, even if that member leaves in order later")
+  @Test(
+    "a partition whose only replica is cut off for too long restarts, even if that member leaves in order later",
+    .enabled(if: isOptimised))
   func leavesAfterLoss() {
     let outcome = Scenario(seed: 630_973).run()
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
@@ -117,7 +120,8 @@ import Testing
   }
 
   @Test(
-    "a coordinator that begins late restarts a partition once its absent owner's permission is over")
+    "a coordinator that begins late restarts a partition once its absent owner's permission is over",
+    .enabled(if: isOptimised))
   func lateCoordinator() {
     let outcome = Scenario(seed: 641_996).run()
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
@@ -125,7 +129,7 @@ import Testing
   }
 
   @Test(
-    "a candidate that hears from few of its many voters keeps to its packet budget",
+    "a candidate that hears from few of its many voters keeps to its packet budget", .enabled(if: isOptimised),
     arguments: [17, 31], [Fault.starve("node-0"), .split([["node-0", "node-1"]])])
   func silentVoters(count: Int, fault: Fault) {
     var configuration = CoreConfiguration.lan

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// The checkers find each planted bug of an engine within a stated number of seeds. Without a bug, they find nothing in the same seeds.
@@ -38,7 +39,9 @@ import Testing
     Hunt(bug: .replayWindowForgets, seeds: 8, expected: [.tamperingChangesNothing]),
   ]
 
-  @Test("each planted bug is found within the stated number of seeds", arguments: PlantedBug.allCases)
+  @Test(
+    "each planted bug is found within the stated number of seeds", .enabled(if: LongSearch.isOn),
+    arguments: PlantedBug.allCases)
   func found(bug: PlantedBug) throws {
     let hunt = try #require(Self.hunts.first { $0.bug == bug })
     var found: Set<Invariant> = []
@@ -48,7 +51,7 @@ import Testing
     #expect(!found.isDisjoint(with: hunt.expected), "found \(found)")
   }
 
-  @Test("the same seeds break nothing without a bug")
+  @Test("the same seeds break nothing without a bug", .enabled(if: isOptimised))
   func sound() {
     for seed in UInt64(1)...LongSearch.seeds(4, long: 16) {
       #expect(Scenario(seed: seed).run().violations.isEmpty, "seed \(seed)")

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// The checker of publications finds each planted bug of a broadcaster within eight seeds, and nothing without a bug.
@@ -25,7 +26,9 @@ import Testing
       ])
   }
 
-  @Test("each broken rule of a broadcaster is found within eight seeds", arguments: BroadcastBug.allCases)
+  @Test(
+    "each broken rule of a broadcaster is found within eight seeds", .enabled(if: isOptimised),
+    arguments: BroadcastBug.allCases)
   func found(bug: BroadcastBug) {
     let isFound = (UInt64(1)...8).contains { seed in
       Self.scenario(seed).run(breaking: .broadcasts(bug)).violations.contains {
@@ -35,7 +38,7 @@ import Testing
     #expect(isFound)
   }
 
-  @Test("the same seeds break nothing without a bug, and relays really fail")
+  @Test("the same seeds break nothing without a bug, and relays really fail", .enabled(if: isOptimised))
   func sound() {
     var faults = FaultCounts()
     for seed in UInt64(1)...8 {

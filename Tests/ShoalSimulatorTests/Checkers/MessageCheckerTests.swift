@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// The checker of messages finds each planted bug of a messenger within eight seeds, and nothing without a bug.
@@ -19,7 +20,9 @@ import Testing
       ])
   }
 
-  @Test("each broken rule of a messenger is found within eight seeds", arguments: MessagingBug.allCases)
+  @Test(
+    "each broken rule of a messenger is found within eight seeds", .enabled(if: isOptimised),
+    arguments: MessagingBug.allCases)
   func found(bug: MessagingBug) {
     let isFound = (UInt64(1)...8).contains { seed in
       Self.scenario(seed).run(breaking: .messages(bug)).violations.contains {
@@ -29,7 +32,8 @@ import Testing
     #expect(isFound)
   }
 
-  @Test("the same seeds break nothing without a bug, and connections and sessions really break")
+  @Test(
+    "the same seeds break nothing without a bug, and connections and sessions really break", .enabled(if: isOptimised))
   func sound() {
     var faults = FaultCounts()
     for seed in UInt64(1)...8 {

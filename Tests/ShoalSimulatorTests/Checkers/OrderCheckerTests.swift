@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// The checker of total order finds each planted bug within a stated number of seeds, and nothing without a bug.
@@ -40,6 +41,7 @@ import Testing
 
   @Test(
     "each broken rule of total order is found within eight seeds, or within 32 where a handover has to hit it",
+    .enabled(if: isOptimised),
     arguments: OrderBug.allCases)
   func found(bug: OrderBug) {
     let isFound = (UInt64(1)...(bug == .collectsNothing ? 32 : 8)).contains { seed in
@@ -49,7 +51,9 @@ import Testing
     #expect(isFound)
   }
 
-  @Test("nobody loses its place because coordinators crash, leave or make room, however much is on its way")
+  @Test(
+    "nobody loses its place because coordinators crash, leave or make room, however much is on its way",
+    .enabled(if: isOptimised))
   func kept() {
     var faults = FaultCounts()
     for seed in UInt64(1)...3 {
@@ -60,7 +64,7 @@ import Testing
     #expect(faults.ordersBroken == 0 && faults.publicationsOrdered > 2_000 && faults.ordersHandedOver > 40)
   }
 
-  @Test("the same seeds break nothing without a bug, and orders really change hands")
+  @Test("the same seeds break nothing without a bug, and orders really change hands", .enabled(if: isOptimised))
   func sound() {
     var faults = FaultCounts()
     for seed in UInt64(1)...4 {

@@ -1,6 +1,7 @@
 import ShoalCore
 import ShoalSimulator
 import ShoalStore
+import TestSupport
 import Testing
 
 /// The checkers of placement and stores notice broken rules.
@@ -40,8 +41,8 @@ struct PlacementLedgerTests {
   }
 
   @Test(
-    "each broken rule of placement is found within 40 seeds, and without one nothing is",
-    arguments: bugs + [nil])
+    "each broken rule of placement is found within 40 seeds, and without one nothing is", .enabled(if: isOptimised),
+    arguments: (LongSearch.isOn ? bugs : []) + [nil])
   func found(bug: PlacementBug?) {
     // Near the first seed that shows the bug.
     let first: UInt64 = bug == .needsNoPermission ? 117 : 1
@@ -55,6 +56,7 @@ struct PlacementLedgerTests {
 
   @Test(
     "random scenarios find a loss of acknowledged writes when a rule of durability is broken",
+    .enabled(if: LongSearch.isOn),
     arguments: [(PlacementBug.leavesAtOnce, 213), (.forgetsEligible, 36), (.hearsTooFew, 960)]
       as [(PlacementBug, UInt64)])
   func durability(bug: PlacementBug, first: UInt64) {
@@ -93,7 +95,8 @@ struct PlacementLedgerTests {
 
   @Test(
     "members that were silent for a while go on with what they have only if it is the latest",
-    arguments: [nil, PlacementBug.trustsOldCopies])
+    .enabled(if: isOptimised),
+    arguments: [nil] + (LongSearch.isOn ? [PlacementBug.trustsOldCopies] : []))
   func silentMembers(bug: PlacementBug?) {
     // Near the first seed that shows the bug.
     let first: UInt64 = 64

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// A process is killed just after something else has changed, as in a rolling restart or a crash loop.
@@ -33,7 +34,9 @@ import Testing
     return slowest
   }
 
-  @Test("every member is probed in every period, whatever has just changed", arguments: Change.allCases, [7, 20])
+  @Test(
+    "every member is probed in every period, whatever has just changed", .enabled(if: isOptimised),
+    arguments: Change.allCases, [7, 20])
   func killed(after change: Change, nodes: Int) {
     let time = slowest(after: change, nodes: nodes)
     #expect(time < .milliseconds(1_400), "\(change), \(nodes) nodes: \(time)")

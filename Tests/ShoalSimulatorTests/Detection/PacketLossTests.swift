@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// A member that loses most of its packets drains itself, and no other fault has that effect.
@@ -56,7 +57,9 @@ import Testing
     case someLossEverywhere, aThirdLostEverywhere, heavyLossEverywhere, partition, brokenLinks, blockedDatagrams
   }
 
-  @Test("faults that are not one member's loss drain no member", arguments: OtherFault.allCases, 1...2)
+  @Test(
+    "faults that are not one member's loss drain no member", .enabled(if: isOptimised), arguments: OtherFault.allCases,
+    1...2)
   func otherFaults(kind: OtherFault, seed: UInt64) {
     let world = formed(20, seed: seed)
     let most = (5..<20).map { "node-\($0)" }

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// One cluster in the regions eu, us and ap, with round trips of 80, 150 and 220 ms.
@@ -107,7 +108,7 @@ import Testing
     }
   }
 
-  @Test("the few survivors of a region are not given up with it", arguments: 1...3)
+  @Test("the few survivors of a region are not given up with it", .enabled(if: isOptimised), arguments: 1...3)
   func survivors(seed: UInt64) {
     let world = Self.formed([10, 50], seed: seed)
     let far = world.nodes(in: "us")

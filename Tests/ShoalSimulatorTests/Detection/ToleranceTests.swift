@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// Faults that a member survives, and faults that it does not survive.
@@ -93,7 +94,8 @@ import Testing
     #expect(world.violations.isEmpty)
   }
 
-  @Test("a member that hears nothing every other twenty seconds is removed once and stays out")
+  @Test(
+    "a member that hears nothing every other twenty seconds is removed once and stays out", .enabled(if: isOptimised))
   func flapping() {
     let world = formed(40)
     let record = Record(world)

@@ -1,5 +1,6 @@
 import Foundation
 import ShoalSimulator
+import TestSupport
 import Testing
 
 // SIMULATOR: begin component
@@ -37,7 +38,7 @@ struct LoadBoard: Component {
 // SIMULATOR: end component
 
 /// The code that docs/SIMULATOR.md shows, compiled and run as it stands there.
-@Suite struct ComponentExampleTests {
+@Suite(.enabled(if: isOptimised)) struct ComponentExampleTests {
   // SIMULATOR: begin test
   @Test("all members find the idlest one, once the cluster has healed", arguments: 1...20)
   func idlestMember(seed: UInt64) {

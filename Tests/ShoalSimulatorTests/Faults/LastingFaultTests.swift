@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// Faults that are not repaired: the cluster works whenever a majority is connected.
@@ -16,14 +17,16 @@ struct LastingFaultTests {
   }
 
   @Test(
-    "there is a coordinator, and every key takes writes from every member",
+    "there is a coordinator, and every key takes writes from every member", .enabled(if: isOptimised),
     arguments: 0..<UInt64(LastingFault.allCases.count))
   func invariant(seed: UInt64) {
     let violations = LastingScenario(seed: seed).check().violations
     #expect(violations == [], "shoal-bench campaign --seeds 1 --seed \(seed) --lasting")
   }
 
-  @Test("90 members converge within 5 s after each of four network partitions", arguments: [30, 4])
+  @Test(
+    "90 members converge within 5 s after each of four network partitions", .enabled(if: isOptimised),
+    arguments: [30, 4])
   func partitionsInARow(smallerSide: Int) {
     let world = World(seed: 9, checks: .off)
     let names = world.start(90)

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite struct MassJoinTests {
@@ -8,7 +9,8 @@ import Testing
   }
 
   @Test(
-    "three hundred nodes that join through one seed at once are one view within seconds, at little cost to the seed")
+    "three hundred nodes that join through one seed at once are one view within seconds, at little cost to the seed",
+    .enabled(if: isOptimised))
   func mass() {
     let world = World(seed: 1, checks: .off)
     world.start(300)
@@ -20,7 +22,9 @@ import Testing
     #expect(most < 700_000)
   }
 
-  @Test("the seed of a large cluster redirects most members that join one by one, so that it seldom sends the list")
+  @Test(
+    "the seed of a large cluster redirects most members that join one by one, so that it seldom sends the list",
+    .enabled(if: isOptimised))
   func gradual() {
     let world = World(seed: 1, checks: .off)
     world.startFormed(640)
@@ -33,7 +37,9 @@ import Testing
     #expect((16...23).contains(world.nodes[0].engine.counters.joinsAdmitted))
   }
 
-  @Test("a member list that takes longer than joinTimeout on a slow link arrives whole, on its first connection")
+  @Test(
+    "a member list that takes longer than joinTimeout on a slow link arrives whole, on its first connection",
+    .enabled(if: isOptimised))
   func slowLink() throws {
     var conditions = NetworkConditions()
     conditions.bytesPerSecond = 100_000
@@ -58,6 +64,7 @@ import Testing
 
   @Test(
     "newcomers that miss each other find out as soon as the last has come: three hundred have one view after 1 s",
+    .enabled(if: isOptimised),
     arguments: 1...6)
   func burst(seed: UInt64) {
     let world = World(seed: seed, checks: .off)
@@ -66,7 +73,7 @@ import Testing
     #expect(time.map { $0 < .seconds(1) } == true, "\(String(describing: time))")
   }
 
-  @Test("a mass join ends although one datagram in ten is lost", arguments: 1...3)
+  @Test("a mass join ends although one datagram in ten is lost", .enabled(if: isOptimised), arguments: 1...3)
   func lossy(seed: UInt64) {
     let world = World(seed: seed, network: .lossy(percent: 10), checks: .off)
     world.start(100)

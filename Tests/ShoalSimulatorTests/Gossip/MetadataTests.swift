@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite struct MetadataTests {
@@ -30,7 +31,9 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
-  @Test("a thousand members learn 60 kB within a second while the owner sends it five times at most")
+  @Test(
+    "a thousand members learn 60 kB within a second while the owner sends it five times at most",
+    .enabled(if: isOptimised))
   func thousand() {
     let world = World(seed: 2, checks: .off)
     world.startFormed(1_000)
@@ -147,7 +150,9 @@ import Testing
     #expect(world.nodes.allSatisfy { !$0.isAdmitted || $0.engine.metadataByteCount <= 65_536 + 40_000 })
   }
 
-  @Test("many owners change at once under loss, and everybody comes to hold all of it", arguments: 1...3)
+  @Test(
+    "many owners change at once under loss, and everybody comes to hold all of it", .enabled(if: isOptimised),
+    arguments: 1...3)
   func storm(seed: Int) {
     let world = formed(24, seed: UInt64(seed))
     let loss = world.begin(.loss(.all, percent: 20))

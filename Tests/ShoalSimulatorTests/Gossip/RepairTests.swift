@@ -1,9 +1,11 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite struct RepairTests {
-  @Test("two halves of a split come back to one view within seconds", arguments: [3, 10, 100])
+  @Test(
+    "two halves of a split come back to one view within seconds", .enabled(if: isOptimised), arguments: [3, 10, 100])
   func heals(count: Int) {
     let world = World(seed: UInt64(count), checks: count <= 10 ? .all : .off)
     world.start(count)
@@ -47,7 +49,9 @@ import Testing
     #expect(world.traffic(of: "node-7").bytes - before < 6_000)
   }
 
-  @Test("what a member of a large cluster has missed of a few comes in datagrams, without a stream")
+  @Test(
+    "what a member of a large cluster has missed of a few comes in datagrams, without a stream",
+    .enabled(if: isOptimised))
   func largeCluster() {
     let world = World(seed: 6, checks: .off)
     world.start(1_000)

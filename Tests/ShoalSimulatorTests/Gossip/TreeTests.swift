@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite struct TreeTests {
@@ -29,7 +30,9 @@ import Testing
     world.nodes.reduce(0) { $0 + $1.engine.counters.treeForwardsSent + $1.engine.counters.updatesSent }
   }
 
-  @Test("an update reaches everybody within 10 ms, with one transmission for each", arguments: [2, 3, 9, 64, 200])
+  @Test(
+    "an update reaches everybody within 10 ms, with one transmission for each", .enabled(if: isOptimised),
+    arguments: [2, 3, 9, 64, 200])
   func lossless(count: Int) {
     let world = Self.formed(count, seed: UInt64(count))
     #expect(world.isOneView)
@@ -41,7 +44,22 @@ import Testing
     #expect(Self.copies(world) - before <= UInt64(count))
   }
 
-  @Test("with a tenth of all datagrams lost it takes a tenth of a second and 1.5 transmissions", arguments: 1...3)
+  @Test("2,000 updates in two seconds start about twenty trees a second, and the last update arrives")
+  func flood() {
+    let world = Self.formed(20, seed: 1, configuration: .lan)
+    func trees() -> UInt64 { world.nodes.reduce(0) { $0 + $1.engine.counters.treesStarted } }
+    let before = trees()
+    for number in 0..<2_000 {
+      world.setTags(["news": "\(number)"], of: "node-3")
+      world.run(for: .milliseconds(1))
+    }
+    #expect((30...80).contains(trees() - before))
+    #expect(world.run(until: \.isOneView, limit: .seconds(10)) != nil)
+  }
+
+  @Test(
+    "with a tenth of all datagrams lost it takes a tenth of a second and 1.5 transmissions", .enabled(if: isOptimised),
+    arguments: 1...3)
   func lossy(seed: UInt64) {
     let world = Self.formed(200, seed: seed, lossPercent: 10)
     let before = Self.copies(world)
@@ -58,6 +76,7 @@ import Testing
 
   @Test(
     "a quarter of all members have just fallen silent, and an update reaches nine in ten of the others within a second by trees alone",
+    .enabled(if: isOptimised),
     arguments: 1...4)
   func silentHeads(seed: UInt64) {
     let world = Self.formed(200, seed: seed)
@@ -68,6 +87,7 @@ import Testing
 
   @Test(
     "a quarter of all members have just fallen silent: an update misses some of the others at first, and reaches all of them",
+    .enabled(if: isOptimised),
     arguments: 1...4)
   func silentHeadsRepaired(seed: UInt64) {
     let world = Self.formed(200, seed: seed, configuration: .lan)

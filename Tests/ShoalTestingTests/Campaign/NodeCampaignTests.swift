@@ -1,19 +1,11 @@
-import Foundation
 import ShoalActors
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Whole members with stores, requests, a lock, jobs, a limit and actors, under random faults.
 @Suite struct NodeCampaignTests {
-  /// The seeds of the campaign, or those in SHOAL_NODE_SEEDS: one seed, or `FIRST-LAST`.
-  private static var seeds: ClosedRange<UInt64> {
-    let bounds = (ProcessInfo.processInfo.environment["SHOAL_NODE_SEEDS"] ?? "1-12").split(separator: "-").compactMap {
-      UInt64($0)
-    }
-    return (bounds.min() ?? 1)...(bounds.max() ?? 1)
-  }
-
-  private static let identitySeedCount = ProcessInfo.processInfo.environment["SHOAL_NODE_SEEDS"] == nil ? 5 : Int.max
+  private static let seeds = randomSeeds("SHOAL_NODE_SEEDS", count: 12)
 
   /// Plays two minutes of faults, and returns the timeline. Every fourth seed plays graceful leaves alone, and odd seeds
   /// play faults of links and of processes at the same time. Every fifth seed has three regions.
@@ -75,15 +67,17 @@ import Testing
   }
 
   @Test(
-    "with identities, the guarantees also hold under bans and expiries",
-    arguments: Array(seeds).prefix(identitySeedCount))
+    "with identities, the guarantees also hold under bans and expiries", .enabled(if: isOptimised),
+    arguments: randomSeeds("SHOAL_NODE_SEEDS", count: 5))
   func identities(seed: UInt64) async {
     do { try await Self.play(seed: seed, issuer: try Issuer()) } catch {
       Issue.record(error, "SHOAL_NODE_SEEDS=\(seed) make test ONLY=NodeCampaignTests/identities")
     }
   }
 
-  @Test("the same seed gives the same run, also beside itself, and another seed gives another run")
+  @Test(
+    "the same seed gives the same run, also beside itself, and another seed gives another run",
+    .enabled(if: isOptimised))
   func repeatable() async throws {
     let seed = Self.seeds.lowerBound
     async let first = Self.play(seed: seed)

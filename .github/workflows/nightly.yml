@@ -1,0 +1,29 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+    inputs:
+      first:
+        description: The first random seed, to repeat an earlier night. Default is a new one.
+        required: false
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: swift:bookworm
+      # The packages are tried in namespaces of their own.
+      options: --privileged
+    steps:
+      - run: apt-get update && apt-get install --yes make git
+      - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory '*'
+      - run: make nightly
+        env:
+          FIRST: ${{ inputs.first }}

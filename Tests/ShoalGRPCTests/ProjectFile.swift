@@ -1,9 +1,0 @@
-import Foundation
-
-/// Files of the project, as a reader of the repository finds them.
-enum ProjectFile {
-  static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../..")
-    .standardizedFileURL.path
-
-  static func text(_ path: String) throws -> String { try String(contentsOfFile: "\(root)/\(path)", encoding: .utf8) }
-}

@@ -1,0 +1,165 @@
+#if os(Linux)
+import Foundation
+import Programs
+import ShoalAdmin
+import Testing
+
+/// How `shoal lock` treats the programs that its command starts, and the terminal.
+@Suite(.timeLimit(.minutes(5))) struct LockProcessTests {
+  @Test("after SIGTERM the lock is kept until the programs of the command have ended")
+  func slowChild() async throws {
+    try await LockMachine.run { machine in
+      let child = #"trap "echo told > $0/told" TERM; echo ready > $0/ready; \#(LockMachine.waiting(for: "go"))"#
+      let output = try await machine.shoal("lock deploy", "sh -c '\(child)' $0; echo never") { program, _ in
+        try await machine.waits(for: "ready")
+        program.send(SIGTERM)
+        try await machine.waits(for: "told")
+        #expect(try await machine.shoal("lock deploy --wait 1", "true").status == 75)
+        try machine.create("go")
+      }
+      #expect(output.status == 143 && output.text.isEmpty)
+      #expect(try await machine.shoal("lock deploy --wait 0", "true").status == 0)
+    }
+  }
+
+  @Test("a program in the background goes on after a normal exit, without the lock")
+  func background() async throws {
+    try await LockMachine.run { machine in
+      let script = "(\(LockMachine.waiting(for: "go")); echo alive > $0/alive) &"
+      #expect(try await machine.shoal("lock deploy", script).status == 0)
+      #expect(try await machine.shoal("lock deploy --wait 0", "true").status == 0)
+      try machine.create("go")
+      try await machine.waits(for: "alive")
+    }
+  }
+
+  @Test("when the process group of shoal lock is killed, the programs of the command end")
+  func killed() async throws {
+    try await LockMachine.run { machine in
+      let script = "(trap '' TERM; \(LockMachine.waiting(for: "nothing"))) & echo $! > $0/child; wait"
+      let program = try StartedProgram(
+        machine.command("lock deploy", script), environment: machine.environment, output: .null, errors: .inherited)
+      try await machine.waits(for: "child")
+      // The watcher starts right after the command, so it is there after one more program has run.
+      #expect(try await machine.shoal("lock deploy --wait 0", "true").status == 75)
+      program.killGroup()
+      await program.end()
+      let child = try #require(machine.lines("child").first)
+      #expect(try await machine.agent.waits { [nil, "Z"].contains(processState(child)) })
+    }
+  }
+
+  // MARK: In a terminal
+
+  /// Types a line into an interactive shell. The variable `JOB` has a script, and `D` the shared folder.
+  private func type(
+    _ line: String, job: String, _ body: (LockMachine, inout TerminalProgram) async throws -> Void
+  ) async throws {
+    try await LockMachine.run { machine in
+      let environment = machine.environment.merging(["JOB": job, "D": machine.folder]) { $1 }
+      try await TerminalProgram.run(program: "/bin/bash", ["--norc", "-i"], environment: environment) { terminal in
+        try terminal.press(line + "\n")
+        try await body(machine, &terminal)
+      }
+    }
+  }
+
+  @Test(
+    "Ctrl-C stops a script, and the lock is released",
+    arguments: ["lock deploy", "once backup --every 1000d"], ["", "< /dev/null"])
+  func interrupt(command: String, input: String) async throws {
+    // The command of `once` hides the interruption.
+    let trap = command.hasPrefix("once") ? "trap 'exit 0' INT; " : ""
+    try await type(
+      #"bash -c 'for step in 1 2; do shoal \#(command) -- sh -c "$JOB" $D \#(input); done'"#,
+      job: "\(trap)echo begun >> $0/steps; \(LockMachine.waiting(for: "nothing"))"
+    ) { machine, terminal in
+      try await machine.waits(for: "steps")
+      #expect(try await machine.shoal("lock other", "true").status == 0)
+      try terminal.press("\u{3}")
+      try terminal.press("echo status $?\n")
+      #expect(await terminal.shows("status 130"))
+      #expect(machine.lines("steps") == ["begun"])
+      for store in ["locks", "once"] {
+        #expect(try await machine.agent.client.entries(of: store, under: "").entries == [])
+      }
+    }
+  }
+
+  @Test("the command reads the terminal, and afterwards the script does")
+  func reading() async throws {
+    try await type(
+      #"sh -c 'shoal lock deploy -- sh -c "$JOB"; read word; echo "script has $word"'"#,
+      job: #"echo ready; read word; echo "command has $word""#
+    ) { _, terminal in
+      #expect(await terminal.shows("ready"))
+      try terminal.press("one\ntwo\n")
+      #expect(await terminal.shows("command has one"))
+      #expect(await terminal.shows("script has two"))
+    }
+  }
+
+  @Test(
+    "a script keeps the terminal while its command does not use it, and goes on when the command interrupts itself")
+  func script() async throws {
+    try await type(
+      #"bash -c 'shoal lock deploy -- sh -c "$JOB" $D < /dev/tty & read word; echo "script has $word"; touch $D/go; wait; shoal lock other -- sh -c "kill -INT \$\$"; echo "after $?"'"#,
+      job: "echo begun >> $0/steps; \(LockMachine.waiting(for: "go"))"
+    ) { machine, terminal in
+      try await machine.waits(for: "steps")
+      try terminal.press("one\n")
+      #expect(await terminal.shows("script has one"))
+      #expect(await terminal.shows("after 130"))
+    }
+  }
+
+  @Test("a second Ctrl-C kills programs that have ignored the first")
+  func leftovers() async throws {
+    try await type(
+      #"shoal lock deploy -- sh -c "$JOB" $D"#,
+      job: "sleep 1000 & echo $! > $0/child; \(LockMachine.waiting(for: "nothing"))"
+    ) { machine, terminal in
+      try await machine.waits(for: "child")
+      #expect(try await machine.shoal("lock other", "true").status == 0)
+      try terminal.press("\u{3}")
+      #expect(await terminal.shows("Ctrl-C kills it"))
+      try terminal.press("\u{3}")
+      #expect(try await machine.shoal("lock deploy", "true").status == 0)
+      #expect(processState(try #require(machine.lines("child").first)) == nil)
+    }
+  }
+
+  @Test("both sides of a pipeline can read the terminal while the command runs")
+  func pipeline() async throws {
+    try await type(
+      #"shoal lock deploy -- sh -c "$JOB" $D | sh -c 'read one; read two < /dev/tty; echo "pager has $one $two"'"#,
+      job: "echo ready >&2; read word; echo $word; \(LockMachine.waiting(for: "nothing"))"
+    ) { _, terminal in
+      #expect(await terminal.shows("ready"))
+      try terminal.press("one\ntwo\n")
+      #expect(await terminal.shows("pager has one two"))
+    }
+  }
+
+  @Test("Ctrl-Z stops the whole job, and fg continues it", arguments: ["", "| cat"])
+  func suspend(pipeline: String) async throws {
+    try await type(
+      #"shoal lock deploy --lease 600 -- sh -c "$JOB" $D \#(pipeline)"#,
+      job: #"sleep 1000 & echo $! > $0/child; read word; kill $!; echo "command has $word""#
+    ) { machine, terminal in
+      try await machine.waits(for: "child")
+      #expect(try await machine.shoal("lock other", "true").status == 0)
+      try terminal.press("\u{1A}")
+      #expect(await terminal.shows("Stopped"))
+      #expect(processState(try #require(machine.lines("child").first)) == "T")
+      try terminal.press("fg\none\n")
+      #expect(await terminal.shows("command has one"))
+    }
+  }
+}
+
+/// The letter for the state of a process, such as T for stopped and Z for ended; nil when the process is gone.
+func processState(_ processID: String) -> Character? {
+  (try? String(contentsOfFile: "/proc/\(processID)/stat", encoding: .utf8))?.split(separator: ") ").last?.first
+}
+#endif

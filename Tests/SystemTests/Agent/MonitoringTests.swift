@@ -1,0 +1,68 @@
+import CoreMetrics
+import Foundation
+import MetricsTestKit
+import PlayedFaults
+import Shoal
+import ShoalAdmin
+import Testing
+
+@Suite struct MonitoringTests {
+  private func get(_ path: String, of agent: AgentHarness) async throws -> (status: Int, text: String) {
+    let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform("GET", path)
+    return (Int(answer.status), String(decoding: answer.body, as: UTF8.self))
+  }
+
+  private func series(_ text: String) -> [Substring] {
+    text.split(separator: "\n").filter { !$0.hasPrefix("#") }.map { $0.prefix { $0 != " " } }
+  }
+
+  @Test("an agent has the same series, fewer than 160, alone and among others")
+  func series() async throws {
+    let alone = try await AgentHarness.run { try await get("/metrics", of: $0).text }
+    let among = try await AgentHarness.run(beside: ["b", "c", "d"]) { agent, _ in
+      try await get("/metrics", of: agent).text
+    }
+    #expect(series(alone) == series(among))
+    #expect(Set(series(alone)).count == series(alone).count && (50..<160).contains(series(alone).count))
+    #expect(among.contains("shoal_members{status=\"alive\"} 4.0\n"))
+  }
+
+  @Test("an agent that drains lives and is not ready, and says why")
+  func probes() async throws {
+    try await AgentHarness.run { agent in
+      for path in ["/live", "/ready"] { #expect(try await get(path, of: agent).status == 200) }
+      let head = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform("HEAD", "/live")
+      #expect(head.status == 200 && head.body.isEmpty)
+      _ = try await agent.client.drain(timeout: 0)
+      #expect(try await get("/live", of: agent).status == 200)
+      let ready = try await get("/ready", of: agent)
+      #expect(ready.status == 503 && ready.text.contains("draining"))
+    }
+  }
+
+  @Test("while a member does not answer, the next one must not be restarted")
+  func safe() async throws {
+    try await AgentHarness.run(beside: ["b", "c"]) { agent, others in
+      #expect(try await agent.waits { agent.mesh.isConverged && agent.mesh.coordinator != nil })
+      #expect(try await get("/safe", of: agent).status == 200)
+      try await others[0].standStill(.machine)
+      #expect(
+        try await agent.waits { agent.mesh.members.contains { $0.status == .suspect } || agent.mesh.members.count < 3 })
+      try await others[0].goOn()
+    }
+  }
+
+  @Test("a node tells the backend of swift-metrics that its service has chosen")
+  func backend() async throws {
+    let backend = TestMetrics()
+    var configuration = MeshConfiguration(name: "a", key: nil, bind: "127.0.0.1:0")
+    configuration.insecure = true
+    configuration.logger = AgentHarness.silent
+    configuration.metrics = backend
+    let mesh = try await Mesh.start(configuration)
+    // The first report is due at once, on the node's event loop.
+    for _ in 0..<60_000 where (try? backend.expectGauge("shoal_admitted", [("node", "a")])) == nil { await mesh.turn() }
+    #expect(try backend.expectGauge("shoal_admitted", [("node", "a")]).lastValue == 1)
+    await mesh.shutdown()
+  }
+}
