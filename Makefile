@@ -23,9 +23,9 @@ LONG := ^Shoal(Core|Security|Simulator|Store)Tests[.]|CampaignTests|MergeLawTest
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
 SERIAL = $(if $(findstring Swift version 6.2,$(shell swift --version 2>&1)),--no-parallel)
 export SHOAL_AXE := $(CURDIR)/.build/field/axe.min.js
-# The release whose members may be in one cluster with this one's.
+# The release whose members may be in one cluster with this one's. Its tests need Linux.
 LAST_RELEASE := 70d7164a
-HAS_LAST_RELEASE = $(shell git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
+HAS_LAST_RELEASE = $(shell [ "$$(uname)" = Linux ] && git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
 SOURCES := Package.swift Sources Tests bench Examples
 
 NODES ?=
@@ -194,7 +194,7 @@ check: ## Run the CI checks, and print the time of each step: lint, demos, all t
 nightly: ## Run what is too slow for `check`: campaigns with new random seeds, planted bugs, goals, embedding, packages.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
 		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
-		$(MAKE) campaign FIRST=$(FIRST); \
+		.ci/step "make campaign, with the steps since the build" $(MAKE) campaign FIRST=$(FIRST); \
 		.ci/step "planted bugs" $(MAKE) planted-bugs; \
 		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \
 		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test; \

@@ -102,12 +102,12 @@ final class StartedCommand: Sendable {
   private func stopped(by number: Int32, group: pid_t, isLeader: Bool) {
     guard let jobControl else { return }
     if number == SIGTTIN || number == SIGTTOU {
-      // SIGCONT discards a pending SIGTSTP, so the command goes on only if no Ctrl-Z is on its way.
       let goesOn = state.withLock { state in
-        guard !state.isSuspending else { return false }
         jobControl.give(to: group)
         guard jobControl.foreground == group else { return false }
         resume(group)
+        // SIGCONT has discarded a SIGTSTP that was pending.
+        if exchange(&state.isSuspending, with: false) { kill(-group, SIGTSTP) }
         return true
       }
       if goesOn { return }

@@ -82,13 +82,16 @@ import Testing
     return Data(
       """
       {"scenario": "\(scenario)", "transport": "loopback", "nodes": 2, "seed": 1, "runs": 1, "preset": "lan",
-       "machine": "", "version": "", "metrics": {"\(metric)": {"n": 1, \(figures), "unit": "\(unit)"}}}
+       "machine": "", "version": "0.1.0", "metrics": {"\(metric)": {"n": 1, \(figures), "unit": "\(unit)"}}}
       """.utf8)
   }
 
   @Test(
     "a goal is listed as missed unless a report meets it",
-    arguments: [("9.5", nil), ("48", "48.000 s | missed"), ("null", "never | missed"), (nil, "- | not measured")]
+    arguments: [
+      ("9.5", nil), ("48", "48.000 s | missed in 0.1.0"), ("null", "never | missed in 0.1.0"),
+      (nil, "- | not measured"),
+    ]
       as [(String?, String?)])
   func missed(seconds: String?, cells: String?) async throws {
     try await withFolder { folder in
@@ -99,7 +102,7 @@ import Testing
       let parts = try ResultsPage(folder: folder).text.components(separatedBy: "## Goals that are met")
       let row = parts[0].split(separator: "\n").first { $0.contains("2,000 real members") }
       #expect(cells.map { row?.hasSuffix("| \($0) |") == true } ?? (row == nil), "\(row ?? "")")
-      #expect(parts[1].contains("≤ 10.000 s | 9.500 s | met") == (cells == nil))
+      #expect(parts[1].contains("≤ 10.000 s | 9.500 s | met in 0.1.0") == (cells == nil))
       #expect(try parts[0].ranges(of: "| not measured |").count == Goal.all.count - (seconds == nil ? 0 : 1))
     }
   }

@@ -58,7 +58,7 @@ struct RedisSubject: StoreSubject {
       return StoreLoad.Result(perSecond: figures[0], p50: figures[3] / 1e3, p99: figures[5] / 1e3)
     }
     // Its clock stops up to 250 ms late, so only a run of some seconds counts.
-    let seconds = max(load.seconds, 5)
+    let seconds = max(2 * load.seconds, 5)
     var calls = 1e6 * Double(min(load.inFlight, 20)) / Double(100 + load.bytes)
     while true {
       let result = try await run(calls: calls)

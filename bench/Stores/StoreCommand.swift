@@ -143,7 +143,9 @@ struct StoreCommand: ParsableCommand {
       + beside.map { " --beside \($0.rawValue)" }.joined()
     try finish(
       options, runs: rounds, samples,
-      "All servers and the client share one machine and one disk. Values have \(bytes) B.\n\n\(tables.text)")
+      "All servers and the client share one machine and one disk. Values have \(bytes) B. "
+        + "The rows about faults always use this benchmark's clients, which reach etcd through its JSON gateway.\n\n\(tables.text)"
+    )
   }
 
   /// The name of a system with the version of its server. Throws if the system or its client is not installed.

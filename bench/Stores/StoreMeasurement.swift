@@ -1,5 +1,6 @@
 #if Tools
 import Foundation
+import NIOCore
 import Programs
 
 /// Measures one store, such as Shoal or etcd. The names of its metrics begin with that of the system.
@@ -77,7 +78,13 @@ struct StoreMeasurement: Sendable {
       for number in 0... {
         guard ContinuousClock.now < end else { break }
         let key = "\(writer)-\(number)"
-        if (try? await client.set(key, to: [UInt8](repeating: 7, count: bytes))) != nil { acknowledged.append(key) }
+        // After a second without an answer, the clients of other systems turn to another server.
+        try await Exchange.$patience.withValue(.seconds(1)) {
+          do {
+            try await client.set(key, to: [UInt8](repeating: 7, count: bytes))
+            acknowledged.append(key)
+          } catch { try await Task.sleep(for: .milliseconds(10)) }
+        }
       }
       return acknowledged
     }

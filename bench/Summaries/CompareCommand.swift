@@ -120,6 +120,8 @@ struct CompareCommand: ParsableCommand {
             if let value { samples.add(metric, value) } else { samples.add(metric, nil) }
           }
           if let left = values[0], let right = values[1], right != 0 { samples.add(ratio, left / right) }
+          // A run in which Shoal has no result counts against it.
+          if values[0] == nil { samples.add(ratio, nil) }
         }
       }
     }
@@ -158,7 +160,7 @@ struct CompareCommand: ParsableCommand {
       }
       guard let shoal = reports[0], let other = reports[1] else { continue }
       let shares = [shoal, other].compactMap { $0.metrics[Metric.othersCPUShare.name]?.max }
-      if shoal.valid != false, shares.allSatisfy({ $0 <= Machine.busyShare }) { counted.append((shoal, other)) }
+      if shares.allSatisfy({ $0 <= Machine.busyShare }) { counted.append((shoal, other)) }
     }
     if counted.count < pairs {
       Terminal.note("\(name): only \(counted.count) pairs count, for the machine was busy with other programs.")

@@ -1,6 +1,7 @@
 #if Tools
 import Foundation
 import ShoalCharts
+import ShoalCore
 
 /// A bound on one figure. All goals are in `goals.json`.
 package struct Goal: Decodable, Sendable {
@@ -48,7 +49,8 @@ package struct Goal: Decodable, Sendable {
   /// Compares the goal with its figure in reports, which are given by name.
   package func verdict(in reports: [String: Report]) throws -> Verdict {
     func figures(in name: String?) -> Figures? { name.flatMap { reports[$0]?.metrics[key] } }
-    var found = figures(in: command == nil ? report : Self.simulatedReport)
+    let source = command == nil ? report : Self.simulatedReport
+    var found = figures(in: source)
     let metric = Metric(metricName, over == nil ? found?.unit ?? unit ?? "1" : "1")
     let expectation = try Expectation(bound, among: [metric])
     if over != nil {
@@ -59,9 +61,13 @@ package struct Goal: Decodable, Sendable {
     }
     let outcome: Verdict.Outcome = found == nil ? .notMeasured : expectation.isMet(by: found) ? .met : .missed
     let result = found.map { $0[expectation.figure].map { Text.figure($0, unit: metric.unit) } ?? "never" } ?? "-"
+    let release = source.flatMap { reports[$0]?.version }.flatMap { $0 == ShoalVersion.current ? nil : " in \($0)" }
     return Verdict(
       goal: self, outcome: outcome,
-      cells: [title, figure ?? expectation.title, expectation.boundText, result, outcome.rawValue])
+      cells: [
+        title, figure ?? expectation.title, expectation.boundText, result,
+        outcome.rawValue + (found == nil ? "" : release ?? ""),
+      ])
   }
 }
 #endif

@@ -2,6 +2,7 @@
 import ArgumentParser
 import Foundation
 import Programs
+import ShoalCore
 
 /// One command of a series of measurements, with a title and the name of its report.
 package struct SeriesEntry: Sendable {
@@ -16,13 +17,17 @@ package struct SeriesEntry: Sendable {
   }
 
   /// Runs the command as a process of its own, shows its messages, and returns its report.
-  @discardableResult func run(_ number: Int, of count: Int) throws -> Report {
-    Terminal.say("\n\(number) of \(count): \(title)\n  shoal-bench \(command)")
+  func run(_ number: Int, of count: Int, say: (String) -> Void = Terminal.say) throws -> Report {
+    say("\n\(number) of \(count): \(title)\n  shoal-bench \(command)")
     let words = command.split(separator: " ").map(String.init) + ["--json", "-"]
     let child = try ChildProcess.run(ChildProcess.ownPath, words, label: title)
-    Terminal.say(child.errors.trimmingCharacters(in: .newlines))
-    guard !child.output.isEmpty else { throw StepFailure("shoal-bench \(command) ended with \(child.ending).") }
-    return try Report(child.output, name: command)
+    say(child.errors.trimmingCharacters(in: .newlines))
+    // A run on an overloaded machine fails too, but its report says why.
+    let report = try? Report(child.output, name: command)
+    guard let report, child.ending == .success || report.valid == false else {
+      throw StepFailure("shoal-bench \(command) ended with \(child.ending).")
+    }
+    return report
   }
 }
 
@@ -46,8 +51,12 @@ struct TourCommand: ParsableCommand {
     SeriesEntry("micro", "what single steps of a node cost", "micro"),
   ]
 
+  @OptionGroup var file: ReportFile
+
   func run() throws {
-    for (number, entry) in Self.entries.enumerated() { try entry.run(number + 1, of: Self.entries.count) }
+    try file.begin()
+    let reports = try Self.entries.enumerated().map { try $1.run($0 + 1, of: Self.entries.count, say: file.say) }
+    if let path = file.json { try Terminal.write(Report.json(of: reports), to: path) }
   }
 }
 
@@ -56,7 +65,7 @@ struct ResultsCommand: ParsableCommand {
     commandName: "results",
     abstract: "Measure everything on real sockets and beside memberlist, and write it as Markdown.",
     discussion: """
-      About four hours. Each report is saved at once and not measured again, so an interrupted command resumes.
+      About four hours. Each report is saved at once and not measured again by the same release, so an interrupted command resumes.
       A measurement from a busy or overloaded machine is not saved, and the exit status is then 1.
       Example: shoal-bench results --only join-1000
       """)
@@ -138,7 +147,8 @@ struct ResultsCommand: ParsableCommand {
         "--only \(name) begins none of these names: \(Self.entries.map(\.name).joined(separator: " "))")
     }
     let due = Self.entries.filter { entry in
-      only.isEmpty ? !FileManager.default.fileExists(atPath: path(entry)) : only.contains { entry.name.hasPrefix($0) }
+      only.isEmpty
+        ? (try? Report(path: path(entry)))?.version != ShoalVersion.current : only.contains { entry.name.hasPrefix($0) }
     }
     var flawed: [String] = []
     for (number, entry) in due.enumerated() {

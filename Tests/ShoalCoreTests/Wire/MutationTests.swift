@@ -5,7 +5,8 @@ import Testing
 /// Throws damaged messages at every decoder and at a running engine. A trap ends the test run; that is the check.
 @Suite("Mutated input")
 struct MutationTests {
-  private static let seed: UInt64 = 20_261_121
+  private static let seed = chosenSeeds("SHOAL_MUTATION_SEED")?.lowerBound ?? 20_261_121
+  private static let repetition: Comment = "SHOAL_MUTATION_SEED=\(seed) make test ONLY=MutationTests"
 
   private static let originals: [[UInt8]] =
     DatagramType.allCases.map { WireSamples.datagram($0, carrying: WireSamples.updates) }
@@ -26,8 +27,8 @@ struct MutationTests {
       if Self.decodesFully(bytes) { accepted += 1 } else { refused += 1 }
     }
     // Many inputs must be accepted and many refused, or this test proves nothing.
-    #expect(accepted > 1_000, "seed \(Self.seed)")
-    #expect(refused > 100_000, "seed \(Self.seed)")
+    #expect(accepted > 1_000, Self.repetition)
+    #expect(refused > 100_000, Self.repetition)
   }
 
   @Test(
@@ -45,8 +46,8 @@ struct MutationTests {
     }
     let phase = node.engine.phase
     let status = node.engine.myself.status
-    #expect(phase == .admitted, "seed \(Self.seed &+ 1)")
-    #expect(status == .alive, "seed \(Self.seed &+ 1)")
+    #expect(phase == .admitted, Self.repetition)
+    #expect(status == .alive, Self.repetition)
   }
 
   private static func decodesFully(_ bytes: [UInt8]) -> Bool {
