@@ -48,6 +48,23 @@ package struct ResultsPage {
     return Text.markdown([Goal.Verdict.head] + rows)
   }
 
+  /// What the compared systems guarantee, by the name of the report. The store benchmark writes this into its own.
+  private static let terms = [
+    "memberlist-100": """
+    Both systems encrypt, probe one member a second, and use their LAN defaults. With 100 members, Shoal's suspicion \
+    timeout is 2 s, and that of memberlist is 8 s.
+    """,
+    "memberlist-timeouts": """
+    Shoal's timeout is 2 s, and that of memberlist is 8 s. With 2 s, memberlist does not wait for other members to \
+    confirm a suspicion. A member counts as declared dead if one member with a network declares it.
+    """,
+    "message": """
+    Both sides encrypt, and keep messages in order on one connection. Shoal also acknowledges messages, sends them again \
+    after a reconnect, and calls a handler for each. The baseline does none of this: it writes and reads in batches, \
+    and counts the messages on its event loop.
+    """,
+  ]
+
   private static func anchor(_ title: String) -> String {
     title.lowercased().replacing(" ", with: "-").filter { $0.isLetter || $0.isNumber || $0 == "-" }
   }
@@ -67,7 +84,8 @@ package struct ResultsPage {
         ? [Goal.Verdict.head + ["command"]] + simulated.map { $0.cells + ["`shoal-bench \($0.goal.command ?? "")`"] }
         : report.titledRows
       let body = (report.markdown ?? Text.markdown(rows)).trimmingCharacters(in: .newlines)
-      text += "\n\(facts.compactMap(\.self).joined(separator: ", "))\n\n\(body)\n"
+      let paragraphs = [facts.compactMap(\.self).joined(separator: ", "), Self.terms[entry.name], body]
+      text += paragraphs.compactMap(\.self).map { "\n\($0)\n" }.joined()
     }
     return text
   }
