@@ -58,6 +58,7 @@ package struct ResultsPage {
     Shoal's timeout is 2 s, and that of memberlist is 8 s. With 2 s, memberlist does not wait for other members to \
     confirm a suspicion. A member counts as declared dead if one member with a network declares it.
     """,
+    "memberlist-1000": "A system that has not converged after two minutes shows as never.",
     "message": """
     Both sides encrypt, and keep messages in order on one connection. Shoal also acknowledges messages, sends them again \
     after a reconnect, and calls a handler for each. The baseline does none of this: it writes and reads in batches, \
@@ -84,7 +85,7 @@ package struct ResultsPage {
         ? [Goal.Verdict.head + ["command"]] + simulated.map { $0.cells + ["`shoal-bench \($0.goal.command ?? "")`"] }
         : report.titledRows
       let body = (report.markdown ?? Text.markdown(rows)).trimmingCharacters(in: .newlines)
-      let paragraphs = [facts.compactMap(\.self).joined(separator: ", "), Self.terms[entry.name], body]
+      let paragraphs: [String?] = [facts.compactMap(\.self).joined(separator: ", "), Self.terms[entry.name], body]
       text += paragraphs.compactMap(\.self).map { "\n\($0)\n" }.joined()
     }
     return text
