@@ -13,7 +13,12 @@ BUILD := $(SWIFT) build $(RELEASE)
 # The plan that SwiftPM keeps from a build of one product has the programs of all dependencies, even protoc. A build of
 # everything must not reuse it.
 EVERYTHING := --disable-build-manifest-caching
-TEST := $(SWIFT) test $(RELEASE) --skip-build --ignore-lock
+# Two `swift test` cannot run at once, because both open the build database. On Linux, the tests are a program.
+ifeq ($(shell uname),Linux)
+TEST := env SWIFT_DETERMINISTIC_HASHING=1 NO_COLOR=1 .build/release/shoalPackageTests.xctest --testing-library swift-testing
+else
+TEST := $(SWIFT) test $(RELEASE) --skip-build
+endif
 # The test targets with real sockets and processes. Their tests have a second try where an answer came too late.
 REAL := ^(System|Field)Tests[.]
 # Tests in virtual time that keep every thread busy for minutes. They use the time in which the real ones wait.
@@ -42,9 +47,9 @@ ARGS ?=
 ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent shoal-bench build example quick test test-build test-real last-release field upgrade
+.PHONY: help demo demo-agent agent shoal-bench build example quick test test-build test-long test-real last-release field upgrade
 .PHONY: allocations embedding sim campaign scenarios baseline planted-bugs bench bench-full goals ablation rivals format lint
-.PHONY: check nightly package docs clean
+.PHONY: check check-meanwhile nightly package docs clean
 
 help: ## List the targets.
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r target text; do \
@@ -92,11 +97,13 @@ else
 	@.ci/step "build Shoal and its tests" $(MAKE) test-build
 	@.ci/step "allocations" .build/release/AllocationProbe
 	@.ci/step "short tests in virtual time" .ci/test $(TEST) -- --skip '$(REAL)' --skip '$(LONG)'
-# A seed must repeat a run also when sets and dictionaries have a random order, as they do for users.
-	@.ci/step "repeatability" .ci/test $(subst SWIFT_DETERMINISTIC_HASHING=1,-u SWIFT_DETERMINISTIC_HASHING,$(TEST)) -- --filter NodeCampaignTests/repeatable
-	@.ci/beside ".ci/step 'long tests in virtual time, beside the real ones' .ci/test $(TEST) -- --filter '$(LONG)' --skip NodeCampaignTests/repeatable" \
-		'$(MAKE) test-real'
+	@.ci/beside '$(MAKE) test-long $(MEANWHILE)' '$(MAKE) test-real'
 endif
+
+test-long:
+# A seed must repeat a run also when sets and dictionaries have a random order, as they do for users.
+	@.ci/step "meanwhile: repeatability" .ci/test $(subst SWIFT_DETERMINISTIC_HASHING=1,-u SWIFT_DETERMINISTIC_HASHING,$(TEST)) -- --filter NodeCampaignTests/repeatable
+	@.ci/step "meanwhile: long tests in virtual time" .ci/test $(TEST) -- --filter '$(LONG)' --skip NodeCampaignTests/repeatable
 
 test-build:
 	@.ci/install
@@ -186,10 +193,14 @@ check nightly: export SHOAL_NO_SKIPS := 1
 check: ## Run the CI checks, and print the time of each step: lint, demos, all tests, the simulator.
 	@.ci/step --all "make check" sh -ec '\
 		.ci/step "lint" $(MAKE) lint; \
-		.ci/step "demo, with its build" $(MAKE) demo; \
-		.ci/step "make test, with the steps since the demo" $(MAKE) test; \
-		.ci/step "scenarios" $(MAKE) sim scenarios SEEDS=30 STORIES=10 FIRST=1; \
-		.ci/step "demo of agents" $(MAKE) demo-agent'
+		.ci/step "make test, with the steps since lint" $(MAKE) test MEANWHILE=check-meanwhile; \
+		.ci/step "demo" $(MAKE) demo; \
+		.ci/step "demo of agents" $(MAKE) -o agent demo-agent'
+
+# Uses the time in which the real tests wait. It must not build in .build/release, whose programs are running.
+check-meanwhile:
+	@.ci/step "meanwhile: scenarios" $(MAKE) -o shoal-bench sim scenarios SEEDS=30 STORIES=10 FIRST=1
+	@.ci/step "meanwhile: build the demo" .ci/quietly "Building the library" swift build --product ShoalDemo
 
 nightly: ## Run what is too slow for `check`: campaigns with new random seeds, planted bugs, goals, embedding, packages.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
