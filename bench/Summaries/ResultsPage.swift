@@ -55,8 +55,8 @@ package struct ResultsPage {
     timeout is 2 s, and that of memberlist is 8 s.
     """,
     "memberlist-timeouts": """
-    Shoal's timeout is 2 s, and that of memberlist is 8 s. With 2 s, memberlist does not wait for other members to \
-    confirm a suspicion. A member counts as declared dead if one member with a network declares it.
+    Shoal's default timeout is 2 s, and that of memberlist is 8 s. With 2 s, memberlist does not wait for other members \
+    to confirm a suspicion. A member counts as declared dead if one member with a network declares it.
     """,
     "memberlist-1000": "A system that has not converged after two minutes shows as never.",
     "message": """

@@ -35,10 +35,12 @@ import Testing
         try await FinishedProgram.run([BuiltPrograms.shoal] + options).text.split(separator: "\n")
           .map { $0.split(separator: " ", omittingEmptySubsequences: true).joined(separator: " ") }
       }
-      let (till, begun) = (try actors.actor(Till.self, try #require(keys.first)), ContinuousClock.now)
+      let till = try actors.actor(Till.self, try #require(keys.first))
       async let audit: Void = till.audit()
-      // Calls of 100 ms count as slow, and the program is started until the call is one.
-      while try await !table().contains("Till 3 1 shop 3") || .now < begun + .milliseconds(100) {}
+      while try await !table().contains("Till 3 1 shop 3") {}
+      // Calls of 100 ms count as slow.
+      let slow = ContinuousClock.now + .milliseconds(100)
+      while .now < slow { #expect(try await table().contains("Till 3 1 shop 3")) }
       Self.audit.continuation.finish()
       try await audit
       let lines = try await table()
