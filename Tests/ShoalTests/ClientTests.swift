@@ -4,18 +4,11 @@ import Shoal
 import ShoalCore
 import ShoalSecurity
 import ShoalTesting
-import Synchronization
 import TestSupport
 import Testing
 
 @Suite("Clients", .timeLimit(.minutes(20)))
 struct ClientTests {
-  private final class Record: Sendable {
-    private let seen = Mutex<[[UInt8]]>([])
-    func note(_ bytes: [UInt8]) { seen.withLock { $0.append(bytes) } }
-    var all: [[UInt8]] { seen.withLock { $0 } }
-  }
-
   private static var configuration: MeshClientConfiguration {
     var configuration = MeshClientConfiguration(clusterID: "test")
     configuration.client.refreshInterval = .milliseconds(100)
@@ -70,16 +63,16 @@ struct ClientTests {
   func unasked() async throws {
     try await withCluster(1) { cluster in
       let node = cluster[0]
-      let record = Record()
+      let record = Shared<[[UInt8]]>([])
       node.handlers.onMessage { message in
-        record.note(message.bytes)
+        record.change { $0.append(message.bytes) }
         try? await node.send([2], to: message.sender)
       }
       let client = try await cluster.connectClient { $0.client = Self.configuration.client }
-      client.handlers.onMessage { record.note($0.bytes) }
+      client.handlers.onMessage { message in record.change { $0.append(message.bytes) } }
       client.handlers.onRequest { $0.bytes + $0.bytes }
       try await client.send([1], to: node.myself.id, options: .acknowledged)
-      try await cluster.wait { record.all == [[1], [2]] }
+      try await cluster.wait { record.value == [[1], [2]] }
       #expect(try await node.request([4], to: client.id) == [4, 4])
       #expect(try await node.broadcast([5]).acknowledged.isEmpty)
       await client.close()
@@ -103,10 +96,10 @@ struct ClientTests {
       let codes: [MessageError.Code] = [.notDelivered, .unknown, .notMember]
       #expect(error.map { codes.contains($0.code) } == true)
       try await cluster.wait { client.home != nil && client.home?.id != victim }
-      let record = Record()
-      nodes[2].handlers.onMessage { record.note($0.bytes) }
+      let record = Shared<[[UInt8]]>([])
+      nodes[2].handlers.onMessage { message in record.change { $0.append(message.bytes) } }
       try await client.send([3], to: nodes[2].myself.id, options: .acknowledged)
-      try await cluster.wait { record.all == [[3]] }
+      try await cluster.wait { record.value == [[3]] }
     }
   }
 
@@ -117,14 +110,14 @@ struct ClientTests {
     } test: { cluster in
       let observer = cluster[2]
       #expect(cluster[0].member(observer.myself.id)?.role == .observer)
-      let record = Record()
-      observer.handlers.onMessage { record.note($0.bytes) }
+      let record = Shared<[[UInt8]]>([])
+      observer.handlers.onMessage { message in record.change { $0.append(message.bytes) } }
       cluster[0].handlers.onRequest { $0.bytes + [9] }
       #expect(try await observer.request([1], to: cluster[0].myself.id) == [1, 9])
       try await cluster[0].send([2], to: observer.myself.id, options: .acknowledged)
       #expect(try await cluster[1].broadcast([3]).isComplete)
       #expect(try await observer.broadcast([4]).acknowledged.count == 2)
-      try await cluster.wait { Set(record.all) == [[2], [3]] }
+      try await cluster.wait { Set(record.value) == [[2], [3]] }
     }
   }
 }

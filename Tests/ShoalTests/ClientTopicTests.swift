@@ -1,21 +1,11 @@
 import Shoal
 import ShoalTesting
-import Synchronization
 import TestSupport
 import Testing
 
 /// Topics for processes that are no members.
 @Suite("Topics of clients", .timeLimit(.minutes(20))) struct ClientTopicTests {
   private struct Price: Codable, Sendable, Equatable { var cents: Int }
-
-  /// What handlers have seen, by process.
-  private final class Record: Sendable {
-    private let seen = Mutex<[String: [String]]>([:])
-    func note(_ text: String, at process: String) { seen.withLock { $0[process, default: []].append(text) } }
-    /// Everything but the publications with which `reaches` tries a subscription.
-    subscript(process: String) -> [String] { all(process).filter { $0 != "ready" } }
-    func all(_ process: String) -> [String] { seen.withLock { $0[process] ?? [] } }
-  }
 
   private static func text(_ message: TopicMessage) -> String { String(decoding: message.bytes, as: UTF8.self) }
 
@@ -35,7 +25,7 @@ import Testing
   }
 
   /// Publishes until a process gets it, because the subscription of a client takes a moment to reach its member.
-  private static func reaches(_ process: String, _ record: Record, from node: Mesh, _ topic: Topic) async -> Bool {
+  private static func reaches(_ process: String, _ record: SeenTexts, from node: Mesh, _ topic: Topic) async -> Bool {
     let count = record.all(process).count
     for _ in 0..<12_000 {
       _ = try? await node.publish(Array("ready".utf8), to: topic)
@@ -63,7 +53,7 @@ import Testing
       let client = try await Self.connect(to: cluster)
       let nodes = try cluster.members(homeFirst: client)
       let topic = Topic("prices")
-      let record = Record()
+      let record = SeenTexts()
       client.handlers.onTopic(topic, of: Price.self) { price, _ in record.note("\(price.cents)", at: "handler") }
       async let atMember = Self.sum(nodes[1].subscribe(to: topic, of: Price.self)) {
         record.note("ready", at: "member")
@@ -104,7 +94,7 @@ import Testing
   @Test("when its member dies or leaves, a client misses nothing and gets nothing twice", arguments: [false, true])
   func lostHome(leaves: Bool) async throws {
     try await withCluster(3) { cluster in
-      let record = Record()
+      let record = SeenTexts()
       let topics = TopicOrder.allCases.map { Topic("orders", order: $0) }
       var handlers = MessageHandlers()
       for topic in topics {
@@ -148,7 +138,7 @@ import Testing
   @Test("when both members that keep publications for it are gone, a client is told that something may be missing")
   func gap() async throws {
     try await withCluster(4) { cluster in
-      let record = Record()
+      let record = SeenTexts()
       let (orders, ledger) = (Topic("orders"), Topic("ledger", order: .total))
       var handlers = MessageHandlers()
       for topic in [orders, ledger] {
@@ -179,7 +169,7 @@ import Testing
           #expect(try await node.publish(Array("\(number)".utf8), to: topic).isComplete)
         }
       }
-      let record = Record()
+      let record = SeenTexts()
       let client = try await Self.connect(to: cluster)
       client.handlers.onTopic(topic) { record.note(Self.text($0), at: "client") }
       try await cluster.wait { record["client"].sorted() == ["12", "22"] }
@@ -191,7 +181,7 @@ import Testing
   func causality() async throws {
     try await withCluster(3) { cluster in
       let topic = Topic("talk", order: .causal)
-      let record = Record()
+      let record = SeenTexts()
       let client = try await Self.connect(to: cluster)
       let nodes = try cluster.members(homeFirst: client)
       client.handlers.onTopic(topic) { message in
@@ -215,7 +205,7 @@ import Testing
   @Test("a client follows 100 topics, and is told when it wants more")
   func limit() async throws {
     try await withCluster(1) { cluster in
-      let record = Record()
+      let record = SeenTexts()
       var handlers = MessageHandlers()
       for number in 0..<100 { handlers.onTopic(Topic("\(number)")) { record.note(Self.text($0), at: $0.topic.name) } }
       let client = try await Self.connect(to: cluster, handlers: handlers)
@@ -270,7 +260,7 @@ import Testing
       let nodes = try cluster.members(homeFirst: client)
       nodes[0].handlers.onRequest(named: "shoal/topics") { _ in answer }
       nodes[1].handlers.onRequest(named: "shoal/topics") { _ in throw MessageError(.noHandler, "an older release") }
-      let record = Record()
+      let record = SeenTexts()
       client.handlers.onTopic(Topic("t")) { record.note(Self.text($0), at: "client") }
       #expect(await Self.reaches("client", record, from: nodes[0], Topic("t")))
       #expect(client.home?.id == nodes[0].id)

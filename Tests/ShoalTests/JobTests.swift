@@ -1,7 +1,7 @@
 import Shoal
 import ShoalRecipes
 import ShoalTesting
-import Synchronization
+import TestSupport
 import Testing
 
 /// Jobs that processes plan when they start, while releases of a service follow each other.
@@ -9,17 +9,6 @@ import Testing
   private struct Report: Codable, Sendable {
     var kind: String
     var options: [String: Int] = ["a": 1, "b": 2, "c": 3]
-  }
-
-  /// A value that several jobs change.
-  private final class Notes<Value: Sendable>: Sendable {
-    private let state: Mutex<Value>
-
-    init(_ value: Value) { state = Mutex(value) }
-
-    var value: Value { state.withLock { $0 } }
-
-    func change(_ body: (inout Value) -> Void) { state.withLock { body(&$0) } }
   }
 
   /// The time until a job is due, in seconds, rounded up to hundreds.
@@ -73,7 +62,7 @@ import Testing
       try await cluster.wait { cluster.logCount(with: "cannot be read") == names.count }
       #expect(try await jobs.names == names)
       try await jobs.cancel(names[0])
-      let done = Notes<Set<String>>([])
+      let done = Shared<Set<String>>([])
       cluster.task(on: 1) { _ in await nextJobs.run { job, _ in done.change { $0.insert(job.path) } } }
       try await cluster.wait { (try? await jobs.names) == [] }
       #expect(done.value == Set(names.dropFirst()))
@@ -91,7 +80,7 @@ import Testing
       try await jobs.schedule("old", Report(kind: "sales"))
       try await nextJobs.schedule("new", RegionalReport(kind: "stock", region: "us"), every: .seconds(600))
       try await jobs.schedule("new", Report(kind: "stock"), every: .seconds(500))
-      let done = Notes<Set<String>>([])
+      let done = Shared<Set<String>>([])
       cluster.task(on: 0) { [nextJobs] _ in
         await nextJobs.run { job, _ in done.change { $0.insert("\(job.kind) \(job.region)") } }
       }
@@ -128,7 +117,7 @@ import Testing
       let jobs = JobScheduler("reports", on: cluster[0], of: Report.self)
       let (begun, begin) = AsyncStream.makeStream(of: String.self)
       let (work, worker) = AsyncStream.makeStream(of: Void.self)
-      let running = Notes(0)
+      let running = Shared(0)
       try await jobs.schedule("a", Report(kind: "first"))
       cluster.task(on: 0) { _ in
         await jobs.run { job, _ in
@@ -157,7 +146,7 @@ import Testing
       $0.coordination.quorum = .voters(["node-0", "node-1", "node-2"])
     } test: { cluster in
       let owner = try #require(cluster.members.first { $0.placement.isOwner(of: "a") })
-      let (running, most, runs) = (Notes(0), Notes(0), Notes(0))
+      let (running, most, runs) = (Shared(0), Shared(0), Shared(0))
       for node in cluster.members {
         cluster.task(on: node) { node in
           await JobScheduler("reports", on: node, of: Report.self).run { _, _ in

@@ -1,32 +1,11 @@
 import Shoal
 import ShoalRecipes
 import ShoalTesting
-import Synchronization
+import TestSupport
 import Testing
 
-/// `ClusterLock` in virtual time, and once on sockets with real threads.
+/// `ClusterLock` in virtual time.
 @Suite(.timeLimit(.minutes(20))) struct LockTests {
-  /// The present and the former holders of a lock.
-  private final class Holders: Sendable {
-    private let state = Mutex<(now: Int, most: Int, tokens: [UInt64], names: [Int])>((0, 0, [], []))
-
-    var most: Int { state.withLock { $0.most } }
-    var tokens: [UInt64] { state.withLock { $0.tokens } }
-    /// The names of the holders, in the order in which they had the lock.
-    var names: [Int] { state.withLock { $0.names } }
-
-    func enter(_ token: UInt64, as name: Int = 0) {
-      state.withLock { state in
-        state.now += 1
-        state.most = max(state.most, state.now)
-        state.tokens.append(token)
-        state.names.append(name)
-      }
-    }
-
-    func leave() { state.withLock { $0.now -= 1 } }
-  }
-
   @Test("a task that is cancelled while it has the lock keeps it until it ends, and returns what it has done")
   func cancelledHolder() async throws {
     try await withStores(3, copies: 3) { cluster throws in
@@ -92,7 +71,7 @@ import Testing
   @Test("tasks whose answers come after the end of their lease have the lock one after the other")
   func lateAnswer() async throws {
     try await withStores(3, copies: 3) { cluster in
-      let holders = Holders()
+      let holders = LockHolders()
       cluster.pause(2)
       try await withThrowingTaskGroup { group in
         for number in 0..<2 {
@@ -117,7 +96,7 @@ import Testing
     try await withStores(3, copies: 3) {
       $0.coordination.quorum = .voters(["node-0", "node-1", "node-2"])
     } test: { cluster in
-      let holders = Holders()
+      let holders = LockHolders()
       let (begun, begin) = AsyncStream.makeStream(of: Void.self)
       let (work, worker) = AsyncStream.makeStream(of: Void.self)
       defer { worker.finish() }
@@ -182,7 +161,7 @@ import Testing
   @Test("a member that uses a lock again and again lets others have it in between")
   func fairness() async throws {
     try await withStores(3, copies: 3) { cluster in
-      let holders = Holders()
+      let holders = LockHolders()
       try await withThrowingTaskGroup { group in
         for (name, node) in cluster.members.enumerated() {
           group.addTask {

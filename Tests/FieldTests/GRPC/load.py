@@ -1,4 +1,5 @@
 """Many clients wait at one agent, over HTTP and gRPC. GRPCFieldTests.swift starts the agent, and this file."""
+import concurrent.futures
 import http.client
 import itertools
 import json
@@ -86,12 +87,14 @@ class Load(unittest.TestCase):
         """Each waiting worker gets one job, and reports it as done on the same connection."""
         workers = [Client().send("POST", "/v1/jobs/list/take?wait=60") for _ in range(WAITERS)]
         planner, done = Client(), []
-        for number in range(WAITERS):
-            self.assertEqual(planner.ask("PUT", f"/v1/jobs/list/{number}", str(number))[0], 204)
-        for worker in answered(workers):
-            job = worker.answer()[1]
-            self.assertEqual(worker.ask("POST", f"/v1/jobs/list/{job['id']}/done?token={job['token']}")[0], 204)
-            done.append(job["job"])
+        # Workers answer while jobs are added, because the agent closes a connection that has been idle for 30 s.
+        with concurrent.futures.ThreadPoolExecutor(1) as thread:
+            planned = thread.map(lambda job: planner.ask("PUT", f"/v1/jobs/list/{job}", str(job))[0], range(WAITERS))
+            for worker in answered(workers):
+                job = worker.answer()[1]
+                self.assertEqual(worker.ask("POST", f"/v1/jobs/list/{job['id']}/done?token={job['token']}")[0], 204)
+                done.append(job["job"])
+            self.assertEqual(set(planned), {204})
         self.assertEqual(sorted(done), list(range(WAITERS)))
 
     def test_gone(self):

@@ -5,18 +5,11 @@ import Shoal
 import ShoalCore
 import ShoalSecurity
 import ShoalTesting
-import Synchronization
 import TestSupport
 import Testing
 
 /// Clients on real sockets.
 @Suite(.timeLimit(.minutes(5))) struct ClientSocketTests {
-  private final class Record: Sendable {
-    private let seen = Mutex<[[UInt8]]>([])
-    func note(_ bytes: [UInt8]) { seen.withLock { $0.append(bytes) } }
-    var all: [[UInt8]] { seen.withLock { $0 } }
-  }
-
   private static var configuration: MeshClientConfiguration {
     var configuration = MeshClientConfiguration(clusterID: "test")
     configuration.client.refreshInterval = .milliseconds(100)
@@ -73,10 +66,10 @@ import Testing
     let key = try MeshHarness.key()
     let nodes = try await Self.cluster(1, key: key)
     let node = nodes[0]
-    let (atNode, atClient) = (Record(), Record())
-    node.handlers.onMessage { atNode.note($0.bytes) }
+    let (atNode, atClient) = (Shared<[[UInt8]]>([]), Shared<[[UInt8]]>([]))
+    node.handlers.onMessage { message in atNode.change { $0.append(message.bytes) } }
     let client = try await Self.connect(to: nodes, key: key)
-    client.handlers.onMessage { atClient.note($0.bytes) }
+    client.handlers.onMessage { message in atClient.change { $0.append(message.bytes) } }
     try await client.send([0], to: node.myself.id, options: .acknowledged)
     for number in 1...2_000 {
       let bytes = [UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)]
@@ -84,10 +77,10 @@ import Testing
       try await node.send(bytes, to: client.id)
       if number.isMultiple(of: 100) { _ = try await node.cutChannels() }
     }
-    let isWhole = await node.waitsFor { atNode.all.count == 2_001 && atClient.all.count == 2_000 }
+    let isWhole = await node.waitsFor { atNode.value.count == 2_001 && atClient.value.count == 2_000 }
     #expect(isWhole)
-    #expect(atNode.all.dropFirst() == atClient.all[...])
-    #expect(atClient.all == atClient.all.sorted { $0.lexicographicallyPrecedes($1) })
+    #expect(atNode.value.dropFirst() == atClient.value[...])
+    #expect(atClient.value == atClient.value.sorted { $0.lexicographicallyPrecedes($1) })
     await client.close()
     await MeshHarness.shutdown(nodes)
   }
@@ -96,13 +89,13 @@ import Testing
   func impostor() async throws {
     let key = try MeshHarness.key()
     let nodes = try await Self.cluster(2, key: key)
-    let record = Record()
-    nodes[0].handlers.onMessage { record.note($0.bytes) }
+    let record = Shared<[[UInt8]]>([])
+    nodes[0].handlers.onMessage { message in record.change { $0.append(message.bytes) } }
     try await nodes[1].send([1], to: nodes[0].myself.id, options: .acknowledged)
     try await RoguePeer.connect(
       to: nodes[0], as: nodes[1].myself.id, key: key, opening: [FrameType.client.rawValue, 1, 1], sending: [1])
     try await nodes[1].send([2], to: nodes[0].myself.id, options: .acknowledged)
-    #expect(await nodes[0].waitsFor { record.all == [[1], [2]] })
+    #expect(await nodes[0].waitsFor { record.value == [[1], [2]] })
     #expect(nodes[0].counter("clients_refused") == 1)
     #expect(nodes[0].counter("sessions_broken") == 0)
     await MeshHarness.shutdown(nodes)

@@ -1,20 +1,10 @@
 import Shoal
 import ShoalTesting
-import Synchronization
 import TestSupport
 import Testing
 
 /// Topics of clients on real sockets.
 @Suite(.timeLimit(.minutes(5))) struct ClientTopicSocketTests {
-  /// What handlers have seen, by process.
-  private final class Record: Sendable {
-    private let seen = Mutex<[String: [String]]>([:])
-    func note(_ text: String, at process: String) { seen.withLock { $0[process, default: []].append(text) } }
-    /// Everything but the publications with which `reaches` tries a subscription.
-    subscript(process: String) -> [String] { all(process).filter { $0 != "ready" } }
-    func all(_ process: String) -> [String] { seen.withLock { $0[process] ?? [] } }
-  }
-
   private static func text(_ message: TopicMessage) -> String { String(decoding: message.bytes, as: UTF8.self) }
 
   private static func configure(_ configuration: inout MeshClientConfiguration) {
@@ -32,7 +22,7 @@ import Testing
   }
 
   /// Publishes until a process gets it, because the subscription of a client takes a moment to reach its member.
-  private static func reaches(_ process: String, _ record: Record, from node: Mesh, _ topic: Topic) async -> Bool {
+  private static func reaches(_ process: String, _ record: SeenTexts, from node: Mesh, _ topic: Topic) async -> Bool {
     let count = record.all(process).count
     for _ in 0..<12_000 {
       _ = try? await node.publish(Array("ready".utf8), to: topic)
@@ -47,7 +37,7 @@ import Testing
     let nodes = try await MeshHarness.cluster(3, key: MeshHarness.key())
     for node in nodes { #expect(await node.sees(3)) }
     let topic = Topic("orders", order: order)
-    let record = Record()
+    let record = SeenTexts()
     let client = try await Self.connect(to: nodes[0])
     let other = try await Self.connect(to: nodes[1])
     client.handlers.onTopic(topic) { record.note(Self.text($0), at: "client") }
@@ -75,7 +65,7 @@ import Testing
   func slowClient() async throws {
     let nodes = try await MeshHarness.cluster(1, key: MeshHarness.key())
     let topic = Topic("files")
-    let record = Record()
+    let record = SeenTexts()
     let (doors, door) = AsyncStream.makeStream(of: Void.self)
     let slow = try await Self.connect(to: nodes[0])
     let quick = try await Self.connect(to: nodes[0])

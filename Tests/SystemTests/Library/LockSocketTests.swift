@@ -1,35 +1,14 @@
 import Shoal
 import ShoalRecipes
-import Synchronization
+import TestSupport
 import Testing
 
 /// Locks of members on real sockets.
 @Suite(.timeLimit(.minutes(5))) struct LockSocketTests {
-  /// The present and the former holders of a lock.
-  private final class Holders: Sendable {
-    private let state = Mutex<(now: Int, most: Int, tokens: [UInt64], names: [Int])>((0, 0, [], []))
-
-    var most: Int { state.withLock { $0.most } }
-    var tokens: [UInt64] { state.withLock { $0.tokens } }
-    /// The names of the holders, in the order in which they had the lock.
-    var names: [Int] { state.withLock { $0.names } }
-
-    func enter(_ token: UInt64, as name: Int = 0) {
-      state.withLock { state in
-        state.now += 1
-        state.most = max(state.most, state.now)
-        state.tokens.append(token)
-        state.names.append(name)
-      }
-    }
-
-    func leave() { state.withLock { $0.now -= 1 } }
-  }
-
   @Test("one task of all members has the lock at a time, each with a higher token, also when a holder has died")
   func lock() async throws {
     let nodes = try await MeshHarness.storeCluster(3, copies: 3)
-    let holders = Holders()
+    let holders = LockHolders()
     let dying = ClusterLock("job", on: nodes[2], lease: .seconds(1))
     let (held, isHeld) = AsyncStream.makeStream(of: UInt64.self)
     let (work, worker) = AsyncStream.makeStream(of: Void.self)
