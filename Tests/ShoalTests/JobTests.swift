@@ -63,7 +63,7 @@ import Testing
       #expect(try await jobs.names == names)
       try await jobs.cancel(names[0])
       let done = Shared<Set<String>>([])
-      cluster.task(on: 1) { _ in await nextJobs.run { job, _ in done.change { $0.insert(job.path) } } }
+      cluster.task(on: 1) { _ in await nextJobs.run { job, _ in done.change { _ = $0.insert(job.path) } } }
       try await cluster.wait { (try? await jobs.names) == [] }
       #expect(done.value == Set(names.dropFirst()))
       #expect(cluster.logCount(with: "cannot be read") == names.count)
@@ -82,7 +82,7 @@ import Testing
       try await jobs.schedule("new", Report(kind: "stock"), every: .seconds(500))
       let done = Shared<Set<String>>([])
       cluster.task(on: 0) { [nextJobs] _ in
-        await nextJobs.run { job, _ in done.change { $0.insert("\(job.kind) \(job.region)") } }
+        await nextJobs.run { job, _ in done.change { _ = $0.insert("\(job.kind) \(job.region)") } }
       }
       try await cluster.wait(within: .seconds(600)) { done.value.count == 2 }
       #expect(done.value == ["sales eu", "stock us"])
