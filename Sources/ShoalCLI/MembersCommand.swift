@@ -60,15 +60,17 @@ enum MemberTable {
   static func text(_ members: [MemberReport], isWide: Bool) -> String {
     let releases = Set(members.map(\.release)).count > 1
     let roles = isWide || members.contains { $0.role != .member }
-    let columns: [(title: String, isShown: Bool, cell: (MemberReport) -> String)] = [
+    let all: [(title: String, isShown: Bool, cell: (MemberReport) -> String)] = [
       ("", true, { $0.isSelf ? "*" : "" }), ("NAME", true, \.name), ("STATUS", true, \.status.name),
       ("ADDRESS", true, { "\($0.endpoint)" }), ("ID", true, \.id.short),
       ("INCARNATION", isWide, { String($0.incarnation) }), ("SENIORITY", isWide, { String($0.seniority) }),
       ("ROLE", roles, { "\($0.role)" }),
       // Releases are shown only while they differ, as during an update.
       ("RELEASE", releases, { $0.release ?? "before 0.3" }), ("FLAGS", true, flags), ("TAGS", true, tags),
-    ].filter(\.isShown)
-    return aligned([columns.map(\.title)] + members.map { member in columns.map { $0.cell(member) } })
+    ]
+    let columns = all.filter(\.isShown)
+    let rows: [[String]] = members.map { member in columns.map { $0.cell(member) } }
+    return aligned([columns.map(\.title)] + rows)
   }
 
   private static func flags(_ member: MemberReport) -> String {

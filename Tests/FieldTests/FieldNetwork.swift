@@ -276,6 +276,9 @@ final class FieldNetwork {
 /// are skipped, with the system's reason, where network namespaces cannot be made.
 @Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum FieldTests {}
 
+/// Faults and procedures of agents that keep data. These tests mostly wait, so they run one at a time beside `FieldTests`.
+@Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum DataFieldTests {}
+
 extension Trait where Self == ConditionTrait {
   static var inTheField: Self {
     .enabled(if: FieldNetwork.refusal == nil, "no network namespaces here: \(FieldNetwork.refusal ?? "")")

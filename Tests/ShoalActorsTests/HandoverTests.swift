@@ -145,7 +145,9 @@ import Testing
     }
   }
 
-  @Test("a method that has changed something waits for a handover that takes longer than a call's timeout")
+  @Test(
+    "a method that has changed something waits for a handover that takes longer than a call's timeout",
+    .enabled(if: isOptimised))
   func longHandover() async throws {
     try await run { shop, cluster in
       let (moving, staying) = (try cluster.key(at: 1), try cluster.key(at: 2))
@@ -177,7 +179,9 @@ import Testing
     }
   }
 
-  @Test("the timeout of leave holds in place of handoverTimeout, and other actors of the partition do not wait")
+  @Test(
+    "the timeout of leave holds in place of handoverTimeout, and other actors of the partition do not wait",
+    .enabled(if: isOptimised))
   func longLeave() async throws {
     try await run { shop, cluster in
       let (key, placement) = (try cluster.key(at: 1), cluster[0].placement)
@@ -197,7 +201,9 @@ import Testing
     }
   }
 
-  @Test("methods run to their end while their keys move to members that join one after the other")
+  @Test(
+    "methods run to their end while their keys move to members that join one after the other", .enabled(if: isOptimised)
+  )
   func join() async throws {
     try await run(2) { shop, cluster in
       let keys = shop.keys(at: 0) + shop.keys(at: 1)
@@ -282,7 +288,7 @@ import Testing
     }
   }
 
-  @Test("the new owner waits also when its link to the former owner is broken")
+  @Test("the new owner waits also when its link to the former owner is broken", .enabled(if: isOptimised))
   func brokenLink() async throws {
     try await run(4) { shop, cluster in
       cluster.partition([1], from: [2, 3])

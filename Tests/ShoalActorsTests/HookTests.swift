@@ -162,6 +162,7 @@ distributed actor Game: ActorLifecycle {
 
   @Test(
     "one long method that keeps calling actors holds up neither their move nor their deactivation",
+    .enabled(if: isOptimised),
     arguments: [false, true])
   func steadyCaller(isRequested: Bool) async throws {
     try await withActors(2) { cluster, systems in

@@ -1,5 +1,6 @@
 import ShoalCRDT
 import ShoalCore
+import TestSupport
 import Testing
 
 /// The laws of CRDTs, on the states and deltas of random histories with restarts, wrong clocks and compactions.
@@ -74,7 +75,7 @@ import Testing
     try check(seed: seed, read: \LWWRegister<Int>.value) { $0.value = $1.below(5) == 0 ? nil : $1.below(1_000) }
   }
 
-  @Test("maps of plain values and of CRDTs obey the laws", arguments: crdtSeeds)
+  @Test("maps of plain values and of CRDTs obey the laws", .enabled(if: isOptimised), arguments: crdtSeeds)
   func map(seed: UInt64) throws {
     try check(seed: seed, read: \ORMap<Int, Int>.entries) {
       $0[$1.below(20)] = $1.below(4) == 0 ? nil : $1.below(1_000)

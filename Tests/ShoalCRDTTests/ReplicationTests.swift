@@ -61,7 +61,9 @@ struct HighScore: CRDT {
     }
   }
 
-  @Test("a custom type converges after a network partition, among members that mostly do not have it")
+  @Test(
+    "a custom type converges after a network partition, among members that mostly do not have it",
+    .enabled(if: isOptimised))
   func sparse() async throws {
     try await withMembers(12) { cluster in
       cluster.partition(0..<6, from: 6..<12)

@@ -3,11 +3,14 @@ import ShoalCore
 import ShoalRecipes
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
 /// Whole members with every CRDT, presence and a durable topic, under random faults.
 @Suite struct SwarmCampaignTests {
-  @Test("all members converge, and nothing that was saved or acknowledged is missing", arguments: crdtSeeds)
+  @Test(
+    "all members converge, and nothing that was saved or acknowledged is missing",
+    .enabled(if: isOptimised || chosenSeeds("SHOAL_CRDT_SEEDS") != nil), arguments: crdtSeeds)
   func guarantees(seed: UInt64) async {
     do { try await play(seed: seed) } catch { Issue.record(error, command(Self.self, seed: seed)) }
   }

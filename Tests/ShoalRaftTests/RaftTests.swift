@@ -1,6 +1,7 @@
 import Foundation
 import ShoalRaft
 import ShoalTesting
+import TestSupport
 import Testing
 
 // docs: begin
@@ -151,7 +152,7 @@ extension TestCluster {
     }
   }
 
-  @Test("a command of a forgotten session is refused, not applied again")
+  @Test("a command of a forgotten session is refused, not applied again", .enabled(if: isOptimised))
   func expiry() async throws {
     try await withJournal { cluster throws in
       let raft = cluster.journal(0)
@@ -214,7 +215,7 @@ extension TestCluster {
     }
   }
 
-  @Test("under overload, exactly the accepted commands are applied")
+  @Test("under overload, exactly the accepted commands are applied", .enabled(if: isOptimised))
   func overload() async throws {
     try await withJournal { cluster throws in
       let errors = await withTaskGroup { group in

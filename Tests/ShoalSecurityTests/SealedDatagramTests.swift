@@ -200,7 +200,7 @@ struct SealedDatagramTests {
     #expect(challenges == Int(SealedDatagram.challengesPerSecond))
   }
 
-  @Test("300,000 mutated datagrams neither trap nor get in")
+  @Test("300,000 mutated datagrams neither trap nor get in", .enabled(if: isOptimised))
   func mutations() throws {
     let seed: UInt64 = 7_946
     var random = PRNG(seed: seed)

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSecurity
+import TestSupport
 import Testing
 
 /// Both ends of a stream and the bytes between them.
@@ -169,7 +170,7 @@ struct SecureStreamTests {
     #expect(count == 1)
   }
 
-  @Test("streams go on through many changes of key", arguments: ciphers)
+  @Test("streams go on through many changes of key", .enabled(if: isOptimised), arguments: ciphers)
   func rekey(cipher: NoiseCipher.Function) throws {
     var pair = StreamPair(key: try Identities.key(), cipher: cipher)
     pair.run()
@@ -194,7 +195,9 @@ struct SecureStreamTests {
     #expect(output.isEmpty)
   }
 
-  @Test("200,000 damaged exchanges end in a failure or in waiting, never in a trap, with little buffered")
+  @Test(
+    "200,000 damaged exchanges end in a failure or in waiting, never in a trap, with little buffered",
+    .enabled(if: isOptimised))
   func damaged() throws {
     let seed: UInt64 = 11
     var random = PRNG(seed: seed)

@@ -135,7 +135,7 @@ struct StrangerTests {
     #expect(count == 1)
   }
 
-  @Test("a member may change its salt as often as it likes without using up room for others")
+  @Test("a member may change its salt as often as it likes without using up room for others", .enabled(if: isOptimised))
   func manySalts() throws {
     var alice = try alice()
     var bob = try bob(knowing: 1)

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSecurity
+import TestSupport
 import Testing
 
 /// Damages each stage of a real exchange on its way.
@@ -74,7 +75,9 @@ struct StreamDamageTests {
     }
   }
 
-  @Test("garbage at any stage ends in a failure, with little buffered", arguments: Stage.allCases)
+  @Test(
+    "garbage at any stage ends in a failure, with little buffered", .enabled(if: isOptimised), arguments: Stage.allCases
+  )
   func garbage(stage: Stage) throws {
     let seed: UInt64 = 99
     var random = PRNG(seed: seed)
@@ -116,7 +119,7 @@ struct StreamDamageTests {
     #expect(outcome.damaged == [.frame(Self.frame), .failed(.reset)])
   }
 
-  @Test("100,000 damaged answers neither open an initiator nor trap it")
+  @Test("100,000 damaged answers neither open an initiator nor trap it", .enabled(if: isOptimised))
   func answers() throws {
     let seed: UInt64 = 12
     var random = PRNG(seed: seed)

@@ -8,7 +8,7 @@ import Testing
 /// Acknowledged writes through reboots, scale-downs, lost disks and broken links. Where a planted bug is an argument, the
 /// same steps lose writes with it.
 struct DurabilityTests {
-  @Test("three of five machines reboot, and are back after 45 s", arguments: [false, true])
+  @Test("three of five machines reboot, and are back after 45 s", .enabled(if: isOptimised), arguments: [false, true])
   func reboot(isGraceful: Bool) {
     var cluster = DurableCluster(5, quorum: .expectedSize(3))
     cluster.write()
@@ -21,7 +21,9 @@ struct DurabilityTests {
     #expect(cluster.missing() == 0 && cluster.map().unacknowledgedLosses == [])
   }
 
-  @Test("the nine oldest of twelve members leave at once, with all votes", arguments: [nil, PlacementBug.leavesAtOnce])
+  @Test(
+    "the nine oldest of twelve members leave at once, with all votes", .enabled(if: isOptimised),
+    arguments: [nil, PlacementBug.leavesAtOnce])
   func scaleDown(bug: PlacementBug?) {
     var cluster = DurableCluster(12, quorum: .expectedSize(3), isOnDisk: false, planting: bug)
     cluster.write()
@@ -80,6 +82,7 @@ struct DurabilityTests {
 
   @Test(
     "the coordinator loses two replicas while it lags behind them: by broken links, or in a network partition",
+    .enabled(if: isOptimised),
     arguments: [(false, nil), (true, nil), (true, PlacementBug.hearsTooFew)])
   func brokenLinks(isPartition: Bool, bug: PlacementBug?) {
     var cluster = DurableCluster(5, quorum: .expectedSize(5), planting: bug)
@@ -113,7 +116,7 @@ struct DurabilityTests {
     #expect(cluster.outcomes[call] != nil)
   }
 
-  @Test("a voter that has lost its disk does not make an old map the latest")
+  @Test("a voter that has lost its disk does not make an old map the latest", .enabled(if: isOptimised))
   func forgetfulVoter() {
     var cluster = DurableCluster(3, quorum: .expectedSize(3))
     cluster.write()
@@ -131,7 +134,8 @@ struct DurabilityTests {
     #expect(cluster.missing() == 0)
   }
 
-  @Test("voters without a map wait for the absent one, once they have heard that a map exists")
+  @Test(
+    "voters without a map wait for the absent one, once they have heard that a map exists", .enabled(if: isOptimised))
   func votersWithoutMap() {
     var cluster = DurableCluster(3, quorum: .voters(["node-0", "node-1", "node-2"]))
     cluster.write()
@@ -151,7 +155,9 @@ struct DurabilityTests {
     #expect(cluster.missing() == 0)
   }
 
-  @Test("members that are too slow to hand over in time keep their entries on disk, and nothing is lost")
+  @Test(
+    "members that are too slow to hand over in time keep their entries on disk, and nothing is lost",
+    .enabled(if: isOptimised))
   func overloadedLeave() {
     var cluster = DurableCluster(6, quorum: .voters(["node-0"]))
     cluster.write()
@@ -170,7 +176,8 @@ struct DurabilityTests {
     #expect(cluster.missing() == 0)
   }
 
-  @Test("disks that are copied one after the other, each during a restart, restore every entry")
+  @Test(
+    "disks that are copied one after the other, each during a restart, restore every entry", .enabled(if: isOptimised))
   func rollingBackup() {
     var cluster = DurableCluster(5, quorum: .expectedSize(5))
     cluster.write()
@@ -192,6 +199,7 @@ struct DurabilityTests {
 
   @Test(
     "after the wait a partition restarts, which is reported until it is acknowledged, and late members set their entries aside",
+    .enabled(if: isOptimised),
     arguments: [nil, PlacementBug.dropsWithoutProof])
   func waitIsOver(bug: PlacementBug?) {
     var cluster = DurableCluster(4, quorum: .voters(["node-0"]), planting: bug) {

@@ -83,7 +83,8 @@ struct RebalancingTests {
     try expect("node-3 came back", in: world) { world.restart("node-3") }
   }
 
-  @Test("a member that stands still for a while gives its partitions away, and gets them back")
+  @Test(
+    "a member that stands still for a while gives its partitions away, and gets them back", .enabled(if: isOptimised))
   func silence() throws {
     let world = cluster(hasStores: true)
     world.pause("node-2")
@@ -98,7 +99,7 @@ struct RebalancingTests {
     }
   }
 
-  @Test("members that join one after another cause one rebalancing")
+  @Test("members that join one after another cause one rebalancing", .enabled(if: isOptimised))
   func together() throws {
     let world = cluster(hasStores: true)
     for number in 5...8 {

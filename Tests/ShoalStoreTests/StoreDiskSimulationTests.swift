@@ -2,6 +2,7 @@ import ShoalCore
 import ShoalSimulator
 import ShoalStore
 import Synchronization
+import TestSupport
 import Testing
 
 /// Starts of members that have entries on their disks.
@@ -52,7 +53,7 @@ extension StoreSimulationTests {
   }
 
   @Test(
-    "when all members have stopped, one with an older disk takes over what the others have",
+    "when all members have stopped, one with an older disk takes over what the others have", .enabled(if: isOptimised),
     arguments: [nil, PlacementBug.trustsOldDisks], [false, true])
   func olderDisk(planted: PlacementBug?, isOrderly: Bool) {
     let world = cluster(3, copies: 3, quorum: .expectedSize(3), isOnDisk: true, planted: planted)

@@ -334,7 +334,8 @@ struct StoreSimulationTests {
   }
 
   @Test(
-    "of changes on three sides of a split, the latest holds, whichever side is merged first", arguments: 1...UInt64(6))
+    "of changes on three sides of a split, the latest holds, whichever side is merged first", .enabled(if: isOptimised),
+    arguments: 1...UInt64(6))
   func threeSides(seed: UInt64) {
     let world = cluster(3, copies: 3, seed: seed)
     let names = world.admitted

@@ -1,5 +1,6 @@
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct TestClusterTests {
@@ -121,7 +122,7 @@ import Testing
     }
   }
 
-  @Test("members on TCP alone detect a crash and a power loss, and survive random faults")
+  @Test("members on TCP alone detect a crash and a power loss, and survive random faults", .enabled(if: isOptimised))
   func tcp() async throws {
     try await TestCluster.run(members: 5, configure: { $0.transport = .tcp }) { cluster in
       try await cluster.run(for: .seconds(40))
@@ -137,7 +138,7 @@ import Testing
     }
   }
 
-  @Test("members change to TCP alone one by one, and none is declared dead")
+  @Test("members change to TCP alone one by one, and none is declared dead", .enabled(if: isOptimised))
   func changeToTCP() async throws {
     let isChanged = Mutex(false)
     try await TestCluster.run(members: 5) { configuration in

@@ -70,7 +70,7 @@ import Testing
     }
   }
 
-  @Test("TTLs and jobs keep their times, and fencing tokens and epochs never go back")
+  @Test("TTLs and jobs keep their times, and fencing tokens and epochs never go back", .enabled(if: isOptimised))
   func times() async throws {
     let before = Mutex((token: UInt64(0), epoch: UInt64(0)))
     try await withStores(3, configure: Self.voters(3)) { [path] cluster in
@@ -106,7 +106,7 @@ import Testing
     }
   }
 
-  @Test("a truncated, altered or extended file is refused, and nothing changes")
+  @Test("a truncated, altered or extended file is refused, and nothing changes", .enabled(if: isOptimised))
   func damage() async throws {
     try await backUp()
     let whole = try Data(contentsOf: URL(fileURLWithPath: path))

@@ -91,7 +91,9 @@ import Testing
     }
   }
 
-  @Test("when its member dies or leaves, a client misses nothing and gets nothing twice", arguments: [false, true])
+  @Test(
+    "when its member dies or leaves, a client misses nothing and gets nothing twice", .enabled(if: isOptimised),
+    arguments: [false, true])
   func lostHome(leaves: Bool) async throws {
     try await withCluster(3) { cluster in
       let record = SeenTexts()

@@ -2,6 +2,7 @@ import Logging
 import Shoal
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("Requests and the end of a node", .timeLimit(.minutes(20)))
@@ -58,7 +59,9 @@ struct DepartureTests {
     }
   }
 
-  @Test("a node that leaves ends its calls to stores that are under way, and refuses new ones for certain")
+  @Test(
+    "a node that leaves ends its calls to stores that are under way, and refuses new ones for certain",
+    .enabled(if: isOptimised))
   func storeCalls() async throws {
     try await withStores(3) { cluster in
       let store = cluster[1].store("calls")

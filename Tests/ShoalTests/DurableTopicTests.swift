@@ -42,6 +42,7 @@ import Testing
 
   @Test(
     "retention drops the oldest publications and frees their memory, and a consumer is told what it missed",
+    .enabled(if: isOptimised),
     arguments: [TopicRetention(count: 20), TopicRetention(bytes: 20_500), TopicRetention(age: .seconds(60))])
   func retention(retention: TopicRetention) async throws {
     try await withTopic { cluster, topic in
@@ -86,7 +87,9 @@ import Testing
     }
   }
 
-  @Test("publishers beside the owner do not starve a distant publisher", arguments: [5_000, 9_000, 100_000])
+  @Test(
+    "publishers beside the owner do not starve a distant publisher", .enabled(if: isOptimised),
+    arguments: [5_000, 9_000, 100_000])
   func fairness(size: Int) async throws {
     try await withTopic { cluster, topic in
       try await topic.setRetention(TopicRetention(count: 30))

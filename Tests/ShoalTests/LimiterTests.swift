@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test(
-    "a budget allows its limit at once, and then as many in each span",
+    "a budget allows its limit at once, and then as many in each span", .enabled(if: isOptimised),
     arguments: [(1, 1), (20, 36_000), (100, 1), (10_000, 1), (100_000, 60)])
   func rate(limit: Int, seconds: Int) {
     let spend = RateLimiter.Spend(limit: limit, seconds: Double(seconds))

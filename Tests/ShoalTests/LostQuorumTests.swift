@@ -60,7 +60,8 @@ import Testing
   }
 
   @Test(
-    "members that have come under new names get the votes, at whichever member the operator asks", arguments: [2, 4])
+    "members that have come under new names get the votes, at whichever member the operator asks",
+    .enabled(if: isOptimised), arguments: [2, 4])
   func newNames(asked: Int) async throws {
     try await run(3, .expectedSize(3)) { cluster in
       for number in 0...1 { await cluster.crash(number) }

@@ -29,7 +29,9 @@ import Testing
     Set(partitions.map { $0.holders.map { mesh.member($0)?.region ?? "" } })
   }
 
-  @Test("the nearest member is one of the zone, then of the region, then of the nearest region that answers")
+  @Test(
+    "the nearest member is one of the zone, then of the region, then of the nearest region that answers",
+    .enabled(if: isOptimised))
   func pickNearest() async throws {
     try await run { cluster in
       func picks() -> Set<String> { Set((0..<40).compactMap { _ in cluster[0].pick(.nearest)?.name }) }
@@ -95,7 +97,9 @@ import Testing
     }
   }
 
-  @Test("voters and replicas spread over the regions, so that the others go on without any one of them")
+  @Test(
+    "voters and replicas spread over the regions, so that the others go on without any one of them",
+    .enabled(if: isOptimised))
   func spread() async throws {
     // The first members, which get the first votes and replicas, are all in one region.
     try await TestCluster.run(members: 9) { configuration in
@@ -121,7 +125,9 @@ import Testing
     configuration.placement?.storeHomes = ["eu.*": .bound(to: "eu"), "eu.carts": .preferred("us")]
   }
 
-  @Test("a bound store keeps its replicas in its region, through a crash, a leave and a restart of all members")
+  @Test(
+    "a bound store keeps its replicas in its region, through a crash, a leave and a restart of all members",
+    .enabled(if: isOptimised))
   func boundStore() async throws {
     try await run(configure: Self.homes) { cluster in
       func check() async throws {
@@ -154,7 +160,9 @@ import Testing
     }
   }
 
-  @Test("a store that prefers a region has its owners there, survives the region's loss, and returns to it")
+  @Test(
+    "a store that prefers a region has its owners there, survives the region's loss, and returns to it",
+    .enabled(if: isOptimised))
   func preferredStore() async throws {
     try await run(configure: Self.homes) { cluster in
       func owners() -> Set<String?> {
@@ -207,7 +215,7 @@ import Testing
     }
   }
 
-  @Test("a region that is away stops only the stores that are bound to it")
+  @Test("a region that is away stops only the stores that are bound to it", .enabled(if: isOptimised))
   func otherRegionAway() async throws {
     try await run {
       $0.placement?.home = .bound(to: "eu")
@@ -266,7 +274,9 @@ import Testing
     }
   }
 
-  @Test("the shared partitions follow their home", arguments: [StoreHome.bound(to: "ap"), .preferred("ap")])
+  @Test(
+    "the shared partitions follow their home", .enabled(if: isOptimised),
+    arguments: [StoreHome.bound(to: "ap"), .preferred("ap")])
   func sharedHome(home: StoreHome) async throws {
     try await run {
       $0.placement?.home = home
@@ -278,7 +288,9 @@ import Testing
 
   // MARK: Reads from the nearest replica
 
-  @Test("a read from the nearest replica stays in the region, goes on during a cut, and may then be stale")
+  @Test(
+    "a read from the nearest replica stays in the region, goes on during a cut, and may then be stale",
+    .enabled(if: isOptimised))
   func nearestReads() async throws {
     try await run {
       $0.placement?.copies = 3

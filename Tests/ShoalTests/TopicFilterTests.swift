@@ -1,6 +1,7 @@
 import Shoal
 import ShoalTesting
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct TopicFilterTests {
@@ -64,7 +65,9 @@ import Testing
     }
   }
 
-  @Test("under a causal filter, an answer does not overtake its question, also after more topics than have a clock")
+  @Test(
+    "under a causal filter, an answer does not overtake its question, also after more topics than have a clock",
+    .enabled(if: isOptimised))
   func causal() async throws {
     try await withCluster(3) { cluster in
       let (filter, heard) = (Topic(matching: "chat.*", order: .causal), Heard())

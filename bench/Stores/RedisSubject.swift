@@ -147,7 +147,9 @@ private final class RedisClient: StoreClient {
   private func ask(_ port: Int, _ words: [String], _ value: [UInt8]?) async throws -> [UInt8] {
     let parts = words.map { Array($0.utf8) } + (value.map { [$0] } ?? [])
     let request = parts.reduce(into: Array("*\(parts.count)\r\n".utf8)) { request, part in
-      request += Array("$\(part.count)\r\n".utf8) + part + [13, 10]
+      request += "$\(part.count)\r\n".utf8
+      request += part
+      request += "\r\n".utf8
     }
     let known = connections.withLock { $0[port] }
     let connection = if let known { known } else { try await Exchange.connect(to: port, length: Self.length) }

@@ -59,6 +59,8 @@ struct SuspicionWindowTests {
     #expect(SuspicionWindow.minimum(multiplier: 100, members: .max, interval: .max) == .max)
     // One of 2^63 expected confirmations takes a 63rd of the window off.
     let window = SuspicionWindow(minimum: 0, maximum: .max, expected: .max - 1).duration(confirmations: 1)
-    #expect((.max - .max / 62 ... .max - .max / 64).contains(window))
+    let taken = UInt64.max - window
+    #expect(taken >= UInt64.max / 64)
+    #expect(taken <= UInt64.max / 62)
   }
 }

@@ -1,4 +1,5 @@
 import ShoalCore
+import TestSupport
 import Testing
 
 @Suite("Digest")
@@ -110,7 +111,7 @@ struct DigestTests {
   }
 
   @Test(
-    "all members together ask each of the dead once in five seconds, and later more rarely",
+    "all members together ask each of the dead once in five seconds, and later more rarely", .enabled(if: isOptimised),
     arguments: [
       // Dead, living, milliseconds since the last turn, seconds since the death.
       (1, 1_000, 1_000, 0), (3, 10, 1_000, 0), (3, 10, 1_700, 0), (700, 300, 1_000, 0), (2, 8, 60_000, 0),

@@ -62,7 +62,7 @@ struct BaselineTests {
   }
 
   @Test(
-    "short stories read as they did",
+    "short stories read as they did", .enabled(if: isOptimised),
     arguments: [
       ("a crash among five", [.at(.seconds(10), .crash("node-3"))]),
       ("a split heals", [.from(.seconds(10), for: .seconds(20), .split([["node-0", "node-1"]]))]),

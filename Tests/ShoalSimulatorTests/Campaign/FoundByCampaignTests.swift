@@ -99,7 +99,7 @@ import Testing
   /// - 6101517: the scenario started joiners before all first members knew the voters, which `expectedSize` forbids.
   /// - 6102649: an owner with an older disk did not wait for a running replica on a slow connection.
   @Test(
-    "long stories with stores on disk", .enabled(if: isOptimised),
+    "long stories with stores on disk", .enabled(if: LongSearch.isOn),
     arguments: [
       800_533, 800_625, 801_092, 801_840, 802_259, 810_679, 811_006, 820_817, 830_043, 840_440, 841_219, 851_042,
       5_600_407, 5_600_698, 6_100_173, 6_101_517, 6_102_649,
@@ -142,6 +142,6 @@ import Testing
     }
   }
 
-  @Test("a candidate with 13 voters that receives nothing keeps to its packet budget")
+  @Test("a candidate with 13 voters that receives nothing keeps to its packet budget", .enabled(if: isOptimised))
   func starvedCandidate() { #expect(Scenario(seed: 650_040).run().violations == []) }
 }

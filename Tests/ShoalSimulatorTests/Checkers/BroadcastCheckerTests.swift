@@ -27,7 +27,7 @@ import Testing
   }
 
   @Test(
-    "each broken rule of a broadcaster is found within eight seeds", .enabled(if: isOptimised),
+    "each broken rule of a broadcaster is found within eight seeds", .enabled(if: LongSearch.isOn),
     arguments: BroadcastBug.allCases)
   func found(bug: BroadcastBug) {
     let isFound = (UInt64(1)...8).contains { seed in

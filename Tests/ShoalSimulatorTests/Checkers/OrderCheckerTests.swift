@@ -41,7 +41,7 @@ import Testing
 
   @Test(
     "each broken rule of total order is found within eight seeds, or within 32 where a handover has to hit it",
-    .enabled(if: isOptimised),
+    .enabled(if: LongSearch.isOn),
     arguments: OrderBug.allCases)
   func found(bug: OrderBug) {
     let isFound = (UInt64(1)...(bug == .collectsNothing ? 32 : 8)).contains { seed in

@@ -18,7 +18,8 @@ import Testing
   }
 
   @Test(
-    "a coordinator that loses 80 % is avoided within 30 s, and returns after the loss", arguments: 1...4, [true, false])
+    "a coordinator that loses 80 % is avoided within 30 s, and returns after the loss", .enabled(if: isOptimised),
+    arguments: 1...4, [true, false])
   func lossy(seed: UInt64, isOutbound: Bool) {
     let world = formed(20, seed: seed)
     let links = isOutbound ? Links.from(.named(["node-0"])) : .from(.everyone, to: .named(["node-0"]))

@@ -64,7 +64,7 @@ import Testing
 
   // MARK: Failures of members
 
-  @Test("an idle cluster keeps nine tenths of its traffic within the regions")
+  @Test("an idle cluster keeps nine tenths of its traffic within the regions", .enabled(if: isOptimised))
   func idle() {
     let world = Self.formed([30, 30, 30])
     let before = world.traffic
@@ -75,6 +75,7 @@ import Testing
 
   @Test(
     "a silent crash is known everywhere within the time of one data centre, and a little later in a region of two",
+    .enabled(if: isOptimised),
     arguments: [([10, 10, 10], 3.4), ([4, 3, 3], 3.4), ([5, 2, 1], 6.0)], 1...3)
   func crash(sample: (sizes: [Int], seconds: Double), seed: UInt64) {
     let world = Self.formed(sample.sizes, seed: seed)
@@ -142,7 +143,7 @@ import Testing
     #expect(world.faults.deaths == 0)
   }
 
-  @Test("a zone that loses its power is no cut between regions", arguments: 1...3)
+  @Test("a zone that loses its power is no cut between regions", .enabled(if: isOptimised), arguments: 1...3)
   func lostZone(seed: UInt64) {
     let world = Self.formed([12, 12, 12], zones: 3, seed: seed)
     let lost = world.members(at: "node-0").filter { $0.region == "us" && $0.zone == "zone-1" }.map(\.name)
@@ -157,6 +158,7 @@ import Testing
 
   @Test(
     "while an uplink is down for less than the timeout, its members are unavailable, and none is suspected or dies",
+    .enabled(if: isOptimised),
     arguments: [[10, 10, 10], [12, 3, 1], [2, 2]], 1...3)
   func shortCut(sizes: [Int], seed: UInt64) {
     let world = Self.formed(sizes, seed: seed)
@@ -182,7 +184,8 @@ import Testing
   }
 
   @Test(
-    "a region that stays silent is declared dead after the timeout, and is back soon after the cut", arguments: 1...3)
+    "a region that stays silent is declared dead after the timeout, and is back soon after the cut",
+    .enabled(if: isOptimised), arguments: 1...3)
   func longCut(seed: UInt64) throws {
     let world = Self.formed([8, 8, 8], seed: seed)
     let lost = world.nodes(in: "us")
@@ -211,7 +214,9 @@ import Testing
     #expect(world.run(until: { $0.everyone(holds: "node-4", as: .dead) }, limit: .seconds(10)) != nil)
   }
 
-  @Test("two regions that reach each other only through a third stay one cluster, and say so", arguments: 1...3)
+  @Test(
+    "two regions that reach each other only through a third stay one cluster, and say so", .enabled(if: isOptimised),
+    arguments: 1...3)
   func bypassed(seed: UInt64) {
     let world = Self.formed([6, 6, 6], seed: seed)
     world.begin(.cut(.between(.named(world.nodes(in: "eu")), and: .named(world.nodes(in: "us")))))
@@ -239,7 +244,9 @@ import Testing
 
   // MARK: Updates
 
-  @Test("an update enters each other region once, and reaches each member once", arguments: [1, 3, 12])
+  @Test(
+    "an update enters each other region once, and reaches each member once", .enabled(if: isOptimised),
+    arguments: [1, 3, 12])
   func update(zones: Int) {
     let world = Self.formed([24, 24, 24], zones: zones, loss: 0)
     func forwards() -> UInt64 { world.nodes.reduce(0) { $0 + $1.engine.counters.treeForwardsSent } }

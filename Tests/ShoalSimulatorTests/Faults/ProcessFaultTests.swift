@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite struct ProcessFaultTests {
@@ -16,7 +17,9 @@ import Testing
     return world.run(until: \.isOneView, limit: .seconds(120)) != nil
   }
 
-  @Test("each fault of a process happens, ends, and leaves one view behind", arguments: World.Sealing.allCases)
+  @Test(
+    "each fault of a process happens, ends, and leaves one view behind", .enabled(if: isOptimised),
+    arguments: World.Sealing.allCases)
   func each(sealing: World.Sealing) {
     let faults: [Fault] = [
       .pause("node-1"), .freeze("node-2"), .blockIO("node-3"), .starve("node-4"),

@@ -54,7 +54,9 @@ import Testing
     #expect(late.engine.counters.streamsFailed == 0 && late.engine.counters.repairsStarted == 0)
   }
 
-  @Test("a hundred that join at once wait no longer than so few need: one view after 0.3 s", arguments: 1...3)
+  @Test(
+    "a hundred that join at once wait no longer than so few need: one view after 0.3 s", .enabled(if: isOptimised),
+    arguments: 1...3)
   func small(seed: UInt64) {
     let world = World(seed: seed, checks: .off)
     world.start(100)

@@ -33,7 +33,7 @@ import Testing
     #expect(repairs() == before)
   }
 
-  @Test("what a cut-off member has missed costs what it has missed, not a table")
+  @Test("what a cut-off member has missed costs what it has missed, not a table", .enabled(if: isOptimised))
   func smallDifference() {
     let world = World(seed: 5, checks: .off)
     world.start(200)

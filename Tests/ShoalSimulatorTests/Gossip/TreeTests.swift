@@ -109,7 +109,9 @@ import Testing
     }
   }
 
-  @Test("twenty updates a second are gathered at a root: few trees, and everybody learns all of them")
+  @Test(
+    "twenty updates a second are gathered at a root: few trees, and everybody learns all of them",
+    .enabled(if: isOptimised))
   func busy() {
     let world = Self.formed(100, seed: 6, configuration: .lan)
     world.run(for: .seconds(10))

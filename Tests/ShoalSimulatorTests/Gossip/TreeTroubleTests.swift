@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite struct TreeTroubleTests {
@@ -37,7 +38,7 @@ import Testing
     #expect(world.nodes.contains { $0.engine.counters.treeForwardsRepeated > 0 })
   }
 
-  @Test("when half of a cluster is cut off, the other half soon stops repeating news to it")
+  @Test("when half of a cluster is cut off, the other half soon stops repeating news to it", .enabled(if: isOptimised))
   func cutOff() {
     let world = Self.formed(120, seed: 4)
     let before = world.nodes.map { $0.engine.counters }

@@ -1,4 +1,5 @@
 import ShoalSimulator
+import TestSupport
 import Testing
 
 /// Counts up, and sends each count to the other members once it is kept.
@@ -28,7 +29,9 @@ private struct Counter: Component {
 }
 
 @Suite struct ComponentStateTests {
-  @Test("a component never tells others what its next process does not know any more", arguments: 1...20)
+  @Test(
+    "a component never tells others what its next process does not know any more", .enabled(if: isOptimised),
+    arguments: 1...20)
   func promises(seed: UInt64) {
     let world = World(seed: seed)
     world.components = [Counter()]

@@ -1,5 +1,6 @@
 import ShoalCore
 import ShoalSimulator
+import TestSupport
 import Testing
 
 @Suite struct FormationTests {
@@ -69,7 +70,9 @@ import Testing
     }
   }
 
-  @Test("a cluster at rest sends two packets a second and at most 190 bytes for each node", arguments: [2, 3, 20, 100])
+  @Test(
+    "a cluster at rest sends two packets a second and at most 190 bytes for each node", .enabled(if: isOptimised),
+    arguments: [2, 3, 20, 100])
   func rest(count: Int) {
     let world = World(seed: 4, checks: .off)
     world.start(count)

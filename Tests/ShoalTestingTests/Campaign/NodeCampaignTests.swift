@@ -59,7 +59,9 @@ import Testing
     }
   }
 
-  @Test("the documented guarantees hold under leaves, restarts, pauses and faults of links", arguments: seeds)
+  @Test(
+    "the documented guarantees hold under leaves, restarts, pauses and faults of links",
+    .enabled(if: isOptimised || chosenSeeds("SHOAL_NODE_SEEDS") != nil), arguments: seeds)
   func guarantees(seed: UInt64) async {
     do { try await Self.play(seed: seed) } catch {
       Issue.record(error, "SHOAL_NODE_SEEDS=\(seed) make test ONLY=NodeCampaignTests/guarantees")
