@@ -49,7 +49,7 @@ ONLY ?=
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-agent agent shoal-bench build example quick test test-build test-long test-real last-release field upgrade
 .PHONY: allocations embedding sim campaign scenarios baseline planted-bugs bench bench-full goals ablation rivals format lint
-.PHONY: check check-meanwhile nightly package docs clean
+.PHONY: check check-scenarios check-demo-build nightly package docs clean
 
 help: ## List the targets.
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r target text; do \
@@ -185,6 +185,7 @@ lint: ## Fail on code that is not formatted as .swift-format says, or needs a la
 	.ci/check-portability $(SOURCES)
 	.ci/check-words
 	.ci/check-workflow
+	.ci/check-retries
 	.ci/planted-bugs --check
 
 # Warnings are errors here and nowhere else; the variable is the same for all steps, so that there is one build.
@@ -192,15 +193,21 @@ check: export SHOAL_WARNINGS_AS_ERRORS := 1
 check nightly: export SHOAL_NO_SKIPS := 1
 check: ## Run the CI checks, and print the time of each step: lint, demos, all tests, the simulator.
 	@.ci/step --all "make check" sh -ec '\
+		.ci/install; \
 		.ci/step "lint" $(MAKE) lint; \
-		.ci/step "make test, with the steps since lint" $(MAKE) test MEANWHILE=check-meanwhile; \
-		.ci/step "demo" $(MAKE) demo; \
+		.ci/beside "$(MAKE) check-demo-build" "$(MAKE) test MEANWHILE=check-scenarios"; \
+		.ci/step "demo" $(MAKE) -C .build/demo demo; \
 		.ci/step "demo of agents" $(MAKE) -o agent demo-agent'
 
 # Uses the time in which the real tests wait. It must not build in .build/release, whose programs are running.
-check-meanwhile:
+check-scenarios:
 	@.ci/step "meanwhile: scenarios" $(MAKE) -o shoal-bench sim scenarios SEEDS=30 STORIES=10 FIRST=1
-	@.ci/step "meanwhile: build the demo" .ci/quietly "Building the library" swift build --product ShoalDemo
+
+# Uses the core that the main build leaves idle. SwiftPM locks its folder, so this build needs a copy of the project.
+check-demo-build:
+	@mkdir -p .build/demo && cd .build/demo && rm -rf $(SOURCES) .ci
+	@cp -Rp $(SOURCES) .ci Makefile .build/demo
+	@.ci/step "meanwhile: build the demo" .ci/quietly "Building the library" swift build --package-path .build/demo --product ShoalDemo
 
 nightly: ## Run what is too slow for `check`: campaigns with new random seeds, planted bugs, goals, embedding, packages.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\

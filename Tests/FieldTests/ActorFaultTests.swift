@@ -3,7 +3,7 @@ import Foundation
 import Programs
 import Testing
 
-extension DataFieldTests {
+extension OutageFieldTests {
   /// What distributed actors promise, while members fail. Each call is logged with its outcome, and a judge compares the log with the actors' state.
   @Suite struct ActorFaultTests {
     @Test(

@@ -279,6 +279,9 @@ final class FieldNetwork {
 /// Faults and procedures of agents that keep data. These tests mostly wait, so they run one at a time beside `FieldTests`.
 @Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum DataFieldTests {}
 
+/// Upgrades and outages. These tests mostly wait, so they run one at a time beside `FieldTests`.
+@Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum OutageFieldTests {}
+
 extension Trait where Self == ConditionTrait {
   static var inTheField: Self {
     .enabled(if: FieldNetwork.refusal == nil, "no network namespaces here: \(FieldNetwork.refusal ?? "")")

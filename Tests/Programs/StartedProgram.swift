@@ -174,8 +174,8 @@ extension StartedProgram {
   private static let flags = POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF
   #endif
 
-  /// Resets signals for the program. Otherwise it would inherit that pool threads block signals, and that tests ignore
-  /// SIGPIPE.
+  /// Resets signals for the program. Otherwise it would inherit that pool threads block signals, that tests ignore
+  /// SIGPIPE, and that `nohup` and background jobs ignore the signals of a terminal.
   private static func makeAttributes() -> Attributes {
     #if canImport(Darwin)
     var attributes: Attributes = nil
@@ -187,7 +187,7 @@ extension StartedProgram {
     unsafe posix_spawnattr_setflags(&attributes, Int16(flags))
     unsafe sigemptyset(&signals)
     unsafe posix_spawnattr_setsigmask(&attributes, &signals)
-    unsafe sigaddset(&signals, SIGPIPE)
+    for signal in [SIGPIPE, SIGHUP, SIGINT, SIGQUIT] { unsafe sigaddset(&signals, signal) }
     unsafe posix_spawnattr_setsigdefault(&attributes, &signals)
     return attributes
   }

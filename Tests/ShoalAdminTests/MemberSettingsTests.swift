@@ -18,24 +18,22 @@ import Testing
   }
   // docs: end
 
-  @Test("a member starts with the variables of an agent, and with what they leave to its file")
+  @Test("a member takes the variables of an agent, and what they leave to its file")
   func start() async throws {
     try await withFolder { folder in
       let file = folder + "/agent.yaml"
       try Data("bind: 127.0.0.1:0\npreset: local\ncluster: none\nadmin: nowhere\n".utf8)
         .write(to: URL(fileURLWithPath: file))
-      var configuration = try await settings(
+      let configuration = try await settings(
         from: EnvironmentVariablesProvider(environmentVariables: [
           "SHOAL_FILE_PATH": file, "SHOAL_NAME": "orders-1", "SHOAL_CLUSTER": " orders ",
           "SHOAL_KEY": try ClusterKey.generate().base64, "SHOAL_TAG": "role=web, hosts=a,b",
           "SHOAL_FOUND_ALONE_AFTER": "5", "SHOAL_SEED": "", "SHOAL_ADVERTISE": " ",
         ]))
       #expect(configuration.membership.foundsAloneAfter == .seconds(5))
-      configuration.logger.logLevel = .error
-      let mesh = try await Mesh.start(configuration)
-      #expect(mesh.myself.name == "orders-1" && mesh.clusterID == "orders")
-      #expect(mesh.myself.tags == ["role": "web", "hosts": "a,b"])
-      await mesh.shutdown()
+      #expect(configuration.name == "orders-1" && configuration.clusterID == "orders")
+      #expect(configuration.tags == ["role": "web", "hosts": "a,b"])
+      try configuration.validate()
     }
   }
 

@@ -15,7 +15,7 @@ struct ReplicaModelTests {
   @Test(
     "no order of crashes, leaves, broken links and one wiped disk loses an acknowledged write",
     .enabled(if: isOptimised),
-    arguments: [all, majority, reboot, memory, scaleDown, longAbsence])
+    arguments: [all, memory, scaleDown] + (LongSearch.isOn ? [majority, reboot, longAbsence] : []))
   func holds(limits: ReplicaModel.Limits) {
     var model = ReplicaModel(limits)
     let (states, fault) = model.search()

@@ -24,7 +24,8 @@ package struct ResultsPage {
 
         ## Missed goals
 
-        \(missed.count) of \(verdicts.count) goals are not met. A goal that no benchmark measures yet counts as missed.
+        \(missed.count) of \(verdicts.count) goals are not met. A goal that no benchmark measures yet counts as missed. \
+        [Benchmarks](../docs/BENCHMARKS.md#what-limits-the-figures) has what is known about the causes.
 
         \(table(missed))
         ## Goals that are met
@@ -48,7 +49,7 @@ package struct ResultsPage {
     return Text.markdown([Goal.Verdict.head] + rows)
   }
 
-  /// What the compared systems guarantee, by the name of the report. The store benchmark writes this into its own.
+  /// What the compared systems guarantee, and how to read a report, by its name.
   private static let terms = [
     "memberlist-100": """
     Both systems encrypt, probe one member a second, and use their LAN defaults. With 100 members, Shoal's suspicion \
@@ -56,9 +57,11 @@ package struct ResultsPage {
     """,
     "memberlist-timeouts": """
     Shoal's default timeout is 2 s, and that of memberlist is 8 s. With 2 s, memberlist does not wait for other members \
-    to confirm a suspicion. A member counts as declared dead if one member with a network declares it.
+    to confirm a suspicion. A member counts as declared dead if one member with a network declares it, \
+    whether or not it was cut off itself.
     """,
     "memberlist-1000": "A system that has not converged after two minutes shows as never.",
+    "store": "Each figure about a fault is from a single run.",
     "message": """
     Both sides encrypt, and keep messages in order on one connection. Shoal also acknowledges messages, sends them again \
     after a reconnect, and calls a handler for each. The baseline does none of this: it writes and reads in batches, \
