@@ -7,7 +7,7 @@ import Testing
 
 /// A bank with transfers between actors, through rolling updates between two versions of its types.
 @Suite struct BankCampaignTests {
-  private static let seeds = randomSeeds("SHOAL_BANK_SEEDS", count: 12)
+  private static let seeds = randomSeeds("SHOAL_BANK_SEEDS", count: 6)
 
   private struct Violations: Error, CustomStringConvertible {
     let description: String

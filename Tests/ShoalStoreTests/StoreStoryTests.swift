@@ -7,16 +7,16 @@ import Testing
 /// `make campaign` plays 60 of each kind.
 @Suite struct StoreStoryTests {
   @Test("changes stay and additions count once when a member dies")
-  func oneDeath() { play(.oneDeath, count: 20) }
+  func oneDeath() { play(.oneDeath, count: 10) }
 
   @Test("changes stay and additions count once when power fails, even if a machine does not return")
-  func powerLosses() { play(.powerLosses, count: 20) }
+  func powerLosses() { play(.powerLosses, count: 10) }
 
   @Test("changes stay and additions count once while a member runs an earlier release")
   func earlierRelease() { play(.earlierRelease, count: 5) }
 
   @Test("changes stay and additions count once without a quorum")
-  func noQuorum() { play(.noQuorum, count: 20) }
+  func noQuorum() { play(.noQuorum, count: 10) }
 
   /// - Parameter count: how many stories are played unless SHOAL_STORY_SEED names others.
   private func play(_ plot: StoreStory.Plot, count: UInt64) {

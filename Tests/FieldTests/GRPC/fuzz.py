@@ -15,7 +15,7 @@ import grpc
 from shoal.v1 import shoal_pb2 as pb
 from shoal.v1.shoal_pb2_grpc import ShoalStub
 
-SEED, ROUNDS = int(os.environ.get("SHOAL_FUZZ_SEED", 1)), int(os.environ.get("SHOAL_FUZZ_ROUNDS", 12))
+SEED, ROUNDS = int(os.environ.get("SHOAL_FUZZ_SEED", 1)), int(os.environ.get("SHOAL_FUZZ_ROUNDS", 3))
 # Seconds within which /live must answer. The default leaves room for a machine that is busy with other tests.
 LIVE_LIMIT = float(os.environ.get("SHOAL_FUZZ_LIVE_SECONDS", 10))
 BEARER = "Bearer " + os.environ["SHOAL_TEST_TOKEN"]

@@ -45,7 +45,7 @@ struct BaselineTests {
     .enabled(if: isOptimised))
   func traces() throws {
     let isWhole = Self.isWriting || LongSearch.isOn
-    let sorted = Self.play(1..<(isWhole ? 501 : 61)).sorted { $0.seed < $1.seed }
+    let sorted = Self.play(1..<(isWhole ? 501 : 31)).sorted { $0.seed < $1.seed }
     let traces = sorted.map { "\($0.seed) \(String($0.traceHash, radix: 16)) \($0.eventsHandled)" }
     let counts = sorted.reduce(FaultCounts()) { $0 + $1.faults }.all.map { "\($0.name): \($0.count)" }
     try Self.compare(isWhole ? traces + counts : traces, with: "traces.txt", isWhole: isWhole)

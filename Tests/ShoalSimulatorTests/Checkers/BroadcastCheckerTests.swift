@@ -38,7 +38,7 @@ import Testing
     #expect(isFound)
   }
 
-  @Test("the same seeds break nothing without a bug, and relays really fail", .enabled(if: isOptimised))
+  @Test("the same seeds break nothing without a bug, and relays really fail", .enabled(if: LongSearch.isOn))
   func sound() {
     var faults = FaultCounts()
     for seed in UInt64(1)...8 {

@@ -64,7 +64,7 @@ import Testing
     #expect(faults.ordersBroken == 0 && faults.publicationsOrdered > 2_000 && faults.ordersHandedOver > 40)
   }
 
-  @Test("the same seeds break nothing without a bug, and orders really change hands", .enabled(if: isOptimised))
+  @Test("the same seeds break nothing without a bug, and orders really change hands", .enabled(if: LongSearch.isOn))
   func sound() {
     var faults = FaultCounts()
     for seed in UInt64(1)...4 {

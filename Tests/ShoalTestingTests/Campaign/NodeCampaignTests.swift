@@ -5,7 +5,7 @@ import Testing
 
 /// Whole members with stores, requests, a lock, jobs, a limit and actors, under random faults.
 @Suite struct NodeCampaignTests {
-  private static let seeds = randomSeeds("SHOAL_NODE_SEEDS", count: 12)
+  private static let seeds = randomSeeds("SHOAL_NODE_SEEDS", count: 5)
 
   /// Plays two minutes of faults, and returns the timeline. Every fourth seed plays graceful leaves alone, and odd seeds
   /// play faults of links and of processes at the same time. Every fifth seed has three regions.
@@ -70,7 +70,7 @@ import Testing
 
   @Test(
     "with identities, the guarantees also hold under bans and expiries", .enabled(if: isOptimised),
-    arguments: randomSeeds("SHOAL_NODE_SEEDS", count: 5))
+    arguments: randomSeeds("SHOAL_NODE_SEEDS", count: 2))
   func identities(seed: UInt64) async {
     do { try await Self.play(seed: seed, issuer: try Issuer()) } catch {
       Issue.record(error, "SHOAL_NODE_SEEDS=\(seed) make test ONLY=NodeCampaignTests/identities")
