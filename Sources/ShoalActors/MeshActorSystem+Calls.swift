@@ -111,7 +111,7 @@ extension MeshActorSystem {
       process = node
     } else if let outage = outage.withLock({ $0 }) {
       return .failed(outage)
-    } else if let owner = await owner(of: call.identity.key) {
+    } else if let owner = await owner(of: call.identity.key, until: end) {
       process = owner
     } else {
       return .failed(ActorCallError(.unavailable, "no member owns the key of \(call.identity) now"))

@@ -39,7 +39,7 @@ extension MeshActorSystem: ActorHost {
     let watch = clock.runtime.task { [self] in
       while !isStandalone, (try? await clock.sleep(for: Self.outageInterval)) != nil { noteOutage(mesh.outage) }
     }
-    for await event in mesh.events {
+    for await event in mesh.engineEvents {
       if case .snapshot(let members) = event { receptionist.note(living: members.map(\.id)) }
       if let id = event.member?.id { receptionist.follow(id, in: mesh) }
       noteOutage(mesh.outage)

@@ -21,8 +21,8 @@ extension MeshActorSystem {
   var mesh: Mesh? { if case .member(let mesh) = reach { mesh } else { nil } }
 
   /// The member that owns a key; nil while no member owns it, or when a client cannot learn the owner.
-  func owner(of key: String) async -> NodeID? {
-    if case .client(let client) = reach { return try? await client.placement.owner(of: key) }
+  func owner(of key: String, until end: MeshClock.Instant) async -> NodeID? {
+    if case .client(let client) = reach { return await client.placement.owner(of: key, until: end) }
     return placement?.owner(of: key)
   }
 

@@ -147,9 +147,11 @@ extension ClusterPicture {
     guard let member = event.member else { return story.tell(event) }
     let before = processes[member.id]
     let isNew = event.kind == "joined" || event.kind == "admitted"
-    // A process that the new one replaces may still count as living.
+    // Agents before release 0.5 report the end of a replaced process only after its successor.
     let name = member.name
-    let hasPredecessor = isNew && namesakes[name]?.contains { $0 != member.id && isLiving($0) } == true
+    let hasPredecessor =
+      isNew
+      && namesakes[name]?.contains { $0 != member.id && (isLiving($0) || wasJustReplaced($0, at: event.time)) } == true
     story.tell(event, before: before?.member, hasPredecessor: hasPredecessor)
     guard event.kind != "forgotten" else {
       processes[member.id] = nil
@@ -165,6 +167,10 @@ extension ClusterPicture {
   }
 
   private func isLiving(_ id: NodeID) -> Bool { processes[id]?.member.status.isLiving ?? false }
+
+  private func wasJustReplaced(_ id: NodeID, at time: UInt64) -> Bool {
+    processes[id].map { $0.member.leaveReason == .superseded && ($0.since ?? 0) + 1_000 >= time } ?? false
+  }
 
   // MARK: Explanations of members in trouble
 

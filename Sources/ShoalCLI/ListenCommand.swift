@@ -33,6 +33,9 @@ struct ListenCommand: AsyncParsableCommand {
 
   @OptionGroup var topicOptions: TopicOptions
 
+  @Flag(help: "Also print what programs broadcast or publish through this agent.")
+  var local = false
+
   @Flag(help: "Print each message as one line of JSON.")
   var json = false
 
@@ -51,8 +54,8 @@ struct ListenCommand: AsyncParsableCommand {
         "\(topic.name.debugDescription) is taken as a plain name. A wildcard stands alone between dots, and > comes last."
       )
     }
-    let listening = Task { [json] in
-      try await client.listen(to: topics) { report in try Self.show(report, json: json) }
+    let listening = Task { [json, local] in
+      try await client.listen(to: topics, hearsLocal: local) { report in try Self.show(report, json: json) }
     }
     signals.onFirst { listening.cancel() }
     StandardError.hint("Listening at \(client.address); Ctrl-C ends it.")
@@ -71,7 +74,7 @@ struct ListenCommand: AsyncParsableCommand {
       StandardError.say("\(report.lost) messages were lost here: they came faster than they were read.")
     }
     if report.missed > 0 {
-      StandardError.say("The agent has missed \(report.missed) publications of \(report.sender.label) before this one.")
+      StandardError.say("The agent may have missed publications before this one.")
     }
     if let broken = report.orderBroken {
       StandardError.say(

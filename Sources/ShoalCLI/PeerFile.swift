@@ -30,7 +30,7 @@ struct PeerFile {
 
   /// Keeps the file up to date until the member stops.
   func follow(_ mesh: Mesh) async {
-    var events = mesh.events.makeAsyncIterator()
+    var events = mesh.engineEvents.makeAsyncIterator()
     var kept: [Member] = []
     var written = read()
     var revision: UInt64?

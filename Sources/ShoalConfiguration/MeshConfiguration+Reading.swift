@@ -22,6 +22,7 @@ extension MeshConfiguration {
   ///   - reader: the settings, from any providers.
   ///   - tags: the tags to look for where `tag` is a mapping, as in `tag: {role: db}`, since a reader cannot list them.
   ///     Default: `region`, `role`, `weight` and `zone`. In a list, as in `tag: [role=db]`, all tags are found.
+  ///     Other tags in a mapping are ignored, and the member logs a warning when it starts.
   /// - Throws: `MeshError` that names the setting and its value. Keys are never shown.
   public init(reading reader: ConfigReader, tags: [String] = ["region", "role", "weight", "zone"]) throws(MeshError) {
     let options = AgentOption.declared(by: MemberOptions.self)
@@ -33,6 +34,7 @@ extension MeshConfiguration {
       }
       let keys = member.keyFile.map { .file($0) } ?? key.map { KeySource.text($0, from: "the setting \"key\"") }
       self = try member.configuration(keys: keys, logger: Logger(label: "shoal"))
+      ignoredTags = reader.mappedTags.filter { self.tags[$0] == nil }
     } catch {
       let message = (error as? MeshError)?.message ?? MemberOptions.message(for: error)
       // The messages are made for command lines, and name options as `--seed`. Here the dashes are removed.
@@ -68,6 +70,20 @@ extension AgentOption {
 }
 
 extension ConfigReader {
+  /// The names in the mapping `tag`, sorted. A reader cannot list its keys, but the providers of files and of values in
+  /// memory list theirs in their debug descriptions. Each name found there is confirmed by reading it.
+  fileprivate var mappedTags: [String] {
+    func descriptions(in value: Any, depth: Int) -> [String] {
+      if let provider = value as? any ConfigProvider & CustomDebugStringConvertible {
+        return [provider.debugDescription]
+      }
+      return depth == 0
+        ? [] : Mirror(reflecting: value).children.flatMap { descriptions(in: $0.value, depth: depth - 1) }
+    }
+    let names = descriptions(in: self, depth: 8).flatMap { $0.matches(of: /[ .]tag\.([^=]+)=/).map { String($0.1) } }
+    return Set(names).filter { (try? text(forKey: ConfigKey(["tag", $0]))) != nil }.sorted()
+  }
+
   /// The value under a key as a text, whatever type it has in its file; nil when there is none, or a list.
   ///
   /// - Throws: `AgentOption.Rule` for YAML's null.

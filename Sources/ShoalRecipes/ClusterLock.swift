@@ -26,7 +26,7 @@ public struct LockLostError: Error, CustomStringConvertible {
 /// warning when it first takes a lock.
 ///
 /// Tasks of one member get the lock in the order in which they ask. After each of these tasks, other members get their
-/// turn first. The lock is not reentrant: a task that has it and asks for it again waits forever.
+/// turn first. The lock is not reentrant: a task that has it and asks for it again gets a `StoreError`.
 ///
 /// A process that is paused for longer than `lease` loses the lock unnoticed. When it runs again, its task is
 /// cancelled, but may act once more before that. Pass the fencing token to the resource that the lock protects, and
@@ -37,6 +37,11 @@ public struct ClusterLock: Sendable {
   private let entry: LockEntry
   private let queue: WaitQueue
   private var clock: MeshClock { entry.clock }
+
+  /// The locks under which each running body works.
+  private static let held = Mutex<[TaskIdentity: Set<WaitQueue>]>([:])
+  /// The locks that were held when the current task was started.
+  @TaskLocal private static var inherited: Set<WaitQueue> = []
 
   /// Describes a lock, without taking it.
   ///
@@ -63,7 +68,12 @@ public struct ClusterLock: Sendable {
   public func withLock<Result: Sendable>(
     _ body: @Sendable @escaping (_ token: UInt64) async throws -> Result
   ) async throws -> Result {
-    let turn = try await queue.waitForTurn()
+    let outer = Self.held.withLock { $0[.current] } ?? []
+    guard !outer.contains(queue) else {
+      throw StoreError(
+        .invalidInput, "this task holds the lock \(name) already, and would wait for itself; take it once")
+    }
+    let turn = try await waitForTurn()
     let holder = LockHolder.task(on: clock)
     let claim: Claim
     do {
@@ -75,7 +85,11 @@ public struct ClusterLock: Sendable {
       try Task.checkCancellation()
       throw error
     }
-    let work = clock.runtime.throwingTask { try await body(claim.token) }
+    let work = clock.runtime.throwingTask {
+      Self.held.withLock { $0[.current] = outer.union([queue]) }
+      defer { Self.held.withLock { $0[.current] = nil } }
+      return try await Self.$inherited.withValue(Self.inherited.union([queue])) { try await body(claim.token) }
+    }
     let keeper = clock.runtime.task {
       await keep(claim, for: holder)
       work.cancel()
@@ -93,6 +107,20 @@ public struct ClusterLock: Sendable {
   }
 
   // MARK: Taking, keeping and releasing the lock
+
+  /// Waits until the earlier tasks of this member have had the lock. The holder may wait for a task that it has started,
+  /// so a long wait of such a task is logged.
+  private func waitForTurn() async throws -> WaitQueue.Turn {
+    guard Self.inherited.contains(queue) else { return try await queue.waitForTurn() }
+    let warning = clock.runtime.throwingTask {
+      try await clock.sleep(for: lease)
+      entry.entries.bytes.complain(
+        "a task waits for a lock under which it was started", key: name,
+        reason: "this is a deadlock if the holder waits for the task")
+    }
+    defer { warning.cancel() }
+    return try await queue.waitForTurn()
+  }
 
   /// Renews the lock periodically. Returns when the lock is lost, because the store was out of reach for too long.
   private func keep(_ claim: Claim, for holder: LockHolder) async {

@@ -37,6 +37,8 @@ struct DocumentationTests {
       ("docs/EMBEDDING.md", "Tests/ShoalTests/ByteCodableTests.swift"),
       ("docs/EMBEDDING.md", "Tests/SystemTests/Library/ClientExampleTests.swift"),
       ("docs/EMBEDDING.md", "Tests/ShoalTests/UnitTestExampleTests.swift"),
+      ("docs/EMBEDDING.md", "Tests/ShoalTests/EventTests.swift"),
+      ("docs/TESTING.md", "Tests/ShoalTestingTests/DeployTests.swift"),
       ("docs/CONFIGURATION.md", "Tests/ShoalAdminTests/MemberSettingsTests.swift"),
       ("docs/CRDTS.md", "Tests/ShoalCRDTTests/ReplicationTests.swift"),
       ("docs/RAFT.md", "Tests/ShoalRaftTests/RaftTests.swift"),

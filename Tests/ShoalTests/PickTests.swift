@@ -1,4 +1,5 @@
 import Shoal
+import ShoalCore
 import ShoalTesting
 import Testing
 
@@ -36,6 +37,54 @@ import Testing
       #expect(picks(.custom { $0.last }, 3) == ["node-3": 3])
       #expect(cluster[0].pick(tagged: ["role": "none"]) == nil)
     }
+  }
+
+  private func server(_ number: Int, status: MemberStatus = .alive, weight: Int = 1) -> Member {
+    var random = PRNG(seed: UInt64(number))
+    return Member(
+      name: "server-\(number)", id: NodeID(high: random.next(), low: random.next()), endpoint: Endpoint(v4: 1, port: 1),
+      status: status, tags: ["zone": "\(number % 3)", "weight": "\(weight)"])
+  }
+
+  @Test("a pool that follows changes chooses as a new pool does")
+  func changes() {
+    var (random, members) = (PRNG(seed: 1), (0..<400).map { server($0) })
+    let pools = PickPools()
+    for round in 0..<60 {
+      let (number, isAlive) = (random.below(members.count), random.below(3) > 0)
+      members[number] = server(number, status: isAlive ? .alive : .dead, weight: random.below(2))
+      pools.follow([.updated(members[number])])
+      let (list, fresh) = (MemberLists.sorted(members), PickPools())
+      for rule in [PickRule.roundRobin, .hash("user:\(round)")] {
+        #expect(
+          pools.pick(rule, tagged: [:], among: list, turn: number)
+            == fresh.pick(rule, tagged: [:], among: list, turn: number))
+      }
+      for _ in 0..<20 {
+        let (weighted, near) = (
+          pools.pick(.weighted, tagged: [:], among: list, turn: 0),
+          pools.pick(.nearest, tagged: [:], among: list, turn: 0)
+        )
+        #expect(weighted?.tags["weight"] == "1" && near?.zone == list[0].zone)
+        #expect([weighted, near].allSatisfy { $0.map { $0.isAvailable && list.contains($0) } == true })
+      }
+    }
+  }
+
+  @Test("strings are spread evenly, and a newcomer moves few of them", arguments: [10, 256, 600])
+  func hashing(count: Int) {
+    let (list, pools) = (MemberLists.sorted((0..<count).map { server($0) }), PickPools())
+    func owners() -> [NodeID?] {
+      (0..<3_000).map { pools.pick(.hash("user:\($0)"), tagged: [:], among: list, turn: 0)?.id }
+    }
+    let before = owners()
+    #expect(Dictionary(grouping: before) { $0 }.values.allSatisfy { $0.count < 2 * 3_000 / count + 10 })
+    if count <= 256 {
+      let hash = StableHash.hash(of: "user:0")
+      #expect(before[0] == list.map(\.id).max { StableHash.combine(hash, $0.low) < StableHash.combine(hash, $1.low) })
+    }
+    pools.follow([.joined(server(count))])
+    #expect(zip(before, owners()).count { $0 != $1 } < 3 * 3_000 / count + 10)
   }
 
   @Test("a member that keeps others waiting gets less, and one that has just failed a request gets none")

@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test(
-    "a message over the receiver's limit is dropped and logged, and later ones arrive", arguments: [2_000, 3_000_000])
+    "a message over the receiver's limit is refused and logged, and later ones arrive", arguments: [2_000, 3_000_000])
   func tooLong(bytes: Int) async throws {
     let lengths = Mutex<[Int]>([])
     let isFirst = Atomic(true)
@@ -53,7 +53,10 @@ import Testing
       configuration.handlers.onRequest { _ in [UInt8](repeating: 1, count: bytes) }
     } test: { cluster in
       let (small, large, long) = (cluster[0], cluster[1], [UInt8](repeating: 0, count: bytes))
-      try await large.send(long, to: small.id, options: .acknowledged)
+      let send = await #expect(throws: MessageError.self) {
+        try await large.send(long, to: small.id, options: .acknowledged)
+      }
+      #expect(send?.code == .tooLong && send?.mayHaveArrived == false)
       let request = await #expect(throws: MessageError.self) { try await large.request(long, to: small.id) as [UInt8] }
       #expect(request?.code == .notDecodable && request?.mayHaveArrived == false)
       let reply = await #expect(throws: MessageError.self) {
@@ -78,7 +81,8 @@ import Testing
       }
     } test: { cluster in
       for count in [1, 300_000, 3] {
-        _ = try await cluster[1].publish([UInt8](repeating: 0, count: count), to: Topic("news"))
+        let receipt = try await cluster[1].publish([UInt8](repeating: 0, count: count), to: Topic("news"))
+        #expect(receipt.missing.values.map(\.code) == Array(repeating: .tooLong, count: count > 3 ? members / 2 : 0))
       }
       try await cluster.wait {
         heard.withLock { $0.values.count { $0.last?.hasPrefix("3 after") == true } == members - 1 }

@@ -69,7 +69,7 @@ extension ClientDriver {
     if canHelp(home) { return home }
     // If its home cannot help, the client always asks the same other member, and so needs few connections.
     let others = try MeshClient.helpers(among: members, besides: unable)
-    return PickRule.hash("\(nodeID)").pick(from: others, avoiding: failedCalls, by: gate) ?? others.first
+    return failedCalls.pick(.hash("\(nodeID)"), from: others, with: failedCalls.dice(by: gate)) ?? others.first
   }
 }
 

@@ -28,13 +28,14 @@ extension ClientDriver: StoreNode {
     var (waits, patience) = (false, call.operation.isChange ? nil : Self.patience)
     if case .list(_, let isWaiting) = call.operation {
       // The client fetches the partitions again, because they change when the cluster merges with another one.
-      _ = try? await learnPlacement()
+      _ = await learnPlacement(until: begun + timeout)
       if isWaiting { (waits, patience) = (true, timeout) }
     }
     var refusal = StoreOutcome.notApplied(.noOwner)
     do throws(MessageError) {
       let request = MessageGate.Draft(kind: .request, peer: .unknown, name: ClientRequest.store, payload: call.bytes)
-      let answer = try await ask(request, preferring: owner, timeout: timeout, patience: patience) {
+      let answer = try await ask(request, preferring: owner, timeout: timeout - (clock.now - begun), patience: patience)
+      {
         answer, member -> Result<StoreOutcome, StoreError>? in
         if member.id == owner { directOwners.note(member.id, hasAnswered: true, at: runtime.monotonic) }
         guard !answer.isEmpty else { return .failure(.noStores(at: member.name)) }

@@ -23,10 +23,17 @@ extension ClientDriver {
           follower.answered(page, to: round)
           progress.restart(round.restarted)
           await hand(over: progress.take(page, topics: round.topics, newTopics: round.newTopics))
+          follower.confirm(progress.has)
           renewReserve(for: round)
         case .failure(let error):
           guard error.code != .cancelled, error.code != .stopped else { continue }
-          if !follower.replaceSource() { try? await clock.sleep(for: Self.retryInterval) }
+          switch follower.replaceSource() {
+          case nil: try? await clock.sleep(for: Self.retryInterval)
+          case false?:
+            let broken = TopicPage(position: 0, isBroken: true)
+            await hand(over: progress.take(broken, topics: round.topics, newTopics: round.newTopics))
+          case true?: break
+          }
         }
       }
       for member in follower.takeIdleMembers() { _ = await ask(member, TopicQuery(isReserve: true, topics: [])) }
@@ -78,25 +85,29 @@ extension ClientDriver {
   private func renewReserve(for round: TopicFollower.Round) {
     guard let members = follower.beginRenewal() else { return }
     runtime.task { [self] in
-      let reserve = members.reserve ?? (try? helper(besides: follower.unable.union([members.source])))?.id
+      let reserve = members.reserve?.member ?? (try? helper(besides: follower.unable.union([members.source])))?.id
       guard let reserve else { return follower.endRenewal(nil) }
-      let query = TopicQuery(isReserve: true, topics: round.topics, newTopics: round.newTopics)
+      let query = TopicQuery(
+        isReserve: true, position: members.reserve?.position ?? 0, longest: messageLimit, topics: round.topics,
+        newTopics: round.newTopics)
       let page = try? await ask(reserve, query).get()
-      follower.endRenewal(page.map { TopicFollower.Source(member: reserve, position: $0.position) })
+      let last = page?.news.compactMap { if case .published(let publication, _) = $0 { publication } else { nil } }
+      follower.endRenewal(page.map { TopicFollower.Source(member: reserve, position: $0.position) }, last: last ?? [])
     }
   }
 
-  /// Passes publications, and reports of a broken order, to the handlers of this client.
+  /// Passes publications, and reports of gaps, to the handlers of this client.
   private func hand(over news: [TopicPage.News]) async {
     guard !news.isEmpty else { return }
     var arrivals = MessageReceiver.Arrivals()
     for one in news {
       switch one {
-      case .published(let publication, let missed):
+      case .published(let publication, _):
         let cost = ChunkLimits.cost(of: publication.payload.count)
         follower.received(cost: cost)
-        arrivals.append(.published(.init(publication: publication, missed: missed, cost: cost, origin: nil)))
+        arrivals.append(.published(.init(publication: publication, cost: cost, origin: nil)))
       case .orderBroken(let position): arrivals.append(.orderBroken(position))
+      case .gap(let gap): arrivals.append(.gap(gap))
       }
     }
     try? await eventLoop.submit { [self, arrivals] in messages.receiver.take(arrivals) }.get()

@@ -17,8 +17,9 @@ final class ClientDriver: @unchecked Sendable {
   let partitionNews: PartitionNews
   let directOwners = DirectOwners()
   let unreadableEntries = UnreadableEntries()
+  let publisher: Publisher
 
-  private let lists = MemberLists()
+  private var rosterEvents = RosterEvents()
   private var knownHome: NodeID?
   /// The task that waits in `start`. It gets nil once a member has accepted the client, or the reasons why none did.
   private var starter: CheckedContinuation<[JoinFailure]?, Never>?
@@ -45,6 +46,7 @@ final class ClientDriver: @unchecked Sendable {
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery(), reporter: reporter))
     self.configuration = configuration
+    publisher = Publisher(startedAt: runtime.now.wallMilliseconds)
     failedCalls = FailedCalls(runtime)
     follower = TopicFollower(clock: runtime.clock)
     placements = PlacementBoard(PlacementConfiguration()) { runtime.monotonic }
@@ -92,7 +94,9 @@ final class ClientDriver: @unchecked Sendable {
 
   /// Tells all connected members that this client leaves, and closes every connection and timer. Nothing runs after
   /// this has returned.
-  func close() async {
+  ///
+  /// - Parameter limit: how long connections may take to send their written data.
+  func close(within limit: Duration = .seconds(2)) async {
     follower.close()
     try? await eventLoop.flatSubmit { [self] in
       loop.perform(messages.goodbyes(to: loop.node.messenger.connectedPeers))
@@ -101,7 +105,13 @@ final class ClientDriver: @unchecked Sendable {
         node.stop(now: now, into: &outbox)
       }
       let closed = loop.close(afterWrites: true)
+      let abort = eventLoop.scheduleTask(in: TimeAmount(max(limit, .milliseconds(1)))) {
+        self.loop.connections.abortClosing()
+      }
+      closed.whenComplete { _ in abort.cancel() }
       placements.finish()
+      publisher.publish([.stopped(.shutdown)]) { $0.isStopped = true }
+      publisher.finish()
       settleWaiters()
       return closed
     }.get()
@@ -112,6 +122,7 @@ final class ClientDriver: @unchecked Sendable {
   /// The members that the home member has listed last, sorted by name. Call it from any thread.
   var members: [Member] {
     let (members, revision) = read { ($0.members, $0.membersRevision) }
+    let lists = publisher.memberLists
     return lists.members(living: true, revision: revision) ?? lists.keep(members, living: true, revision: revision)
   }
 
@@ -183,6 +194,9 @@ extension ClientDriver: NodeLoopOwner {
   func admit(_ commands: [MessageCommand]) -> [MessageCommand] { commands.filter { !follower.takes($0) } }
 
   func didStep() {
+    let (members, revision) = read { ($0.members, $0.membersRevision) }
+    let events = rosterEvents.follow(members, revision: revision) { publisher.hasReaders }
+    if !events.isEmpty { publisher.publish(events) { _ in } }
     noteHome()
     askHome()
     settleWaiters()

@@ -21,6 +21,11 @@ public struct ClientPlacement: Sendable {
     return driver.placements.owner(of: key)
   }
 
+  /// Returns the member that owns a key; nil if that is not known by a deadline.
+  package func owner(of key: String, until end: MeshClock.Instant) async -> NodeID? {
+    await driver.learnPlacement(until: end) ? driver.placements.owner(of: key) : nil
+  }
+
   /// Returns the replicas (holders) of a key: all members that have the key's whole partition, the owner first.
   ///
   /// - Throws: as `owner(of:)` does.
@@ -53,6 +58,13 @@ extension ClientDriver {
     guard !placements.isFinished else { throw MeshError(.stopped, "this client was closed already") }
     let span = configuration.client.refreshInterval
     return try await partitionNews.renew(for: span) { await self.askForPlacement() }.get()
+  }
+
+  /// Does what `learnPlacement` does, and returns whether it has succeeded by a deadline.
+  func learnPlacement(until end: MeshClock.Instant) async -> Bool {
+    let timeLeft = end - clock.now
+    guard timeLeft < Self.lookUpTimeout, !partitionNews.isFresh else { return (try? await learnPlacement()) != nil }
+    return (try? await runtime.attempt(within: timeLeft) { try await self.learnPlacement() }) != nil
   }
 
   /// Does what `learnPlacement` does, without waiting for the answer.
@@ -97,6 +109,8 @@ final class PartitionNews: Sendable {
   private let clock: MeshClock
 
   init(clock: MeshClock) { self.clock = clock }
+
+  var isFresh: Bool { state.withLock { $0.answer.map { clock.now < $0.freshUntil } ?? false } }
 
   func forget() { state.withLock { $0.answer = nil } }
 

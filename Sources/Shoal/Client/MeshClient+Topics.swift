@@ -16,7 +16,7 @@ extension MeshClient {
   /// one client arrive in order if each call waits until the previous one has returned a complete receipt.
   ///
   /// - Parameters:
-  ///   - timeout: how long to wait for acknowledgements of members. Default 5 s.
+  ///   - timeout: how long the whole call may take. Default 5 s.
   ///   - options: only `whenFull` and `correlation` have an effect.
   /// - Returns: which members got the publication. The receipt says nothing of clients.
   /// - Throws: `MessageError`. When the member dies meanwhile, `mayHaveArrived` is true, and publishing again could

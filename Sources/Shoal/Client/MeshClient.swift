@@ -33,7 +33,7 @@ public final class MeshClient: MessageSender, ClockedSender {
       nodeID: driver.nodeID, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { peer in driver.read { $0.member(peer) != nil } },
       isStopped: { driver.read { $0.phase == .stopped } }, lookUp: { await driver.refresh() },
-      failedCalls: driver.failedCalls)
+      failedCalls: driver.failedCalls, receiver: driver.messages.receiver)
   }
 
   /// Connects to a cluster through any of its members.
@@ -123,11 +123,24 @@ public final class MeshClient: MessageSender, ClockedSender {
   /// - Parameter tags: tags that the member must have.
   /// - Returns: the chosen member; nil when no member matches.
   public func pick(_ rule: PickRule = .roundRobin, tagged tags: [String: String] = [:]) -> Member? {
-    let members = driver.members
-    return rule.pick(from: members, tagged: tags, avoiding: driver.failedCalls, by: driver.gate) {
-      let home = driver.read { $0.home }
-      return members.first { $0.id == home }.map { Nearness(origin: $0.location) }
-    }
+    let dice = outlet.dice { [self] in home.map { Nearness(origin: $0.location) } }
+    return driver.publisher.pools.pick(
+      rule, among: .init(tags: tags, excluded: nil), avoiding: driver.failedCalls.avoided, with: dice,
+      living: { driver.members }, member: { id in driver.read { $0.member(id) } })
+  }
+
+  /// The members that can take work, as `Mesh.availableMembers(tagged:)` lists them. The lists come from `home`, and are
+  /// up to `client.refreshInterval` old.
+  public func availableMembers(tagged tags: [String: String] = [:]) -> AvailableMembers {
+    AvailableMembers(publisher: driver.publisher, tags: tags) { [driver] in driver.members }
+  }
+
+  /// The changes in the list of members that `home` keeps for this client. Each iteration begins with a snapshot.
+  ///
+  /// A client does not learn why a member is gone, so `.left` and `.reaped` also stand for a death. It gets no events
+  /// about metadata, responsiveness or the coordinator.
+  public var events: MeshEvents {
+    MeshEvents(publisher: driver.publisher, living: { [driver] in driver.members }, departed: { [] })
   }
 
   /// Waits for unfinished messages, tells the connected members that this client leaves, and closes every connection.
@@ -137,7 +150,8 @@ public final class MeshClient: MessageSender, ClockedSender {
   ///   `.unknown`. Default 2 s.
   public func close(timeout: Duration = .seconds(2)) async {
     driver.follower.close()
+    let begun = clock.now
     await driver.gate.waitUntilEmpty(for: timeout)
-    await driver.close()
+    await driver.close(within: min(timeout - (clock.now - begun), .seconds(60)))
   }
 }

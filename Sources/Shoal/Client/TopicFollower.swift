@@ -7,9 +7,9 @@ import Synchronization
 /// source  ── publications, as they come ─▶ client
 /// reserve ── its position, every 2 s ────▶ client
 /// ```
-/// When the source is gone, the reserve takes its place. It repeats what it got in at least the last second before the
-/// client had everything from the source. So the client misses a publication only if the source got it over a second
-/// later than the reserve did. `TopicProgress` leaves out what the client already has.
+/// When the source is gone, the reserve takes its place. It repeats what it got after a position up to which the client
+/// has everything. With each position, the reserve names its last publications, and the client moves on to that position
+/// only when it has them from the source. `TopicProgress` leaves out what the client already has.
 final class TopicFollower: Sendable {
   /// A member that keeps publications for this client, and the position after which the client still needs them.
   struct Source: Sendable {
@@ -35,7 +35,11 @@ final class TopicFollower: Sendable {
     /// The position that the reserve member had at `renewedAt`. `source` takes over this position when the client has
     /// certainly got all publications before it.
     var nextPosition: UInt64
+    /// The reserve's last publications up to `nextPosition` that the client has not got yet.
+    var awaited: [Publication] = []
     var renewedAt: MeshClock.Instant
+    /// When the reserve began to keep publications.
+    let begunAt: MeshClock.Instant
   }
 
   private struct State {
@@ -64,8 +68,8 @@ final class TopicFollower: Sendable {
   /// Bytes of unhandled publications at which the client fetches no more.
   private static let unhandledLimit = 1 << 20
   private static let renewalInterval = Duration.seconds(2)
-  /// How much later the source member may get a publication than the reserve member. After a longer delay, the client
-  /// can miss the publication when the reserve replaces the source.
+  /// How much later the source member may get a publication than a reserve member before release 0.5, which names no
+  /// publications.
   private static let overlap = Duration.seconds(1)
   /// Pause before the client asks another member to keep publications in reserve.
   private static let searchInterval = Duration.milliseconds(200)
@@ -180,32 +184,43 @@ final class TopicFollower: Sendable {
 
   /// Makes the reserve member the source of publications, because the present source does not answer.
   ///
-  /// - Returns: false when there is no reserve.
-  func replaceSource() -> Bool {
+  /// - Returns: whether the reserve has all publications that the client lacks; nil when there is no reserve.
+  func replaceSource() -> Bool? {
     state.withLock { state in
+      let isComplete = state.reserve.map { $0.begunAt <= state.caughtUpAt }
       state.source = state.reserve?.source
       state.reserve = nil
       state.renewalDue = clock.now
-      return state.source != nil
+      return isComplete
+    }
+  }
+
+  /// Forgets the publications that the reserve has named and that the client has got.
+  func confirm(_ isReceived: (Publication) -> Bool) {
+    state.withLock { state in
+      let topics = state.topics
+      state.reserve?.awaited.removeAll { one in isReceived(one) || !topics.contains { $0.matches(one.topic) } }
     }
   }
 
   /// Begins to renew what is known of the reserve member, if that is due. `endRenewal` must follow.
   ///
   /// - Returns: the members that are source and reserve now; nil when no renewal is due.
-  func beginRenewal() -> (source: NodeID, reserve: NodeID?)? {
+  func beginRenewal() -> (source: NodeID, reserve: Source?)? {
     state.withLock { state in
       guard let source = state.source, !state.isRenewing, state.renewalDue <= clock.now else { return nil }
       state.isRenewing = true
       state.renewalDue = clock.now + Self.renewalInterval
-      return (source.member, state.reserve?.source.member)
+      return (source.member, state.reserve.map { Source(member: $0.source.member, position: $0.nextPosition) })
     }
   }
 
   /// Notes the position of the reserve, the member that can replace the source of publications.
   ///
-  /// - Parameter answer: nil when no member could be asked, or when it did not answer.
-  func endRenewal(_ answer: Source?) {
+  /// - Parameters:
+  ///   - answer: nil when no member could be asked, or when it did not answer.
+  ///   - last: the reserve's last publications up to its position.
+  func endRenewal(_ answer: Source?, last: [Publication] = []) {
     state.withLock { state in
       state.isRenewing = false
       guard let answer, answer.member != state.source?.member else {
@@ -214,12 +229,13 @@ final class TopicFollower: Sendable {
         return
       }
       guard let reserve = state.reserve, reserve.source.member == answer.member else {
-        state.reserve = Reserve(source: answer, nextPosition: answer.position, renewedAt: clock.now)
+        state.reserve = Reserve(source: answer, nextPosition: answer.position, renewedAt: clock.now, begunAt: clock.now)
         return
       }
-      guard state.caughtUpAt - reserve.renewedAt >= Self.overlap else { return }
+      guard reserve.awaited.isEmpty, state.caughtUpAt - reserve.renewedAt >= Self.overlap else { return }
       state.reserve?.source.position = reserve.nextPosition
       state.reserve?.nextPosition = answer.position
+      state.reserve?.awaited = last
       state.reserve?.renewedAt = clock.now
     }
   }

@@ -3,21 +3,14 @@ import ShoalCore
 /// Records which publications a client has got. Leaves out those that another member sends a second time, and tells the
 /// application where some may be missing.
 struct TopicProgress {
-  private struct Series: Hashable {
-    let topic: Topic
-    let publisher: NodeID
-  }
-
   private let client: String
   /// The number of each publisher's last publication. When this table is full, it is kept as `earlier`, and a new one
   /// begins.
-  private var latest: [Series: UInt64] = [:]
+  private var latest: [TopicSeries: UInt64] = [:]
   /// The table that was `latest` before the present one.
-  private var earlier: [Series: UInt64] = [:]
+  private var earlier: [TopicSeries: UInt64] = [:]
   /// Position of the last totally ordered publication; nil while any position may come next.
   private var place: TopicPosition?
-  /// Topics in which publications may be missing before the next one.
-  private var gaps: Set<Topic> = []
 
   /// How many publishers are remembered at least, so that a repeated publication is noticed. A publication of a
   /// forgotten publisher can be delivered a second time.
@@ -27,11 +20,10 @@ struct TopicProgress {
 
   /// Forgets what the client got in topics that have a new subscriber, because it gets their latest values again.
   mutating func restart(_ topics: Set<Topic>) {
-    guard !topics.isEmpty else { return }
     let repeated = topics.filter { $0.order == .latest }
+    guard !repeated.isEmpty else { return }
     latest = latest.filter { series, _ in !repeated.contains { $0.matches(series.topic) } }
     earlier = earlier.filter { series, _ in !repeated.contains { $0.matches(series.topic) } }
-    gaps.subtract(topics)
   }
 
   /// Returns the publications in a member's answer that the application has not got yet.
@@ -43,7 +35,7 @@ struct TopicProgress {
     var news: [TopicPage.News] = []
     if page.isBroken {
       let known = topics.subtracting(newTopics)
-      gaps.formUnion(known.filter { $0.order != .total })
+      news += known.sorted { $0.name < $1.name }.map { .gap(TopicGap(topic: $0)) }
       if known.contains(where: { $0.order == .total }) {
         news.append(.orderBroken(place ?? TopicPosition(epoch: 0, number: 0)))
         place = nil
@@ -54,36 +46,36 @@ struct TopicProgress {
       case .orderBroken:
         news.append(one)
         place = nil
+      case .gap: news.append(one)
       case .published(let publication, let missed):
-        guard let before = countBefore(publication) else { continue }
+        // Members before release 0.5 report their gaps in this way.
+        if missed > 0 { news.append(.gap(TopicGap(count: missed))) }
+        guard !has(publication) else { continue }
+        if let place, let position = publication.position, position.number <= place.number {
+          // The answering member follows another order, from the other side of a network partition.
+          news.append(.orderBroken(place))
+        }
+        note(publication)
         // A publisher gets its own publications back only in topics with a total order.
         guard publication.topic.order == .total || publication.client != client else { continue }
-        // `missed` counts what the answering member has missed. The client may have got some of that from another
-        // member.
-        let missed = min(missed, before)
-        let told = gaps.filter { $0.matches(publication.topic) }
-        gaps.subtract(told)
-        news.append(.published(publication, missed: told.isEmpty ? missed : max(missed, 1)))
+        news.append(.published(publication, missed: 0))
       }
     }
     return news
   }
 
-  /// Notes a publication.
-  ///
-  /// - Returns: how many publications of its publisher the client has missed in the topic before this one; nil if the
-  ///   client has this publication already.
-  private mutating func countBefore(_ publication: Publication) -> UInt64? {
-    if let position = publication.position {
-      guard place.map({ $0.number < position.number }) ?? true else { return nil }
-      place = position
-      return 0
-    }
-    let series = Series(topic: publication.topic, publisher: publication.key.publisher)
-    let last = latest[series] ?? earlier[series] ?? 0
-    guard last < publication.key.number else { return nil }
+  /// Whether the client has got a publication, or a later one of its topic and publisher.
+  func has(_ publication: Publication) -> Bool {
+    let series = TopicSeries(publication)
+    let isSeen = latest[series] ?? earlier[series] ?? 0 >= publication.key.number
+    guard let position = publication.position else { return isSeen }
+    guard let place, position.number <= place.number else { return false }
+    return isSeen || position.epoch <= place.epoch
+  }
+
+  private mutating func note(_ publication: Publication) {
+    place = publication.position ?? place
     if latest.count >= Self.seriesLimit { (latest, earlier) = ([:], latest) }
-    latest[series] = publication.key.number
-    return publication.key.number - last - 1
+    latest[TopicSeries(publication)] = publication.key.number
   }
 }

@@ -163,6 +163,11 @@ public struct MeshConfiguration: Sendable {
     get { seeding.registerCommand }
     set { seeding.registerCommand = newValue }
   }
+  /// Tags that a file has, but that were not read from it. The member logs them when it starts.
+  package var ignoredTags: [String] {
+    get { telemetry.ignoredTags }
+    set { telemetry.ignoredTags = newValue }
+  }
   /// The member's clock, threads, random numbers and disk.
   package var runtime: any Runtime = SystemRuntime()
 
@@ -197,6 +202,7 @@ public struct MeshConfiguration: Sendable {
     var tracer: (any Tracer)?
     var metrics: (any MetricsFactory)?
     var logger = Logger(label: "shoal")
+    var ignoredTags: [String] = []
   }
 
   /// Timings that fit a kind of network.

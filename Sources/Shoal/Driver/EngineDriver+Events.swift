@@ -4,6 +4,7 @@ import ShoalCore
 /// Publishes and logs what the engine has found out.
 extension EngineDriver {
   func report(_ events: [Event], _ notices: [Notice], addressQuery: Endpoint?) {
+    reportGaps(after: events, notices)
     var changed: [NodeID] = []
     if engine.suspectsRevision != suspectsRevision {
       suspectsRevision = engine.suspectsRevision
@@ -25,6 +26,7 @@ extension EngineDriver {
       state.security = datagrams.counters
       state.transport = reporter.counters
       state.times = times.totals
+      state.membersRevision = engine.membersRevision
       for event in events {
         switch event {
         case .joinFailed(let failure): state.joinFailure = failure.explanation
@@ -77,6 +79,8 @@ extension EngineDriver: MemberServices {
   func noteSilence(of peer: NodeID, _ isSilent: Bool) {
     tellResponsiveness(of: responsiveness.noteSilence(of: peer, isSilent) ? [peer] : [])
   }
+
+  func hasJoinedLater(_ id: NodeID) -> Bool { engine.member(id)?.seniority ?? 0 > engine.myself.seniority }
 
   var isFetchingMembers: Bool { engine.isFetchingMembers }
   func knows(_ id: NodeID) -> Bool { engine.knows(id) }

@@ -29,6 +29,11 @@ extension EngineDriver: TransportReceiver {
 /// A member's part in the work of its loop.
 extension EngineDriver: NodeLoopOwner {
   func willStep(at now: Now) {
+    if let lag = loop.deadline.map(now.monotonic.since), lag > StallGuard.tolerance,
+      lag > Nanoseconds(configuration.detection.probeInterval)
+    {
+      messages.noteStall(at: now.monotonic)
+    }
     guard let salt = datagrams.renewSaltIfNeeded(at: now, deadline: loop.deadline) else { return }
     loop.change { $0.engine.perform(.renewSalt(salt), now: now, into: &$1) }
   }
@@ -127,5 +132,6 @@ extension EngineDriver: NodeLoopOwner {
       return loop.setTimer(catchUp.due)
     }
     loop.advance()
+    watchBackpressure(at: now)
   }
 }

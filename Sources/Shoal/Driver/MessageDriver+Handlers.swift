@@ -18,7 +18,8 @@ extension MessageDriver {
   ) -> TopicSubscription<Element> {
     TopicSubscription { [self] in
       let inbox = TopicInbox<Element>()
-      let loop = HandlerRegistry.Loop(handler: { try await inbox.put(read($0)) }, finish: inbox.finish)
+      let loop = HandlerRegistry.Loop(
+        topic: topic, handler: { try await inbox.put(read($0)) }, reader: { inbox.reader }, finish: inbox.finish)
       var number: UInt64?
       do throws(MeshError) { number = try handlers.add(loop, to: topic) } catch { refuse(error) }
       guard let number else {

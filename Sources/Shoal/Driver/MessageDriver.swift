@@ -24,6 +24,8 @@ protocol MemberServices: AnyObject {
   func name(of id: NodeID) -> String
   /// Whether a process is a member, or was one and is remembered.
   func knows(_ id: NodeID) -> Bool
+  /// Whether a member has joined the cluster after this one.
+  func hasJoinedLater(_ id: NodeID) -> Bool
   func clientCame(_ client: NodeID)
   /// Whether this member has just been admitted, and still fetches the list of members.
   var isFetchingMembers: Bool { get }
@@ -54,6 +56,9 @@ final class MessageDriver: @unchecked Sendable {
   private var deadlines = RequestDeadlines()
   /// The reasons why members refuse this client. An entry is removed when the member accepts the client.
   private var refusals: [NodeID: Refusal] = [:]
+  private var sources = TopicSources()
+  private var backpressure = BackpressureWatch()
+  private var absence = AbsenceWatch()
 
   /// Leads from the gate to this driver while it runs. A weak reference would slow down every retain and release.
   private final class Link: @unchecked Sendable {
@@ -69,7 +74,7 @@ final class MessageDriver: @unchecked Sendable {
       eventLoop.execute { link.driver?.takeIntake() }
     }
     receiver = MessageReceiver(
-      handlers: handlers, gate: gate, tracing: tracing, logger: reporter.logger,
+      nodeID: nodeID, handlers: handlers, gate: gate, tracing: tracing, logger: reporter.logger,
       runningLimit: configuration.receiveLimitInAll)
   }
 
@@ -180,6 +185,11 @@ final class MessageDriver: @unchecked Sendable {
             number: number, peer: peer, cost: ChunkLimits.cost(of: bytes),
             error: MessageError(outcome, peer: peer, refusal: refusals[peer])))
       case .refused(let number, let bytes, let peer, let refusal):
+        if refusal == .tooLong {
+          reporter.complain(
+            "a message is longer than messaging.messageLimit at its receiver; set the same limit at both ends",
+            ["receiver": "\(name(of: peer))", "bytes": "\(bytes)"])
+        }
         finished.append(
           MessageGate.Finished(
             number: number, peer: peer, cost: ChunkLimits.cost(of: bytes), error: MessageError(refusal, peer: peer)))
@@ -227,7 +237,12 @@ final class MessageDriver: @unchecked Sendable {
   private func take(_ event: BroadcastEvent, _ arrivals: inout MessageReceiver.Arrivals) {
     switch event {
     case .received(let publication, let missed, let cost, let origin):
+      sources.note(publication)
       arrivals.append(.published(.init(publication: publication, missed: missed, cost: cost, origin: origin)))
+    case .gap(let count, let topic): arrivals.append(.gap(TopicGap(topic: topic, count: count)))
+    case .lateStart(let publisher):
+      // Otherwise, the earlier publications were made before this member joined.
+      if absence.wasAbsent || member?.hasJoinedLater(publisher) == true { arrivals.append(.gap(TopicGap())) }
     case .settled(let number, let bytes, let progress):
       deadlines.remove(number)
       gate.finish([.init(number: number, peer: .unknown, cost: ChunkLimits.cost(of: bytes), error: nil)])
@@ -337,6 +352,35 @@ final class MessageDriver: @unchecked Sendable {
         answer(request, with: payload, to: asker)
       }
     }
+  }
+
+  // MARK: Lost and blocked publications
+
+  /// Forgets a publisher that is gone. With `mayHaveLost`, the subscribers of its topics are told of a gap.
+  func forget(publisher: NodeID, mayHaveLost: Bool) {
+    let gaps = sources.remove(publisher)
+    if mayHaveLost { report(gaps) }
+  }
+
+  func noteStall(at now: Instant) { absence.noteStall(at: now) }
+
+  /// Tells all subscribers of a gap if publishers may have considered this member dead.
+  func follow(refutations: UInt64, hasRefutedDeath: Bool) {
+    let runtime = reporter.runtime
+    if absence.hasReturned(refutations: refutations, hasRefutedDeath: hasRefutedDeath, at: runtime.monotonic) {
+      report([TopicGap()])
+    }
+  }
+
+  private func report(_ gaps: [TopicGap]) {
+    var arrivals = MessageReceiver.Arrivals()
+    for gap in gaps { arrivals.append(.gap(gap)) }
+    if !arrivals.isEmpty { receiver.take(arrivals) }
+  }
+
+  /// Returns the peers that have blocked this member's publications for some time; nil when no check is due.
+  func blockingPeers(at now: Instant, among blocked: () -> [(peer: NodeID, chunks: Range<UInt64>)]) -> [NodeID]? {
+    backpressure.isDue(at: now) ? backpressure.blockers(among: blocked(), at: now) : nil
   }
 
   // MARK: Deadlines of requests and publications

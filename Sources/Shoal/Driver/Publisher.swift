@@ -2,7 +2,7 @@ import ShoalCore
 import ShoalSecurity
 import Synchronization
 
-/// The counters and events of a member, for readers on any thread.
+/// The counters and events of a member or client, for readers on any thread.
 final class Publisher: Sendable {
   struct State: Sendable {
     var security = SecurityCounters()
@@ -21,9 +21,20 @@ final class Publisher: Sendable {
     var history: (@Sendable () -> [UInt8])?
     /// The actor system of this member; nil when it has none.
     weak var actors: (any ActorHost)?
+    var backpressure = BackpressureFacts()
+    /// The errors of the coordinator's jobs that do not run now, oldest first.
+    var jobFailures: [JobFailure] = []
+    /// The revision of the member table up to which events were published.
+    var membersRevision: UInt64 = 0
     var isStopped = false
     var stopReason: MeshStopReason?
     fileprivate var readers: [WeakMailbox] = []
+  }
+
+  struct JobFailure: Sendable {
+    /// Identifies the call of `whileCoordinating` that will run the job again; nil if the job has ended.
+    let retrier: TaskIdentity?
+    let error: String
   }
 
   fileprivate struct WeakMailbox: Sendable {
@@ -33,6 +44,7 @@ final class Publisher: Sendable {
   /// When this process began to look for its cluster, in milliseconds since 1970.
   let startedAt: UInt64
   let memberLists = MemberLists()
+  let pools = PickPools()
   let load = LoadMeter()
   let results = ComponentResults()
   private let state = Mutex(State())
@@ -45,13 +57,12 @@ final class Publisher: Sendable {
 
   /// Publishes the counters and then the events of one engine step, atomically.
   func publish(_ events: [MeshEvent], update: (inout State) -> Void) {
+    if !events.isEmpty { pools.follow(events) }
     state.withLock { state in
       update(&state)
       guard !events.isEmpty else { return }
-      for event in events {
-        if case .stopped(let reason) = event { state.stopReason = reason }
-        for reader in state.readers { reader.mailbox?.put(event) }
-      }
+      for case .stopped(let reason) in events { state.stopReason = reason }
+      for reader in state.readers { reader.mailbox?.put(events) }
       state.readers.removeAll { $0.mailbox?.isFinished ?? true }
     }
   }
@@ -64,18 +75,15 @@ final class Publisher: Sendable {
     }
   }
 
-  /// Subscribes a reader to the events. Its mailbox begins with a snapshot of the living members.
-  ///
-  /// - Parameter snapshot: returns the living members. A change that this list already shows may also follow as an
-  ///   event. A change that the list does not show always follows.
-  func subscribe(snapshot: () -> [Member]) -> Mailbox {
+  /// Whether events have any effect.
+  var hasReaders: Bool { pools.isInUse || state.withLock { !$0.readers.isEmpty } }
+
+  /// Subscribes a reader to the events. A change that the member lists do not show after this call follows as an event.
+  func subscribe() -> Mailbox {
     let mailbox = Mailbox()
     state.withLock { state in
-      mailbox.put(.snapshot([]))
       if state.isStopped { mailbox.finish() } else { state.readers.append(WeakMailbox(mailbox: mailbox)) }
     }
-    // Sorting a large list takes long, and the event loop waits for the lock above.
-    mailbox.fillSnapshot(snapshot())
     return mailbox
   }
 }

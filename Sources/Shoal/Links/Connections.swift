@@ -127,10 +127,13 @@ final class Connections: @unchecked Sendable {
     for id in streams.keys.sorted(by: { $0.raw < $1.raw }) {
       if afterWrites { close(id) } else { _ = release(id) }
     }
-    if !afterWrites { for connection in closing.values.sorted(by: { $0.id.raw < $1.id.raw }) { connection.abort() } }
+    if !afterWrites { abortClosing() }
     if closing.isEmpty { allClosed.take()?.succeed() }
     return .andAllComplete([promise.futureResult, port?.close()].compactMap(\.self), on: reporter.eventLoop)
   }
+
+  /// Closes the connections that still send their written data.
+  func abortClosing() { for connection in closing.values.sorted(by: { $0.id.raw < $1.id.raw }) { connection.abort() } }
 
   /// Releases the owner and the port, when the event loop has shut down and `stop` cannot run.
   func abandon() { (owner, port) = (nil, nil) }

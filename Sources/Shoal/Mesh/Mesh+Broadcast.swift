@@ -9,8 +9,8 @@ extension Mesh {
   /// The receivers use the same handlers as for `send`. Broadcasts of one member arrive in order and exactly once.
   /// Members that join later get none.
   ///
-  /// - Parameter timeout: how long to wait for acknowledgements. A member without one by then is `missing` with
-  ///   `.timedOut`, and may still get the message later. Default 5 s.
+  /// - Parameter timeout: how long to wait for room in the outbox, and for acknowledgements. A member without one by
+  ///   then is `missing` with `.timedOut`, and may still get the message later. Default 5 s.
   /// - Throws: `MessageError`. Nothing was sent then.
   public func broadcast(
     _ bytes: [UInt8], timeout: Duration = .seconds(5), options: SendOptions = SendOptions()
@@ -67,7 +67,8 @@ extension Mesh {
     var draft = MessageGate.Draft(
       kind: .publication, peer: .unknown, correlation: options.correlation ?? ReceivedMessage.currentCorrelation,
       name: topic == .everybody ? options.name ?? "" : "", topic: topic, payload: bytes)
-    if client != nil || driver.handlers.clientTopics.isFollowed(topic) {
+    if topic.skipsSlowSubscribers { draft.context.set("", for: Publication.skipField) }
+    if client != nil || options.isEchoed || driver.handlers.clientTopics.isFollowed(topic) {
       draft.context.set(client?.description ?? "", for: Publication.echoField)
     }
     guard let span = outlet.begin(&draft) else { return try await publish(draft, timeout: timeout, options) }
@@ -81,14 +82,17 @@ extension Mesh {
   private func publish(
     _ draft: MessageGate.Draft, timeout: Duration, _ options: SendOptions
   ) async throws(MessageError) -> BroadcastReceipt {
+    let deadline = driver.runtime.monotonic + Nanoseconds(timeout)
     while true {
       do throws(MessageError) {
-        return try await driver.gate.publish(draft, timeout: timeout)
+        return try await driver.gate.publish(draft, timeout: timeout, until: deadline)
       } catch {
         guard error.code == .outboxFull, options.whenFull == .wait else { throw error }
       }
-      await driver.gate.waitForRoom(draft)
+      let timeLeft = Duration.nanoseconds(Int64(clamping: deadline.since(driver.runtime.monotonic)))
+      await clock.limit(to: timeLeft) { [driver] in await driver.gate.waitForRoom(draft) }
       if Task.isCancelled { throw .cancelledBeforeSending }
+      guard driver.runtime.monotonic < deadline else { throw .noRoom(within: timeout) }
     }
   }
 

@@ -1,3 +1,5 @@
+import Logging
+import NIOCore
 import ServiceLifecycle
 import ShoalCore
 
@@ -31,6 +33,9 @@ extension Mesh {
   /// in the next term, or in this one if the lease is renewed after all. An expired lease alone does not end the term,
   /// so it cancels nothing.
   ///
+  /// Any other error ends the job on this member, which stays the coordinator. The error is logged, and `health` reports
+  /// it until this method is called again. `whileCoordinating(retryAfter:upTo:_:)` runs a failed job again instead.
+  ///
   /// Returns when this member has stopped. In a service of swift-service-lifecycle, it also cancels `body` and returns
   /// as soon as graceful shutdown begins, with or without `cancelWhenGracefulShutdown` around it.
   ///
@@ -40,7 +45,7 @@ extension Mesh {
   ///   cancelled without a graceful shutdown.
   public func whileCoordinating(_ body: @escaping @Sendable (FencingToken) async throws -> Void) async throws {
     let failure = await untilGracefulShutdown { () -> (any Error)? in
-      do { try await self.followReigns(body) } catch { return error }
+      do { try await self.followReigns(body, backoff: nil) } catch { return error }
       return nil
     }
     do {
@@ -50,13 +55,61 @@ extension Mesh {
     }
   }
 
-  private func followReigns(_ body: @escaping @Sendable (FencingToken) async throws -> Void) async throws {
-    var iterator = events.makeAsyncIterator()
+  /// Runs `body` while this member coordinates, as `whileCoordinating(_:)` does, and runs it again after an error.
+  ///
+  /// ```swift
+  /// await mesh.whileCoordinating(retryAfter: .seconds(1)) { token in try await runJobs(epoch: token.epoch) }
+  /// ```
+  /// Each error is logged. `health` reports it until `body` has returned, or has run again for 10 s. Returns when this
+  /// member has stopped, when the task is cancelled, and when its service shuts down gracefully.
+  ///
+  /// - Parameters:
+  ///   - delay: the wait after the first error; at least 10 ms. It doubles with each further error, and starts over in
+  ///     a new term, and after a run that has lasted for `limit`.
+  ///   - limit: the longest wait, unless `delay` is longer. Default 1 min.
+  ///   - body: gets a new fencing token in each run.
+  public func whileCoordinating(
+    retryAfter delay: Duration, upTo limit: Duration = .seconds(60),
+    _ body: @escaping @Sendable (FencingToken) async throws -> Void
+  ) async {
+    let first = max(delay, Self.lapseInterval)
+    _ = await untilGracefulShutdown { try? await self.followReigns(body, backoff: first...max(first, limit)) }
+  }
+
+  /// - Parameter backoff: the shortest and longest wait after an error of `body`; nil to throw the error.
+  private func followReigns(
+    _ body: @escaping @Sendable (FencingToken) async throws -> Void, backoff: ClosedRange<Duration>?
+  ) async throws {
+    let (events, job) = (driver.publisher.subscribe(), TaskIdentity.current)
+    // This call replaces a job that has ended with an error.
+    clearJobFailure(of: nil)
+    defer { clearJobFailure(of: job) }
     var done: UInt64 = 0
+    var retry: (epoch: UInt64, delay: Duration)?
     while phase != .stopped {
       try Task.checkCancellation()
       if let token = try? fencingToken(), token.epoch > done {
-        if try await run(body, during: token) {
+        let begun = clock.now
+        let isDone: Bool
+        do { isDone = try await run(body, during: token, as: job) } catch  where !Task.isCancelled {
+          guard let backoff else {
+            driver.logger.error(
+              "the coordinator's job has failed, and does not run again; use whileCoordinating(retryAfter:) to retry it",
+              metadata: ["error": "\(error)"])
+            noteJobFailure(error, of: nil)
+            throw error
+          }
+          let previous = retry?.epoch == token.epoch && clock.now - begun < backoff.upperBound ? retry?.delay : nil
+          let delay = previous.map { min($0, backoff.upperBound / 2) * 2 } ?? backoff.lowerBound
+          retry = (token.epoch, delay)
+          driver.logger.error(
+            "the coordinator's job has failed, and runs again", metadata: ["error": "\(error)", "after": "\(delay)"])
+          noteJobFailure(error, of: job)
+          await clock.limit(to: delay) { await self.waitForEnd(of: token.epoch) }
+          if !reigns(under: token.epoch) { clearJobFailure(of: job) }
+          continue
+        }
+        if isDone {
           done = token.epoch
         } else {
           // This member may still coordinate, so look again soon: its lease may have been renewed, or `body` has asked
@@ -67,7 +120,7 @@ extension Mesh {
         // This member's lease as coordinator has run out, but a late answer may still renew it. No event reports that,
         // so look again soon.
         try await clock.sleep(for: Self.lapseInterval)
-      } else if await iterator.next() == nil {
+      } else if await events.nextOfService() == nil {
         try Task.checkCancellation()
         return
       }
@@ -75,11 +128,13 @@ extension Mesh {
   }
 
   private static var lapseInterval: Duration { .milliseconds(10) }
+  /// How long a job must run after an error until it counts as healthy again.
+  private static var recoveryTime: Duration { .seconds(10) }
 
   /// Runs the body of `whileCoordinating`. Returns true when it ended by itself, and false when this member's term
   /// ended or the body got no token.
   private func run(
-    _ body: @escaping @Sendable (FencingToken) async throws -> Void, during token: FencingToken
+    _ body: @escaping @Sendable (FencingToken) async throws -> Void, during token: FencingToken, as job: TaskIdentity
   ) async throws -> Bool {
     driver.tokensChanged(by: 1)
     defer { driver.tokensChanged(by: -1) }
@@ -95,6 +150,8 @@ extension Mesh {
         return true
       }
       group.addTask {
+        await self.clock.limit(to: Self.recoveryTime) { await self.waitForEnd(of: token.epoch) }
+        if !Task.isCancelled { self.clearJobFailure(of: job) }
         await self.waitForEnd(of: token.epoch)
         return false
       }
@@ -104,12 +161,43 @@ extension Mesh {
       // ignored.
       while !isDone, let result = await group.nextResult() { if case .success(true) = result { break } }
       try Task.checkCancellation()
+      if isDone { clearJobFailure(of: job) }
       return isDone
     }
   }
 
   private func waitForEnd(of epoch: UInt64) async {
-    for await _ in events where !reigns(under: epoch) { return }
+    let events = driver.publisher.subscribe()
+    while reigns(under: epoch), await events.nextOfService() != nil {}
+  }
+
+  /// - Parameter job: the job that will run again; nil for one that has ended.
+  private func noteJobFailure(_ error: any Error, of job: TaskIdentity?) {
+    changeJobFailures { failures in
+      if job != nil { failures.removeAll { $0.retrier == job } }
+      failures.append(.init(retrier: job, error: "\(error)"))
+    }
+  }
+
+  private func clearJobFailure(of job: TaskIdentity?) {
+    changeJobFailures { failures in
+      if let place = failures.firstIndex(where: { $0.retrier == job }) { failures.remove(at: place) }
+    }
+  }
+
+  /// Changes the list of failed jobs, and tells the other members when it becomes empty or ceases to be.
+  private func changeJobFailures(_ change: (inout [Publisher.JobFailure]) -> Void) {
+    var isNews = false
+    driver.publisher.publish([]) { state in
+      let wasEmpty = state.jobFailures.isEmpty
+      change(&state.jobFailures)
+      isNews = wasEmpty != state.jobFailures.isEmpty
+    }
+    guard isNews else { return }
+    driver.eventLoop.execute { [driver] in
+      let hasFailed = driver.publisher.read { !$0.jobFailures.isEmpty }
+      driver.step { node, now, outbox in node.engine.perform(.setJobFailure(hasFailed), now: now, into: &outbox) }
+    }
   }
 
   /// Whether this member, as far as it knows, is still the coordinator of this epoch, even if its lease has lapsed.

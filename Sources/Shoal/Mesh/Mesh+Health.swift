@@ -85,12 +85,22 @@ extension Mesh {
     if let until = driver.read({ $0.reignHistory.last?.until }) {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
+    facts.application = applicationFacts
     facts.keys = placement.keyFacts
     facts.identities = identityFindings
     facts.regions.homeFindings = placement.homeFindings(among: living)
     if living.contains(where: \.isSilent) {
       let silent = Set(living.filter(\.isSilent).map(\.id))
       facts.keys?.stalled = placement.map.partitions.count { $0.holders.contains(where: silent.contains) }
+    }
+    return facts
+  }
+
+  private var applicationFacts: ApplicationFacts {
+    let (backpressure, error) = driver.publisher.read { ($0.backpressure, $0.jobFailures.last?.error) }
+    var facts = ApplicationFacts(backpressure: backpressure, lowEpoch: driver.read { $0.lowEpoch })
+    if let member = coordinator.flatMap({ member($0.coordinator) }), member.hasFailedJob {
+      facts.failedJob = (member.name, member.id == id ? error : nil)
     }
     return facts
   }

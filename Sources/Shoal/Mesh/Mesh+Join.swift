@@ -19,9 +19,12 @@ extension Mesh {
   @discardableResult
   public func join(_ seed: String, timeout: Duration = .seconds(10)) async throws(MeshError) -> Member {
     let place = try HostPort(seed: seed)
+    let end = clock.now + timeout
     var endpoints = place.endpoint.map { [$0] } ?? []
     if endpoints.isEmpty {
-      endpoints = (try? await HostResolver.resolve(place.host, port: place.port, on: eventLoop).get()) ?? []
+      let lookUp = HostResolver.resolve(place.host, port: place.port, on: eventLoop)
+      endpoints = (try? await driver.runtime.attempt(within: timeout) { try await lookUp.get() }) ?? []
+      guard !Task.isCancelled else { throw MeshError(.cancelled, "the task that waited was cancelled") }
       guard !endpoints.isEmpty else { throw MeshError(.unreachable, "the name \"\(place.host)\" does not resolve") }
     }
     endpoints.removeAll { $0 == endpoint || $0 == boundEndpoint }
@@ -31,7 +34,7 @@ extension Mesh {
     answers.watch(endpoints)
     defer { answers.unwatch(endpoints) }
     do {
-      return try await member(of: place, at: endpoints, until: clock.now + timeout)
+      return try await member(of: place, at: endpoints, until: end)
     } catch {
       if !isKnown { try? await perform(.removeSeed(place.seedAddress)) }
       throw error
@@ -75,7 +78,7 @@ extension Mesh {
         throw MeshError(
           .unreachable, failures.first?.explanation ?? joinFailure ?? "seed \(seed) did not answer in time")
       }
-      do { try await clock.sleep(for: .milliseconds(50)) } catch {
+      do { try await clock.sleep(for: min(.milliseconds(50), end - clock.now)) } catch {
         throw MeshError(.cancelled, "the task that waited was cancelled")
       }
     }

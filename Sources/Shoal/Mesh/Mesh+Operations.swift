@@ -63,7 +63,7 @@ extension Mesh {
   ///   coordination is off, and when no new term begins within `timeout`; `.stopped` when this member has stopped.
   public func elect(timeout: Duration = .seconds(10)) async throws(MeshError) -> Reign {
     let before = coordinator?.epoch ?? 0
-    let events = events.makeAsyncIterator()
+    let events = engineEvents.makeAsyncIterator()
     try await perform(.elect)
     guard let reign = await reign(above: before, timeout: timeout, in: events) else {
       if let failure = stateFailure {

@@ -31,6 +31,12 @@ extension Mesh {
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
     let reporter = Reporter(
       configuration.logger, metadata: ["self": "\(configuration.name)"], runtime: configuration.runtime, on: loop)
+    let ignored = configuration.ignoredTags.filter { configuration.tags[$0] == nil }
+    if !ignored.isEmpty {
+      reporter.logger.warning(
+        "tags in the settings are ignored; name them in MeshConfiguration(reading:tags:), or write them as a list",
+        metadata: ["tags": "\(ignored.joined(separator: ", "))"])
+    }
     let trust = try configuration.identity.map { identity throws(MeshError) in
       try NodeTrust(
         identity, of: .init(clusterID: configuration.clusterID, name: configuration.name),

@@ -36,7 +36,7 @@ public final class Mesh: MessageSender {
         driver.read { peer == id && $0.phase == .admitted || $0.isLivingPeer(peer) || $0.isClient(peer) }
       },
       isStopped: { driver.publisher.read { $0.isStopped } }, lookUp: nil, firstRelease: driver.messages.firstRelease,
-      failedCalls: FailedCalls(driver.runtime))
+      failedCalls: FailedCalls(driver.runtime), receiver: driver.messages.receiver)
   }
 
   // MARK: What this member knows now
@@ -103,9 +103,9 @@ public final class Mesh: MessageSender {
   /// - Throws: `MeshError` with code `.stopped` when the member stops first, `.cancelled` when the waiting task is
   ///   cancelled.
   public func waitUntilAdmitted() async throws(MeshError) {
-    var events = events.makeAsyncIterator()
+    let events = publisher.subscribe()
     while phase == .idle || phase == .joining {
-      guard await events.next() == nil else { continue }
+      guard await events.nextOfService() == nil else { continue }
       guard phase == .stopped else { throw MeshError(.cancelled, "the task that waited was cancelled") }
     }
     guard phase == .admitted else { throw MeshError(.stopped, "the node ended before it was in its cluster") }
@@ -149,7 +149,17 @@ public final class Mesh: MessageSender {
   public var serializer: any MessageSerializer { driver.handlers.serializer }
 
   /// The events of this member. Each iteration begins with a snapshot of the living members.
-  public var events: MeshEvents { MeshEvents(driver: driver) }
+  ///
+  /// `availableMembers(tagged:)` is simpler if you only need the current list.
+  public var events: MeshEvents {
+    MeshEvents(publisher: publisher, living: { [self] in members }, departed: { [self] in departed })
+  }
+
+  /// The events for a reader that tells members apart by NodeID, and looks their state up. A process may end twice in
+  /// them. In return, the reader costs no memory for each member.
+  package var engineEvents: MeshEvents {
+    MeshEvents(publisher: publisher, living: { [self] in members }, departed: nil)
+  }
 
   /// Explains how members came to their status, newest first. It finds them by name, or by the first 8 or more digits
   /// of their NodeID.
@@ -242,8 +252,8 @@ public final class Mesh: MessageSender {
   /// announced ─▶ partitions and vote handed over ─▶ requests refused ─▶ handlers, calls and messages done ─▶ left
   /// 200 ms       within 9/10 of `timeout`           as .leaving         within `timeout`                     600 ms
   /// ```
-  /// With preset `wan`, the first step takes 500 ms and the last 1.5 s. A handler that wants its own member to leave
-  /// must call this in a new `Task`, because `leave()` waits for handlers.
+  /// With preset `wan`, the first step takes 500 ms and the last 1.5 s. A handler or subscription that calls this is
+  /// not waited for. So a request handler that wants to reply first calls this in a new `Task`.
   ///
   /// A member that answers requests or owns store entries first announces that it is leaving. Its record gets the flag
   /// `leaving`, and `isAvailable` becomes false, so callers choose other members. It refuses later requests without
@@ -288,7 +298,7 @@ public final class Mesh: MessageSender {
     // A process that is not a member cannot finish its calls to stores, so they are not waited for.
     await stores.finishCalls(within: phase == .admitted ? timeLeft() : .zero)
     await driver.gate.waitUntilEmpty(for: timeLeft())
-    let events = events.makeAsyncIterator().mailbox
+    let events = publisher.subscribe()
     driver.eventLoop.execute { [driver] in
       driver.step { node, now, outbox in node.engine.perform(.leave, now: now, into: &outbox) }
     }
@@ -306,7 +316,7 @@ public final class Mesh: MessageSender {
 
   /// Waits until this member is out of the mesh, and returns the reason; nil when the waiting task was cancelled first.
   public func waitUntilStopped() async -> MeshStopReason? {
-    await Self.waitForStop(events.makeAsyncIterator().mailbox)
+    await Self.waitForStop(publisher.subscribe())
     return publisher.read { $0.stopReason }
   }
 

@@ -4,7 +4,7 @@ import ShoalCore
 ///
 /// | bytes | field |
 /// |---|---|
-/// | 1 | 1 if the publication may wait for room in the member's outbox; otherwise 0 |
+/// | 1 | 1 if the publication may wait for room in the member's outbox; plus 2 if it skips slow subscribers |
 /// | 1, varint + n | order and name of the topic |
 /// | rest | payload |
 struct ClientPublication {
@@ -16,7 +16,7 @@ struct ClientPublication {
   let payload: [UInt8]
 
   var bytes: [UInt8] {
-    var bytes: [UInt8] = [waitsForRoom ? 1 : 0, topic.order.rawValue]
+    var bytes: [UInt8] = [(waitsForRoom ? 1 : 0) | (topic.skipsSlowSubscribers ? 2 : 0), topic.order.rawValue]
     bytes.writeString(topic.name)
     return bytes + payload
   }
@@ -25,8 +25,9 @@ struct ClientPublication {
 extension ClientPublication {
   init(_ bytes: [UInt8]) throws(WireError) {
     var reader = ByteReader(bytes.rawSpan)
-    waitsForRoom = try reader.readUInt8() & 1 != 0
-    topic = try Topic(from: &reader)
+    let flags = try reader.readUInt8()
+    let named = try Topic(from: &reader)
+    (waitsForRoom, topic) = (flags & 1 != 0, flags & 2 != 0 ? named.skippingSlowSubscribers() : named)
     payload = Array(bytes.suffix(reader.remaining))
   }
 }

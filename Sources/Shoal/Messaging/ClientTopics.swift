@@ -33,7 +33,8 @@ final class ClientTopics: Sendable {
       case .published(let published) where published.publication.topic != .everybody:
         keep(.published(published.publication, missed: published.missed))
       case .orderBroken(let position): keep(.orderBroken(position))
-      case .published, .message: break
+      case .gap(let gap): keep(.gap(gap))
+      case .published, .message, .buffered: break
       }
     }
   }

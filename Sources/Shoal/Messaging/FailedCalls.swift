@@ -14,14 +14,14 @@ final class FailedCalls: Sendable {
   /// Returns the next number of a counter, for round-robin choice.
   func nextTurn() -> Int { turns.wrappingAdd(1, ordering: .relaxed).oldValue & .max }
 
-  /// Returns the members without a recent failure, or all of them when each has failed.
-  func willing(_ members: [Member]) -> [Member] {
-    let now = runtime.monotonic
-    let willing = failures.withLock { failures in
+  /// The members with a recent failure.
+  var avoided: Set<NodeID> {
+    failures.withLock { failures in
+      guard !failures.isEmpty else { return [] }
+      let now = runtime.monotonic
       failures = failures.filter { $0.value > now }
-      return members.filter { failures[$0.id] == nil }
+      return Set(failures.keys)
     }
-    return willing.isEmpty ? members : willing
   }
 
   /// Records an error if it is a reason not to ask the member again at once.

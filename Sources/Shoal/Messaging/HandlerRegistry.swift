@@ -8,9 +8,11 @@ final class HandlerRegistry: Sendable {
     /// Additional handlers that only observe messages, for instance for `shoal listen`.
     var observers = MessageHandlers()
     /// Rises when a topic is added or removed.
-    var topicsVersion: UInt64 = 1 { didSet { filters = HandlerRegistry.filters(in: subscriptions) } }
+    var topicsVersion: UInt64 = 1 { didSet { indexTopics() } }
     /// The subscriptions that are filters.
     private(set) var filters: [Topic] = []
+    /// The subscriptions that skip slow subscribers.
+    private(set) var skipping: [Topic] = []
     /// Topics with a new subscriber since the last call of `topics(since:)`.
     var gained: Set<Topic> = []
     /// Loops over publications, each under a number of its own.
@@ -20,8 +22,15 @@ final class HandlerRegistry: Sendable {
 
     var subscriptions: Set<Topic> { handlers.subscriptions.union(observers.subscriptions).union(loops.keys) }
 
+    mutating func indexTopics() {
+      filters = subscriptions.filter(\.isFilter).sorted { $0.name < $1.name }
+      skipping = (handlers.subscriptions + loops.values.flatMap { $0.values.map(\.topic) }).filter(
+        \.skipsSlowSubscribers)
+    }
+
     /// All handlers and loops that are registered under one topic or filter, as one handler.
-    func handler(of subscription: Topic) -> MessageHandlers.TopicHandler? {
+    func handler(of subscription: Topic, onlyObservers: Bool) -> MessageHandlers.TopicHandler? {
+      guard !onlyObservers else { return observers.topicHandler(subscription) }
       let handler = both(observers.topicHandler(subscription), handlers.topicHandler(subscription))
       return loops[subscription]?.valuesInOrder.reduce(handler) { both($0, $1.handler) } ?? handler
     }
@@ -29,7 +38,10 @@ final class HandlerRegistry: Sendable {
 
   /// A loop over the publications to a topic; see `TopicSubscription`.
   struct Loop: Sendable {
+    let topic: Topic
     let handler: MessageHandlers.TopicHandler
+    /// Returns the task that has last asked for a publication.
+    let reader: @Sendable () -> TaskIdentity?
     /// Ends the loop over publications.
     let finish: @Sendable () -> Void
   }
@@ -50,12 +62,18 @@ final class HandlerRegistry: Sendable {
   }
 
   init(_ handlers: MessageHandlers, topicLimit: Int = .max) {
-    state = Mutex(State(handlers: handlers, filters: Self.filters(in: handlers.subscriptions)))
+    var first = State(handlers: handlers)
+    first.indexTopics()
+    state = Mutex(first)
     self.topicLimit = topicLimit
   }
 
   var current: MessageHandlers { state.withLock(\.handlers) }
   var observers: MessageHandlers { state.withLock(\.observers) }
+  var subscriptions: Set<Topic> { state.withLock { $0.subscriptions } }
+
+  /// Whether a subscriber to a topic has asked to be skipped when it is slow.
+  func skips(_ topic: Topic) -> Bool { state.withLock { $0.skipping.contains { $0.matches(topic) } } }
 
   /// Adds handlers to a running member or client, or, with `isObserving`, to the handlers that only observe.
   ///
@@ -71,7 +89,7 @@ final class HandlerRegistry: Sendable {
       state = merged
       version.add(1, ordering: .releasing)
       let now = state[keyPath: changed].subscriptions
-      guard now != before else { return }
+      guard now != before else { return state.indexTopics() }
       state.gained.formUnion(now.subtracting(before))
       state.topicsVersion += 1
     }
@@ -92,10 +110,10 @@ final class HandlerRegistry: Sendable {
   func requestHandler(_ name: String) -> MessageHandlers.RequestHandler? {
     state.withLock { $0.handlers.requestHandler(name) } ?? clientHandler(name)
   }
-  func topicHandler(_ topic: Topic) -> MessageHandlers.TopicHandler? {
+  func topicHandler(_ topic: Topic, onlyObservers: Bool) -> MessageHandlers.TopicHandler? {
     state.withLock { state in
-      state.filters.filter { $0.matches(topic) }.reduce(state.handler(of: topic)) {
-        Self.both($0, state.handler(of: $1))
+      state.filters.filter { $0.matches(topic) }.reduce(state.handler(of: topic, onlyObservers: onlyObservers)) {
+        Self.both($0, state.handler(of: $1, onlyObservers: onlyObservers))
       }
     }
   }
@@ -113,6 +131,13 @@ final class HandlerRegistry: Sendable {
     let (observer, handler) = state.withLock { ($0.observers.orderHandler, $0.handlers.orderHandler) }
     await observer?(position)
     await handler?(position)
+  }
+  func gap(in subscription: Topic) async {
+    let handler = state.withLock { state in
+      state.handlers.topicHandler(subscription) != nil || state.loops[subscription] != nil
+        ? state.handlers.gapHandler : nil
+    }
+    if !subscription.isInternal { await handler?(subscription) }
   }
   /// Handles the end of a session, for the application and for the topics of clients.
   var sessionHandler: MessageHandlers.SessionHandler? {
@@ -162,6 +187,11 @@ final class HandlerRegistry: Sendable {
     }
   }
 
+  /// Ends the loops over publications that run in a task.
+  func finishLoops(of task: TaskIdentity) {
+    for loop in state.withLock({ $0.loops.values.flatMap(\.values) }) where loop.reader() == task { loop.finish() }
+  }
+
   /// Ends all loops over publications, because this member or client has stopped.
   func stop() {
     let loops = state.withLock { state in
@@ -169,10 +199,6 @@ final class HandlerRegistry: Sendable {
       return state.loops.values.flatMap { $0 }.sorted { $0.key < $1.key }.map(\.value)
     }
     for loop in loops { loop.finish() }
-  }
-
-  private static func filters(in topics: Set<Topic>) -> [Topic] {
-    topics.filter(\.isFilter).sorted { $0.name < $1.name }
   }
 
   private func checkLimit(of topics: Set<Topic>) throws(MeshError) {

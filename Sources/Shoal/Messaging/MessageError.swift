@@ -120,6 +120,18 @@ extension MessageError {
     "the message is longer than messaging.messageLimit, or its name than \(Message.nameLimit) bytes; send it in parts, or raise the "
       + "limit at both ends")
 
+  static let ownQueueFull = MessageError(
+    .outboxFull,
+    "the queue of this member's messages to itself is full, and their handler cannot wait for room; send from another task"
+  )
+
+  static func noRoom(within timeout: Duration) -> MessageError {
+    MessageError(
+      .outboxFull,
+      "earlier publications have filled the outbox for \(timeout), and this one was not sent; mesh.health names slow subscribers"
+    )
+  }
+
   static func badName(_ name: String) -> MessageError {
     guard name.utf8.count <= Message.nameLimit else { return .tooLong }
     return MessageError(

@@ -161,6 +161,12 @@ final class MessageGate: Sendable {
   /// event loop holds for long.
   func isSending(to peer: NodeID) -> Bool { state.withLock { $0.waiting[peer] != nil } }
 
+  /// Whether the messages that wait for the receiver of a message leave no room for it.
+  func isFull(for draft: Draft) -> Bool {
+    state.withLock { $0.waiting[draft.peer] }.map { $0 + ChunkLimits.cost(of: draft.payload.count) > outboxLimit }
+      ?? false
+  }
+
   /// The number of the application's requests that wait for a peer's reply. O(waiting requests).
   func requestCount(to peer: NodeID) -> Int {
     state.withLock { $0.requests.values.count { $0.peer == peer && !$0.isInternal } }
@@ -187,9 +193,12 @@ final class MessageGate: Sendable {
   }
 
   /// Publishes a message, and waits until all members have it or the timeout has passed.
-  func publish(_ draft: Draft, timeout: Duration) async throws(MessageError) -> BroadcastReceipt {
+  ///
+  /// - Parameter deadline: the end of `timeout`.
+  func publish(_ draft: Draft, timeout: Duration, until deadline: Instant) async throws(MessageError)
+    -> BroadcastReceipt
+  {
     let number = draft.number ?? drawNumber()
-    let deadline = runtime.monotonic + Nanoseconds(timeout)
     let result = await withTaskCancellationHandler {
       await withCheckedContinuation { (continuation: Publishing) in
         let error = enqueue(draft, number: number, deadline: deadline) { state in

@@ -17,6 +17,7 @@ import Synchronization
 public struct MessageHandlers: Sendable {
   typealias TopicHandler = @Sendable (TopicMessage) async throws -> Void
   typealias OrderHandler = @Sendable (TopicPosition) async -> Void
+  typealias GapHandler = @Sendable (Topic) async -> Void
   typealias UpdateHandler = @Sendable (inout StoredBytes, [UInt8]) throws -> [UInt8]
   typealias SessionHandler = @Sendable (NodeID, SessionEnd) -> Void
 
@@ -59,6 +60,7 @@ public struct MessageHandlers: Sendable {
   private var updates: [String: Entry<UpdateHandler>] = [:]
   private var sessionEnds: Entry<SessionHandler>?
   private var orderBreaks: Entry<OrderHandler>?
+  private var gaps: Entry<GapHandler>?
   /// The types from which names of messages were derived, by name. They reveal two types with the same name.
   private var types: [String: ObjectIdentifier] = [:]
   /// Mistakes in the registered handlers, one sentence each. `validate()` throws the first.
@@ -127,7 +129,7 @@ public struct MessageHandlers: Sendable {
   ///
   /// In topics of order `.fifo` and `.latest`, publications of different members are handled concurrently.
   public mutating func onTopic(_ topic: Topic, _ handler: @escaping @Sendable (TopicMessage) async -> Void) {
-    topics[topic] = Entry(handler)
+    subscribe(to: topic, handler)
   }
 
   /// Subscribes to a topic whose publications are values of one type. Publications that cannot be decoded are logged,
@@ -136,10 +138,23 @@ public struct MessageHandlers: Sendable {
     _ topic: Topic, of type: Value.Type, _ handler: @escaping @Sendable (Value, TopicMessage) async -> Void
   ) {
     let serializer = serializer
-    topics[topic] = Entry { message in
+    subscribe(to: topic) { message in
       await handler(try Self.decode(type, from: message.bytes, by: serializer), message)
     }
   }
+
+  private mutating func subscribe(to topic: Topic, _ handler: @escaping TopicHandler) {
+    // The key is replaced too, because equal topics can differ in `skipsSlowSubscribers`.
+    topics[topic] = nil
+    topics[topic] = Entry(handler)
+  }
+
+  /// Handles the news that a subscription has lost publications, or may have. `TopicMessage.missed` tells the same, but
+  /// only with the next publication. Topics of order `.total` have `onOrderBroken` instead.
+  ///
+  /// - Parameter handler: gets the subscribed topic or filter. State that depends on its publications must then be
+  ///   fetched again.
+  public mutating func onGap(_ handler: @escaping @Sendable (Topic) async -> Void) { gaps = Entry(handler) }
 
   /// Handles a gap in the total order: this member lost its position, because it was away for too long or on another
   /// side of a network partition. The handler runs in sequence with the handlers of topics of order `.total`: after the
@@ -305,6 +320,7 @@ public struct MessageHandlers: Sendable {
   func topicHandler(_ topic: Topic) -> TopicHandler? { topics[topic]?.handler }
   func updateHandler(_ name: String) -> UpdateHandler? { updates[name]?.handler }
   var orderHandler: OrderHandler? { orderBreaks?.handler }
+  var gapHandler: GapHandler? { gaps?.handler }
   var sessionHandler: SessionHandler? { sessionEnds?.handler }
   var answersRequests: Bool { requests.values.contains { $0.handler != nil } }
   var subscriptions: Set<Topic> { Set(topics.filter { $0.value.handler != nil }.keys) }
@@ -315,7 +331,10 @@ public struct MessageHandlers: Sendable {
     sends.merge(other.sends) { Self.later($0, $1) ?? $1 }
     requests.merge(other.requests) { Self.later($0, $1) ?? $1 }
     updates.merge(other.updates) { Self.later($0, $1) ?? $1 }
-    topics.merge(other.topics) { Self.later($0, $1) ?? $1 }
+    for (topic, entry) in other.topics where topics[topic]?.turn ?? 0 < entry.turn {
+      topics[topic] = nil
+      topics[topic] = entry
+    }
     // A removed topic must be remembered for longer than older copies of these handlers exist, or merging a copy would
     // bring the topic back.
     let latest = Self.latestTurn.load(ordering: .relaxed)
@@ -324,6 +343,7 @@ public struct MessageHandlers: Sendable {
     }
     sessionEnds = Self.later(sessionEnds, other.sessionEnds)
     orderBreaks = Self.later(orderBreaks, other.orderBreaks)
+    gaps = Self.later(gaps, other.gaps)
     types.merge(other.types) { $1 }
   }
 

@@ -12,6 +12,7 @@ struct MessageOutlet: Sendable {
   let lookUp: (@Sendable () async -> Void)?
   var firstRelease = FirstReleaseMembers()
   let failedCalls: FailedCalls
+  let receiver: MessageReceiver
 
   /// Most one-way messages are accepted at once. They then skip the asynchronous calls, which cost more than the rest.
   @inline(__always)
@@ -26,7 +27,17 @@ struct MessageOutlet: Sendable {
 
   @inline(never)
   private func deliverWaiting(_ message: OutgoingMessage) async throws(MessageError) -> [UInt8] {
-    if let lookUp, !canSend(message.receiver), !isStopped() { await lookUp() }
+    var message = message
+    if let lookUp, !canSend(message.receiver), !isStopped() {
+      let clock = gate.runtime.clock
+      let end = message.timeout.map { clock.now + $0 }
+      if let timeout = message.timeout {
+        _ = try? await gate.runtime.attempt(within: timeout, lookUp)
+      } else {
+        await lookUp()
+      }
+      message.timeout = end.map { max(.zero, $0 - clock.now) }
+    }
     var draft = try draft(message)
     guard let span = begin(&draft) else { return try await deliver(draft, message) }
     defer { span.end() }
@@ -55,6 +66,7 @@ struct MessageOutlet: Sendable {
       } catch {
         guard error.code == .outboxFull, message.options.whenFull == .wait else { throw error }
       }
+      if draft.peer == nodeID, gate.isFull(for: draft), receiver.isHandlingOwnMessage { throw .ownQueueFull }
       await gate.waitForRoom(draft)
       if Task.isCancelled { throw .cancelledBeforeSending }
       guard canSend(draft.peer) else { throw .notMember(draft.peer) }

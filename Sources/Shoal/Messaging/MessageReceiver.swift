@@ -16,7 +16,7 @@ final class MessageReceiver: Sendable {
   /// sender.
   struct Published: Sendable {
     let publication: Publication
-    let missed: UInt64
+    var missed: UInt64 = 0
     let cost: Int
     let origin: MessengerEvent.Origin?
   }
@@ -26,6 +26,9 @@ final class MessageReceiver: Sendable {
     // `indirect` keeps values of this enum small, because a publication is far larger than the other cases.
     indirect case published(Published)
     case orderBroken(TopicPosition)
+    indirect case gap(TopicGap)
+    /// The publications that wait in `SkipBuffers`.
+    indirect case buffered(Flow)
 
     fileprivate var request: Item? {
       if case .message(let item) = self, item.message.kind == .request { item } else { nil }
@@ -50,13 +53,14 @@ final class MessageReceiver: Sendable {
   }
 
   /// A sequence of messages that are handled one at a time.
-  fileprivate enum Flow: Hashable {
+  enum Flow: Hashable {
     case lane(NodeID, MessageLane)
     case publisher(NodeID, Topic)
     /// The publications of all members to one causal topic, because its order covers all publishers.
     case topic(Topic)
     /// The publications to all topics of order `.total`, because these topics share one order.
     case ordered
+    case gaps
 
     init(_ work: Work) {
       switch work {
@@ -69,6 +73,8 @@ final class MessageReceiver: Sendable {
         case .total: self = .ordered
         }
       case .orderBroken: self = .ordered
+      case .gap: self = .gaps
+      case .buffered(let flow): self = flow
       }
     }
   }
@@ -99,6 +105,8 @@ final class MessageReceiver: Sendable {
     /// Messages that wait for their handlers, by flow (ordered queue). A flow has an entry only while a task handles
     /// its messages.
     var queues: [Flow: [Work]] = [:]
+    /// For each flow, the task that handles it, and when that task took its current batch of messages.
+    var batches: [Flow: (task: TaskIdentity, since: Instant)] = [:]
     var requests: [Asked: Answering] = [:]
     /// Bytes of the requests that are answered outside of their senders' flow-control windows.
     var runningCost = 0
@@ -125,6 +133,9 @@ final class MessageReceiver: Sendable {
   }
 
   private let state = Mutex(State())
+  let nodeID: NodeID
+  let gaps = TopicGaps()
+  let buffers = SkipBuffers()
   let handlers: HandlerRegistry
   let gate: MessageGate
   let tracing: MessageTracing
@@ -140,8 +151,10 @@ final class MessageReceiver: Sendable {
   private static let reportBytes = 65_536
 
   init(
-    handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger, runningLimit: Int
+    nodeID: NodeID, handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger,
+    runningLimit: Int
   ) {
+    self.nodeID = nodeID
     self.runningLimit = runningLimit
     self.handlers = handlers
     self.gate = gate
@@ -154,12 +167,16 @@ final class MessageReceiver: Sendable {
 
   /// Passes received messages to their handlers, or queues them. Call it on the event loop.
   func take(_ arrivals: Arrivals) {
-    for (_, _, works) in arrivals.runs { handlers.clientTopics.keep(works) }
+    var runs = arrivals.runs
+    for place in runs.indices {
+      if case .lane = runs[place].flow { continue }
+      runs[place].works = prepare(runs[place].works, of: runs[place].flow)
+    }
     var idle: [Flow] = []
     var requests: [Item] = []
     var refused: [Item] = []
     state.withLock { state in
-      for (flow, hasRequests, works) in arrivals.runs {
+      for (flow, hasRequests, works) in runs {
         var works = works
         if hasRequests {
           if state.isLeaving {
@@ -212,14 +229,41 @@ final class MessageReceiver: Sendable {
     return true
   }
 
-  /// Refuses new requests, and waits until the handlers have finished all earlier work, for at most `limit`.
+  /// Whether the current task handles a message that this member has sent to itself.
+  var isHandlingOwnMessage: Bool {
+    let task = TaskIdentity.current
+    return state.withLock { state in MessageLane.allCases.contains { state.batches[.lane(nodeID, $0)]?.task == task } }
+  }
+
+  /// The names of the topics whose subscribers have worked on one batch of publications for some time, sorted.
+  func topics(busyFor time: Nanoseconds, at now: Instant) -> [String] {
+    let flows = state.withLock { $0.batches.filter { $0.value.since + time <= now }.keys }
+    let names = flows.filter { !buffers.contains($0) }.compactMap { flow -> String? in
+      switch flow {
+      case .publisher(_, let topic), .topic(let topic): topic == .everybody ? "broadcasts" : "\(topic)"
+      case .ordered: "the topics of order total"
+      case .lane, .gaps: nil
+      }
+    }
+    return Set(names).sorted()
+  }
+
+  /// Refuses new requests, and waits until the handlers have finished all earlier work, for at most `limit`. It does not
+  /// wait for a handler or subscription that runs in the current task.
   func finish(within limit: Duration) async {
     handlers.clientTopics.close()
-    state.withLock { state in
+    let task = TaskIdentity.current
+    handlers.finishLoops(of: task)
+    let isInRequest = state.withLock { state in
       state.isLeaving = true
       // The task of each queue is handling one batch of messages now. It must handle one more: the messages that wait
       // behind them.
-      state.unfinished = state.queues.mapValues { _ in 1 }
+      state.unfinished = state.queues.filter { state.batches[$0.key]?.task != task }.mapValues { _ in 1 }
+      let own = state.requests.first { if case .running(let one) = $1 { TaskIdentity(one) == task } else { false } }
+      return own.map { state.requests.removeValue(forKey: $0.key) } != nil
+    }
+    if isInRequest {
+      logger.error("a request handler waits for leave(), so its reply is never sent; call leave() in a new Task")
     }
     await gate.runtime.clock.limit(to: limit) { await self.waitUntilFinished() }
   }
@@ -271,6 +315,7 @@ final class MessageReceiver: Sendable {
     }
     for case .running(let task) in requests { task.cancel() }
     for waiter in waiters { waiter.resume() }
+    buffers.removeAll()
     handlers.stop()
   }
 
@@ -278,7 +323,8 @@ final class MessageReceiver: Sendable {
 
   private func empty(_ flow: Flow) async {
     var latest = HandlerRegistry.LatestHandler()
-    while let works = next(flow) {
+    let task = TaskIdentity.current
+    while let works = next(flow, for: task) {
       let (node, isTraced) = (node, tracing.isActive)
       var handled = MessageGate.Handled()
       var bytes = 0
@@ -300,6 +346,10 @@ final class MessageReceiver: Sendable {
           handled.add(published.cost, from: published.origin)
           bytes += published.cost
         case .orderBroken(let position): await handlers.orderBroken(at: position)
+        case .gap(let gap): if let subscription = gap.topic { await handlers.gap(in: subscription) }
+        case .buffered:
+          gate.report(exchange(&handled, with: MessageGate.Handled()))
+          await emptyBuffer(of: flow, at: node)
         }
       }
       gate.report(handled)
@@ -308,10 +358,11 @@ final class MessageReceiver: Sendable {
 
   /// Removes and returns the messages that wait in a flow (an ordered queue). Returns nil when there are none; the next
   /// message that arrives then starts another task.
-  private func next(_ flow: Flow) -> [Work]? {
+  private func next(_ flow: Flow, for task: TaskIdentity) -> [Work]? {
     let (works, waiters) = state.withLock { state -> ([Work]?, [CheckedContinuation<Void, Never>]) in
       let works = state.queues[flow] ?? []
       state.queues[flow] = works.isEmpty ? nil : []
+      state.batches[flow] = works.isEmpty ? nil : (task, gate.runtime.monotonic)
       if let looks = state.unfinished[flow] { state.unfinished[flow] = works.isEmpty || looks == 0 ? nil : looks - 1 }
       return (works.isEmpty ? nil : works, state.takeWaiters())
     }
@@ -356,38 +407,6 @@ final class MessageReceiver: Sendable {
     try await tracing.handling(message, under: context) {
       try await ReceivedMessage.$currentCorrelation.withValue(message.correlation) { try await handler.handle(message) }
     }
-  }
-
-  @inline(never)
-  private func handle(_ published: Published, at node: (any ReceivingNode)?) async {
-    let publication = published.publication
-    let message = ReceivedMessage(publication, at: node)
-    // This member gets its own publications back, for its clients. Its own handlers get only those that it made for a
-    // client.
-    let isOwn = publication.key.publisher == node?.id && publication.topic.order != .total
-    guard !isOwn || publication.client != nil else { return }
-    let handler: @Sendable () async throws -> Void
-    if publication.topic != .everybody {
-      // The subscription may have ended since the publication came.
-      guard let handle = handlers.topicHandler(publication.topic) else {
-        if let order = handlers.order(ofTopic: publication.topic.name) {
-          noteUnhandled(
-            message, "a topic is published in order \(publication.topic.order), but subscribed to in order \(order)")
-        }
-        return
-      }
-      handler = { try await handle(TopicMessage(publication, missed: published.missed, at: node)) }
-    } else {
-      guard let handle = handlers.sendHandler(publication.name)?.handle else {
-        return noteUnhandled(message, "no handler for a broadcast")
-      }
-      handler = { try await handle(message) }
-    }
-    do {
-      try await tracing.handling(message, of: publication.topic, under: publication.context) {
-        try await ReceivedMessage.$currentCorrelation.withValue(publication.correlation) { try await handler() }
-      }
-    } catch { noteUnhandled(message, "could not decode the publication as the handler's type", "\(error)") }
   }
 
   /// Logs a message that no handler could take, once a minute for each name.

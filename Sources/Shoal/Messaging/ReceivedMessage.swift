@@ -32,6 +32,8 @@ public struct ReceivedMessage: Sendable {
   /// The member that received the message; nil in the handlers of a client, and in a message that a test created
   /// without one.
   let node: (any ReceivingNode)?
+  /// Whether the receiving member has made the broadcast itself, so that only its observers get it.
+  package var isEcho = false
 
   /// The process that sent the message: a member or a client.
   public var sender: NodeID { id.sender }
@@ -55,10 +57,11 @@ public struct ReceivedMessage: Sendable {
       timeout: message.kind == .request ? .milliseconds(Int64(message.timeoutMilliseconds)) : nil, node: node)
   }
 
-  init(_ broadcast: Publication, at node: (any ReceivingNode)?) {
+  init(_ broadcast: Publication, isEcho: Bool, at node: (any ReceivingNode)?) {
     self.init(
       broadcast.payload, id: MessageID(sender: broadcast.key.publisher, number: broadcast.message),
       name: broadcast.name, correlation: broadcast.correlation, timeout: nil, node: node)
+    self.isEcho = isEcho
   }
 
   /// The memory that is counted for a request while it is answered: its bytes, and 2 KiB for its task.

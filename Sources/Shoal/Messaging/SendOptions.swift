@@ -31,6 +31,8 @@ public struct SendOptions: Sendable, Hashable {
   /// The name under which the message is sent, by which the receiver finds its handler. At most 255 bytes. Default:
   /// none for bytes, and the name of the type for a value; see `NamedMessage`.
   public var name: String?
+  /// Whether the observers of the sending member get a broadcast or publication too.
+  package var isEchoed = false
 
   /// Creates the default options.
   public init() {}

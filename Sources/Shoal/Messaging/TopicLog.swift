@@ -20,12 +20,22 @@ struct TopicLog {
     /// The only client that gets the item; nil if all clients that follow the topic get it.
     let client: NodeID?
 
+    /// The item as a client reads it. Each client learns of a gap in one way only: as news, or by `missed`.
+    func news(for query: TopicQuery) -> TopicPage.News? {
+      switch news {
+      case .published(let publication, let missed): .published(publication, missed: query.readsGaps ? 0 : missed)
+      case .gap: query.readsGaps ? news : nil
+      case .orderBroken: news
+      }
+    }
+
     /// Upper limit for the length of the item in an answer, in bytes. Beside the payload, names and numbers take less
     /// than 1 KiB.
     var byteCount: Int {
       switch news {
       case .published(let publication, _): publication.payload.count + 1_024
       case .orderBroken: 32
+      case .gap: 512
       }
     }
   }
@@ -107,6 +117,7 @@ struct TopicLog {
       case .published(let publication, _):
         for topic in subscriptions(to: publication.topic) { topics[topic]?.dropped = position }
       case .orderBroken: for topic in topics.keys where topic.order == .total { topics[topic]?.dropped = position }
+      case .gap(let gap): for topic in topics.keys where gap.affects(topic) { topics[topic]?.dropped = position }
       }
     }
     return readers
@@ -117,6 +128,7 @@ struct TopicLog {
     case .published(let publication, _):
       subscriptions(to: publication.topic).reduce(into: []) { $0.formUnion(topics[$1]?.clients ?? []) }
     case .orderBroken: topics.reduce(into: []) { if $1.key.order == .total { $0.formUnion($1.value.clients) } }
+    case .gap(let gap): topics.reduce(into: []) { if gap.affects($1.key) { $0.formUnion($1.value.clients) } }
     }
   }
 
@@ -126,7 +138,7 @@ struct TopicLog {
   ///   missing.
   func page(for query: TopicQuery, of client: NodeID, longest: Int) -> TopicPage {
     let followed = followers[client] ?? [:]
-    guard !query.isReserve else { return TopicPage(position: last) }
+    guard !query.isReserve else { return marks(for: query, of: client, longest: longest) }
     var page = TopicPage(position: min(max(query.position, dropped), last))
     page.isBroken = query.topics.contains { topic in
       let (start, dropped) = (followed[topic] ?? last, topics[topic]?.dropped ?? 0)
@@ -137,11 +149,11 @@ struct TopicLog {
     var (byteCount, scanned) = (0, 0)
     while page.position < last, scanned < Self.scanLimit {
       let item = items[Int(page.position + 1 - first)]
-      if isMeant(item, for: client, followed, at: page.position + 1) {
+      if isMeant(item, for: client, followed, at: page.position + 1), let news = item.news(for: query) {
         if item.byteCount > longest {
           page.isBroken = true
         } else if page.news.isEmpty || byteCount + item.byteCount <= min(longest, Self.pageBytes) {
-          page.news.append(item.news)
+          page.news.append(news)
           byteCount += item.byteCount
         } else {
           break
@@ -154,6 +166,30 @@ struct TopicLog {
     return page
   }
 
+  /// Returns the last publication of each topic and publisher after the position in a query, without its payload. A
+  /// client that has got these from another member needs nothing up to the position of the page.
+  private func marks(for query: TopicQuery, of client: NodeID, longest: Int) -> TopicPage {
+    guard query.readsGaps, query.position > 0 else { return TopicPage(position: last) }
+    let (followed, first) = (followers[client] ?? [:], dropped + 1)
+    let markLimit = max(1, min(longest, 4 * Self.pageBytes) / 1_024)
+    var page = TopicPage(position: min(max(query.position, dropped), last))
+    var places: [TopicSeries: Int] = [:]
+    while page.position < last, page.news.count < markLimit {
+      page.position += 1
+      let item = items[Int(page.position - first)]
+      guard case .published(let publication, _) = item.news, isMeant(item, for: client, followed, at: page.position)
+      else { continue }
+      let mark = TopicPage.News.published(publication.withoutContent, missed: 0)
+      if let place = places[TopicSeries(publication)] {
+        page.news[place] = mark
+      } else {
+        places[TopicSeries(publication)] = page.news.count
+        page.news.append(mark)
+      }
+    }
+    return page
+  }
+
   private func isMeant(_ item: Item, for client: NodeID, _ followed: [Topic: UInt64], at position: UInt64) -> Bool {
     if let only = item.client, only != client { return false }
     switch item.news {
@@ -161,6 +197,15 @@ struct TopicLog {
       return followed[publication.topic] ?? .max < position
         || !filters.isEmpty && followed.contains { $0.value < position && $0.key.matches(publication.topic) }
     case .orderBroken: return followed.contains { $0.key.order == .total && $0.value < position }
+    case .gap(let gap): return followed.contains { gap.affects($0.key) && $0.value < position }
     }
   }
+}
+
+/// The publications of one publisher to one topic.
+struct TopicSeries: Hashable {
+  let topic: Topic
+  let publisher: NodeID
+
+  init(_ publication: Publication) { (topic, publisher) = (publication.topic, publication.key.publisher) }
 }

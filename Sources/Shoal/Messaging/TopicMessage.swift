@@ -9,10 +9,10 @@ public struct TopicMessage: Sendable {
   /// The publication's number among those of its publisher. It counts publications to all topics, except that those of
   /// order `.total` are counted separately.
   public let sequence: UInt64
-  /// How many publications of the same publisher, to any topic, were missed just before this one, for instance while
-  /// this member was considered dead.
+  /// Above 0 if the subscription may have lost publications since the previous one, of any publisher. That can happen
+  /// when this member was considered dead, or when a publisher fails. With a filter, any matching topic can be affected.
   ///
-  /// A client cannot always count them: 1 then means that publications to this topic may be missing, of any publisher.
+  /// The value is the number of publications that this member has lost, in whatever topics, or 1 if that is unknown.
   public let missed: UInt64
   /// The publication's position in the total order; nil in topics of another order.
   public let position: TopicPosition?
@@ -23,6 +23,8 @@ public struct TopicMessage: Sendable {
   public let bytes: [UInt8]
   /// The member that received the publication; nil in a publication that a test created without one.
   let node: (any ReceivingNode)?
+  /// Whether the receiving member has made the publication itself, so that only its observers get it.
+  package var isEcho = false
 
   /// The member that sent the publication, for itself or for one of its clients.
   public var publisher: NodeID { id.sender }
@@ -41,11 +43,12 @@ public struct TopicMessage: Sendable {
     self.node = node
   }
 
-  init(_ publication: Publication, missed: UInt64, at node: (any ReceivingNode)?) {
+  init(_ publication: Publication, missed: UInt64, isEcho: Bool, at node: (any ReceivingNode)?) {
     self.init(
       publication.payload, to: publication.topic,
       id: MessageID(sender: publication.key.publisher, number: publication.message),
       sequence: publication.key.number, missed: missed, position: publication.position,
       correlation: publication.correlation, node: node)
+    self.isEcho = isEcho
   }
 }

@@ -9,7 +9,7 @@ import ShoalCore
 ///
 /// | bytes | field |
 /// |---|---|
-/// | 1 | 1 if the member only keeps publications for this client; otherwise 0 |
+/// | 1 | 1 if the member only keeps publications for this client; plus 2 if the client reads gaps |
 /// | varint | position |
 /// | varint | length of the longest answer that the client takes |
 /// | varint, (1, varint + n) × | topics, each with its order and its name; 128 is added to the order of a new topic, and 64 to that of a filter |
@@ -21,6 +21,8 @@ struct TopicQuery: Sendable, Equatable {
 
   /// Whether the member only keeps publications, because the client gets them from another member at the moment.
   var isReserve = false
+  /// Whether the client reads `News.gap`, and the news of a reserve. Clients before release 0.5 do not.
+  var readsGaps = true
   /// Position of the last publication that the client has got from this member; 0 for none.
   var position: UInt64 = 0
   /// Length of the longest answer that the client takes, in bytes.
@@ -30,7 +32,7 @@ struct TopicQuery: Sendable, Equatable {
   var newTopics: Set<Topic> = []
 
   var bytes: [UInt8] {
-    var bytes: [UInt8] = [isReserve ? 1 : 0]
+    var bytes: [UInt8] = [(isReserve ? 1 : 0) | (readsGaps ? 2 : 0)]
     bytes.writeVarint(position)
     bytes.writeVarint(UInt64(longest))
     bytes.writeVarint(UInt64(topics.count))
@@ -47,7 +49,8 @@ struct TopicQuery: Sendable, Equatable {
 extension TopicQuery {
   init(_ bytes: [UInt8]) throws(WireError) {
     var reader = ByteReader(bytes.rawSpan)
-    isReserve = try reader.readUInt8() & 1 != 0
+    let flags = try reader.readUInt8()
+    (isReserve, readsGaps) = (flags & 1 != 0, flags & 2 != 0)
     position = try reader.readVarint()
     longest = Int(clamping: try reader.readVarint())
     let count = try reader.readVarint()
@@ -71,13 +74,17 @@ extension TopicQuery {
 /// |---|---|
 /// | 1 | 1 if something is missing before the news; plus 2 if the member has more news |
 /// | varint | position |
-/// | (1, …) × | news: 1, a number for `missed`, and a publication; or 2, and a position in total order |
+/// | (1, …) × | news: 1, a number for `missed`, and a publication; or 2, and a position in total order; or 3, the count of a gap, and 0 or its topic |
+///
+/// A member that only keeps publications answers with the last one of each topic and publisher, without its payload.
 struct TopicPage: Sendable {
   enum News: Sendable {
     /// A publication, and how many of the same publisher the member has missed just before it.
     case published(Publication, missed: UInt64)
     /// The member has lost its place in total order. It had everything up to this position.
     case orderBroken(TopicPosition)
+    /// The member has lost publications, or may have.
+    case gap(TopicGap)
   }
 
   /// Position of the last publication in this answer, for the client's next query.
@@ -102,6 +109,11 @@ struct TopicPage: Sendable {
         bytes.write(UInt8(2))
         bytes.writeVarint(position.epoch)
         bytes.writeVarint(position.number)
+      case .gap(let gap):
+        bytes.write(UInt8(3))
+        bytes.writeVarint(gap.count)
+        bytes.write(gap.topic?.order.rawValue ?? 0)
+        if let topic = gap.topic { bytes.writeString(topic.name) }
       }
     }
     return bytes
@@ -120,6 +132,12 @@ extension TopicPage {
         let missed = try reader.readVarint()
         news.append(.published(try Publication(from: &reader), missed: missed))
       case 2: news.append(.orderBroken(TopicPosition(epoch: try reader.readVarint(), number: try reader.readVarint())))
+      case 3:
+        var gap = TopicGap(count: try reader.readVarint())
+        if let order = TopicOrder(rawValue: try reader.readUInt8()) {
+          gap.topic = Topic(try reader.readString(limit: Message.nameLimit), order: order)
+        }
+        news.append(.gap(gap))
       default: throw .unknownType
       }
     }

@@ -60,10 +60,14 @@ final class TopicInbox<Element: Sendable>: Sendable {
     var current: Handler?
     /// The loop, while it waits for a publication.
     var loop: CheckedContinuation<Element?, Never>?
+    var reader: TaskIdentity?
     var isFinished = false
   }
 
   private let state = Mutex(State())
+
+  /// The task that has last asked for a publication.
+  var reader: TaskIdentity? { state.withLock(\.reader) }
 
   /// Passes a publication to the loop. Returns when the loop asks for the next one, or has ended.
   func put(_ element: Element) async {
@@ -88,7 +92,7 @@ final class TopicInbox<Element: Sendable>: Sendable {
       await withCheckedContinuation { (loop: CheckedContinuation<Element?, Never>) in
         let (done, result) = state.withLock { state -> (Handler?, Element??) in
           let done = state.current
-          state.current = nil
+          (state.current, state.reader) = (nil, .current)
           if state.isFinished || Task.isCancelled || state.loop != nil { return (done, .some(nil)) }
           guard let next = state.waiting.popFirst() else {
             state.loop = loop

@@ -59,7 +59,8 @@ public struct ClusterHealth: Sendable, Hashable {
     // listed.
     if all.allSatisfy({ $0.level < .failing }) {
       all +=
-        facts.regions.findings + [facts.seatFinding, facts.coordinatorFinding].compactMap(\.self)
+        facts.application.findings(at: facts.name) + facts.regions.findings
+        + [facts.seatFinding, facts.coordinatorFinding].compactMap(\.self)
         + facts.regions.homeFindings
         + facts.keyFindings
         + facts.memberFindings
@@ -144,6 +145,7 @@ package struct HealthFacts: Sendable {
   /// Zones without a living member, in which at least two members died.
   package var lostZones: [String] = []
   var regions = RegionFacts()
+  var application = ApplicationFacts()
   package var quorum: Quorum?
   /// The number of members that must have joined before any of them votes; nil once they have.
   package var awaitedVoters: Int?
@@ -390,7 +392,7 @@ package struct HealthFacts: Sendable {
   }
 
   /// Returns the first five names, and the number of others.
-  private static func list(_ names: [String]) -> String {
+  static func list(_ names: [String]) -> String {
     let rest = names.count > 5 ? " and \(names.count - 5) more" : ""
     return names.prefix(5).joined(separator: ", ") + rest
   }

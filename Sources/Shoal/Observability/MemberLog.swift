@@ -88,7 +88,11 @@ final class MemberLog {
       logger.warning(
         "another region has not answered for detection.crossRegionTimeout, and its members are declared dead",
         metadata: ["cut": "\(cut)", "members": "\(cut.memberCount)"])
-    case .firstRelease: break
+    case .firstRelease, .returnedFromDeath: break
+    case .epochTooLow(let epoch, let lowest):
+      reporter.complain(
+        "this member has won the election with too low an epoch, and does not coordinate; make the election strategy grant at least Candidacy.lowestEpoch",
+        ["epoch": "\(epoch)", "lowest": "\(lowest)"])
     case .epochRefused:
       reporter.complain("an epoch was refused, since it is higher than any clock; a member may be broken or hostile")
     case .addressTaken(let member, let newcomer):

@@ -8,14 +8,15 @@ struct Nearness {
 
   /// The members that are nearest: all of one zone, of one region, or of regions that are equally far.
   func nearest(_ members: [Member]) -> [Member] {
-    let ranks = members.map { member -> Nanoseconds in
-      let location = member.location
-      let distance = Distance(from: origin, to: location)
-      guard distance == .otherRegion else { return Nanoseconds(distance.rawValue) }
-      return roundTrips[location.region].map { $0 + Nanoseconds(distance.rawValue) } ?? .max
-    }
-    let best = ranks.min()
-    return zip(members, ranks).filter { $1 == best }.map(\.0)
+    let best = members.lazy.map { rank(of: $0.location) }.min()
+    return members.filter { rank(of: $0.location) == best }
+  }
+
+  /// A number that is lower for a nearer location. Regions that are equally far have equal ranks.
+  func rank(of location: Location) -> Nanoseconds {
+    let distance = Distance(from: origin, to: location)
+    guard distance == .otherRegion else { return Nanoseconds(distance.rawValue) }
+    return roundTrips[location.region].map { $0 + Nanoseconds(distance.rawValue) } ?? .max
   }
 }
 

@@ -59,7 +59,7 @@ extension Runtime {
   }
 
   /// Runs `body` in a task of its own, and throws after `limit` without waiting for that task, which is cancelled.
-  func attempt<Value: Sendable>(
+  package func attempt<Value: Sendable>(
     within limit: Duration, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
     let (outcomes, outcome) = AsyncStream.makeStream(of: Result<Value, any Error>.self)

@@ -37,7 +37,8 @@ extension StoredValue<[UInt8]> {
 public struct ByteStore: Sendable {
   /// The store's name. Entries of other stores are not visible.
   public let name: String
-  /// Timeout of each call, including everything that the call waits for. Default 10 s.
+  /// Timeout of each call, including everything that the call waits for. Default 10 s. A listing gets this time for
+  /// each request to an owner, so that it can read a store of any size.
   public var timeout: Duration = .seconds(10)
   /// Whether entries that are set through this `ByteStore` may be evicted when their owner needs room, beginning with
   /// entries that have not been used recently. Default false: a full owner refuses new entries.

@@ -99,7 +99,7 @@ extension Store {
   }
 
   /// The entries as bytes, with a timeout that ends at an instant.
-  private func bytes(until end: MeshClock.Instant) -> ByteStore {
+  func bytes(until end: MeshClock.Instant) -> ByteStore {
     var limited = bytes
     limited.timeout = max(.zero, end - bytes.clock.now)
     return limited

@@ -111,30 +111,32 @@ public struct Store<Value: Codable & Sendable>: Sendable {
   ///   - change: gets the current value and returns the next one, or nil to remove the entry. It is called again if the
   ///     entry has changed meanwhile.
   /// - Returns: the value that `change` has returned last.
-  /// - Throws: as `set` does, and what `change` throws.
+  /// - Throws: as `set` does, and what `change` throws; `.conditionFailed` when other members have changed the entry each
+  ///   time until the timeout.
   @discardableResult
   public func update(
     _ key: String, expiresAfter life: Duration? = nil, _ change: (Value?) throws -> Value?
   ) async throws -> Value? {
+    let end = bytes.clock.now + bytes.timeout
     while true {
       let begun = bytes.clock.now
-      let entry = try await bytes.get(key)
+      let entry = try await bytes(until: end).get(key)
       let former = try entry.map { try decode($0, of: key).value }
       let next = try change(former)
       let condition = entry.map { StoreCondition.hasVersion($0.version) } ?? .isAbsent
       do throws(StoreError) {
         guard let next else {
-          try await remove(key, if: condition)
+          try await bytes(until: end).remove(key, if: condition)
           return nil
         }
         var traits = bytes.traits
         if life == nil, entry?.wakesOwner == true { traits.insert(.wakesOwner) }
         let value = try encode(next, for: key, inPlaceOf: entry?.value, former)
         let timeLeft = entry?.timeLeft.map { max(.zero, $0 - (bytes.clock.now - begun)) }
-        _ = try await bytes.set(key, value, life ?? timeLeft, traits: traits, if: condition)
+        _ = try await bytes(until: end).set(key, value, life ?? timeLeft, traits: traits, if: condition)
         return next
       } catch {
-        guard error.code == .conditionFailed else { throw error }
+        guard error.code == .conditionFailed, bytes.clock.now < end else { throw error }
       }
     }
   }

@@ -20,8 +20,8 @@ package struct ClientCalls: Sendable {
   init(for mesh: Mesh) {
     self.mesh = mesh
     feed = EventFeed(mesh)
-    messages = MessageCalls(mesh: mesh)
     listeners = MessageListeners(mesh)
+    messages = MessageCalls(mesh: mesh, listeners: listeners)
     stores = StoreCalls(mesh: mesh)
     watches = StoreWatches(mesh)
     locks = LockCalls(mesh: mesh)

@@ -29,9 +29,10 @@ package final class EventFeed: Sendable {
   private static let pageLimit = bufferLimit / 2
 
   private let mesh: Mesh
+  private let events: MeshEvents.Iterator
   private let state = Mutex(State())
 
-  init(_ mesh: Mesh) { self.mesh = mesh }
+  init(_ mesh: Mesh) { (self.mesh, events) = (mesh, mesh.events.makeAsyncIterator()) }
 
   /// Collects the member's events until it has stopped or the task is cancelled. Then ends the stream of every reader.
   func follow() async {
@@ -39,7 +40,8 @@ package final class EventFeed: Sendable {
       group.addTask { await self.tellStatus() }
       group.addTask { await self.learnHistory() }
       group.addTask { await self.tellRebalancings() }
-      for await event in mesh.events {
+      var events = events
+      while let event = await events.next() {
         guard let report = report(event) else { continue }
         put(report)
       }
@@ -74,7 +76,10 @@ package final class EventFeed: Sendable {
     let number = state.withLock { state -> Int? in
       guard !state.isOver, state.readers.count < Self.readerLimit else { return nil }
       if state.readers.isEmpty { state.level = mesh.health.level.name }
-      var members = MembersReport(mesh).members
+      // The living members are those of the events so far, so that the reader's list and its next events fit together.
+      let living = events.members
+      let ids = Set(living.map(\.id))
+      var members = (living + mesh.departed.filter { !ids.contains($0.id) }).map { MemberReport($0, myself: mesh.id) }
       members += state.day.missing(besides: Set(members.map(\.name)))
       for page in Self.pages(of: members, size: pageSize, history: state.history) { reader.yield(page) }
       if let status = state.status { reader.yield(status) }
@@ -192,6 +197,7 @@ package final class EventFeed: Sendable {
   private func about(_ member: Member, _ kind: String) -> EventReport {
     var report = EventReport(kind)
     report.member = MemberReport(member, myself: mesh.id)
+    report.formerAddress = member.formerEndpoint?.description
     return report
   }
 

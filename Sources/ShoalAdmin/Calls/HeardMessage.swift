@@ -15,7 +15,7 @@ package struct HeardMessage: Sendable, Equatable {
   package let correlation: CorrelationID
   /// The topic of a publication; nil for other messages.
   package private(set) var topic: String?
-  /// How many publications of the same publisher this member has missed just before this one.
+  /// Above 0 if publications may be missing before this one; see `TopicMessage.missed`.
   package private(set) var missed: UInt64 = 0
   package private(set) var position: String?
   package var orderBroken: String?

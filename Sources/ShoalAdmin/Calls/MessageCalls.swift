@@ -8,6 +8,7 @@ package struct MessageCalls: Sendable {
   static let patience = Duration.seconds(5)
 
   let mesh: Mesh
+  let listeners: MessageListeners
 
   /// Sends a message to a member, under the name by which the receiver finds its handler.
   ///
@@ -53,6 +54,7 @@ package struct MessageCalls: Sendable {
     options.correlation = correlation
     options.whenFull = .fail
     options.name = name
+    options.isEchoed = listeners.hearsLocal
     do throws(MessageError) {
       let receipt =
         if let topic {

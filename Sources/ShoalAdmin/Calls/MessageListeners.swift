@@ -24,6 +24,8 @@ package final class MessageListeners: Sendable {
   private struct Listener: Sendable {
     weak var queue: (any MessageQueue)?
     let interests: Set<Interest>
+    /// Whether the listener gets what clients of this member broadcast or publish.
+    let hearsLocal: Bool
 
     /// The one interest through which this listener gets a topic, however many of its filters match.
     func interest(in topic: Topic) -> Interest? {
@@ -37,9 +39,9 @@ package final class MessageListeners: Sendable {
     var observed: Set<Interest> = []
     var isClosed = false
 
-    func present(_ interest: Interest, for topic: Topic? = nil) -> [any MessageQueue] {
+    func present(_ interest: Interest, for topic: Topic? = nil) -> [Listener] {
       listeners.filter { $0.interests.contains(interest) && (topic.flatMap($0.interest) ?? interest) == interest }
-        .compactMap(\.queue)
+        .filter { $0.queue != nil }
     }
   }
 
@@ -58,11 +60,15 @@ package final class MessageListeners: Sendable {
     }
   }
 
+  /// Whether a listener wants what clients of this member broadcast or publish.
+  var hearsLocal: Bool { state.withLock { $0.listeners.contains { $0.hearsLocal && $0.queue != nil } } }
+
   /// Adds a client that listens.
   ///
+  /// - Parameter hearsLocal: whether it also gets what clients of this member broadcast or publish.
   /// - Throws: `AdminFailure` when there are too many listeners or names, or when the server is about to end.
   package func add<Message: ListenedMessage>(
-    _ type: Message.Type, for interests: Set<Interest>
+    _ type: Message.Type, for interests: Set<Interest>, hearsLocal: Bool = false
   ) throws(AdminFailure) -> ListenerQueue<Message> {
     try state.withLock { state throws(AdminFailure) in
       prune(&state)
@@ -79,7 +85,7 @@ package final class MessageListeners: Sendable {
         )
       }
       let listener = ListenerQueue<Message>()
-      state.listeners.append(Listener(queue: listener, interests: interests))
+      state.listeners.append(Listener(queue: listener, interests: interests, hearsLocal: hearsLocal))
       // Only a new subscription brings the last values, which this listener needs. Earlier listeners get them once more.
       for case .topic(let topic) in interests where topic.order == .latest { unsubscribe(from: topic, &state) }
       for interest in interests { observe(interest, &state) }
@@ -104,20 +110,20 @@ package final class MessageListeners: Sendable {
     switch interest {
     case .topic(let topic):
       mesh.observers.onTopic(topic) { [weak self] message in
-        self?.put(interest, of: message.topic) { HeardMessage(message, in: $0) }
+        self?.put(interest, of: message.topic, isEcho: message.isEcho) { HeardMessage(message, in: $0) }
       }
     case .messages(let name):
       mesh.observers.onMessage(named: name) { [weak self] message in
-        self?.put(interest) { HeardMessage(message, in: $0) }
+        self?.put(interest, isEcho: message.isEcho) { HeardMessage(message, in: $0) }
       }
     }
   }
 
-  private func put(_ interest: Interest, of topic: Topic? = nil, _ message: (Mesh) -> HeardMessage) {
+  private func put(_ interest: Interest, of topic: Topic? = nil, isEcho: Bool, _ message: (Mesh) -> HeardMessage) {
     let listeners = state.withLock { state in
       let present = state.present(interest, for: topic)
       if present.isEmpty { prune(&state) }
-      return present
+      return present.filter { $0.hearsLocal || !isEcho }.compactMap(\.queue)
     }
     guard !listeners.isEmpty else { return }
     let message = message(mesh)

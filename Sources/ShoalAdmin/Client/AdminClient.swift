@@ -329,11 +329,14 @@ package struct AdminClient: Sendable {
   ///   order. Default: none.
   /// - Throws: `AdminError`, with `.noAgent` when the agent has ended the stream; `CancellationError`; what `body`
   ///   throws.
-  package func listen(to topics: [Topic] = [], _ body: (HeardReport) async throws -> Void) async throws {
+  package func listen(to topics: [Topic] = [], hearsLocal: Bool = false, _ body: (HeardReport) async throws -> Void)
+    async throws
+  {
+    let query = Self.query(topics) + (hearsLocal ? "\(topics.isEmpty ? "?" : "&")local=true" : "")
     let answer: HTTPAnswer
     do {
       answer = try await HTTPExchange(address: address, timeout: timeout, silenceLimit: silenceLimit, tls: tls)
-        .performStreaming("POST", "/v1/listen\(Self.query(topics))", headers: headers) { line in
+        .performStreaming("POST", "/v1/listen\(query)", headers: headers) { line in
           guard let report = try? ReportCoding.decode(HeardReport.self, from: line) else { throw notAnAgent }
           try await body(report)
         }

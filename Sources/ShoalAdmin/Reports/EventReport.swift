@@ -10,6 +10,8 @@ package struct EventReport: Codable, Sendable, Hashable {
   /// The kind of the event: `members` comes first and `status` every second; all others tell what has happened.
   package var kind: String
   package var member: MemberReport?
+  /// The member's address in its previous event, if the address has changed since then.
+  package var formerAddress: String?
   /// The evidence for a suspicion or a death, why an attempt to join has failed, how many partitions move and why, or
   /// the new level of health with its summary.
   package var why: String?

@@ -32,7 +32,8 @@ struct MessageRoutes: Sendable {
       return try AdminRoutes.answer(try await roundTrips(to: member))
     }
     router.post("v1/broadcast") { request, _ in
-      let topics = try Self.topics(of: request)
+      let topics = try Self.topics(
+        in: QueryParameters(of: request, flags: ["causal", "total"], lists: ["topic", "order"]))
       guard topics.count < 2 else { throw AdminFailure(.invalid, "A text is published to one topic; name one.") }
       let text = try await Self.text(of: request)
       return try AdminRoutes.answer(
@@ -40,7 +41,11 @@ struct MessageRoutes: Sendable {
           try await calls.messages.broadcast(text, topic: topics.first)
         })
     }
-    router.post("v1/listen") { request, _ in try listen(to: try Self.topics(of: request, lists: ["topic", "filter"])) }
+    router.post("v1/listen") { request, _ in
+      let parameters = try QueryParameters(
+        of: request, flags: ["causal", "total", "local"], lists: ["topic", "filter", "order"])
+      return try listen(to: try Self.topics(in: parameters), hearsLocal: parameters.flag("local"))
+    }
   }
 
   /// The context of the client's trace, from the headers of W3C's Trace Context.
@@ -50,10 +55,9 @@ struct MessageRoutes: Sendable {
       names.compactMap { name in request.headers[name].map { (name.canonicalName, $0) } }, uniquingKeysWith: { $1 })
   }
 
-  /// Reads the parameters in `lists`, any number of times, and `order=`, once for all topics. Programs for Shoal 0.1 send
+  /// Reads `topic=` and `filter=`, any number of times, and `order=`, once for all topics. Programs for Shoal 0.1 send
   /// `causal=true` or `total=true`.
-  private static func topics(of request: Request, lists: [String] = ["topic"]) throws -> Set<Topic> {
-    let parameters = try QueryParameters(of: request, flags: ["causal", "total"], lists: lists + ["order"])
+  private static func topics(in parameters: QueryParameters) throws -> Set<Topic> {
     let names = parameters.list("order") + ["causal", "total"].filter(parameters.flag)
     let orders = names.compactMap { name in TopicOrder.allCases.first { "\($0)" == name } }
     guard names.count <= 1, orders.count == names.count else {
@@ -99,8 +103,8 @@ struct MessageRoutes: Sendable {
   // MARK: Listening
 
   /// Streams a line of JSON for each message, until either side ends the answer.
-  private func listen(to topics: Set<Topic>) throws -> Response {
-    let listener = try calls.listeners.add(HeardReport.self, for: .init(topics))
+  private func listen(to topics: Set<Topic>, hearsLocal: Bool) throws -> Response {
+    let listener = try calls.listeners.add(HeardReport.self, for: .init(topics), hearsLocal: hearsLocal)
     return Response(
       status: .ok, headers: [.contentType: "application/x-ndjson", .cacheControl: "no-store"],
       body: ResponseBody { writer in

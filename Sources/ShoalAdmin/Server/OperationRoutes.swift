@@ -144,7 +144,7 @@ struct OperationRoutes: Sendable {
 
   private func abdicate() async throws -> AbdicationReport {
     let before = mesh.coordinator?.epoch ?? 0
-    let events = mesh.events.makeAsyncIterator()
+    let events = mesh.engineEvents.makeAsyncIterator()
     try await orRefuse { () async throws(MeshError) in try await mesh.abdicate() }
     let next = await mesh.reign(above: before, timeout: Self.patience, in: events)
     return AbdicationReport(name: mesh.myself.name, coordinator: next.map { ReignReport($0) })

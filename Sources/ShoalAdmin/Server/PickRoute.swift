@@ -14,8 +14,10 @@ struct PickRoute: Sendable {
       let query = try QueryParameters(of: request, texts: ["rule", "key"], lists: ["tag"])
       let (rule, tags) = (try Self.rule(in: query), try query.pairs("tag"))
       try mesh.requireJoined()
-      let fitting = mesh.members.filter { member in tags.allSatisfy { member.tags[$0.key] == $0.value } }
-      guard let member = mesh.pick(rule, from: fitting) else {
+      let required = Dictionary(tags.map { ($0.key, $0.value) }) { $1 }
+      guard tags.allSatisfy({ required[$0.key] == $0.value }),
+        let member = mesh.pick(rule, tagged: required, excluding: nil)
+      else {
         let wanted = tags.map { "\($0.key)=\($0.value)" }.joined(separator: " and ")
         throw AdminFailure(.unavailable, "No member\(tags.isEmpty ? "" : " with \(wanted)") is available.")
       }

@@ -48,6 +48,13 @@ extension Context {
     enter(MemberChange(kind: .left, index: index, before: before, origin: origin))
   }
 
+  /// Retires a process whose name a successor has just taken. Its event comes before the event about the successor.
+  mutating func supersede(_ index: SlotIndex, by successor: NodeID, from origin: NewsOrigin) {
+    leave(index, for: .superseded, from: origin)
+    let arrival = outbox.newEvents.lastIndex { MeshEvent($0).member?.id == successor }
+    if let arrival { outbox.events.insert(outbox.events.removeLast(), at: arrival) }
+  }
+
   /// Publishes a newer version of this member's own record. Before admission, it becomes the record with which this
   /// process asks to join.
   ///

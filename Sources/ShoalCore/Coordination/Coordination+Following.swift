@@ -342,6 +342,9 @@ extension Coordination {
     vacantPeriods = isVacant ? vacantPeriods + 1 : 0
     // `followMandate` checks whether an abdication is over.
     if context.settings.election != nil, context.members.me.flags.contains(.abdicated) { operators.version += 1 }
+    if let (epoch, lowest) = lowEpoch(in: context) {
+      context.outbox.notices.append(.epochTooLow(epoch, lowest: lowest))
+    }
     if vacantPeriods == 10 { context.outbox.notices.append(.noCoordinator) }
   }
 

@@ -22,6 +22,18 @@ extension Coordination {
     return elected.claimed == highest ? highest : highest &+ 1
   }
 
+  /// The epoch of a mandate that is ignored because it is too low, and the lowest usable epoch. Nil while there is a
+  /// coordinator, and during a failover, when a former winner may still have its old mandate.
+  func lowEpoch(in context: borrowing Context) -> (epoch: UInt64, lowest: UInt64)? {
+    guard vacantPeriods >= Self.lowEpochPeriods, let epoch = elected.epoch, epoch != elected.claimed,
+      epoch < lowestEpoch(in: context)
+    else { return nil }
+    return (epoch, lowestEpoch(in: context))
+  }
+
+  /// Probe periods without a coordinator after which a mandate with too low an epoch is reported.
+  private static let lowEpochPeriods = 3
+
   mutating func take(_ mandate: Mandate?) {
     if mandate?.epoch != elected.epoch { operators.version += 1 }
     elected.epoch = mandate?.epoch

@@ -142,6 +142,12 @@ extension Engine {
     return times
   }
 
+  /// How many accusations this member has refuted.
+  package var refutationCount: UInt64 { context.counters.refutationsSent }
+
+  /// The epoch with which this member's election strategy has won in vain, and the lowest usable epoch.
+  package var lowEpoch: (epoch: UInt64, lowest: UInt64)? { coordination.lowEpoch(in: context) }
+
   /// Whether others declared this member dead, and it must show a stable connection before it refutes that.
   package var isProvingLinks: Bool { context.isProvingLinks }
 

@@ -93,6 +93,7 @@ extension Engine {
       evidence.paths.contains(.alone)
     {
       asDead = false
+      context.outbox.notices.append(.returnedFromDeath)
     }
     refute(accused: received.claim.incarnation, asDead: asDead)
     followChanges()

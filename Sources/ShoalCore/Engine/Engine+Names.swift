@@ -13,7 +13,7 @@ extension Engine {
       context.members.noteSuperseded(older)
       guard older != context.members.me.id else { return stop(.left(.superseded)) }
       if let index = context.members.find(older), context.members.status(index) != .left {
-        context.leave(index, for: .superseded, from: change.origin)
+        context.supersede(index, by: adopted.id, from: change.origin)
       }
     }
     let isSenior = (adopted.seniority, adopted.id) < (context.members.me.seniority, context.members.me.id)

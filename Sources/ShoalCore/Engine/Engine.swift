@@ -115,6 +115,9 @@ package struct Engine: ~Copyable {
     case .removeSeed(let address): seeds.remove(address)
     case .found: if findsNoMember, !isLeavingEarly { foundCluster() }
     case .announceLeave: coordination.change(flags: me.flags.union(.leaving), in: &context)
+    case .setJobFailure(let hasFailed):
+      let flags = hasFailed ? me.flags.union(.hasFailedJob) : me.flags.subtracting(.hasFailedJob)
+      if context.phase == .admitted { coordination.change(flags: flags, in: &context) }
     case .leave: leave()
     case .renewSalt(let salt): context.publish(me.with(incarnation: me.incarnation + 1, salt: salt))
     case .setTags(let tags):

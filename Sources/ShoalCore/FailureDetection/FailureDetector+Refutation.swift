@@ -12,6 +12,7 @@ extension FailureDetector {
     guard incarnation >= context.members.me.incarnation else {
       // This member has refuted the accusation already, but the accuser has not heard of it. Send the record once more.
       context.tellAgain(myIndex)
+      if asDead { context.outbox.notices.append(.returnedFromDeath) }
       return
     }
     guard Jump.isAcceptable(from: context.members.me.incarnation, to: incarnation) else {
@@ -32,6 +33,7 @@ extension FailureDetector {
       damping.returned(at: context.now)
       context.pendingReturn = nil
     }
+    if asDead { context.outbox.notices.append(.returnedFromDeath) }
     context.counters.refutationsSent += 1
     health.apply(1)
     let raise: UInt64 = context.plantedBug == .refutesInVain ? 0 : 1
@@ -44,6 +46,7 @@ extension FailureDetector {
   mutating func comeBackAtOnce(endsReign: Bool, in context: inout Context) {
     guard context.isProvingLinks, let incarnation = context.pendingReturn.take() else { return }
     damping.returned(at: context.now)
+    context.outbox.notices.append(.returnedFromDeath)
     refute(accused: incarnation, endsReign: endsReign, in: &context)
   }
 

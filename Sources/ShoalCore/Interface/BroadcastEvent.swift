@@ -5,6 +5,11 @@ package enum BroadcastEvent: Sendable {
   /// publication. `from` is the session whose receive window then gets `cost` bytes back; nil if the window has them
   /// back already, for example after a wait for earlier publications.
   case received(Publication, missed: UInt64, cost: Int, from: MessengerEvent.Origin?)
+  /// This member will never get `count` publications of one publisher; 0 if their number is unknown. `topic` is
+  /// their topic; nil if it is unknown.
+  case gap(count: UInt64, topic: Topic?)
+  /// The first publication of a publisher has arrived, and the publisher did not send its earlier ones to this member.
+  case lateStart(publisher: NodeID)
   /// The outcome of one of this member's publications is known for every receiver.
   case settled(message: UInt64, payloadBytes: Int, BroadcastProgress)
   /// This member missed totally ordered publications that it can no longer get. It has everything up to this position,

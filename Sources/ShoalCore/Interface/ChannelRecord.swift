@@ -5,7 +5,7 @@
 /// |---|---|---|
 /// | 1 | acknowledgement | next expected sequence number (varint), bytes that may follow (varint) |
 /// | 2 | ping | token (8) |
-/// | 3 | pong | the ping's token (8); or the offer of `CompressedFrame` |
+/// | 3 | pong | the ping's token (8); the offer of `CompressedFrame`; or `limitToken` |
 /// | 4 | first chunk | sequence (varint), message head, length of all (varint), length of the chunk (varint), bytes |
 /// | 5 | further chunk | sequence (varint), length (varint), bytes |
 ///
@@ -20,6 +20,9 @@ enum ChannelRecord: UInt8 {
   case furtherChunk = 5
 
   static let pressingBit: UInt8 = 0x80
+  /// The token of a pong with which each side announces its `messageLimit`: `size` in ASCII, and the limit in the low
+  /// 32 bits. Releases before 0.5 ignore it.
+  static let limitToken: UInt64 = 0x7369_7A65 << 32
   private static let laneShift: UInt8 = 4
   private static let kindMask: UInt8 = 0x0F
 

@@ -16,6 +16,8 @@ package enum Command: Sendable {
   /// Tell all members that this node will leave soon. The caller sends `leave` when this node has answered its pending
   /// requests.
   case announceLeave
+  /// Tell all members whether a job that this node runs as coordinator has failed.
+  case setJobFailure(Bool)
   /// Use a new salt in the nonces of this node's datagrams. Raises the incarnation and tells all members.
   case renewSalt(UInt64)
   /// Replace this node's tags; raises the incarnation, unless the tags are unchanged.

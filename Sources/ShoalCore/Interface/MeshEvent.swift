@@ -1,4 +1,4 @@
-/// Event in the cluster, as this member sees it.
+/// Event in the cluster, as this member sees it. `MeshEvents` describes the order of events.
 #if hasAttribute(nonexhaustive)
 @nonexhaustive(warn)
 #endif
@@ -16,7 +16,7 @@ public enum MeshEvent: Sendable, Equatable {
   /// A living member no longer answers this member, or answers again: see `Member.isResponsive`. This event comes
   /// seconds before the member can be declared dead. Usually, no death follows.
   case responsivenessChanged(Member)
-  /// A suspect or dead member is alive again.
+  /// A suspect or dead member is alive again. Or a member that shared its name or address has just ended or moved.
   case recovered(Member)
   /// A member was declared dead.
   case died(Member)

@@ -1,7 +1,7 @@
 /// Settings for messages between processes, and limits for their memory.
 public struct MessagingConfiguration: Sendable, Hashable {
   /// Longest message, in bytes. Default 16 MiB, 1 KiB to 256 MiB. The sender refuses a longer message. A receiver
-  /// with a lower limit than its sender drops the message and logs that; a request then fails.
+  /// with a lower limit than its sender refuses the message too, and logs that.
   public var messageLimit = 16 << 20
   /// Highest value of `messageLimit`, in bytes. A peer that announces a longer message is disconnected.
   static let highestMessageLimit = 256 << 20

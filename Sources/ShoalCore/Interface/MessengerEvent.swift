@@ -8,7 +8,7 @@ package enum MessengerEvent: Sendable, Equatable {
   /// The session with a peer has ended. Before and after this event, the peer's messages arrive in order and without
   /// gaps. Between the last one before it and the first one after it, messages may be missing.
   case broken(NodeID, generation: UInt64, SessionEnd)
-  /// This node did not accept a message for sending. No other event about the message follows.
+  /// This node did not accept a message for sending, or the peer has dropped it as too long. No other event about the message follows.
   case refused(number: UInt64, payloadBytes: Int, to: NodeID, SendRefusal)
   /// A connection was closed because of a fault. Regular closes have no event.
   case closed(StreamID, ChannelFault)
@@ -27,9 +27,9 @@ package enum MessengerEvent: Sendable, Equatable {
   var isForNode: Bool {
     switch self {
     case .received(let message, _): message.kind.isForComponents
-    case .finished(let number, _, _, _): number % 2 == 1
+    case .finished(let number, _, _, _), .refused(let number, _, _, _): number % 2 == 1
     case .clientGone: true
-    case .refused, .broken, .closed, .clientCame, .silent, .silenceEnded: false
+    case .broken, .closed, .clientCame, .silent, .silenceEnded: false
     }
   }
 

@@ -14,6 +14,10 @@ package enum Notice: Sendable, Equatable {
   case metadataUnavailable(Member, attempts: Int)
   /// The epoch of a coordinator was ignored, since it is impossibly high.
   case epochRefused
+  /// This node's election strategy has won with an epoch below `lowest`, so this node does not coordinate.
+  case epochTooLow(UInt64, lowest: UInt64)
+  /// This node has refuted its death. Meanwhile, the other members have sent it nothing.
+  case returnedFromDeath
   /// Another process has answered at a member's address: that member is gone.
   case addressTaken(Member, by: String)
   /// The member that should coordinate has not done so for several probe periods, for example because voters are

@@ -8,6 +8,9 @@ public struct Topic: Hashable, Sendable {
   public var order: TopicOrder
   /// Whether `name` has wildcards; see `init(matching:order:)`. A filter can be subscribed to, but not published to.
   public private(set) var isFilter: Bool = false
+  /// Whether a slow subscriber loses publications, instead of slowing the publishers down; see
+  /// `skippingSlowSubscribers()`. Comparisons of topics ignore this value.
+  public private(set) var skipsSlowSubscribers: Bool = false
 
   /// Names a topic. `*` and `>` are ordinary characters here. Default order `.fifo`.
   public init(_ name: String, order: TopicOrder = .fifo) {
@@ -25,17 +28,39 @@ public struct Topic: Hashable, Sendable {
     isFilter = parts.contains("*") || parts.last == ">"
   }
 
+  /// Returns this topic for publishers or subscribers that prefer a gap to a wait. It is enough if either side uses it.
+  ///
+  /// A member keeps up to 16 MiB of publications for its slow subscribers. Beyond that it drops the oldest ones, and
+  /// reports them in `TopicMessage.missed`. Topics of order `.total` skip nothing.
+  public func skippingSlowSubscribers() -> Topic {
+    var topic = self
+    topic.skipsSlowSubscribers = order != .total
+    return topic
+  }
+
+  public static func == (left: Topic, right: Topic) -> Bool {
+    left.order == right.order && left.isFilter == right.isFilter && left.name == right.name
+  }
+
+  public func hash(into hasher: inout Hasher) {
+    hasher.combine(name)
+    hasher.combine(order)
+    hasher.combine(isFilter)
+  }
+
   /// Whether a subscription to this topic or filter gets the publications to a topic. No filter matches Shoal's own
   /// topics, whose names begin with `shoal.` or `shoal/`.
   public func matches(_ topic: Topic) -> Bool {
     guard isFilter else { return self == topic }
-    guard order == topic.order, !topic.name.isEmpty, !topic.name.hasPrefix("shoal."), !topic.name.hasPrefix("shoal/")
-    else { return false }
+    guard order == topic.order, !topic.isInternal else { return false }
     let (pattern, parts) = (parts, topic.parts)
     let isOpen = pattern.last == ">"
     return (isOpen ? parts.count >= pattern.count : parts.count == pattern.count)
       && zip(pattern.dropLast(isOpen ? 1 : 0), parts).allSatisfy { $0 == "*" || $0 == $1 }
   }
+
+  /// Whether this is the topic of broadcasts, or another one of Shoal's own.
+  package var isInternal: Bool { name.isEmpty || name.hasPrefix("shoal.") || name.hasPrefix("shoal/") }
 
   private var parts: [Substring] {
     name.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false).map(Substring.init)

@@ -14,6 +14,8 @@ public struct Member: Sendable {
   public let incarnation: UInt64
   /// Why the member left; nil unless `status` is `.left`.
   public let leaveReason: LeaveReason?
+  /// The record that a reader of events has seen last, if the member has changed its address since then.
+  private var formerRecord: Record?
 
   /// - Parameter incarnation: the version of the member's record that the status refers to; by default, that of
   ///   `record`.
@@ -49,6 +51,13 @@ extension Member {
     return member
   }
 
+  /// This member, with the address that it had before as `formerEndpoint`.
+  package func moved(from before: Member) -> Member {
+    var member = self
+    member.formerRecord = before.record
+    return member
+  }
+
   /// Whether the member is a good choice for new work: alive, answering, and neither draining nor leaving.
   public var isAvailable: Bool { status == .alive && isResponsive && flags.isDisjoint(with: [.draining, .leaving]) }
 
@@ -58,13 +67,15 @@ extension Member {
   public var name: String { record.name }
   /// The address at which others reach the member, over UDP and TCP.
   public var endpoint: Endpoint { record.endpoint }
+  /// In the first event after the member has changed its address: the address of the previous event. Otherwise nil.
+  public var formerEndpoint: Endpoint? { formerRecord?.endpoint }
   /// A number that the member got when it joined, one above the highest that was known. Members with a lower value have
   /// been in the cluster for longer. Ties are broken by `id`.
   public var seniority: UInt64 { record.seniority }
   /// The role of the member in the cluster.
   public var role: MemberRole { record.role }
   /// The flags of the member: what keeps it from coordinating, and whether it is leaving.
-  public var flags: MemberFlags { record.flags.subtracting([.takesAES, .hasBrokenLink, .losesPackets]) }
+  public var flags: MemberFlags { record.flags.subtracting([.takesAES, .hasBrokenLink, .losesPackets, .hasFailedJob]) }
   /// Whether the member may coordinate: its role is `member`, and no flag excludes it.
   public var isEligible: Bool { CoordinatorCandidate.isEligible(record) }
   /// The tags of the member: at most 512 bytes in all, names and values together.
@@ -91,6 +102,8 @@ extension Member {
   package var hasBrokenLink: Bool { record.flags.contains(.hasBrokenLink) }
   /// Whether the member has found that many of its packets get lost.
   package var losesPackets: Bool { record.flags.contains(.losesPackets) }
+  /// Whether a job that the member runs as coordinator has thrown an error, and does not run again yet.
+  package var hasFailedJob: Bool { record.flags.contains(.hasFailedJob) }
   /// Whether the member says that it runs without placement.
   package var lacksPlacement: Bool { record.lacksPlacement }
   /// Whether the member certainly runs placement. For members of releases before 0.4, this is not known.

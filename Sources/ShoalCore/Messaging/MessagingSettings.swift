@@ -56,7 +56,9 @@ struct MessagingSettings {
 
   /// Longest payload of a message of this kind, in bytes. Publications also carry an envelope, which the application
   /// does not see.
-  func limit(of kind: MessageKind) -> Int {
+  func limit(of kind: MessageKind) -> Int { Self.limit(of: kind, messageLimit: messageLimit) }
+
+  static func limit(of kind: MessageKind, messageLimit: Int) -> Int {
     switch kind {
     case .publication, .order, .latest: messageLimit + PublicationEnvelope.limit
     case .component: max(messageLimit, Self.componentLimit)

@@ -170,9 +170,9 @@ extension Messenger {
     for lane in MessageLane.allCases {
       // A peer that still has an older session begins the new one from chunk 0, whatever it has received before.
       let position = isPeerBehind ? ChannelHello.Position(expected: 0, window: hello[lane].window) : hello[lane]
-      let before = sessions[slot]?.sending[lane].cost ?? 0
+      let (before, limit) = (sessions[slot]?.sending[lane].cost ?? 0, session.peerLimit)
       try sessions[slot]?.sending[lane].resume(at: position, bug: plantedBug) { message in
-        Self.finish(message, to: session.peer, .delivered, counters: &counters, into: &outbox)
+        Self.acknowledged(message, by: session.peer, limit: limit, counters: &counters, into: &outbox)
       }
       laneCosts[lane] -= before - (sessions[slot]?.sending[lane].cost ?? 0)
     }

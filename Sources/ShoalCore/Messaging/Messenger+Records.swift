@@ -54,7 +54,10 @@ extension Messenger {
         case .ping:
           // The ping is answered with the next frame, so that a flood of pings causes one pong.
           session.connection?.owedPong = try reader.readUInt64()
-        case .pong: _ = try reader.readUInt64()
+        case .pong:
+          if let limit = UInt32(exactly: try reader.readUInt64() ^ ChannelRecord.limitToken) {
+            session.peerLimit = Int(limit)
+          }
         case .firstChunk, .furtherChunk:
           let sequence = try reader.readVarint()
           let isFirst = record.kind == .firstChunk
@@ -140,9 +143,9 @@ extension Messenger {
   private mutating func acknowledged(
     _ session: Session, _ lane: MessageLane, _ expected: UInt64, window: UInt64, into outbox: inout Outbox
   ) throws(ChannelFault) {
-    let before = session.sending[lane].cost
+    let (before, limit) = (session.sending[lane].cost, session.peerLimit)
     let isProgress = try session.sending[lane].acknowledge(expected, window: window) { message in
-      Self.finish(message, to: session.peer, .delivered, counters: &counters, into: &outbox)
+      Self.acknowledged(message, by: session.peer, limit: limit, counters: &counters, into: &outbox)
     }
     if isProgress { session.attempts = 0 }
     laneCosts[lane] -= before - session.sending[lane].cost
@@ -182,6 +185,11 @@ extension Messenger {
   private mutating func writeControl(
     _ session: Session, _ slot: Int, _ connection: Session.Connection, into outbox: inout Outbox
   ) {
+    if connection.owesLimit {
+      outbox.bytes.write(ChannelRecord.pong.tag())
+      outbox.bytes.write(ChannelRecord.limitToken | UInt64(settings.messageLimit))
+      session.connection?.owesLimit = false
+    }
     if let token = connection.owedPong {
       outbox.bytes.write(ChannelRecord.pong.tag())
       outbox.bytes.write(token)

@@ -42,6 +42,8 @@ struct SendLane {
 
   var isEmpty: Bool { queue.isEmpty }
   var isUnacknowledged: Bool { next > acked }
+  /// The numbers of the chunks that the peer has not acknowledged, while its window has no room for the next one.
+  var blockedChunks: Range<UInt64>? { next < end && !isUnacknowledged && nextCost == nil ? acked..<end : nil }
 
   /// Whether the peer has acknowledged chunks from this number on.
   func isAcknowledged(from sequence: UInt64) -> Bool { sequence < acked }

@@ -28,6 +28,8 @@ final class Session {
   /// Whether to connect even without messages to send: to tell the peer that a new session has begun, or to get
   /// messages that wait at the peer.
   var owesGreeting = false
+  /// The `messageLimit` that the peer has announced. Releases before 0.5 announce none.
+  var peerLimit = Int(Int32.max)
 
   var sending = Lanes { SendLane($0) }
   var receiving = Lanes { _ in ReceiveLane() }
@@ -76,6 +78,8 @@ final class Session {
     /// Latest time at which to acknowledge received messages; nil if no acknowledgement is being delayed.
     var acknowledgeBy: Instant?
     var acknowledgesNow = false
+    /// Whether this node has yet to announce its `messageLimit` on this connection.
+    var owesLimit = true
 
     init(stream: StreamID, isOurs: Bool, via helper: NodeID?, now: Instant) {
       self.stream = stream

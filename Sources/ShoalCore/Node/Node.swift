@@ -234,10 +234,14 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
         components.finished(number, to: peer, outcome, now: instant)
       case .finished(let number, _, let peer, let outcome):
         broadcaster.finished(number, to: peer, outcome, now: instant, into: &broadcasts)
+      case .refused(let number, _, let peer, _) where number >= ComponentHost.firstNumber:
+        components.finished(number, to: peer, .notDelivered, now: instant)
+      case .refused(let number, _, let peer, let refusal):
+        broadcaster.refused(number, to: peer, refusal, now: instant, into: &broadcasts)
       case .clientGone(let peer):
         engine.clientGone(peer)
         outbox.leave(event)
-      case .refused, .broken, .closed, .clientCame, .silent, .silenceEnded: break
+      case .broken, .closed, .clientCame, .silent, .silenceEnded: break
       }
     }
   }

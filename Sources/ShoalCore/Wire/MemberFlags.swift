@@ -23,6 +23,8 @@ public struct MemberFlags: OptionSet, Sendable, Hashable, BitwiseCopyable {
   static let hasBrokenLink = MemberFlags(rawValue: 1 << 5)
   /// The member has found that many of its packets get lost. `Member.flags` leaves this flag out.
   static let losesPackets = MemberFlags(rawValue: 1 << 6)
+  /// A job that the member runs as coordinator has thrown an error. `Member.flags` leaves this flag out.
+  static let hasFailedJob = MemberFlags(rawValue: 1 << 7)
 
   /// The flags that keep a member from coordinating.
   static let excluding: MemberFlags = [.notEligible, .draining, .abdicated]

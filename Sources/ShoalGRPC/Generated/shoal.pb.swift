@@ -345,6 +345,9 @@ nonisolated struct Shoal_V1_Event: Sendable {
   /// Whether another event `members` follows with further members. Only with `page_size`.
   var more: Bool = false
 
+  /// The member's address in its previous event, if the address has changed since then.
+  var formerAddress: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -425,6 +428,9 @@ nonisolated struct Shoal_V1_ReceiveRequest: Sendable {
 
   /// Names of the messages to receive. Without any: the messages that have no name.
   var names: [String] = []
+
+  /// Whether to receive broadcasts of this agent's clients too, this client included.
+  var local: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -602,6 +608,9 @@ nonisolated struct Shoal_V1_SubscribeRequest: Sendable {
   /// Names with wildcards between their dots: `*` matches one part, and a final `>` matches one or more.
   var filters: [String] = []
 
+  /// Whether to receive publications of this agent's clients too, this client included. Always so in total order.
+  var local: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -628,7 +637,7 @@ nonisolated struct Shoal_V1_Publication: Sendable {
   /// How many publications were dropped before this one, because the client read too slowly or they were too long.
   var lost: UInt64 = 0
 
-  /// How many publications of this publisher the agent has missed just before this one.
+  /// Above 0 if the agent may have missed publications to this topic or filter, of any publisher, before this one.
   var missed: UInt64 = 0
 
   /// The position in the total order, as EPOCH/NUMBER. Empty in topics of other orders.
@@ -1778,7 +1787,7 @@ nonisolated extension Shoal_V1_WatchEventsRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Shoal_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Event"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}time\0\u{1}member\0\u{1}why\0\u{1}coordinator\0\u{1}members\0\u{1}more\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}time\0\u{1}member\0\u{1}why\0\u{1}coordinator\0\u{1}members\0\u{1}more\0\u{3}former_address\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1793,6 +1802,7 @@ nonisolated extension Shoal_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 5: try { try decoder.decodeSingularStringField(value: &self.coordinator) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.more) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.formerAddress) }()
       default: break
       }
     }
@@ -1824,6 +1834,9 @@ nonisolated extension Shoal_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.more != false {
       try visitor.visitSingularBoolField(value: self.more, fieldNumber: 7)
     }
+    if !self.formerAddress.isEmpty {
+      try visitor.visitSingularStringField(value: self.formerAddress, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1835,6 +1848,7 @@ nonisolated extension Shoal_V1_Event: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.coordinator != rhs.coordinator {return false}
     if lhs.members != rhs.members {return false}
     if lhs.more != rhs.more {return false}
+    if lhs.formerAddress != rhs.formerAddress {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1987,7 +2001,7 @@ nonisolated extension Shoal_V1_AskResponse: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Shoal_V1_ReceiveRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ReceiveRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}local\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1996,6 +2010,7 @@ nonisolated extension Shoal_V1_ReceiveRequest: SwiftProtobuf.Message, SwiftProto
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.local) }()
       default: break
       }
     }
@@ -2005,11 +2020,15 @@ nonisolated extension Shoal_V1_ReceiveRequest: SwiftProtobuf.Message, SwiftProto
     if !self.names.isEmpty {
       try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 1)
     }
+    if self.local != false {
+      try visitor.visitSingularBoolField(value: self.local, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: Shoal_V1_ReceiveRequest, rhs: Shoal_V1_ReceiveRequest) -> Bool {
     if lhs.names != rhs.names {return false}
+    if lhs.local != rhs.local {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2354,7 +2373,7 @@ nonisolated extension Shoal_V1_PublishRequest: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Shoal_V1_SubscribeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SubscribeRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topics\0\u{1}order\0\u{1}filters\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topics\0\u{1}order\0\u{1}filters\0\u{1}local\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2365,6 +2384,7 @@ nonisolated extension Shoal_V1_SubscribeRequest: SwiftProtobuf.Message, SwiftPro
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.topics) }()
       case 2: try { try decoder.decodeSingularEnumField(value: &self.order) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.filters) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.local) }()
       default: break
       }
     }
@@ -2380,6 +2400,9 @@ nonisolated extension Shoal_V1_SubscribeRequest: SwiftProtobuf.Message, SwiftPro
     if !self.filters.isEmpty {
       try visitor.visitRepeatedStringField(value: self.filters, fieldNumber: 3)
     }
+    if self.local != false {
+      try visitor.visitSingularBoolField(value: self.local, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2387,6 +2410,7 @@ nonisolated extension Shoal_V1_SubscribeRequest: SwiftProtobuf.Message, SwiftPro
     if lhs.topics != rhs.topics {return false}
     if lhs.order != rhs.order {return false}
     if lhs.filters != rhs.filters {return false}
+    if lhs.local != rhs.local {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -54,7 +54,7 @@ extension ContractService {
     request: ServerRequest<Calls.Receive.Input>, context: ServerContext
   ) async throws -> StreamingServerResponse<Calls.Receive.Output> {
     let names = request.message.names.isEmpty ? [""] : request.message.names
-    return try hear(Set(names.map { .messages(named: $0) })) { Shoal_V1_Message($0) }
+    return try hear(Set(names.map { .messages(named: $0) }), local: request.message.local) { Shoal_V1_Message($0) }
   }
 
   func subscribe(
@@ -65,14 +65,14 @@ extension ContractService {
     guard !topics.isEmpty else {
       throw RPCError(code: .invalidArgument, message: "topics is empty; name one, or a filter.")
     }
-    return try hear(.init(topics)) { Shoal_V1_Publication($0) }
+    return try hear(.init(topics), local: request.message.local) { Shoal_V1_Publication($0) }
   }
 
   /// Streams to a client the messages that arrive from now on.
   private func hear<Element: Sendable>(
-    _ interests: Set<MessageListeners.Interest>, _ element: @escaping @Sendable (HeardMessage) -> Element
+    _ interests: Set<MessageListeners.Interest>, local: Bool, _ element: @escaping @Sendable (HeardMessage) -> Element
   ) throws -> StreamingServerResponse<Element> {
-    let listener = try admin.calls.listeners.add(HeardMessage.self, for: interests)
+    let listener = try admin.calls.listeners.add(HeardMessage.self, for: interests, hearsLocal: local)
     return stream { writer in
       while case .message(let message)? = await listener.next() { try await writer.write(element(message)) }
     }

@@ -119,6 +119,7 @@ extension Shoal_V1_Event {
     kind = event.kind
     time = event.time
     if let report = event.member { member = Shoal_V1_Member(report.member) }
+    formerAddress = event.formerAddress ?? ""
     why = event.why ?? ""
     coordinator = event.coordinator?.id ?? ""
     members = event.members?.map { Shoal_V1_Member($0.member) } ?? []

@@ -56,6 +56,7 @@ extension World {
       } else {
         report(broadcastChecker.settled(message, progress, at: node.id), .publicationsArrive, at: node)
       }
+    case .gap, .lateStart: break
     case .orderBroken(let position):
       faults.ordersBroken += 1
       node.orderEpoch = nil

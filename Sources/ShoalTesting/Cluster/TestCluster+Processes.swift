@@ -11,12 +11,20 @@ extension TestCluster {
 
   /// Starts one more member, with the next number. Returns as `Mesh.start` does.
   @discardableResult
-  public func addMember() async throws -> Mesh {
+  public func addMember() async throws -> Mesh { try await addMember { _ in } }
+
+  /// Starts one more member with settings of its own, such as those of a new release.
+  ///
+  /// - Parameter configure: runs after the cluster's `configure`, at this start and at each restart.
+  @discardableResult
+  public func addMember(configure: @escaping @Sendable (inout MeshConfiguration) -> Void) async throws -> Mesh {
     let machine = state.withLock { state in
       let number = state.machines.count { $0.address.port != 0 }
       let address = Endpoint(v4: 0x0A00_0001 + UInt32(number), port: 7_946)
       state.machines.append(
-        TestMachine(name: number.testMemberName, address: address, tags: network.place(address, as: number)))
+        TestMachine(
+          name: number.testMemberName, address: address, tags: network.place(address, as: number), configure: configure)
+      )
       return state.machines[state.machines.count - 1]
     }
     return try await start(machine, isFirst: machine.name == 0.testMemberName)
@@ -125,6 +133,36 @@ extension TestCluster {
     return try await start(machine, isFirst: false)
   }
 
+  /// Starts a member again with other settings, as a deploy or rollback does. A member that still runs is crashed
+  /// first, so call `leave` before for a graceful restart.
+  ///
+  /// - Parameters:
+  ///   - keepingDisk: false gives the member an empty disk.
+  ///   - configure: runs after the cluster's `configure`, at this start and at later restarts. It replaces the closure of
+  ///     an earlier `restart` or `addMember`.
+  @discardableResult
+  public func restart(
+    _ member: some TestMember, keepingDisk: Bool = true,
+    configure: @escaping @Sendable (inout MeshConfiguration) -> Void
+  ) async throws -> Mesh {
+    change(member.testMemberName) { $0.configure = configure }
+    return try await restart(member, keepingDisk: keepingDisk)
+  }
+
+  /// Sets the wall clock of a member's or client's machine, also for later restarts. The clock jumps at once, and then
+  /// keeps its offset. Monotonic time, and so each sleep, is not affected.
+  ///
+  /// - Parameter offset: how far the clock is ahead of the others; negative for behind. At most 50 years.
+  public func setClock(of member: some TestMember, offset: Duration) {
+    guard let machine = machine(member) else { return }
+    guard VirtualRuntime.clockOffsets.contains(offset) else {
+      return fail("the clock of \(machine.name) has the offset \(offset); give one of at most 50 years")
+    }
+    history.note(fault: "the clock of \(machine.name) is set to the offset \(offset)")
+    change(machine.name) { $0.clockOffset = offset }
+    machine.process?.runtime.setClock(offset: offset)
+  }
+
   /// Stops a member or client and all its tasks until `resume`, as SIGSTOP does. Its machine still accepts connections.
   /// A call to the paused process waits.
   public func pause(_ member: some TestMember) {
@@ -146,6 +184,14 @@ extension TestCluster {
 
   private var seeds: [String] { state.withLock(\.machines).filter { $0.address.port != 0 }.map(\.address.description) }
 
+  /// The seed nodes of a member: the first other machines, or in a larger cluster the first that run.
+  private func seeds(for machine: TestMachine) -> [String] {
+    let others = state.withLock(\.machines).filter { $0.address.port != 0 && $0.name != machine.name }
+    let running = others.count > Self.seedLimit ? others.filter { $0.process?.isAlive == true } : []
+    let stopped = others.filter { running.isEmpty || $0.process?.isAlive != true }
+    return (running + stopped).prefix(Self.seedLimit).map(\.address.description)
+  }
+
   private func memberMachine(_ member: some TestMember) -> TestMachine? {
     guard let machine = machine(member) else { return nil }
     if machine.address.port != 0 { return machine }
@@ -162,6 +208,8 @@ extension TestCluster {
   private func newProcess(on machine: TestMachine) -> TestProcess {
     let process = TestProcess(
       machine.name, disk: machine.disk, seed: state.withLock { $0.random.next() }, on: scheduler)
+    process.runtime.setClock(offset: machine.clockOffset)
+    state.withLock { $0.processNames[process.runtime.loop.process] = machine.name }
     change(machine.name) { $0.process = process }
     network.setPower(of: machine.address, isOn: true)
     return process
@@ -169,10 +217,10 @@ extension TestCluster {
 
   private func start(_ machine: TestMachine, isFirst: Bool) async throws -> Mesh {
     let process = newProcess(on: machine)
-    let others = seeds.filter { $0 != machine.address.description }
+    let seeds = isFirst ? [] : seeds(for: machine)
     var configuration = MeshConfiguration(
       name: machine.name, clusterID: "test", key: key, bind: machine.address.description,
-      seeds: isFirst ? [] : Array(others.prefix(Self.seedLimit)))
+      seeds: seeds)
     configuration.transport = network
     configuration.tags = machine.tags
     configuration.logger = process.logger(to: history)
@@ -182,6 +230,10 @@ extension TestCluster {
     configuration.placement?.partitions = Self.partitions
     configuration.entryStorage = process.disk
     configure(&configuration)
+    machine.configure(&configuration)
+    if Endpoint(configuration.bind)?.host != machine.address.host {
+      (configuration.bind, configuration.advertise, configuration.seeds) = (machine.address.description, nil, seeds)
+    }
     configuration.tags.merge(machine.tags) { own, _ in own }
     configuration.transport = Self.replacingSockets(of: configuration.transport, by: network)
     if configuration.entryStorage is MemoryDisk,

@@ -25,6 +25,8 @@ public final class TestCluster: Sendable {
 
   struct State {
     var machines: [TestMachine] = []
+    /// The name of each process that was ever started, by the scheduler's number.
+    var processNames: [Int: String] = [:]
     var random: PRNG
     /// The first misuse of the cluster, or error of a service. It fails the test.
     var failure: (any Error)?
@@ -76,13 +78,14 @@ public final class TestCluster: Sendable {
   ///   - seed: the random seed, which determines all random choices: identities, delays, losses and random faults.
   ///   - timeLimit: how much virtual time the test may spend waiting. The time in `run(for:)`, `wait`, `settle`
   ///     and `injectFaults` does not count.
-  ///   - configure: changes the settings of a member before each of its starts. Leave name and addresses as they are.
+  ///   - configure: changes the settings of a member before each of its starts. Leave the name as it is. If it binds
+  ///     another host, as in production, the member keeps the addresses and seed nodes of the test.
   ///   - service: runs on a member after each of its starts, and is cancelled when the member ends. An error that it
   ///     throws while the member runs fails the test.
   ///   - body: the test.
   /// - Returns: what `body` returns.
-  /// - Throws: what `body` or `service` throws; `Failure` after the time limit, and when the test has named a member
-  ///   that does not exist.
+  /// - Throws: what `body` or `service` throws; `Failure` after the time limit, when a task spins, and when the test
+  ///   has named a member that does not exist.
   @discardableResult
   public static func run<Value: Sendable>(
     members: Int, topology: Topology? = nil, seed: UInt64 = 1, timeLimit: Duration = .seconds(600),
@@ -103,7 +106,7 @@ public final class TestCluster: Sendable {
       }
     }
     let result = await withTaskCancellationHandler {
-      await work.value
+      await cluster.outcome(of: work)
     } onCancel: {
       work.cancel()
     }
@@ -219,6 +222,22 @@ public final class TestCluster: Sendable {
   func throwFailure() throws { if let failure = state.withLock(\.failure) { throw failure } }
 
   func extendTimeLimit(by duration: Duration) { state.withLock { $0.deadline = $0.deadline + max(.zero, duration) } }
+
+  /// Waits for the end of the test, or until a task spins. Then the test is abandoned, because it cannot end.
+  private func outcome<Value: Sendable>(of work: Task<Result<Value, any Error>, Never>) async -> Result<
+    Value, any Error
+  > {
+    let (outcomes, outcome) = AsyncStream.makeStream(of: Result<Value, any Error>.self)
+    let watch = Task.detached { [self] in
+      guard let (process, reason) = await scheduler.spins.first(where: { _ in true }) else { return }
+      let name = state.withLock { $0.processNames[process] } ?? "the test"
+      outcome.yield(.failure(Failure(description: "a task of \(name) \(reason)")))
+    }
+    defer { watch.cancel() }
+    Task.detached { outcome.yield(await work.value) }
+    // A cancelled test still waits until its members have stopped.
+    return await Task.detached { await outcomes.first { _ in true } }.value ?? .failure(CancellationError())
+  }
 
   /// Runs the test until it ends or its time is over, and then stops all processes and virtual time.
   private func supervise<Value: Sendable>(

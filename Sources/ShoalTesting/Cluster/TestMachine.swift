@@ -65,6 +65,10 @@ struct TestMachine: Sendable {
   var tags: [String: String] = [:]
   /// What the next process finds on the disk.
   var disk = MemoryDisk()
+  /// How far the wall clock of the host is ahead.
+  var clockOffset = Duration.zero
+  /// Changes the settings of the host's member, after the cluster's `configure`.
+  var configure: @Sendable (inout MeshConfiguration) -> Void = { _ in }
   var process: TestProcess?
   /// Starts the latest process of a member, and returns it.
   var start: Task<Mesh, any Error>?

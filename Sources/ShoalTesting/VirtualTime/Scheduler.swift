@@ -43,6 +43,16 @@ final class Scheduler: Sendable {
     var hasBegun = false
     var hasEnded = false
     var strayCount = 0
+    /// The number of jobs that have begun.
+    var jobCount = 0
+    /// The number of jobs that have begun since all tasks last waited.
+    var busyCount = 0
+    /// The process of the latest job.
+    var process = 0
+    /// How often the latest job has tried to sleep in a cancelled task.
+    var cancelledSleeps = 0
+    /// Whether a task spins, so that no job runs any more.
+    var isHalted = false
   }
 
   /// The monotonic time at the start, in nanoseconds.
@@ -50,12 +60,26 @@ final class Scheduler: Sendable {
   /// Virtual time that each job takes, in nanoseconds. So time also passes for a task that polls without sleeping.
   private static let jobTime: UInt64 = 1_000
 
+  /// A task spins if this many jobs run without a moment in which all tasks wait: 20 s of virtual time.
+  private static let busyLimit = 20_000_000
+  /// A cancelled task spins if it tries to sleep this often without a suspension.
+  private static let cancelledSleepLimit = 10_000
+  /// A task blocks or spins if one job runs for this many seconds of real time.
+  private static let jobSeconds = 60
+
+  /// Yields once if a task spins: its process, and what it does.
+  let spins: AsyncStream<(process: Int, reason: String)>
+  private let spin: AsyncStream<(process: Int, reason: String)>.Continuation
   private let state = Mutex(State())
   private let time = Atomic(Scheduler.start)
   private let queue = DispatchQueue(label: "shoal.test-cluster")
   private let key = DispatchSpecificKey<Bool>()
 
-  init() { queue.setSpecific(key: key, value: true) }
+  init() {
+    (spins, spin) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(1))
+    queue.setSpecific(key: key, value: true)
+    watch(job: 0, seconds: 0)
+  }
 
   var now: UInt64 { time.load(ordering: .relaxed) }
   var isOnThread: Bool { DispatchQueue.getSpecific(key: key) != nil }
@@ -105,6 +129,43 @@ final class Scheduler: Sendable {
     for entry in timers { entry.timer.end(isDue: false) }
   }
 
+  // MARK: Tasks that spin
+
+  /// Counts a sleep that ends at once, because its task is cancelled. Returns true if the task spins.
+  func noteCancelledSleep() -> Bool {
+    guard isOnThread else { return false }
+    return state.withLock { state in
+      state.cancelledSleeps += 1
+      guard state.cancelledSleeps >= Self.cancelledSleepLimit else { return false }
+      halt(
+        &state,
+        "goes on sleeping in a loop although it is cancelled; end the loop when sleep throws, or when Task.isCancelled")
+      return true
+    }
+  }
+
+  /// Checks once a second whether one job keeps the thread. Checks are counted, so that a debugger can stop the process.
+  private func watch(job: Int, seconds: Int) {
+    DispatchQueue.global().asyncAfter(deadline: .now() + 1) { [weak self] in
+      guard let self else { return }
+      let latest = state.withLock { state -> (job: Int, seconds: Int)? in
+        let seconds = state.isRunning && state.jobCount == job ? seconds + 1 : 0
+        if seconds >= Self.jobSeconds {
+          halt(&state, "has kept the thread for \(seconds) s of real time; let its loop wait by mesh.clock.sleep")
+        }
+        return state.isHalted || state.hasEnded ? nil : (state.jobCount, seconds)
+      }
+      if let latest { watch(job: latest.job, seconds: latest.seconds) }
+    }
+  }
+
+  private func halt(_ state: inout State, _ reason: String) {
+    state.isHalted = true
+    spin.yield((state.process, reason))
+  }
+
+  // MARK: Running jobs
+
   private func add(_ change: (inout State) -> Void) {
     let isStray = !isOnThread
     let starts = state.withLock { state in
@@ -119,7 +180,11 @@ final class Scheduler: Sendable {
   private func next() -> Job? {
     state.withLock { state in
       var now = self.now + Self.jobTime
-      while true {
+      if state.ready.isEmpty { state.busyCount = 0 }
+      if state.busyCount >= Self.busyLimit {
+        halt(&state, "has been busy for 20 s of virtual time without a pause; let its loop wait by mesh.clock.sleep")
+      }
+      while !state.isHalted {
         while let first = state.timers.min, first.deadline <= now || state.ready.isEmpty {
           _ = state.timers.popMin()
           guard first.timer.work.withLock({ $0 != nil }) else { continue }
@@ -132,8 +197,11 @@ final class Scheduler: Sendable {
         }
         guard state.held[job.process]?.append(job) == nil else { continue }
         time.store(now, ordering: .relaxed)
+        (state.jobCount, state.busyCount) = (state.jobCount + 1, state.busyCount + 1)
+        (state.process, state.cancelledSleeps) = (job.process, 0)
         return job
       }
+      return nil
     }
   }
 }

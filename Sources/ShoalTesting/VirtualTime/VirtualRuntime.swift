@@ -12,18 +12,24 @@ final class VirtualRuntime: Runtime, TaskExecutor {
   let disk: any Disk
   let activity = ProcessActivity()
   private let random: Mutex<PRNG>
+  /// How far the wall clock is ahead of virtual time, in milliseconds.
+  private let clockOffset = Atomic<Int64>(0)
 
   init(_ scheduler: Scheduler, seed: UInt64, disk: any Disk) {
     (loop, self.disk) = (VirtualLoop(scheduler), disk)
     random = Mutex(PRNG(seed: seed))
   }
 
+  /// The offsets that a wall clock can have: 50 years in either direction.
+  static let clockOffsets = Duration.seconds(-50 * 365 * 86_400)...Duration.seconds(50 * 365 * 86_400)
+
+  func setClock(offset: Duration) { clockOffset.store(Int64(offset / .milliseconds(1)), ordering: .relaxed) }
+
   var now: Now {
     let time = loop.scheduler.now
     let (milliseconds, fraction) = (time - Scheduler.start).quotientAndRemainder(dividingBy: 1_000_000)
-    return Now(
-      monotonic: Instant(nanoseconds: time), wallMilliseconds: Self.startMilliseconds + milliseconds,
-      wallFraction: fraction)
+    let wall = Int64(Self.startMilliseconds + milliseconds) + clockOffset.load(ordering: .relaxed)
+    return Now(monotonic: Instant(nanoseconds: time), wallMilliseconds: UInt64(wall), wallFraction: fraction)
   }
 
   var monotonic: Instant { Instant(nanoseconds: loop.scheduler.now) }
@@ -33,6 +39,10 @@ final class VirtualRuntime: Runtime, TaskExecutor {
   func randomNumber() -> UInt64 { random.withLock { $0.next() } }
 
   func sleep(until deadline: Instant) async throws {
+    if Task.isCancelled, loop.scheduler.noteCancelledSleep() {
+      // The test fails, and the task is never resumed, so that it frees the thread.
+      await unsafe withUnsafeContinuation { (_: UnsafeContinuation<Void, Never>) in }
+    }
     try Task.checkCancellation()
     let timer = loop.scheduleTask(deadline: .uptimeNanoseconds(deadline.nanoseconds)) {}
     do {

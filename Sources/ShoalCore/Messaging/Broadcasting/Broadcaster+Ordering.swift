@@ -34,7 +34,12 @@ extension Broadcaster {
     remember(peer)
     takeHeld(of: peer, now: now, into: &outbox)
     // A member that was only suspected has missed no publications, so the latest ones need not be repeated.
-    if absent.remove(peer) != nil || isNew { repeatLatest(for: peer, into: &outbox) }
+    let firstMissed = absent.removeValue(forKey: peer)
+    if let firstMissed, firstMissed <= lastOfApplication {
+      resuming.insert(peer)
+      answer(peer, into: &outbox)
+    }
+    if firstMissed != nil || isNew { repeatLatest(for: peer, into: &outbox) }
     order.memberCame(peer, now: now)
     carryOutOrder(now: now, into: &outbox)
   }

@@ -1,5 +1,8 @@
 /// Receiving publications of other members.
 extension Broadcaster {
+  /// The name of a `seriesStart` to a member that has come back, and has missed publications of the sender.
+  private static let resumeName = "resume"
+
   /// Handles a message for the broadcaster, such as a publication.
   ///
   /// - Parameter isMember: whether a process is known as a member, living or not.
@@ -30,6 +33,10 @@ extension Broadcaster {
         var reader = ByteReader(payload.rawSpan)
         let first = try reader.readVarint()
         guard reader.isAtEnd, first < .max else { throw .malformed }
+        // Without an earlier publication of the sender, this member cannot count how many it has missed.
+        if message.name == Self.resumeName, series[origin.peer] == nil {
+          outbox.events.append(.gap(count: 0, topic: nil))
+        }
         start(origin.peer, at: first, into: &outbox)
       case .order: try takeOrder(message, from: origin.peer, now: now, into: &outbox)
       case .latest:
@@ -75,7 +82,8 @@ extension Broadcaster {
     }
     guard envelope.publication.stamp == nil, key.number < .max else { return }
     open(key.publisher, first: envelope.first)
-    skip(key.publisher, past: key.number, into: &outbox)
+    let isOnlyGap = series[key.publisher]?.next == key.number
+    start(key.publisher, at: key.number + 1, lostTopic: isOnlyGap ? envelope.publication.topic : nil, into: &outbox)
   }
 
   /// Frees the memory of publications that the application has handled, and delivers those that waited for free memory.
@@ -120,12 +128,15 @@ extension Broadcaster {
       outbox.actions.append(.consumed(cost: arrival.hold.cost, from: arrival.hold.origin))
       return
     }
+    if series[publisher] == nil, arrival.envelope.first > 1 { outbox.events.append(.lateStart(publisher: publisher)) }
     open(publisher, first: arrival.envelope.first)
     var ready: [Series.Next] = []
     if plantedBug == .ignoresOrder {
       ready = [Series.Next(publication: publication, missed: 0)]
     } else {
-      let taken = inSeries(publisher) { $0.take(publication, first: arrival.envelope.first, into: &ready) }
+      let taken = inSeries(publisher, into: &outbox) {
+        $0.take(publication, first: arrival.envelope.first, into: &ready)
+      }
       if taken == .late {
         counters.duplicates += 1
         if plantedBug == .takesTwice { ready.append(Series.Next(publication: publication, missed: 0)) }
@@ -150,14 +161,18 @@ extension Broadcaster {
   }
 
   /// Changes a publisher's `Series`, which puts its publications in order. Keeps `waitingCost`, the bytes of waiting
-  /// publications, up to date.
+  /// publications, up to date, and reports the publications that were given up.
   @discardableResult
-  private mutating func inSeries<Result>(_ publisher: NodeID, _ body: (inout Series) -> Result) -> Result? {
+  private mutating func inSeries<Result>(
+    _ publisher: NodeID, lostTopic: Topic? = nil, into outbox: inout BroadcastOutbox, _ body: (inout Series) -> Result
+  ) -> Result? {
     guard var one = series[publisher] else { return nil }
     // The series is taken out of the dictionary while it changes. Otherwise it would be copied.
     series[publisher] = nil
     waitingCost -= one.earlyCost
     defer {
+      let gap = one.takeGap()
+      if gap > 0 { outbox.events.append(.gap(count: gap, topic: lostTopic)) }
       waitingCost += one.earlyCost
       series[publisher] = one
     }
@@ -262,7 +277,7 @@ extension Broadcaster {
   private mutating func skipGap(of publisher: NodeID, into outbox: inout BroadcastOutbox) {
     var ready: [Series.Next] = []
     var hold: Hold?
-    inSeries(publisher) { $0.skipGap(into: &ready) }
+    inSeries(publisher, into: &outbox) { $0.skipGap(into: &ready) }
     hand(over: ready, hold: &hold, into: &outbox)
   }
 
@@ -296,34 +311,41 @@ extension Broadcaster {
 
   /// Tells a member from which number on it gets this member's publications. If it has got none yet, that is the next
   /// number.
-  private mutating func answer(_ peer: NodeID, into outbox: inout BroadcastOutbox) {
+  mutating func answer(_ peer: NodeID, into outbox: inout BroadcastOutbox) {
     guard answering[peer] == nil else { return }
     var payload: [UInt8] = []
     payload.writeVarint(firstOf[peer] ?? nextPublication)
-    answering[peer] = say(.seriesStart, payload, to: peer, into: &outbox)
+    answering[peer] = say(
+      .seriesStart, payload, named: resuming.contains(peer) ? Self.resumeName : "", to: peer, into: &outbox)
   }
 
   @discardableResult
   private mutating func say(
-    _ kind: MessageKind, _ payload: [UInt8] = [], to peer: NodeID, into outbox: inout BroadcastOutbox
+    _ kind: MessageKind, _ payload: [UInt8] = [], named name: String = "", to peer: NodeID,
+    into outbox: inout BroadcastOutbox
   ) -> UInt64 {
     let number = takeMessageNumber()
     outbox.actions.append(
       .send(
-        Message(kind, number: number, correlation: CorrelationID(high: 0, low: number), payload: payload), to: peer,
+        Message(kind, number: number, correlation: CorrelationID(high: 0, low: number), name: name, payload: payload),
+        to: peer,
         lane: .replies))
     return number
   }
 
-  private mutating func start(_ publisher: NodeID, at first: UInt64, into outbox: inout BroadcastOutbox) {
+  /// - Parameter lostTopic: the topic of all publications that are given up, if it is known.
+  private mutating func start(
+    _ publisher: NodeID, at first: UInt64, lostTopic: Topic? = nil, into outbox: inout BroadcastOutbox
+  ) {
     guard Jump.isAcceptable(from: series[publisher]?.next ?? first, to: first) else {
       counters.malformed += 1
       return
     }
     var ready: [Series.Next] = []
     var hold: Hold?
+    if series[publisher] == nil, first > 1 { outbox.events.append(.lateStart(publisher: publisher)) }
     open(publisher, first: first)
-    inSeries(publisher) { $0.skip(to: first, into: &ready) }
+    inSeries(publisher, lostTopic: lostTopic, into: &outbox) { $0.skip(to: first, into: &ready) }
     hand(over: ready, hold: &hold, into: &outbox)
   }
 
@@ -349,7 +371,7 @@ extension Broadcaster {
   package mutating func peerForgotten(_ peer: NodeID) {
     for topic in causal.keys { causal[topic]?.forget(peer) }
     latest.forget(peer)
-    absent.remove(peer)
+    absent[peer] = nil
     let isKnown = series[peer] != nil || order.sequencer?.hasTaken(of: peer) == true
     guard isKnown, forgotten.insert(peer).inserted else { return }
     forgottenInOrder.append(peer)

@@ -37,7 +37,10 @@ extension Broadcaster {
   package mutating func finished(
     _ number: UInt64, to peer: NodeID, _ outcome: MessageOutcome, now: Instant, into outbox: inout BroadcastOutbox
   ) {
-    if answering[peer] == number { answering[peer] = nil }
+    if answering[peer] == number {
+      answering[peer] = nil
+      if outcome == .delivered { resuming.remove(peer) } else if resuming.contains(peer) { answer(peer, into: &outbox) }
+    }
     noteOrderRead(number, by: peer)
     retry(peer, into: &outbox)
     let isLatest = latestFinished(number, to: peer, isDelivered: outcome == .delivered)
@@ -60,6 +63,7 @@ extension Broadcaster {
   package mutating func refused(
     _ number: UInt64, to peer: NodeID, _ refusal: SendRefusal, now: Instant, into outbox: inout BroadcastOutbox
   ) {
+    if refusal == .tooLong { retry(peer, into: &outbox) }
     if latestFinished(number, to: peer, isDelivered: refusal != .full) { return }
     guard let id = spreadOfBranch.removeValue(forKey: number), let position = position(of: number, in: id),
       let spread = spreads[id]
@@ -235,13 +239,17 @@ extension Broadcaster {
   /// Handles a member that is gone. It gets no more publications, and the members that it relays to get them another
   /// way.
   package mutating func peerGone(_ peer: NodeID, now: Instant, into outbox: inout BroadcastOutbox) {
-    absent.insert(peer)
+    // A member that was still to be told of missed publications is told after its next return.
+    absent[peer] = resuming.remove(peer) != nil ? 1 : absent[peer] ?? nextPublication
     owedLatest[peer] = nil
     firstOf[peer] = nil
     blocked[peer] = nil
     answering[peer] = nil
     for id in spreads.keys.sorted() {
       guard let spread = spreads[id] else { continue }
+      if spread.isOwn, spread.isPending(peer) {
+        absent[peer] = min(absent[peer] ?? .max, spread.publication.key.number)
+      }
       for branch in spread.branches where branch.child.id == peer {
         guard let position = spreads[id]?.branches.firstIndex(where: { $0.child.id == peer }) else { break }
         spreadOfBranch[branch.message] = nil

@@ -78,8 +78,13 @@ package struct Broadcaster: ~Copyable {
   /// those of this member, for members that join.
   var latest: LatestValues
   var ownLatest: LatestValues
-  /// Members that have died or left, and are still remembered.
-  var absent: Set<NodeID> = []
+  /// Members that have died or left, and are still remembered, each with the number of the first publication of this
+  /// member that it may lack.
+  var absent: [NodeID: UInt64] = [:]
+  /// Number of this member's last publication to a topic of the application; 0 for none.
+  var lastOfApplication: UInt64 = 0
+  /// Members that have come back, and are being told that they have missed publications.
+  var resuming: Set<NodeID> = []
   /// Topics of the `latest` messages on their way, by message number. Such a message repeats the last publication for a
   /// member that has joined or come back.
   var latestOnTheWay: [UInt64: Topic] = [:]
@@ -137,6 +142,7 @@ package struct Broadcaster: ~Copyable {
     }
     let number = nextPublication
     nextPublication += 1
+    if !topic.isInternal { lastOfApplication = number }
     let publication = Publication(
       key: .init(publisher: identity, number: number), message: message, correlation: correlation, topic: topic,
       name: name, context: context,

@@ -9,8 +9,18 @@ extension Publication {
   /// client for which the member publishes; empty for the member's own publication. Receivers ignore the field.
   package static let echoField = "shoal-echo"
 
+  /// Field of `context` in publications to a topic that skips slow subscribers. Its value is empty.
+  package static let skipField = "shoal-skip"
+
   /// The NodeID, as text, of the client for which a member has published this; nil for the member's own publication.
   package var client: String? { context[Self.echoField].flatMap { $0.isEmpty ? nil : $0 } }
+
+  /// This publication without its payload and context.
+  package var withoutContent: Publication {
+    Publication(
+      key: key, message: message, correlation: correlation, topic: topic, name: "", context: MessageContext(),
+      dependencies: [], place: place, payload: [])
+  }
 
   /// Writes what a client needs of the publication.
   package func write(to bytes: inout [UInt8]) {
@@ -58,7 +68,7 @@ extension Topic {
 }
 
 extension Broadcaster {
-  /// Delivers one of this member's own publications to its application.
+  /// Delivers a publication that this member has already, such as its own, to its application.
   mutating func echo(_ publication: Publication, into outbox: inout BroadcastOutbox) {
     let cost = Series.cost(of: publication)
     unhandledCost += cost
@@ -67,6 +77,6 @@ extension Broadcaster {
 
   /// The last publication of each present member, this one included, in a topic of order `.latest`.
   package func latestValues(in topics: Set<Topic>) -> [Publication] {
-    ownLatest.values(in: topics) + latest.values(in: topics).filter { !absent.contains($0.key.publisher) }
+    ownLatest.values(in: topics) + latest.values(in: topics).filter { absent[$0.key.publisher] == nil }
   }
 }

@@ -100,7 +100,7 @@ extension Broadcaster {
   /// - Returns: whether the message was a `latest` message.
   mutating func latestFinished(_ number: UInt64, to peer: NodeID, isDelivered: Bool) -> Bool {
     guard let topic = latestOnTheWay.removeValue(forKey: number) else { return false }
-    if !isDelivered, !absent.contains(peer) { owedLatest[peer, default: []].insert(topic) }
+    if !isDelivered, absent[peer] == nil { owedLatest[peer, default: []].insert(topic) }
     return true
   }
 
@@ -131,13 +131,8 @@ extension Broadcaster {
     return true
   }
 
-  /// Delivers the last publication of each present publisher to the new subscribers of some topics.
+  /// Delivers the last publication of each present publisher, this member included, to the new subscribers of some topics.
   mutating func handLatest(of topics: Set<Topic>, into outbox: inout BroadcastOutbox) {
-    for publication in latest.values(in: topics)
-    where !absent.contains(publication.key.publisher) {
-      let cost = Series.cost(of: publication)
-      unhandledCost += cost
-      outbox.events.append(.received(publication, missed: 0, cost: cost, from: nil))
-    }
+    for publication in latestValues(in: topics) { echo(publication, into: &outbox) }
   }
 }

@@ -23,6 +23,8 @@ struct Series {
   private(set) var earlyCost = 0
   /// Number of publications that were given up since the last delivery. The next delivery reports them as missed.
   private var missed: UInt64 = 0
+  /// Number of publications that were given up since the last call of `takeGap`.
+  private var gap: UInt64 = 0
 
   init(first: UInt64) { next = first }
 
@@ -53,9 +55,12 @@ struct Series {
     if let nearest = early.keys.min() { jump(to: nearest, into: &ready) }
   }
 
+  mutating func takeGap() -> UInt64 { exchange(&gap, with: 0) }
+
   private mutating func jump(to number: UInt64, into ready: inout [Next]) {
     guard next < number else { return }
     missed = missed.addingReportingOverflow(number - next).overflow ? .max : missed + (number - next)
+    gap += number - next
     next = number
     drain(into: &ready)
   }

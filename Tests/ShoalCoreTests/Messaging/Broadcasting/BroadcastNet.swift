@@ -320,6 +320,7 @@ struct BroadcastNet {
       if handles { handleAll() }
     case .settled(let message, _, let progress):
       settled[index].append(Settled(message: message, progress: progress))
+    case .gap, .lateStart: break
     case .orderBroken(let position): broken[index].append(position)
     }
   }

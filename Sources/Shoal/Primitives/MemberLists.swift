@@ -24,11 +24,15 @@ package final class MemberLists: Sendable {
   }
 
   /// Sorts members by name and NodeID. Each name is decoded only once.
-  package static func sorted(_ members: [Member]) -> [Member] {
+  ///
+  /// - Parameter keepingResponsiveness: false makes exactly the alive members responsive.
+  package static func sorted(_ members: [Member], keepingResponsiveness: Bool = false) -> [Member] {
     let names = members.map(\.name)
     let order = members.indices.sorted {
       names[$0] == names[$1] ? members[$0].id < members[$1].id : names[$0] < names[$1]
     }
-    return order.map { members[$0].with(isResponsive: members[$0].status == .alive) }
+    return order.map {
+      keepingResponsiveness ? members[$0] : members[$0].with(isResponsive: members[$0].status == .alive)
+    }
   }
 }

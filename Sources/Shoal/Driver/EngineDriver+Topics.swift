@@ -1,0 +1,41 @@
+import Logging
+import ShoalCore
+
+/// Reports publications that this member may have lost, and subscribers that block publications.
+extension EngineDriver {
+  /// Tells subscribers of the publications that failed members, or the death of this member, may have cost them. Call it
+  /// before `responsiveness` follows the events.
+  func reportGaps(after events: [Event], _ notices: [Notice]) {
+    for event in events {
+      if case .reaped(let member) = event { messages.forget(publisher: member.id, mayHaveLost: false) }
+      guard let member = event.goneMember, member.id != identity.id else { continue }
+      // A member that leaves gracefully first delivers its publications to the members that it reaches.
+      let isComplete = member.leaveReason == .left && responsiveness.isResponsive(member.id) && !engine.isIsolated
+      messages.forget(publisher: member.id, mayHaveLost: !isComplete)
+    }
+    messages.follow(refutations: engine.refutationCount, hasRefutedDeath: notices.contains(.returnedFromDeath))
+  }
+
+  /// Logs the subscribers that block publications, and keeps them for `Mesh.health`. Does so once a second at most.
+  func watchBackpressure(at now: Instant) {
+    guard let peers = messages.blockingPeers(at: now, among: { loop.node.messenger.blockedPublications }) else {
+      return
+    }
+    var facts = BackpressureFacts(members: peers.map(name(of:)))
+    let waitingLimit = configuration.messaging.reorderLimit
+    if loop.node.messenger.blocksPublications || loop.node.broadcaster.unhandledCost > waitingLimit {
+      facts.ownTopics = messages.receiver.topics(busyFor: BackpressureWatch.patience, at: now)
+    }
+    for name in facts.members {
+      reporter.complain(
+        "a slow subscriber blocks this member's publications; the log of its member names the topic",
+        ["name": "\(name)"], cause: "blocked by \(name)")
+    }
+    for topic in facts.ownTopics {
+      reporter.complain(
+        "a slow subscriber of this member blocks publishers; speed it up, or use Topic.skippingSlowSubscribers()",
+        ["topic": "\(topic)"], cause: "blocking \(topic)")
+    }
+    publisher.publish([]) { $0.backpressure = facts }
+  }
+}
