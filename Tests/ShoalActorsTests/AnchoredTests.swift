@@ -58,6 +58,21 @@ import Testing
     }
   }
 
+  @Test("no list has the actors of a restarted member beside those of its successor")
+  func restart() async throws {
+    try await withActors(2) { cluster, systems in
+      systems[1].checkIn(Worker("old", actorSystem: systems[1]), as: "workers")
+      var lists = systems[0].listing(of: Worker.self, as: "workers").makeAsyncIterator()
+      while await lists.next()?.isEmpty == true {}
+      await cluster.powerOff(1)
+      let next = try MeshActorSystem(try await cluster.restart(1))
+      next.checkIn(Worker("new", actorSystem: next), as: "workers")
+      var workers: [Worker] = []
+      while workers.isEmpty { workers = try #require(await lists.next()) }
+      #expect(try await names(workers) == ["new"])
+    }
+  }
+
   @Test("references travel as arguments, and a call to an actor that has ended has not run")
   func references() async throws {
     try await withActors(2) { cluster, systems in

@@ -5,6 +5,7 @@ import Logging
 import Shoal
 import ShoalConfiguration
 import Synchronization
+import ShoalTesting
 import Testing
 
 /// Settings of a member in another program, by the names that an agent's settings have.
@@ -81,6 +82,20 @@ import Testing
     }
     #expect(try await read("tag: {rack: 7}", as: YAMLSnapshot.self, tags: ["rack"]).tags == ["rack": "7"])
     #expect(try await read("tag: [rack=7, 'hosts=a,b']", as: YAMLSnapshot.self).tags == ["rack": "7", "hosts": "a,b"])
+  }
+
+  @Test("a member warns of the tags in a mapping that it ignores")
+  func ignoredTags() async throws {
+    let yaml = "tag: {role: db, rack: 7, disk.kind: ssd}\nseed: ['exec:list tag.other=1']"
+    #expect(try await read(yaml, as: YAMLSnapshot.self).ignoredTags == ["disk.kind", "rack"])
+    #expect(try await read(yaml, as: YAMLSnapshot.self, tags: ["rack", "role", "disk.kind"]).ignoredTags == [])
+    let ignored = try await read(#"{"tag": {"rack": 7}}"#, as: JSONSnapshot.self).ignoredTags
+    try await TestCluster.run(members: 1, configure: { $0.ignoredTags = ignored }) { cluster in
+      #expect(
+        cluster.timeline.contains {
+          $0.contains("warning: tags in the settings are ignored") && $0.hasSuffix("tags=rack")
+        })
+    }
   }
 
   @Test("YAML's null is no value", arguments: ["name: null", "name: ~", "tag: {role: null}", "voter: [a, ~]"])

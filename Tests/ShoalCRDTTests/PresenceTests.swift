@@ -39,6 +39,30 @@ import Testing
     }
   }
 
+  @Test("the entry of a restarted member leaves before its successor's joins", arguments: [0, 20])
+  func restart(pace: Int) async throws {
+    try await withMembers(3) { cluster in
+      try cluster[2].presence("chat", of: String.self).track("alice", in: "lobby", "old")
+      let reader = cluster.task(on: 0) { mesh in
+        var table: [String: String] = [:]
+        for await event in mesh.presence("chat", of: String.self).events(in: "lobby") {
+          switch event {
+          case .joined(let entry), .updated(let entry): table[entry.key] = entry.value
+          case .left(let entry): table[entry.key] = nil
+          }
+          try? await mesh.clock.sleep(for: .seconds(pace))
+        }
+        return table
+      }
+      try await cluster.run(for: .seconds(5))
+      await cluster.powerOff(2)
+      try await cluster.restart(2).presence("chat", of: String.self).track("alice", in: "lobby", "new")
+      try await cluster.run(for: .seconds(60))
+      reader.cancel()
+      #expect(try await reader.value == ["alice": "new"])
+    }
+  }
+
   @Test("each side of a network partition sees its own entries, and all return except those untracked meanwhile")
   func partition() async throws {
     try await withMembers(4) { cluster in

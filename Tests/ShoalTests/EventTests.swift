@@ -74,7 +74,12 @@ import Testing
     try await withCluster(3) {
       $0.membership.tombstoneLifetime = .seconds(60)
     } test: { cluster in
-      let table = cluster.task(on: 0) { mesh in
+      let table = cluster.task(on: 0) { process in
+        let events = process.events.map { event in
+          try? await process.clock.sleep(for: .seconds(pace))
+          return event
+        }
+        let mesh = (events: events, id: process.id)
         // docs: begin
         var peers: [Endpoint: Member] = [:]  // or by name, or by NodeID
         for await event in mesh.events {
@@ -82,9 +87,8 @@ import Testing
           guard let member = event.member else { continue }
           if let former = member.formerEndpoint { peers[former] = nil }
           peers[member.endpoint] = member.status.isLiving ? member : nil
-          // docs: end
-          try? await mesh.clock.sleep(for: .seconds(pace))
         }
+        // docs: end
         return peers
       }
       await cluster.powerOff(2)

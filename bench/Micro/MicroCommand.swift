@@ -18,7 +18,7 @@ struct MicroCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "micro",
     abstract:
-      "Measure time, allocations and instructions to decode, encode, encrypt, decrypt, reject and answer a packet.",
+      "Measure time, allocations and instructions to decode, encode, encrypt, decrypt, reject and answer a packet, and to pick a member.",
     discussion: """
       Times are thread CPU time per operation, over 15 rounds of 20,000. Allocations are allocator calls, counted with \
       glibc only. An engine step receives an encrypted ping, from a different member each time, and encrypts the ack. \

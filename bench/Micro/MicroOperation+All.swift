@@ -17,6 +17,8 @@ extension MicroOperation {
       ("encode_news", { encode("encode_news", carrying: 4) }),
       ("seal", seal), ("open", { try open("open", isForged: false) }),
       ("reject_forgery", { try open("reject_forgery", isForged: true) }),
+      ("pick_100", { pick("pick_100", among: 100) }), ("pick_100000", { pick("pick_100000", among: 100_000) }),
+      ("pick_in_churn", { pick("pick_in_churn", among: 100_000, changesEvery: 1_000) }),
     ]
       + sizes.map { size in ("engine_step_\(size)", { try engineStep(among: size) }) }
   }

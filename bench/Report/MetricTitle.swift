@@ -88,6 +88,8 @@ enum MetricTitle {
   private static let operations = [
     "decode_news": "decode a packet of updates", "encode_news": "encode a packet of updates",
     "decode_ping": "decode a ping", "encode_ping": "encode a ping",
+    "pick_100": "pick among 100 members", "pick_100000": "pick among 100,000 members",
+    "pick_in_churn": "pick among 100,000 members, with a change after each 1,000 picks",
     "seal": "encrypt a datagram", "open": "decrypt a datagram", "reject_forgery": "reject a forged datagram",
   ]
 }

@@ -122,7 +122,7 @@ final class Replicator<Value: CRDT>: MeshPlugin {
       group.addTask { for await _ in self.replica.observe().signals { await self.publish() } }
       group.addTask { try? await self.keepRepaired() }
       if case .success = file { group.addTask { try? await self.keepSaved() } }
-      for await event in mesh.engineEvents {
+      for await event in mesh.events {
         schedule.withLock { $0.follow(event) }
         if let prune = settings.prune, event.member?.status != .alive { replica.apply(prune) }
       }

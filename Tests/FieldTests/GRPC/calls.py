@@ -305,6 +305,18 @@ class Calls(unittest.TestCase):
         publications.cancel()
         self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.Subscribe, pb.SubscribeRequest())
 
+    def test_local(self):
+        """A client that asks for it gets what clients of its own agent publish and broadcast."""
+        publications = a.Subscribe(pb.SubscribeRequest(topics=["own"], local=True), metadata=TOKEN)
+        messages = a.Receive(pb.ReceiveRequest(names=["own"], local=True), metadata=TOKEN)
+        for stream in publications, messages:
+            stream.initial_metadata()
+        a.Publish(pb.PublishRequest(topic="own", payload=b"1"), metadata=TOKEN)
+        a.Broadcast(pb.BroadcastRequest(name="own", payload=b"2"), metadata=TOKEN)
+        self.assertEqual((next(publications).payload, next(messages).payload), (b"1", b"2"))
+        for stream in publications, messages:
+            stream.cancel()
+
     def test_filters(self):
         """A filter matches many topics, while a topic with a star in its name stays exact."""
         publications = b.Subscribe(pb.SubscribeRequest(topics=["prices.*"], filters=["orders.>"]), metadata=TOKEN)

@@ -190,6 +190,8 @@ struct EngineTests {
     #expect(old?.status == .left)
     #expect(old?.leaveReason == .superseded)
     #expect(new?.status == .alive)
+    let events = node.events.compactMap { MeshEvent($0).member }.suffix(2)
+    #expect(Array(events) == [old, new])
     // A member that learns of the old process later does not hold it alive.
     var other = LoneNode(name: "other", seed: 2)
     other.meet(restarted)

@@ -53,6 +53,24 @@ struct ExampleTests {
     }
   }
 
+  @Test(
+    "the smallest member ends with a message when its key is missing or its port is taken", arguments: [false, true])
+  func helloFails(hasKey: Bool) async throws {
+    try await withFolder { folder in
+      if hasKey {
+        try ClusterKey.generate().base64.write(toFile: "\(folder)/cluster.key", atomically: true, encoding: .utf8)
+      }
+      let other = try await Self.node("other")
+      let result = try await FinishedProgram.run(
+        [
+          "/bin/sh", "-c", #"cd "$0" && exec "$@""#, folder, BuiltPrograms.path(of: "Hello"), "alice",
+          "\(other.endpoint.port)",
+        ])
+      await other.shutdown()
+      #expect(result.status == 1 && result.text.contains(hasKey ? "in use" : "cluster.key is missing"), "\(result)")
+    }
+  }
+
   @Test("no item is lost out of baskets whose servers are killed and restarted")
   func baskets() async throws { try await Self.run("Baskets", ["3000"], signal: nil) {} }
 
