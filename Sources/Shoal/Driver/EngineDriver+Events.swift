@@ -80,7 +80,10 @@ extension EngineDriver: MemberServices {
     tellResponsiveness(of: responsiveness.noteSilence(of: peer, isSilent) ? [peer] : [])
   }
 
-  func hasJoinedLater(_ id: NodeID) -> Bool { engine.member(id)?.seniority ?? 0 > engine.myself.seniority }
+  func mayHaveMissedStart(of id: NodeID) -> Bool {
+    guard let member = engine.member(id) else { return false }
+    return member.seniority > engine.myself.seniority || !member.status.isLiving && member.leaveReason != .left
+  }
 
   var isFetchingMembers: Bool { engine.isFetchingMembers }
   func knows(_ id: NodeID) -> Bool { engine.knows(id) }

@@ -24,8 +24,9 @@ protocol MemberServices: AnyObject {
   func name(of id: NodeID) -> String
   /// Whether a process is a member, or was one and is remembered.
   func knows(_ id: NodeID) -> Bool
-  /// Whether a member has joined the cluster after this one.
-  func hasJoinedLater(_ id: NodeID) -> Bool
+  /// Whether a publisher's first publications may have been meant for this member: the publisher has joined later, or
+  /// has failed since this member joined.
+  func mayHaveMissedStart(of id: NodeID) -> Bool
   func clientCame(_ client: NodeID)
   /// Whether this member has just been admitted, and still fetches the list of members.
   var isFetchingMembers: Bool { get }
@@ -242,7 +243,7 @@ final class MessageDriver: @unchecked Sendable {
     case .gap(let count, let topic): arrivals.append(.gap(TopicGap(topic: topic, count: count)))
     case .lateStart(let publisher):
       // Otherwise, the earlier publications were made before this member joined.
-      if absence.wasAbsent || member?.hasJoinedLater(publisher) == true { arrivals.append(.gap(TopicGap())) }
+      if absence.wasAbsent || member?.mayHaveMissedStart(of: publisher) == true { arrivals.append(.gap(TopicGap())) }
     case .settled(let number, let bytes, let progress):
       deadlines.remove(number)
       gate.finish([.init(number: number, peer: .unknown, cost: ChunkLimits.cost(of: bytes), error: nil)])

@@ -8,7 +8,7 @@ package enum BroadcastEvent: Sendable {
   /// This member will never get `count` publications of one publisher; 0 if their number is unknown. `topic` is
   /// their topic; nil if it is unknown.
   case gap(count: UInt64, topic: Topic?)
-  /// The first publication of a publisher has arrived, and the publisher did not send its earlier ones to this member.
+  /// This member will never get the first publications of a publisher. They may have been made before it joined.
   case lateStart(publisher: NodeID)
   /// The outcome of one of this member's publications is known for every receiver.
   case settled(message: UInt64, payloadBytes: Int, BroadcastProgress)

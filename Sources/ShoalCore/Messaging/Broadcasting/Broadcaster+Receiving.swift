@@ -362,7 +362,15 @@ extension Broadcaster {
     // Waiting publications may depend on missing ones of this publisher. The missing ones are given up, because they
     // must not be delivered after the waiting ones.
     for topic in waitingTopics {
-      if let number = causal[topic]?.lastAwaited(of: publisher) { skip(publisher, past: number, into: &outbox) }
+      guard let number = causal[topic]?.lastAwaited(of: publisher) else { continue }
+      open(publisher, first: number)
+      if series[publisher]?.hasDelivered == false {
+        // The missing publications may be older than this member, so they need not be a gap.
+        var none: [Series.Next] = []
+        series[publisher]?.skip(to: number + 1, into: &none)
+        if series[publisher]?.takeGap() != 0 { outbox.events.append(.lateStart(publisher: publisher)) }
+      }
+      skip(publisher, past: number, into: &outbox)
     }
   }
 

@@ -25,6 +25,8 @@ struct Series {
   private var missed: UInt64 = 0
   /// Number of publications that were given up since the last call of `takeGap`.
   private var gap: UInt64 = 0
+  /// Whether any publication has been delivered.
+  private(set) var hasDelivered = false
 
   init(first: UInt64) { next = first }
 
@@ -74,7 +76,7 @@ struct Series {
 
   private mutating func hand(over publication: Publication, into ready: inout [Next]) {
     ready.append(Next(publication: publication, missed: missed))
-    missed = 0
+    (missed, hasDelivered) = (0, true)
     next = publication.key.number + 1
   }
 
