@@ -115,7 +115,7 @@ public struct ClusterLock: Sendable {
     let warning = clock.runtime.throwingTask {
       try await clock.sleep(for: lease)
       entry.entries.bytes.complain(
-        "a task waits for a lock under which it was started", key: name,
+        "a task started inside withLock waits for the same lock", key: name,
         reason: "this is a deadlock if the holder waits for the task")
     }
     defer { warning.cancel() }

@@ -10,13 +10,18 @@ import Testing
   @Test("an error that ends the job is logged, and all members report it until the job is started again")
   func ended() async throws {
     try await withCluster(3) { cluster in
-      let job = cluster.task(on: 0) { try await $0.whileCoordinating { _ in throw DatabaseDown() } }
-      await #expect(throws: DatabaseDown.self) { try await job.value }
+      func start(fails: Bool) -> Task<Void, any Error> {
+        cluster.task(on: 0) { try await $0.whileCoordinating { _ in if fails { throw DatabaseDown() } } }
+      }
+      await #expect(throws: DatabaseDown.self) { try await start(fails: true).value }
+      // Another job does not replace the failed one.
+      cluster.task(on: 0) { try await $0.whileCoordinating { _ in } }
+      try await cluster.run(for: .seconds(15))
       try await cluster.wait { cluster.members.allSatisfy { $0.health.level == .degraded } }
       #expect(cluster[0].health.summary.hasPrefix("A job of the coordinator node-0 has failed: DatabaseDown()."))
       #expect(cluster[2].health.summary.hasPrefix("A job of the coordinator node-0 has failed."))
       #expect(cluster.logCount(with: "node-0: error", "DatabaseDown") == 1 && cluster[0].myself.flags == [])
-      cluster.task(on: 0) { try await $0.whileCoordinating { _ in } }
+      _ = start(fails: false)
       try await cluster.wait { cluster.members.allSatisfy { $0.health.level == .well } }
     }
   }

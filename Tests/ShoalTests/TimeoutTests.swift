@@ -60,7 +60,9 @@ import Testing
         }
       }
       let begin = cluster.elapsed
-      #expect((try? await store.update("k") { _ in 1 }) == nil)
+      do { Issue.record("\(try await store.update("k") { _ in 1 } ?? 0) was written") } catch {
+        #expect((error as? StoreError)?.code == .conditionFailed)
+      }
       #expect(cluster.elapsed - begin < .milliseconds(1_010))
     }
   }
@@ -79,7 +81,7 @@ import Testing
         return (token, later)
       }
       #expect(try await later.value > token)
-      #expect(cluster.logCount(with: "a task waits for a lock under which it was started") == 1)
+      #expect(cluster.logCount(with: "a task started inside withLock waits for the same lock") == 1)
     }
   }
 

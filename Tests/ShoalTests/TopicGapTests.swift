@@ -70,6 +70,27 @@ import Testing
     }
   }
 
+  @Test("a leave that cuts publications off is a gap, which is told after the publications before it")
+  func hastyLeave() async throws {
+    try await withCluster(2) {
+      $0.messaging.receiveLimit = 65_536
+    } test: { cluster in
+      let seen = SeenTexts()
+      cluster[0].handlers.onGap { _ in seen.note("gap", at: "calls") }
+      cluster[0].handlers.onTopic(Self.news) { _ in
+        try? await cluster.clock.sleep(for: .seconds(10))
+        seen.note("publication", at: "calls")
+      }
+      for _ in 0..<8 {
+        _ = try await cluster[1].publish(
+          [UInt8](repeating: 0, count: 20_000), to: Self.news, timeout: .milliseconds(10))
+      }
+      await cluster.leave(1, timeout: .seconds(1))
+      try await cluster.run(for: .seconds(100))
+      #expect((3..<9).contains(seen["calls"].count) && seen["calls"].firstIndex(of: "gap") == seen["calls"].count - 1)
+    }
+  }
+
   @Test("an answer whose question has died with its publisher reports the gap")
   func causal() async throws {
     let talk = Topic("talk", order: .causal)

@@ -38,8 +38,8 @@ final class TopicFollower: Sendable {
     /// The reserve's last publications up to `nextPosition` that the client has not got yet.
     var awaited: [Publication] = []
     var renewedAt: MeshClock.Instant
-    /// When the reserve began to keep publications.
-    let begunAt: MeshClock.Instant
+    /// Whether the source has sent all that it had, since the reserve began to keep publications.
+    var isComplete = false
   }
 
   private struct State {
@@ -173,7 +173,10 @@ final class TopicFollower: Sendable {
   func answered(_ page: TopicPage, to round: Round) {
     state.withLock { state in
       state.source?.position = page.position
-      if !page.hasMore { state.caughtUpAt = round.begunAt }
+      if !page.hasMore {
+        state.caughtUpAt = round.begunAt
+        state.reserve?.isComplete = true
+      }
       state.isNoticed = false
       guard state.revision == round.revision else { return }
       // After missed publications, the client needs the latest values of its topics again.
@@ -187,7 +190,7 @@ final class TopicFollower: Sendable {
   /// - Returns: whether the reserve has all publications that the client lacks; nil when there is no reserve.
   func replaceSource() -> Bool? {
     state.withLock { state in
-      let isComplete = state.reserve.map { $0.begunAt <= state.caughtUpAt }
+      let isComplete = state.reserve?.isComplete
       state.source = state.reserve?.source
       state.reserve = nil
       state.renewalDue = clock.now
@@ -229,7 +232,7 @@ final class TopicFollower: Sendable {
         return
       }
       guard let reserve = state.reserve, reserve.source.member == answer.member else {
-        state.reserve = Reserve(source: answer, nextPosition: answer.position, renewedAt: clock.now, begunAt: clock.now)
+        state.reserve = Reserve(source: answer, nextPosition: answer.position, renewedAt: clock.now)
         return
       }
       guard reserve.awaited.isEmpty, state.caughtUpAt - reserve.renewedAt >= Self.overlap else { return }

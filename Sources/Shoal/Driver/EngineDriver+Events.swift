@@ -81,9 +81,14 @@ extension EngineDriver: MemberServices {
   }
 
   func mayHaveMissedStart(of id: NodeID) -> Bool {
-    guard let member = engine.member(id) else { return false }
-    return member.seniority > engine.myself.seniority || !member.status.isLiving && member.leaveReason != .left
+    guard let known = engine.explanation(id) else { return false }
+    // The members that this one has learned of while it joined have known it since then.
+    let isLate = known.statusSince > publisher.startedAt + Self.joinMilliseconds && known.member.leaveReason != .left
+    return isLate || known.member.seniority > engine.myself.seniority || known.member.status == .dead
   }
+
+  /// How long it takes at most to join a cluster without faults.
+  private static let joinMilliseconds: UInt64 = 2_000
 
   var isFetchingMembers: Bool { engine.isFetchingMembers }
   func knows(_ id: NodeID) -> Bool { engine.knows(id) }

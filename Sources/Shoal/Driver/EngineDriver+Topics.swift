@@ -9,8 +9,9 @@ extension EngineDriver {
     for event in events {
       if case .reaped(let member) = event { messages.forget(publisher: member.id, mayHaveLost: false) }
       guard let member = event.goneMember, member.id != identity.id else { continue }
-      // A member that leaves gracefully first delivers its publications to the members that it reaches.
-      let isComplete = member.leaveReason == .left && responsiveness.isResponsive(member.id) && !engine.isIsolated
+      // Releases before 0.5 send no `TopicSources.end`. They deliver their publications before they leave, if they can.
+      let isOlder = member.release.map { $0.hasPrefix("0.3.") || $0.hasPrefix("0.4.") } ?? true
+      let isComplete = isOlder && member.leaveReason == .left && responsiveness.isResponsive(member.id)
       messages.forget(publisher: member.id, mayHaveLost: !isComplete)
     }
     messages.follow(refutations: engine.refutationCount, hasRefutedDeath: notices.contains(.returnedFromDeath))

@@ -24,8 +24,8 @@ protocol MemberServices: AnyObject {
   func name(of id: NodeID) -> String
   /// Whether a process is a member, or was one and is remembered.
   func knows(_ id: NodeID) -> Bool
-  /// Whether a publisher's first publications may have been meant for this member: the publisher has joined later, or
-  /// has failed since this member joined.
+  /// Whether a publisher's first publications may have been meant for this member: the publisher has joined later, was
+  /// out of reach, or has failed.
   func mayHaveMissedStart(of id: NodeID) -> Bool
   func clientCame(_ client: NodeID)
   /// Whether this member has just been admitted, and still fetches the list of members.

@@ -31,9 +31,16 @@ final class Publisher: Sendable {
     fileprivate var readers: [WeakMailbox] = []
   }
 
+  /// Identifies a job of the coordinator.
+  enum Job: Hashable {
+    /// A job that ends at an error, by the place of its call. A new call from that place replaces it.
+    case once(String)
+    /// A job that runs again after an error, by its task.
+    case retried(TaskIdentity)
+  }
+
   struct JobFailure: Sendable {
-    /// Identifies the call of `whileCoordinating` that will run the job again; nil if the job has ended.
-    let retrier: TaskIdentity?
+    let job: Job
     let error: String
   }
 

@@ -1,7 +1,7 @@
 public import ShoalCore
 
 extension Mesh {
-  /// The members that can take work, sorted by name: now, and again after each change. This member is among them.
+  /// The members that can take work, sorted by name: now, and again after each change. This member is one of them if it qualifies.
   ///
   /// ```swift
   /// for await servers in mesh.availableMembers(tagged: ["role": "orders"]) { pool.replace(with: servers) }

@@ -34,18 +34,22 @@ extension Mesh {
   /// so it cancels nothing.
   ///
   /// Any other error ends the job on this member, which stays the coordinator. The error is logged, and `health` reports
-  /// it until this method is called again. `whileCoordinating(retryAfter:upTo:_:)` runs a failed job again instead.
+  /// it until the job is started again from the same line. `whileCoordinating(retryAfter:upTo:_:)` runs a failed job again instead.
   ///
   /// Returns when this member has stopped. In a service of swift-service-lifecycle, it also cancels `body` and returns
   /// as soon as graceful shutdown begins, with or without `cancelWhenGracefulShutdown` around it.
   ///
-  /// - Parameter body: gets the first fencing token of the term. After it has returned, it runs again only in the next
-  ///   term.
+  /// - Parameters:
+  ///   - file: identifies the job, together with `line`. Leave both at their defaults.
+  ///   - line: the line of the call.
+  ///   - body: gets the first fencing token of the term. After it has returned, it runs again only in the next term.
   /// - Throws: what `body` throws, unless its term has ended; `CancellationError` when the surrounding task is
   ///   cancelled without a graceful shutdown.
-  public func whileCoordinating(_ body: @escaping @Sendable (FencingToken) async throws -> Void) async throws {
+  public func whileCoordinating(
+    file: StaticString = #fileID, line: UInt = #line, _ body: @escaping @Sendable (FencingToken) async throws -> Void
+  ) async throws {
     let failure = await untilGracefulShutdown { () -> (any Error)? in
-      do { try await self.followReigns(body, backoff: nil) } catch { return error }
+      do { try await self.followReigns(body, as: .once("\(file):\(line)"), backoff: nil) } catch { return error }
       return nil
     }
     do {
@@ -55,7 +59,13 @@ extension Mesh {
     }
   }
 
-  /// Runs `body` while this member coordinates, as `whileCoordinating(_:)` does, and runs it again after an error.
+  /// The form of `whileCoordinating(file:line:_:)` for programs that refer to the method without calling it.
+  @_disfavoredOverload
+  public func whileCoordinating(_ body: @escaping @Sendable (FencingToken) async throws -> Void) async throws {
+    try await whileCoordinating(file: #fileID, line: #line, body)
+  }
+
+  /// Runs `body` once in each of this member's terms as coordinator, cancels it when the term ends, and runs it again after an error.
   ///
   /// ```swift
   /// await mesh.whileCoordinating(retryAfter: .seconds(1)) { token in try await runJobs(epoch: token.epoch) }
@@ -73,17 +83,19 @@ extension Mesh {
     _ body: @escaping @Sendable (FencingToken) async throws -> Void
   ) async {
     let first = max(delay, Self.lapseInterval)
-    _ = await untilGracefulShutdown { try? await self.followReigns(body, backoff: first...max(first, limit)) }
+    _ = await untilGracefulShutdown {
+      try? await self.followReigns(body, as: .retried(.current), backoff: first...max(first, limit))
+    }
   }
 
   /// - Parameter backoff: the shortest and longest wait after an error of `body`; nil to throw the error.
   private func followReigns(
-    _ body: @escaping @Sendable (FencingToken) async throws -> Void, backoff: ClosedRange<Duration>?
+    _ body: @escaping @Sendable (FencingToken) async throws -> Void, as job: Publisher.Job,
+    backoff: ClosedRange<Duration>?
   ) async throws {
-    let (events, job) = (driver.publisher.subscribe(), TaskIdentity.current)
-    // This call replaces a job that has ended with an error.
-    clearJobFailure(of: nil)
-    defer { clearJobFailure(of: job) }
+    let events = driver.publisher.subscribe()
+    clearJobFailure(of: job)
+    defer { if backoff != nil { clearJobFailure(of: job) } }
     var done: UInt64 = 0
     var retry: (epoch: UInt64, delay: Duration)?
     while phase != .stopped {
@@ -96,7 +108,7 @@ extension Mesh {
             driver.logger.error(
               "the coordinator's job has failed, and does not run again; use whileCoordinating(retryAfter:) to retry it",
               metadata: ["error": "\(error)"])
-            noteJobFailure(error, of: nil)
+            noteJobFailure(error, of: job)
             throw error
           }
           let previous = retry?.epoch == token.epoch && clock.now - begun < backoff.upperBound ? retry?.delay : nil
@@ -134,7 +146,7 @@ extension Mesh {
   /// Runs the body of `whileCoordinating`. Returns true when it ended by itself, and false when this member's term
   /// ended or the body got no token.
   private func run(
-    _ body: @escaping @Sendable (FencingToken) async throws -> Void, during token: FencingToken, as job: TaskIdentity
+    _ body: @escaping @Sendable (FencingToken) async throws -> Void, during token: FencingToken, as job: Publisher.Job
   ) async throws -> Bool {
     driver.tokensChanged(by: 1)
     defer { driver.tokensChanged(by: -1) }
@@ -171,19 +183,11 @@ extension Mesh {
     while reigns(under: epoch), await events.nextOfService() != nil {}
   }
 
-  /// - Parameter job: the job that will run again; nil for one that has ended.
-  private func noteJobFailure(_ error: any Error, of job: TaskIdentity?) {
-    changeJobFailures { failures in
-      if job != nil { failures.removeAll { $0.retrier == job } }
-      failures.append(.init(retrier: job, error: "\(error)"))
-    }
+  private func noteJobFailure(_ error: any Error, of job: Publisher.Job) {
+    changeJobFailures { $0 = $0.filter { $0.job != job } + [.init(job: job, error: "\(error)")] }
   }
 
-  private func clearJobFailure(of job: TaskIdentity?) {
-    changeJobFailures { failures in
-      if let place = failures.firstIndex(where: { $0.retrier == job }) { failures.remove(at: place) }
-    }
-  }
+  private func clearJobFailure(of job: Publisher.Job) { changeJobFailures { $0.removeAll { $0.job == job } } }
 
   /// Changes the list of failed jobs, and tells the other members when it becomes empty or ceases to be.
   private func changeJobFailures(_ change: (inout [Publisher.JobFailure]) -> Void) {

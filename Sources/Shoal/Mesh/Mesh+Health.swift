@@ -45,7 +45,7 @@ extension Mesh {
     if phase != .admitted {
       facts.joinFailure = joinFailure ?? (phase == .joining ? "no seed has answered" : "it is \(phase)")
     }
-    facts.serviceFailure = driver.publisher.read { $0.serviceFailure }
+    facts.application = applicationFacts
     (facts.isIsolated, facts.diskFailure, facts.living) = (isIsolated, stateFailure, living.count)
     facts.isHeldDead = isHeldDead
     facts.regions.cuts = driver.read { $0.regionCuts }
@@ -85,7 +85,6 @@ extension Mesh {
     if let until = driver.read({ $0.reignHistory.last?.until }) {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
-    facts.application = applicationFacts
     facts.keys = placement.keyFacts
     facts.identities = identityFindings
     facts.regions.homeFindings = placement.homeFindings(among: living)
@@ -99,6 +98,7 @@ extension Mesh {
   private var applicationFacts: ApplicationFacts {
     let (backpressure, error) = driver.publisher.read { ($0.backpressure, $0.jobFailures.last?.error) }
     var facts = ApplicationFacts(backpressure: backpressure, lowEpoch: driver.read { $0.lowEpoch })
+    facts.serviceFailure = driver.publisher.read { $0.serviceFailure }
     if let member = coordinator.flatMap({ member($0.coordinator) }), member.hasFailedJob {
       facts.failedJob = (member.name, member.id == id ? error : nil)
     }

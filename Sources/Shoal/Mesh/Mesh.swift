@@ -264,7 +264,8 @@ public final class Mesh: MessageSender {
   /// partitions wait for them as after a crash.
   ///
   /// This process's store calls get their outcomes before the member has left. Handlers can use stores until they have
-  /// finished. Later calls are refused and change nothing (`mayBeApplied` is false).
+  /// finished. Later calls are refused and change nothing (`mayBeApplied` is false). Later publications
+  /// to topics are refused too.
   ///
   /// - Parameter timeout: how long to wait for the handover, running handlers and actors, and unfinished calls and
   ///   messages. Default 10 s. The rest is cut off then: request handlers and methods of actors are cancelled, writes
@@ -297,7 +298,10 @@ public final class Mesh: MessageSender {
     await plugins.prepareToLeave(within: timeLeft() / 2, on: clock)
     // A process that is not a member cannot finish its calls to stores, so they are not waited for.
     await stores.finishCalls(within: phase == .admitted ? timeLeft() : .zero)
+    let hasPublished = driver.gate.closeTopics()
     await driver.gate.waitUntilEmpty(for: timeLeft())
+    // A subscriber that sees the leave without this last publication reports a gap.
+    if hasPublished { _ = try? await publish([UInt8](), to: TopicSources.end, timeout: min(timeLeft(), .seconds(1))) }
     let events = publisher.subscribe()
     driver.eventLoop.execute { [driver] in
       driver.step { node, now, outbox in node.engine.perform(.leave, now: now, into: &outbox) }

@@ -83,6 +83,8 @@ final class MessageGate: Sendable {
     var intake = Intake()
     var isScheduled = false
     var isClosed = false
+    /// Whether the application has published to a topic that numbers its publications, and whether it still may.
+    var topics = (areUsed: false, areClosed: false)
     /// The next message number. It is even, because the broadcaster gives odd numbers to its own messages.
     var nextNumber: UInt64 = 2
     var random: PRNG
@@ -213,6 +215,14 @@ final class MessageGate: Sendable {
     return try result.get()
   }
 
+  /// Refuses further publications of the application, except in total order. Returns whether it has made any.
+  func closeTopics() -> Bool {
+    state.withLock { state in
+      state.topics.areClosed = true
+      return state.topics.areUsed
+    }
+  }
+
   private func abandonPublication(_ number: UInt64) {
     let wakes = state.withLock { state in
       guard !state.isClosed, state.publications[number] != nil else { return false }
@@ -288,6 +298,10 @@ final class MessageGate: Sendable {
     guard Message.isValid(name: draft.name) else { return .badName(draft.name) }
     let (error, wakes) = state.withLock { state -> (MessageError?, Bool) in
       guard !state.isClosed else { return (.stopped, false) }
+      if let topic = draft.topic, topic.order != .total, !topic.isInternal {
+        guard !state.topics.areClosed else { return (.stopped, false) }
+        state.topics.areUsed = true
+      }
       guard hasRoom(state, draft) else { return (.outboxFull(draft.peer), false) }
       let number = number ?? draft.number
       let cost = ChunkLimits.cost(of: draft.payload.count)

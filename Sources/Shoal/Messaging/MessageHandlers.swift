@@ -150,7 +150,8 @@ public struct MessageHandlers: Sendable {
   }
 
   /// Handles the news that a subscription has lost publications, or may have. `TopicMessage.missed` tells the same, but
-  /// only with the next publication. Topics of order `.total` have `onOrderBroken` instead.
+  /// only with the next publication. The handler runs when the subscription has handled the publications that came before
+  /// the gap, and may run more than once for one gap. Topics of order `.total` have `onOrderBroken` instead.
   ///
   /// - Parameter handler: gets the subscribed topic or filter. State that depends on its publications must then be
   ///   fetched again.

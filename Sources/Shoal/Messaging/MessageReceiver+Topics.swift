@@ -11,7 +11,8 @@ extension MessageReceiver {
     var publications: [Published] = []
     for work in works {
       if case .gap(let gap) = work {
-        prepared += gaps.add(gap, among: handlers.subscriptions).map { .gap(TopicGap(topic: $0)) }
+        let affected = gaps.add(gap, among: handlers.subscriptions)
+        if handlers.current.gapHandler != nil { prepared += affected.map { .gap(TopicGap(topic: $0)) } }
       } else if case .published(var published) = work {
         published.missed = isEcho(published.publication) ? 0 : gaps.take(for: published.publication.topic)
         publications.append(published)

@@ -30,6 +30,8 @@ final class MessageReceiver: Sendable {
     /// The publications that wait in `SkipBuffers`.
     indirect case buffered(Flow)
 
+    fileprivate var gap: TopicGap? { if case .gap(let gap) = self { gap } else { nil } }
+
     fileprivate var request: Item? {
       if case .message(let item) = self, item.message.kind == .request { item } else { nil }
     }
@@ -123,6 +125,23 @@ final class MessageReceiver: Sendable {
 
     var isFinished: Bool { unfinished.isEmpty && requests.isEmpty }
 
+    /// Queues the call of `onGap` for a subscription behind the publications that wait for that subscription. Returns
+    /// true if the flow `gaps` needs a task.
+    mutating func queue(_ gap: TopicGap) -> Bool {
+      let busy = queues.keys.filter { flow in
+        switch flow {
+        case .publisher(_, let topic), .topic(let topic): gap.topic?.matches(topic) == true
+        case .lane, .ordered, .gaps: false
+        }
+      }
+      let needsTask = busy.isEmpty && queues[.gaps] == nil
+      for flow in busy.isEmpty ? [.gaps] : busy {
+        let last = queues[flow]?.reversed().prefix { $0.gap != nil } ?? []
+        if !last.contains(where: { $0.gap == gap }) { queues[flow, default: []].append(.gap(gap)) }
+      }
+      return needsTask
+    }
+
     /// Removes and returns the tasks in `waiters`, once this leaving member has handled all messages that came before
     /// it began to leave.
     mutating func takeWaiters() -> [CheckedContinuation<Void, Never>] {
@@ -177,6 +196,10 @@ final class MessageReceiver: Sendable {
     var refused: [Item] = []
     state.withLock { state in
       for (flow, hasRequests, works) in runs {
+        guard flow != .gaps else {
+          for case .gap(let gap) in works where state.queue(gap) { idle.append(.gaps) }
+          continue
+        }
         var works = works
         if hasRequests {
           if state.isLeaving {

@@ -49,6 +49,11 @@ struct TopicSources {
   /// Most topics that are remembered for one publisher. Beyond it, the publisher's failure affects all topics.
   private static let topicLimit = 64
 
+  /// The topic of the empty publication with which a member that leaves ends its publications.
+  static let end = Topic("shoal/end")
+
+  /// The publishers whose `end` has arrived, so that nothing of theirs is missing unnoticed.
+  private var finished: Set<NodeID> = []
   private var topics: [NodeID: Set<Topic>] = [:]
   /// The publisher and the topic of the last publication. Successive publications mostly repeat them.
   private var last: (publisher: NodeID, topic: Topic)?
@@ -57,14 +62,16 @@ struct TopicSources {
     let (publisher, topic) = (publication.key.publisher, publication.topic)
     guard last?.publisher != publisher || last?.topic != topic else { return }
     last = (publisher, topic)
+    if topic == Self.end { finished.insert(publisher) }
     guard topic.order != .total, !topic.isInternal, topics[publisher]?.count ?? 0 <= Self.topicLimit else { return }
     topics[publisher, default: []].insert(topic)
   }
 
-  /// Forgets a publisher, and returns the gaps that its failure may have left.
+  /// Forgets a publisher, and returns the gaps that its end may have left.
   mutating func remove(_ publisher: NodeID) -> [TopicGap] {
-    guard let used = topics.removeValue(forKey: publisher) else { return [] }
     last = nil
+    let isFinished = finished.remove(publisher) != nil
+    guard let used = topics.removeValue(forKey: publisher), !isFinished else { return [] }
     return used.count > Self.topicLimit ? [TopicGap()] : used.sorted { $0.name < $1.name }.map { TopicGap(topic: $0) }
   }
 }

@@ -8,10 +8,12 @@ struct BackpressureFacts: Sendable {
 
 /// What a member knows about problems in the application's code, for the health of its cluster.
 struct ApplicationFacts: Sendable {
+  /// Why the health check of the application finds this member's service unhealthy; nil while it is healthy.
+  var serviceFailure: String?
   var backpressure = BackpressureFacts()
   /// The coordinator, if one of its jobs has failed. Only the coordinator itself knows the error.
   var failedJob: (coordinator: String, error: String?)?
-  /// The epoch with which this member's election strategy has won in vain, and the lowest usable epoch.
+  /// If this member has won its election with too low an epoch: that epoch, and the lowest usable one.
   var lowEpoch: (epoch: UInt64, lowest: UInt64)?
 
   func findings(at name: String) -> [ClusterHealth.Finding] {

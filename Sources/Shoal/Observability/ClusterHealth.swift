@@ -133,8 +133,10 @@ package struct HealthFacts: Sendable {
   /// Whether the others hold this member for dead, since its connection has not been stable for long enough.
   package var isHeldDead = false
   package var diskFailure: String?
-  /// Why the health check of the application finds this member's service unhealthy; nil while it is healthy.
-  package var serviceFailure: String?
+  package var serviceFailure: String? {
+    get { application.serviceFailure }
+    set { application.serviceFailure = newValue }
+  }
   package var living = 1
   package var silent: [String] = []
   /// Members that died and have not returned.

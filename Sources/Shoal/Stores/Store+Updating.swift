@@ -14,8 +14,9 @@ extension Store {
   ) async throws(StoreError) -> Update.Answer where Update.Value == Value {
     let operation = StoreOperation.update(try encode(update, for: key))
     let end = bytes.clock.now + bytes.timeout
-    var pause = Duration.milliseconds(1)
+    var (pause, longest) = (Duration.milliseconds(1), Duration.zero)
     repeat {
+      let begun = bytes.clock.now
       do throws(StoreError) {
         let outcome = try await bytes(until: end).call(operation, on: key)
         return try answer(of: Update.self, on: key, from: outcome)
@@ -23,9 +24,10 @@ extension Store {
         guard error.code == .notUnderstood else { throw error }
       }
       if let answer = try await carryOut(update, on: key, until: end) { return answer }
-      try? await bytes.clock.sleep(for: pause * bytes.runtime.random(in: 0...1))
+      longest = max(longest, bytes.clock.now - begun)
+      try? await bytes.clock.sleep(for: min(pause * bytes.runtime.random(in: 0...1), end - bytes.clock.now))
       pause = min(pause * 2, .milliseconds(100))
-    } while bytes.clock.now < end
+    } while bytes.clock.now + longest * 3 < end
     throw StoreError(.conditionFailed, "other members have changed \(key) each time before this one could; try again")
   }
 

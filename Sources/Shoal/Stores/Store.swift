@@ -118,6 +118,7 @@ public struct Store<Value: Codable & Sendable>: Sendable {
     _ key: String, expiresAfter life: Duration? = nil, _ change: (Value?) throws -> Value?
   ) async throws -> Value? {
     let end = bytes.clock.now + bytes.timeout
+    var longest = Duration.zero
     while true {
       let begun = bytes.clock.now
       let entry = try await bytes(until: end).get(key)
@@ -136,7 +137,9 @@ public struct Store<Value: Codable & Sendable>: Sendable {
         _ = try await bytes(until: end).set(key, value, life ?? timeLeft, traits: traits, if: condition)
         return next
       } catch {
-        guard error.code == .conditionFailed, bytes.clock.now < end else { throw error }
+        // An attempt that the timeout cuts off would have an unknown outcome, so none begins without ample time.
+        longest = max(longest, bytes.clock.now - begun)
+        guard error.code == .conditionFailed, bytes.clock.now + longest * 3 < end else { throw error }
       }
     }
   }

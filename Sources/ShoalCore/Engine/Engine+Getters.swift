@@ -145,7 +145,7 @@ extension Engine {
   /// How many accusations this member has refuted.
   package var refutationCount: UInt64 { context.counters.refutationsSent }
 
-  /// The epoch with which this member's election strategy has won in vain, and the lowest usable epoch.
+  /// If this member has won its election with too low an epoch: that epoch, and the lowest usable one.
   package var lowEpoch: (epoch: UInt64, lowest: UInt64)? { coordination.lowEpoch(in: context) }
 
   /// Whether others declared this member dead, and it must show a stable connection before it refutes that.

@@ -72,7 +72,11 @@ struct ScenarioRun {
     }
     world.run(for: scenario.quietTime + (isReaped ? lifetime : .zero))
     // A coordinator that has begun late still waits until the permissions of absent owners have run out.
-    if hasStores, healedAfter != nil { world.run(until: { !awaitsAbsentReplica($0) }, limit: .seconds(16)) }
+    if hasStores, healedAfter != nil, awaitsAbsentReplica(world) {
+      world.run(until: { !awaitsAbsentReplica($0) }, limit: .seconds(16))
+      // The partition restarts at this moment, and its new replicas have yet to confirm it.
+      world.run(for: .seconds(1))
+    }
     // Members that had the same view must still have it after a quiet time.
     if healedAfter != nil {
       report(LivenessChecker.check(world))
