@@ -120,4 +120,23 @@ struct ClientTests {
       try await cluster.wait { Set(record.value) == [[2], [3]] }
     }
   }
+
+  @Test("a request that is on its way to a member that has just left is refused, and not lost")
+  func requestDuringLeave() async throws {
+    try await withCluster(2) {
+      $0.handlers.onRequest { $0.bytes }
+    } test: { cluster in
+      let client = try await cluster.connectClient(through: [0]) { $0.client.refreshInterval = .milliseconds(50) }
+      let leaver = cluster[1].id
+      _ = try await client.request([1] as [UInt8], to: leaver)
+      cluster.setLink(from: "client", to: 1, delay: .milliseconds(20))
+      cluster.task { await cluster.leave(1) }
+      while true {
+        do throws(MessageError) { _ = try await client.request([1] as [UInt8], to: leaver) } catch {
+          #expect(!error.mayHaveArrived, "\(error)")
+          if error.code != .leaving { break }
+        }
+      }
+    }
+  }
 }

@@ -91,7 +91,7 @@ extension ClientDriver {
         isReserve: true, position: members.reserve?.position ?? 0, longest: messageLimit, topics: round.topics,
         newTopics: round.newTopics)
       let page = try? await ask(reserve, query).get()
-      let last = page?.news.compactMap { if case .published(let publication, _) = $0 { publication } else { nil } }
+      let last = page?.news.compactMap { if case .published(let publication, _, _) = $0 { publication } else { nil } }
       follower.endRenewal(page.map { TopicFollower.Source(member: reserve, position: $0.position) }, last: last ?? [])
     }
   }
@@ -102,12 +102,13 @@ extension ClientDriver {
     var arrivals = MessageReceiver.Arrivals()
     for one in news {
       switch one {
-      case .published(let publication, _):
+      case .published(let publication, _, _):
         let cost = ChunkLimits.cost(of: publication.payload.count)
         follower.received(cost: cost)
         arrivals.append(.published(.init(publication: publication, cost: cost, origin: nil)))
       case .orderBroken(let position): arrivals.append(.orderBroken(position))
       case .gap(let gap): arrivals.append(.gap(gap))
+      case .failed: break
       }
     }
     try? await eventLoop.submit { [self, arrivals] in messages.receiver.take(arrivals) }.get()

@@ -9,6 +9,8 @@ struct TopicProgress {
   private var latest: [TopicSeries: UInt64] = [:]
   /// The table that was `latest` before the present one.
   private var earlier: [TopicSeries: UInt64] = [:]
+  /// The series of publishers that have failed. If one of them returns, its publications in between may be lost.
+  private var doubtful: Set<TopicSeries> = []
   /// Position of the last totally ordered publication; nil while any position may come next.
   private var place: TopicPosition?
 
@@ -47,13 +49,19 @@ struct TopicProgress {
         news.append(one)
         place = nil
       case .gap: news.append(one)
-      case .published(let publication, let missed):
+      case .failed(let publisher): news += gaps(after: publisher)
+      case .published(let publication, let missed, let previous):
         // Members before release 0.5 report their gaps in this way.
         if missed > 0 { news.append(.gap(TopicGap(count: missed))) }
         guard !has(publication) else { continue }
         if let place, let position = publication.position, position.number <= place.number {
           // The answering member follows another order, from the other side of a network partition.
           news.append(.orderBroken(place))
+        }
+        // After a change of members, the new one may have got a publication that the former one lacked.
+        let series = TopicSeries(publication)
+        if doubtful.remove(series) != nil || (latest[series] ?? earlier[series]).map({ $0 < previous }) == true {
+          news.append(.gap(TopicGap(topic: publication.topic)))
         }
         note(publication)
         // A publisher gets its own publications back only in topics with a total order.
@@ -71,6 +79,15 @@ struct TopicProgress {
     guard let position = publication.position else { return isSeen }
     guard let place, position.number <= place.number else { return false }
     return isSeen || position.epoch <= place.epoch
+  }
+
+  /// Returns a gap for each topic in which the client has heard a publisher that has failed.
+  private mutating func gaps(after publisher: NodeID) -> [TopicPage.News] {
+    let heard = Set(
+      [latest.keys, earlier.keys].joined().filter { $0.publisher == publisher && $0.topic.order != .total })
+    if doubtful.count >= Self.seriesLimit { doubtful = [] }
+    doubtful.formUnion(heard)
+    return heard.map(\.topic).sorted { $0.name < $1.name }.map { .gap(TopicGap(topic: $0)) }
   }
 
   private mutating func note(_ publication: Publication) {

@@ -7,12 +7,12 @@ extension EngineDriver {
   /// before `responsiveness` follows the events.
   func reportGaps(after events: [Event], _ notices: [Notice]) {
     for event in events {
-      if case .reaped(let member) = event { messages.forget(publisher: member.id, mayHaveLost: false) }
-      guard let member = event.goneMember, member.id != identity.id else { continue }
-      // Releases before 0.5 send no `TopicSources.end`. They deliver their publications before they leave, if they can.
-      let isOlder = member.release.map { $0.hasPrefix("0.3.") || $0.hasPrefix("0.4.") } ?? true
-      let isComplete = isOlder && member.leaveReason == .left && responsiveness.isResponsive(member.id)
-      messages.forget(publisher: member.id, mayHaveLost: !isComplete)
+      messages.follow(event) { member in
+        // Releases before 0.5 send no `TopicSources.end`. They deliver their publications before they leave, if they can.
+        let isOlder = member.release.map { $0.hasPrefix("0.3.") || $0.hasPrefix("0.4.") } ?? true
+        return member.id == identity.id
+          || isOlder && member.leaveReason == .left && responsiveness.isResponsive(member.id)
+      }
     }
     messages.follow(refutations: engine.refutationCount, hasRefutedDeath: notices.contains(.returnedFromDeath))
   }

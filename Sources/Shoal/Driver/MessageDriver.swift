@@ -238,8 +238,9 @@ final class MessageDriver: @unchecked Sendable {
   private func take(_ event: BroadcastEvent, _ arrivals: inout MessageReceiver.Arrivals) {
     switch event {
     case .received(let publication, let missed, let cost, let origin):
-      sources.note(publication)
-      arrivals.append(.published(.init(publication: publication, missed: missed, cost: cost, origin: origin)))
+      let previous = sources.note(publication)
+      arrivals.append(
+        .published(.init(publication: publication, missed: missed, previous: previous, cost: cost, origin: origin)))
     case .gap(let count, let topic): arrivals.append(.gap(TopicGap(topic: topic, count: count)))
     case .lateStart(let publisher):
       // Otherwise, the earlier publications were made before this member joined.
@@ -357,10 +358,11 @@ final class MessageDriver: @unchecked Sendable {
 
   // MARK: Lost and blocked publications
 
-  /// Forgets a publisher that is gone. With `mayHaveLost`, the subscribers of its topics are told of a gap.
-  func forget(publisher: NodeID, mayHaveLost: Bool) {
-    let gaps = sources.remove(publisher)
-    if mayHaveLost { report(gaps) }
+  /// Tells the subscribers of a publisher's topics of a gap, if the event is about the failure of that publisher.
+  func follow(_ event: Event, hasDelivered: (Member) -> Bool) {
+    guard let (publisher, gaps) = sources.follow(event, hasDelivered: hasDelivered) else { return }
+    handlers.clientTopics.keep(.failed(publisher: publisher))
+    report(gaps)
   }
 
   func noteStall(at now: Instant) { absence.noteStall(at: now) }

@@ -31,15 +31,16 @@ final class ClientTopics: Sendable {
     for work in works {
       switch work {
       case .published(let published) where published.publication.topic != .everybody:
-        keep(.published(published.publication, missed: published.missed))
+        keep(.published(published.publication, missed: published.missed, previous: published.previous))
       case .orderBroken(let position): keep(.orderBroken(position))
-      case .gap(let gap): keep(.gap(gap))
+      case .gap(let gap): if gap.isForClients { keep(.gap(gap)) }
       case .published, .message, .buffered: break
       }
     }
   }
 
-  private func keep(_ news: TopicPage.News) {
+  func keep(_ news: TopicPage.News) {
+    guard revision > 0 else { return }
     let waiters = state.withLock { state in
       state.log.append(news).sorted().compactMap { state.waiters.removeValue(forKey: $0) }
     }

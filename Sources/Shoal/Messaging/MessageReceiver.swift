@@ -17,6 +17,8 @@ final class MessageReceiver: Sendable {
   struct Published: Sendable {
     let publication: Publication
     var missed: UInt64 = 0
+    /// The number of the publisher's previous publication that this member has got in the topic; 0 if it is unknown.
+    var previous: UInt64 = 0
     let cost: Int
     let origin: MessengerEvent.Origin?
   }

@@ -7,6 +7,8 @@ struct TopicGap: Sendable, Equatable {
   var topic: Topic?
   /// The number of lost publications; 0 if there may be any number of them, or none.
   var count: UInt64 = 0
+  /// Whether this member's clients are told of the gap.
+  var isForClients = true
 
   /// Whether a subscription to a topic or filter may lack the publications.
   func affects(_ subscription: Topic) -> Bool {
@@ -40,39 +42,6 @@ final class TopicGaps: Sendable {
       let told = untold.keys.filter { $0.matches(topic) }
       return told.map { max(1, untold.removeValue(forKey: $0) ?? 0) }.max() ?? 0
     }
-  }
-}
-
-/// The topics in which each other member has published. If that member fails, its last publications may be lost, and no
-/// later one reveals the gap.
-struct TopicSources {
-  /// Most topics that are remembered for one publisher. Beyond it, the publisher's failure affects all topics.
-  private static let topicLimit = 64
-
-  /// The topic of the empty publication with which a member that leaves ends its publications.
-  static let end = Topic("shoal/end")
-
-  /// The publishers whose `end` has arrived, so that nothing of theirs is missing unnoticed.
-  private var finished: Set<NodeID> = []
-  private var topics: [NodeID: Set<Topic>] = [:]
-  /// The publisher and the topic of the last publication. Successive publications mostly repeat them.
-  private var last: (publisher: NodeID, topic: Topic)?
-
-  mutating func note(_ publication: Publication) {
-    let (publisher, topic) = (publication.key.publisher, publication.topic)
-    guard last?.publisher != publisher || last?.topic != topic else { return }
-    last = (publisher, topic)
-    if topic == Self.end { finished.insert(publisher) }
-    guard topic.order != .total, !topic.isInternal, topics[publisher]?.count ?? 0 <= Self.topicLimit else { return }
-    topics[publisher, default: []].insert(topic)
-  }
-
-  /// Forgets a publisher, and returns the gaps that its end may have left.
-  mutating func remove(_ publisher: NodeID) -> [TopicGap] {
-    last = nil
-    let isFinished = finished.remove(publisher) != nil
-    guard let used = topics.removeValue(forKey: publisher), !isFinished else { return [] }
-    return used.count > Self.topicLimit ? [TopicGap()] : used.sorted { $0.name < $1.name }.map { TopicGap(topic: $0) }
   }
 }
 

@@ -23,8 +23,10 @@ struct TopicLog {
     /// The item as a client reads it. Each client learns of a gap in one way only: as news, or by `missed`.
     func news(for query: TopicQuery) -> TopicPage.News? {
       switch news {
-      case .published(let publication, let missed): .published(publication, missed: query.readsGaps ? 0 : missed)
-      case .gap: query.readsGaps ? news : nil
+      case .published(let publication, let missed, let previous):
+        query.readsGaps
+          ? .published(publication, missed: 0, previous: previous) : .published(publication, missed: missed)
+      case .gap, .failed: query.readsGaps ? news : nil
       case .orderBroken: news
       }
     }
@@ -33,8 +35,8 @@ struct TopicLog {
     /// than 1 KiB.
     var byteCount: Int {
       switch news {
-      case .published(let publication, _): publication.payload.count + 1_024
-      case .orderBroken: 32
+      case .published(let publication, _, _): publication.payload.count + 1_024
+      case .orderBroken, .failed: 32
       case .gap: 512
       }
     }
@@ -114,9 +116,10 @@ struct TopicLog {
       byteCount -= oldest.byteCount
       let position = dropped
       switch oldest.news {
-      case .published(let publication, _):
+      case .published(let publication, _, _):
         for topic in subscriptions(to: publication.topic) { topics[topic]?.dropped = position }
       case .orderBroken: for topic in topics.keys where topic.order == .total { topics[topic]?.dropped = position }
+      case .failed: for topic in topics.keys where topic.order != .total { topics[topic]?.dropped = position }
       case .gap(let gap): for topic in topics.keys where gap.affects(topic) { topics[topic]?.dropped = position }
       }
     }
@@ -125,9 +128,10 @@ struct TopicLog {
 
   private func readers(of news: TopicPage.News) -> Set<NodeID> {
     switch news {
-    case .published(let publication, _):
+    case .published(let publication, _, _):
       subscriptions(to: publication.topic).reduce(into: []) { $0.formUnion(topics[$1]?.clients ?? []) }
     case .orderBroken: topics.reduce(into: []) { if $1.key.order == .total { $0.formUnion($1.value.clients) } }
+    case .failed: Set(followers.keys)
     case .gap(let gap): topics.reduce(into: []) { if gap.affects($1.key) { $0.formUnion($1.value.clients) } }
     }
   }
@@ -177,7 +181,7 @@ struct TopicLog {
     while page.position < last, page.news.count < markLimit {
       page.position += 1
       let item = items[Int(page.position - first)]
-      guard case .published(let publication, _) = item.news, isMeant(item, for: client, followed, at: page.position)
+      guard case .published(let publication, _, _) = item.news, isMeant(item, for: client, followed, at: page.position)
       else { continue }
       let mark = TopicPage.News.published(publication.withoutContent, missed: 0)
       if let place = places[TopicSeries(publication)] {
@@ -193,10 +197,11 @@ struct TopicLog {
   private func isMeant(_ item: Item, for client: NodeID, _ followed: [Topic: UInt64], at position: UInt64) -> Bool {
     if let only = item.client, only != client { return false }
     switch item.news {
-    case .published(let publication, _):
+    case .published(let publication, _, _):
       return followed[publication.topic] ?? .max < position
         || !filters.isEmpty && followed.contains { $0.value < position && $0.key.matches(publication.topic) }
     case .orderBroken: return followed.contains { $0.key.order == .total && $0.value < position }
+    case .failed: return followed.contains { $0.value < position }
     case .gap(let gap): return followed.contains { gap.affects($0.key) && $0.value < position }
     }
   }

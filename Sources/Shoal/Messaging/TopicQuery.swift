@@ -21,7 +21,7 @@ struct TopicQuery: Sendable, Equatable {
 
   /// Whether the member only keeps publications, because the client gets them from another member at the moment.
   var isReserve = false
-  /// Whether the client reads `News.gap`, and the news of a reserve. Clients before release 0.5 do not.
+  /// Whether the client reads gaps, failed publishers, `previous`, and the news of a reserve. Clients before release 0.5 do not.
   var readsGaps = true
   /// Position of the last publication that the client has got from this member; 0 for none.
   var position: UInt64 = 0
@@ -74,17 +74,20 @@ extension TopicQuery {
 /// |---|---|
 /// | 1 | 1 if something is missing before the news; plus 2 if the member has more news |
 /// | varint | position |
-/// | (1, …) × | news: 1, a number for `missed`, and a publication; or 2, and a position in total order; or 3, the count of a gap, and 0 or its topic |
+/// | (1, …) × | news: 1, a number for `missed`, and a publication; or 2, and a position in total order; or 3, the count of a gap, and 0 or its topic; or 4, a number for `previous`, and a publication; or 5, and a failed publisher |
 ///
 /// A member that only keeps publications answers with the last one of each topic and publisher, without its payload.
 struct TopicPage: Sendable {
   enum News: Sendable {
     /// A publication, and how many of the same publisher the member has missed just before it.
-    case published(Publication, missed: UInt64)
+    /// `previous` is the number of the publisher's previous one that the member has got in the topic; 0 if unknown.
+    case published(Publication, missed: UInt64, previous: UInt64 = 0)
     /// The member has lost its place in total order. It had everything up to this position.
     case orderBroken(TopicPosition)
     /// The member has lost publications, or may have.
     case gap(TopicGap)
+    /// A member has failed, so that its last publications may be lost.
+    case failed(publisher: NodeID)
   }
 
   /// Position of the last publication in this answer, for the client's next query.
@@ -101,14 +104,17 @@ struct TopicPage: Sendable {
     bytes.writeVarint(position)
     for one in news {
       switch one {
-      case .published(let publication, let missed):
-        bytes.write(UInt8(1))
-        bytes.writeVarint(missed)
+      case .published(let publication, let missed, let previous):
+        bytes.write(UInt8(previous > 0 ? 4 : 1))
+        bytes.writeVarint(previous > 0 ? previous : missed)
         publication.write(to: &bytes)
       case .orderBroken(let position):
         bytes.write(UInt8(2))
         bytes.writeVarint(position.epoch)
         bytes.writeVarint(position.number)
+      case .failed(let publisher):
+        bytes.write(UInt8(5))
+        bytes.write(publisher)
       case .gap(let gap):
         bytes.write(UInt8(3))
         bytes.writeVarint(gap.count)
@@ -138,6 +144,10 @@ extension TopicPage {
           gap.topic = Topic(try reader.readString(limit: Message.nameLimit), order: order)
         }
         news.append(.gap(gap))
+      case 4:
+        let previous = try reader.readVarint()
+        news.append(.published(try Publication(from: &reader), missed: 0, previous: previous))
+      case 5: news.append(.failed(publisher: try reader.readNodeID()))
       default: throw .unknownType
       }
     }

@@ -21,6 +21,8 @@ struct MessagingSettings {
 
   /// How long a member that is leaving may still answer requests: longer than a process takes to stop.
   static let farewellTime = Nanoseconds.seconds(3)
+  /// How long a client waits for the answers of a member that its list no longer has.
+  static let unlistedTime = Nanoseconds.milliseconds(500)
   /// How many received bytes are acknowledged without delay: `promptBytes`, or 1/`promptFraction` of the memory that a
   /// message lane may use, if that is less.
   static let promptFraction = 4

@@ -235,7 +235,7 @@ extension Messenger {
   /// one. Otherwise, dials again later.
   mutating func connectionLost(_ slot: Int, now: Instant, into outbox: inout Outbox) {
     // The peer is leaving and has closed the connection, so no more answers will come.
-    if sessions[slot]?.farewellEndsAt != nil { return end(slot, .peerGone, now: now, into: &outbox) }
+    if sessions[slot]?.farewellEndsAt != nil { return endFarewell(slot, now: now, into: &outbox) }
     // Only the client can dial. It does so even without messages of its own, because the member may have some for it.
     if isClient, let session = sessions[slot], session.isEstablished { session.owesGreeting = true }
     if let standby = sessions[slot]?.standby {

@@ -289,7 +289,7 @@ extension Messenger {
   /// Handles a timeout of a session, such as for a silent peer or an unused connection.
   mutating func expire(_ slot: Int, now: Instant, into outbox: inout Outbox) {
     guard let session = sessions[slot] else { return }
-    if let due = session.farewellEndsAt, due <= now { return end(slot, .peerGone, now: now, into: &outbox) }
+    if let due = session.farewellEndsAt, due <= now { return endFarewell(slot, now: now, into: &outbox) }
     if let due = session.silenceDeadline(settings), due <= now {
       session.isSilent = true
       outbox.messages.append(.silent(session.peer))

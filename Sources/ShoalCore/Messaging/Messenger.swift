@@ -165,6 +165,25 @@ package struct Messenger: ~Copyable {
     mark(slot)
   }
 
+  /// Handles a member that a client's list no longer has. The member may be leaving, and then still answers. So messages
+  /// that are on their way get `unlistedTime` before the session is forgotten.
+  package mutating func peerUnlisted(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
+    guard let slot = slotByPeer[peer], let session = sessions[slot] else { return }
+    guard session.connection?.isOpen == true, session.isBusy, !session.isSilent else {
+      peerGone(peer, now: now, into: &outbox)
+      return peerForgotten(peer, now: now, into: &outbox)
+    }
+    session.isGone = true
+    session.farewellEndsAt = session.farewellEndsAt ?? now + MessagingSettings.unlistedTime
+    mark(slot)
+  }
+
+  /// Ends the session with a peer that can give no more answers after its leave.
+  mutating func endFarewell(_ slot: Int, now: Instant, into outbox: inout Outbox) {
+    guard isClient, let peer = sessions[slot]?.peer else { return end(slot, .peerGone, now: now, into: &outbox) }
+    peerForgotten(peer, now: now, into: &outbox)
+  }
+
   /// Allows messages again to a peer that was gone and is back.
   package mutating func peerReturned(_ peer: NodeID, now: Instant) {
     guard let slot = slotByPeer[peer], sessions[slot]?.isGone == true else { return }

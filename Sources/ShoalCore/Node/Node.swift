@@ -203,9 +203,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
       case .detour(let peer, let helper, let isGuess):
         messenger.detourFound(to: peer, via: helper, isGuess: isGuess, now: instant, into: &outbox)
       case .refused(let peer, _): messenger.peerRefused(peer, now: instant, into: &outbox)
-      case .gone(let peer):
-        messenger.peerGone(peer, now: instant, into: &outbox)
-        messenger.peerForgotten(peer, now: instant, into: &outbox)
+      case .gone(let peer): messenger.peerUnlisted(peer, now: instant, into: &outbox)
       }
     }
   }

@@ -14,6 +14,7 @@ final class MemberObservers: Sendable {
     var pool: [String: NodeID] = [:]
     var ended: Set<NodeID> = []
     var available: [Member] = []
+    var eventCount = 0
 
     /// Applies an event, and returns the rule that it breaks.
     mutating func apply(_ event: MeshEvent) -> String? {
@@ -30,6 +31,7 @@ final class MemberObservers: Sendable {
       default: break
       }
       guard let member = event.member else { return nil }
+      eventCount += 1
       let entry = member.status.isLiving ? member : nil
       (byID[member.id], byName[member.name], byAddress[member.endpoint]) = (entry, entry, entry)
       return fault.map { "\(member.name) \($0)" }
@@ -88,10 +90,13 @@ final class MemberObservers: Sendable {
   }
 
   private func compare(_ readers: [Reader], on clock: MeshClock, with members: () async -> [Member]?) async {
-    var (last, quiet) = ([Member]?.none, 0)
+    var (last, quiet, eventCount) = ([Member]?.none, 0, 0)
     while (try? await clock.sleep(for: .seconds(1))) != nil {
       let now = await members()
-      quiet = exchange(&last, with: now) == now ? quiet + 1 : 0
+      // A member can come and go between two looks at the list. The fast reader has had events then.
+      let count = readers[0].tables.withLock { $0.eventCount }
+      quiet = last == now && eventCount == count ? quiet + 1 : 0
+      (last, eventCount) = (now, count)
       guard let now, quiet >= Self.quietSeconds, Set(now.map(\.name)).count == now.count, !Task.isCancelled else {
         continue
       }
