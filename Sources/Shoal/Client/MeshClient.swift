@@ -140,7 +140,7 @@ public final class MeshClient: MessageSender, ClockedSender {
   /// A client does not learn why a member is gone, so `.left` and `.reaped` also stand for a death. It gets no events
   /// about metadata, responsiveness or the coordinator.
   public var events: MeshEvents {
-    MeshEvents(publisher: driver.publisher, living: { [driver] in driver.members }, departed: { [] })
+    MeshEvents(publisher: driver.publisher, living: { [driver] in driver.members }, departed: { nil })
   }
 
   /// Waits for unfinished messages, tells the connected members that this client leaves, and closes every connection.

@@ -14,10 +14,14 @@ package struct ReaderView {
   private var ended: Set<NodeID>
   /// The living members under each name and address. Two members can share one until the older one is declared dead.
   private var holders: [Key: [NodeID]] = [:]
+  /// Whether departed members are remembered. A client forgets them at once, so it cannot know whether a member that its
+  /// reader does not have has ended before.
+  private let knowsDeparted: Bool
   private var ready = Fifo<MeshEvent>()
 
-  package init(living: [Member], departed: [NodeID]) {
-    ended = Set(departed)
+  /// - Parameter departed: nil for a client.
+  package init(living: [Member], departed: [NodeID]?) {
+    (ended, knowsDeparted) = (Set(departed ?? []), departed != nil)
     for member in living { add(member) }
   }
 
@@ -60,6 +64,7 @@ package struct ReaderView {
 
   /// Tells of a death or leave, unless the reader knows the end already. An eviction is told even after a death.
   private mutating func end(_ member: Member) {
+    guard knowsDeparted || living[member.id] != nil else { return }
     guard ended.insert(member.id).inserted || member.leaveReason == .evicted else { return }
     let shown = Self.noting(remove(member.id), in: member)
     ready.append(member.status == .left ? .left(shown) : .died(shown))

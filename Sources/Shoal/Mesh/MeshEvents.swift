@@ -27,15 +27,15 @@ public struct MeshEvents: AsyncSequence, Sendable {
 
   let publisher: Publisher
   let living: @Sendable () -> [Member]
-  /// Returns the departed members. Nil for a reader without a `ReaderView`.
-  let departed: (@Sendable () -> [Member])?
+  /// Returns the departed members, or nil in a client. Nil for a reader without a `ReaderView`.
+  let departed: (@Sendable () -> [Member]?)?
 
   public func makeAsyncIterator() -> Iterator {
     let mailbox = publisher.subscribe()
     let members = living()
     mailbox.begin(with: members)
     return Iterator(
-      mailbox: mailbox, view: departed.map { View(ReaderView(living: members, departed: $0().map(\.id))) })
+      mailbox: mailbox, view: departed.map { View(ReaderView(living: members, departed: $0()?.map(\.id))) })
   }
 
   fileprivate final class View: Sendable {
