@@ -27,12 +27,10 @@ extension ClientDriver {
           renewReserve(for: round)
         case .failure(let error):
           guard error.code != .cancelled, error.code != .stopped else { continue }
-          switch follower.replaceSource() {
-          case nil: try? await clock.sleep(for: Self.retryInterval)
-          case false?:
-            let broken = TopicPage(position: 0, isBroken: true)
-            await hand(over: progress.take(broken, topics: round.topics, newTopics: round.newTopics))
-          case true?: break
+          if let page = follower.replaceSource() {
+            await hand(over: progress.take(page, topics: round.topics, newTopics: round.newTopics))
+          } else {
+            try? await clock.sleep(for: Self.retryInterval)
           }
         }
       }
@@ -91,8 +89,8 @@ extension ClientDriver {
         isReserve: true, position: members.reserve?.position ?? 0, longest: messageLimit, topics: round.topics,
         newTopics: round.newTopics)
       let page = try? await ask(reserve, query).get()
-      let last = page?.news.compactMap { if case .published(let publication, _, _) = $0 { publication } else { nil } }
-      follower.endRenewal(page.map { TopicFollower.Source(member: reserve, position: $0.position) }, last: last ?? [])
+      follower.endRenewal(
+        page.map { TopicFollower.Source(member: reserve, position: $0.position) }, news: page?.news ?? [])
     }
   }
 
@@ -108,7 +106,7 @@ extension ClientDriver {
         arrivals.append(.published(.init(publication: publication, cost: cost, origin: nil)))
       case .orderBroken(let position): arrivals.append(.orderBroken(position))
       case .gap(let gap): arrivals.append(.gap(gap))
-      case .failed: break
+      case .failed, .earlier: break
       }
     }
     try? await eventLoop.submit { [self, arrivals] in messages.receiver.take(arrivals) }.get()

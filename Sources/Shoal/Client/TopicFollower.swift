@@ -40,6 +40,8 @@ final class TopicFollower: Sendable {
     var renewedAt: MeshClock.Instant
     /// Whether the source has sent all that it had, since the reserve began to keep publications.
     var isComplete = false
+    /// What the reserve had got before that. It cannot repeat these publications.
+    let earlier: [TopicPage.News]
   }
 
   private struct State {
@@ -187,14 +189,14 @@ final class TopicFollower: Sendable {
 
   /// Makes the reserve member the source of publications, because the present source does not answer.
   ///
-  /// - Returns: whether the reserve has all publications that the client lacks; nil when there is no reserve.
-  func replaceSource() -> Bool? {
+  /// - Returns: a page that tells which publications the reserve cannot repeat; nil when there is no reserve.
+  func replaceSource() -> TopicPage? {
     state.withLock { state in
-      let isComplete = state.reserve?.isComplete
+      let page = state.reserve.map { TopicPage(position: 0, isBroken: !$0.isComplete, news: $0.earlier) }
       state.source = state.reserve?.source
       state.reserve = nil
       state.renewalDue = clock.now
-      return isComplete
+      return page
     }
   }
 
@@ -222,8 +224,8 @@ final class TopicFollower: Sendable {
   ///
   /// - Parameters:
   ///   - answer: nil when no member could be asked, or when it did not answer.
-  ///   - last: the reserve's last publications up to its position.
-  func endRenewal(_ answer: Source?, last: [Publication] = []) {
+  ///   - news: names the reserve's last publications up to its position.
+  func endRenewal(_ answer: Source?, news: [TopicPage.News] = []) {
     state.withLock { state in
       state.isRenewing = false
       guard let answer, answer.member != state.source?.member else {
@@ -232,13 +234,13 @@ final class TopicFollower: Sendable {
         return
       }
       guard let reserve = state.reserve, reserve.source.member == answer.member else {
-        state.reserve = Reserve(source: answer, nextPosition: answer.position, renewedAt: clock.now)
+        state.reserve = Reserve(source: answer, nextPosition: answer.position, renewedAt: clock.now, earlier: news)
         return
       }
       guard reserve.awaited.isEmpty, state.caughtUpAt - reserve.renewedAt >= Self.overlap else { return }
       state.reserve?.source.position = reserve.nextPosition
       state.reserve?.nextPosition = answer.position
-      state.reserve?.awaited = last
+      state.reserve?.awaited = news.compactMap { if case .published(let last, _, _) = $0 { last } else { nil } }
       state.reserve?.renewedAt = clock.now
     }
   }

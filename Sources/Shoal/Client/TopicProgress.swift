@@ -9,6 +9,8 @@ struct TopicProgress {
   private var latest: [TopicSeries: UInt64] = [:]
   /// The table that was `latest` before the present one.
   private var earlier: [TopicSeries: UInt64] = [:]
+  /// The number of each publisher's last publication before the subscription began.
+  private var beforeStart: [TopicSeries: UInt64] = [:]
   /// The series of publishers that have failed. If one of them returns, its publications in between may be lost.
   private var doubtful: Set<TopicSeries> = []
   /// Position of the last totally ordered publication; nil while any position may come next.
@@ -50,6 +52,11 @@ struct TopicProgress {
         place = nil
       case .gap: news.append(one)
       case .failed(let publisher): news += gaps(after: publisher)
+      case .earlier(let series, let number) where newTopics.contains { $0.matches(series.topic) }:
+        if beforeStart.count >= Self.seriesLimit { beforeStart = [:] }
+        beforeStart[series] = number
+      case .earlier(let series, let number):
+        if lacks(number, of: series) { news.append(.gap(TopicGap(topic: series.topic))) }
       case .published(let publication, let missed, let previous):
         // Members before release 0.5 report their gaps in this way.
         if missed > 0 { news.append(.gap(TopicGap(count: missed))) }
@@ -60,7 +67,7 @@ struct TopicProgress {
         }
         // After a change of members, the new one may have got a publication that the former one lacked.
         let series = TopicSeries(publication)
-        if doubtful.remove(series) != nil || (latest[series] ?? earlier[series]).map({ $0 < previous }) == true {
+        if doubtful.remove(series) != nil || lacks(previous, of: series) {
           news.append(.gap(TopicGap(topic: publication.topic)))
         }
         note(publication)
@@ -79,6 +86,11 @@ struct TopicProgress {
     guard let position = publication.position else { return isSeen }
     guard let place, position.number <= place.number else { return false }
     return isSeen || position.epoch <= place.epoch
+  }
+
+  /// Whether a publication was made after the subscription began, and the client has got neither it nor a later one.
+  private func lacks(_ number: UInt64, of series: TopicSeries) -> Bool {
+    max(latest[series] ?? earlier[series] ?? 0, beforeStart[series] ?? 0) < number
   }
 
   /// Returns a gap for each topic in which the client has heard a publisher that has failed.

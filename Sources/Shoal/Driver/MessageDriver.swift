@@ -57,7 +57,7 @@ final class MessageDriver: @unchecked Sendable {
   private var deadlines = RequestDeadlines()
   /// The reasons why members refuse this client. An entry is removed when the member accepts the client.
   private var refusals: [NodeID: Refusal] = [:]
-  private var sources = TopicSources()
+  private(set) var sources = TopicSources()
   private var backpressure = BackpressureWatch()
   private var absence = AbsenceWatch()
 

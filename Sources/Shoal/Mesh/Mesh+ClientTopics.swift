@@ -30,6 +30,13 @@ extension Mesh {
   /// Whether a client has a session with this member.
   func hasClient(_ id: NodeID) -> Bool { driver.read { $0.isClient(id) } }
 
+  /// Names the last publication that this member has got from each publisher to these topics.
+  func earlierPublications(in topics: Set<Topic>) async -> [TopicPage.News] {
+    let numbers = try? await driver.eventLoop.submit { [driver] in driver.messages.sources.lastNumbers(in: topics) }
+      .get()
+    return numbers?.map { .earlier($0.series, number: $0.number) } ?? []
+  }
+
   /// The last publication of each present member in topics of order `.latest`.
   func latestValues(in topics: Set<Topic>) async -> [Publication] {
     let values = try? await driver.eventLoop.submit { [driver] in

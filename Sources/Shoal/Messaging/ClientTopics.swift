@@ -69,11 +69,15 @@ final class ClientTopics: Sendable {
       }
     }
     let longest = min(query.longest, mesh.driver.configuration.messaging.messageLimit)
+    let begun = !query.readsGaps ? [] : !query.isReserve ? query.newTopics : query.position == 0 ? query.topics : []
+    let earlier = begun.isEmpty ? [] : await mesh.earlierPublications(in: begun)
     let end = mesh.clock.now + (request.timeout ?? .zero) / 3
     while true {
       let (page, isClosed) = state.withLock { ($0.log.page(for: query, of: client, longest: longest), $0.isClosed) }
       let isDue = !page.news.isEmpty || page.isBroken || query.isReserve || !query.newTopics.isEmpty
-      guard !isDue, !isClosed, !Task.isCancelled, mesh.clock.now < end else { return page.bytes }
+      guard !isDue, !isClosed, !Task.isCancelled, mesh.clock.now < end else {
+        return page.beginning(with: earlier, within: min(longest, 1 << 20)).bytes
+      }
       query.position = page.position
       await mesh.clock.limit(to: end - mesh.clock.now) { await self.waitForNews(of: client, after: page.position) }
     }

@@ -26,7 +26,7 @@ struct TopicLog {
       case .published(let publication, let missed, let previous):
         query.readsGaps
           ? .published(publication, missed: 0, previous: previous) : .published(publication, missed: missed)
-      case .gap, .failed: query.readsGaps ? news : nil
+      case .gap, .failed, .earlier: query.readsGaps ? news : nil
       case .orderBroken: news
       }
     }
@@ -37,7 +37,7 @@ struct TopicLog {
       switch news {
       case .published(let publication, _, _): publication.payload.count + 1_024
       case .orderBroken, .failed: 32
-      case .gap: 512
+      case .gap, .earlier: 512
       }
     }
   }
@@ -120,6 +120,7 @@ struct TopicLog {
         for topic in subscriptions(to: publication.topic) { topics[topic]?.dropped = position }
       case .orderBroken: for topic in topics.keys where topic.order == .total { topics[topic]?.dropped = position }
       case .failed: for topic in topics.keys where topic.order != .total { topics[topic]?.dropped = position }
+      case .earlier: break
       case .gap(let gap): for topic in topics.keys where gap.affects(topic) { topics[topic]?.dropped = position }
       }
     }
@@ -132,6 +133,7 @@ struct TopicLog {
       subscriptions(to: publication.topic).reduce(into: []) { $0.formUnion(topics[$1]?.clients ?? []) }
     case .orderBroken: topics.reduce(into: []) { if $1.key.order == .total { $0.formUnion($1.value.clients) } }
     case .failed: Set(followers.keys)
+    case .earlier: []
     case .gap(let gap): topics.reduce(into: []) { if gap.affects($1.key) { $0.formUnion($1.value.clients) } }
     }
   }
@@ -201,6 +203,7 @@ struct TopicLog {
       return followed[publication.topic] ?? .max < position
         || !filters.isEmpty && followed.contains { $0.value < position && $0.key.matches(publication.topic) }
     case .orderBroken: return followed.contains { $0.key.order == .total && $0.value < position }
+    case .earlier: return false
     case .failed: return followed.contains { $0.value < position }
     case .gap(let gap): return followed.contains { gap.affects($0.key) && $0.value < position }
     }
@@ -211,6 +214,8 @@ struct TopicLog {
 struct TopicSeries: Hashable {
   let topic: Topic
   let publisher: NodeID
+}
 
+extension TopicSeries {
   init(_ publication: Publication) { (topic, publisher) = (publication.topic, publication.key.publisher) }
 }

@@ -74,7 +74,7 @@ extension TopicQuery {
 /// |---|---|
 /// | 1 | 1 if something is missing before the news; plus 2 if the member has more news |
 /// | varint | position |
-/// | (1, …) × | news: 1, a number for `missed`, and a publication; or 2, and a position in total order; or 3, the count of a gap, and 0 or its topic; or 4, a number for `previous`, and a publication; or 5, and a failed publisher |
+/// | (1, …) × | news: 1, a number for `missed`, and a publication; or 2, and a position in total order; or 3, the count of a gap, and 0 or its topic; or 4, a number for `previous`, and a publication; or 5, and a failed publisher; or 6, and topic, publisher and number of an earlier publication |
 ///
 /// A member that only keeps publications answers with the last one of each topic and publisher, without its payload.
 struct TopicPage: Sendable {
@@ -88,6 +88,8 @@ struct TopicPage: Sendable {
     case gap(TopicGap)
     /// A member has failed, so that its last publications may be lost.
     case failed(publisher: NodeID)
+    /// The last publication of a series that the member had got before it began to keep publications for the client.
+    case earlier(TopicSeries, number: UInt64)
   }
 
   /// Position of the last publication in this answer, for the client's next query.
@@ -115,6 +117,12 @@ struct TopicPage: Sendable {
       case .failed(let publisher):
         bytes.write(UInt8(5))
         bytes.write(publisher)
+      case .earlier(let series, let number):
+        bytes.write(UInt8(6))
+        bytes.write(series.topic.order.rawValue)
+        bytes.writeString(series.topic.name)
+        bytes.write(series.publisher)
+        bytes.writeVarint(number)
       case .gap(let gap):
         bytes.write(UInt8(3))
         bytes.writeVarint(gap.count)
@@ -127,6 +135,14 @@ struct TopicPage: Sendable {
 }
 
 extension TopicPage {
+  /// This page, after as many items of `News.earlier` as fit into a length in bytes.
+  func beginning(with earlier: [News], within limit: Int) -> TopicPage {
+    guard !earlier.isEmpty else { return self }
+    var page = self
+    page.news = earlier.prefix(max(0, limit - bytes.count) / 512) + news
+    return page
+  }
+
   init(_ bytes: [UInt8]) throws(WireError) {
     var reader = ByteReader(bytes.rawSpan)
     let flags = try reader.readUInt8()
@@ -148,6 +164,9 @@ extension TopicPage {
         let previous = try reader.readVarint()
         news.append(.published(try Publication(from: &reader), missed: 0, previous: previous))
       case 5: news.append(.failed(publisher: try reader.readNodeID()))
+      case 6:
+        let series = TopicSeries(topic: try Topic(from: &reader), publisher: try reader.readNodeID())
+        news.append(.earlier(series, number: try reader.readVarint()))
       default: throw .unknownType
       }
     }

@@ -27,6 +27,15 @@ struct TopicSources {
     return previous < publication.key.number ? previous : 0
   }
 
+  /// The last publication of each publisher to these topics and filters, sorted.
+  func lastNumbers(in subscriptions: Set<Topic>) -> [(series: TopicSeries, number: UInt64)] {
+    topics.flatMap { publisher, numbers in
+      numbers.filter { topic, _ in subscriptions.contains { $0.matches(topic) } }.map {
+        (series: TopicSeries(topic: $0.key, publisher: publisher), number: $0.value)
+      }
+    }.sorted { ($0.series.publisher, $0.number) < ($1.series.publisher, $1.number) }
+  }
+
   /// Follows an event of the engine. Returns a publisher whose last publications may be lost, with the gaps.
   ///
   /// - Parameter hasDelivered: whether a member that has left without `end` has delivered its publications.

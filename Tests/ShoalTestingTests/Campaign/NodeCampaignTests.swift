@@ -83,6 +83,12 @@ import Testing
   }
 
   @Test(
+    "seeds in which a subscriber once lost publications unnoticed, or a leave cut a call off",
+    .enabled(if: LongSearch.isOn),
+    arguments: [9, 39, 53, 100, 880_034, 881_159, 881_253] as [UInt64])
+  func found(seed: UInt64) async throws { try await Self.play(seed: seed) }
+
+  @Test(
     "with identities, the guarantees also hold under bans and expiries", .enabled(if: isOptimised),
     arguments: randomSeeds("SHOAL_NODE_SEEDS", count: 2))
   func identities(seed: UInt64) async {
