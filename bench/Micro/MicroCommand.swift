@@ -47,9 +47,12 @@ struct MicroCommand: ParsableCommand {
   private var metrics: [Metric] {
     names.flatMap { name in
       [Metric("\(name)_time", "s"), Metric("\(name)_allocations", "1")]
-        + (instructions ? [Metric("\(name)_instructions", "1")] : [])
+        + (countsInstructions(of: name) ? [Metric("\(name)_instructions", "1")] : [])
     }
   }
+
+  /// The preparation of a pick varies by more instructions than its steps take.
+  private func countsInstructions(of name: String) -> Bool { instructions && !name.hasPrefix("pick") }
 
   func validate() throws {
     let known = MicroOperation.all.map(\.name)
@@ -76,7 +79,9 @@ struct MicroCommand: ParsableCommand {
     for each in chosen {
       Terminal.progress(each.name)
       try Self.measure(try each.make(), into: &samples)
-      if let counter { samples.add(Metric("\(each.name)_instructions", "1"), try counter.count(each.name)) }
+      if let counter, countsInstructions(of: each.name) {
+        samples.add(Metric("\(each.name)_instructions", "1"), try counter.count(each.name))
+      }
     }
     let report = Report(
       "micro",

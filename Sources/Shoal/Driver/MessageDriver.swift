@@ -120,6 +120,7 @@ final class MessageDriver: @unchecked Sendable {
     for submission in intake.submissions {
       if let deadline = submission.deadline { deadlines.add(submission.message.number, at: deadline) }
       if let topic = submission.topic {
+        sources.noteOwn(submission.message, to: topic, by: nodeID)
         commands.append(.publish(submission.message, to: topic))
       } else if submission.peer == nodeID {
         commands += loopBack(submission)

@@ -1,6 +1,6 @@
 import ShoalCore
 
-/// The topics in which each other member has published. If that member fails, its last publications may be lost, and no
+/// The topics in which each member has published. If that member fails, its last publications may be lost, and no
 /// later one reveals the gap.
 struct TopicSources {
   /// The topic of the empty publication with which a member that leaves ends its publications.
@@ -14,17 +14,31 @@ struct TopicSources {
   private var finished: Set<NodeID> = []
   /// The dead members, by name. They may still publish on the other side of a network partition.
   private var dead: [String: NodeID] = [:]
+  /// The number of this member's last publication outside of total order.
+  private var ownNumber: UInt64 = 0
+
+  /// Notes a publication that this member is about to make. If it comes back as an echo, it is noted then.
+  mutating func noteOwn(_ message: Message, to topic: Topic, by publisher: NodeID) {
+    guard topic.order != .total else { return }
+    ownNumber += 1
+    if message.context[Publication.echoField] == nil { _ = note(ownNumber, of: publisher, in: topic) }
+  }
 
   /// Notes a publication, and returns the number of its publisher's previous one in its topic; 0 if that is unknown.
   mutating func note(_ publication: Publication) -> UInt64 {
-    let (publisher, topic) = (publication.key.publisher, publication.topic)
+    note(publication.key.number, of: publication.key.publisher, in: publication.topic)
+  }
+
+  private mutating func note(_ number: UInt64, of publisher: NodeID, in topic: Topic) -> UInt64 {
     guard topic.order != .total, !topic.isInternal else {
       if topic == Self.end { finished.insert(publisher) }
       return 0
     }
     guard topics[publisher]?.count ?? 0 <= Self.topicLimit else { return 0 }
-    let previous = topics[publisher, default: [:]].updateValue(publication.key.number, forKey: topic) ?? 0
-    return previous < publication.key.number ? previous : 0
+    let previous = topics[publisher, default: [:]].updateValue(number, forKey: topic) ?? 0
+    guard previous >= number else { return previous }
+    topics[publisher]?[topic] = previous
+    return 0
   }
 
   /// The last publication of each publisher to these topics and filters, sorted.
