@@ -133,10 +133,6 @@ package struct HealthFacts: Sendable {
   /// Whether the others hold this member for dead, since its connection has not been stable for long enough.
   package var isHeldDead = false
   package var diskFailure: String?
-  package var serviceFailure: String? {
-    get { application.serviceFailure }
-    set { application.serviceFailure = newValue }
-  }
   package var living = 1
   package var silent: [String] = []
   /// Members that died and have not returned.
@@ -189,7 +185,7 @@ package struct HealthFacts: Sendable {
           effect: "It gets no calls and owns no keys.",
           remedy: "It returns by itself once its connection has been stable for a while (detection.returnProof)."))
     }
-    if let serviceFailure {
+    if let serviceFailure = application.serviceFailure {
       findings.append(
         Finding(
           level: .degraded, cause: "The service at \(name) is unhealthy: \(serviceFailure).",
