@@ -80,7 +80,7 @@ extension TopicQuery {
 struct TopicPage: Sendable {
   enum News: Sendable {
     /// A publication, and how many of the same publisher the member has missed just before it.
-    /// `previous` is the number of the publisher's previous one that the member has got in the topic; 0 if unknown.
+    /// `previous` numbers the publisher's previous publication in the topic, as the member has got it; 0 if unknown.
     case published(Publication, missed: UInt64, previous: UInt64 = 0)
     /// The member has lost its place in total order. It had everything up to this position.
     case orderBroken(TopicPosition)
