@@ -7,52 +7,6 @@ import Synchronization
 /// gather meanwhile. The gate also enforces the limits of the outbox: a message counts from its acceptance until its
 /// outcome.
 final class MessageGate: Sendable {
-  struct Submission: Sendable {
-    let message: Message
-    let peer: NodeID
-    let lane: MessageLane
-    let isPressing: Bool
-    /// The time at which the sender of a request, or a publisher, stops waiting.
-    var deadline: Instant?
-    /// The topic of a publication, whose `peer` is `.unknown`; nil for other messages.
-    var topic: Topic?
-  }
-
-  /// Messages that tasks have submitted, and reports of handled messages. The event loop takes them over in one step.
-  struct Intake {
-    var submissions: [Submission] = []
-    var handled = Handled()
-    /// Numbers of publications whose publishers no longer wait.
-    var abandoned: [UInt64] = []
-  }
-
-  /// Messages that handlers have finished, so that their senders may send more.
-  struct Handled {
-    var consumed: [(origin: MessengerEvent.Origin, cost: Int)] = []
-    /// Bytes of handled publications that take up no sender's flow-control window, for instance because they have
-    /// waited for earlier publications.
-    var publicationCost = 0
-
-    var isEmpty: Bool { consumed.isEmpty && publicationCost == 0 }
-
-    mutating func add(_ cost: Int, from origin: MessengerEvent.Origin?) {
-      guard let origin else {
-        publicationCost += cost
-        return
-      }
-      if let last = consumed.last, last.origin == origin {
-        consumed[consumed.count - 1].cost += cost
-      } else {
-        consumed.append((origin, cost))
-      }
-    }
-
-    mutating func add(_ other: Handled) {
-      consumed += other.consumed
-      publicationCost += other.publicationCost
-    }
-  }
-
   typealias Reply = Result<[UInt8], MessageError>
 
   private struct PendingRequest {
@@ -117,22 +71,6 @@ final class MessageGate: Sendable {
   }
 
   // MARK: Sending messages from any task
-
-  /// A message before it is accepted into the outbox.
-  struct Draft: Sendable {
-    var kind: MessageKind
-    /// The message's number, if the sender needs it before acceptance; nil to draw one at acceptance.
-    var number: UInt64?
-    var peer: NodeID
-    var lane = MessageLane.messages
-    var isPressing = false
-    var correlation: CorrelationID?
-    var request: UInt64 = 0
-    var name = ""
-    var topic: Topic?
-    var context = MessageContext()
-    var payload: [UInt8]
-  }
 
   /// Accepts a message for sending, or throws the reason against it. `.outboxFull` may pass, so the caller can try
   /// again.
@@ -388,14 +326,6 @@ final class MessageGate: Sendable {
     }
     if wakes { wake() }
     return intake
-  }
-
-  struct Finished {
-    let number: UInt64
-    let peer: NodeID
-    /// The room that the message took up in the outbox, and that is free now.
-    let cost: Int
-    let error: MessageError?
   }
 
   /// Records the outcomes of messages: frees their room in the outbox, and resumes the tasks that wait for them.
