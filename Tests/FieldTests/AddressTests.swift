@@ -18,16 +18,31 @@ extension FieldTests {
       }
     }
 
-    @Test("a machine that gets another address stays in the cluster under it")
+    @Test("a machine that gets another address stays in the cluster under it, and events name its former address")
     func change() async throws {
       try await FieldNetwork.run { network in
         let names = ["n1", "n2", "n3"]
-        try await network.startCluster(names)
+        try await network.startCluster(names, ["--grpc", "127.0.0.1:7948"])
+        _ = try await PythonProgram.run("", in: network.folder, environment: [:])
+        let watch = """
+          import grpc
+          from shoal.v1 import shoal_pb2 as pb, shoal_pb2_grpc as calls
+          for event in calls.ShoalStub(grpc.insecure_channel('127.0.0.1:7948')).WatchEvents(pb.WatchEventsRequest()):
+              print(event)
+          """
+        try network.startScript(
+          "cd \(network.folder) && exec \(PythonProgram.python) -u -c \"\(watch)\"", on: "n1", as: "grpc")
+        try network.start(["curl", "--silent", "--no-buffer", "http://127.0.0.1:7947/v1/events"], on: "n1", as: "http")
+        try await network.until("both watch") { ["grpc", "http"].allSatisfy { network.log(of: $0).contains("n3") } }
         // The new address is in another subnet. The kernel deletes all other addresses of a subnet together with the first one.
         try network.on("n3", "ip address add 10.77.0.33/25 dev eth0 && ip address del 10.77.0.3/24 dev eth0")
         try await network.until("it is reached at its new address") {
           try names.allSatisfy { network.living(at: $0) == 3 }
             && network.shoal("n1", "members").text.contains("10.77.0.33:7946")
+        }
+        try await network.until("the events name the former address") {
+          network.log(of: "grpc").contains(#"former_address: "10.77.0.3:7946""#)
+            && network.log(of: "http").contains(#""formerAddress":"10.77.0.3:7946""#)
         }
       }
     }

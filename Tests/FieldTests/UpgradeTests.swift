@@ -164,6 +164,45 @@ extension OutageFieldTests {
       }
     }
 
+    @Test(
+      "publications between the releases arrive whole, and a subscriber of this one is told of a crashed publisher",
+      arguments: ["fifo", "causal", "latest"])
+    func gaps(order: String) async throws {
+      let former = try #require(BuiltPrograms.lastRelease)
+      try await FieldNetwork.run { network in
+        let (programs, topic) = (["n1": BuiltPrograms.shoal, "n2": former], "--topic t --order \(order)")
+        func start(_ name: String, _ program: String) async throws {
+          try network.startAgent(on: name, name == "n1" ? [] : ["--seed", FieldNetwork.seed], program: program)
+          try await network.until("\(name) is a member") { network.living(at: name) == Int(name.dropFirst()) }
+        }
+        func shoal(at name: String) -> String { "env HOME=\(network.folder)/\(name) \(BuiltPrograms.shoal)" }
+        func heard(at name: String) -> [Substring] { network.log(of: "\(name)-heard").split(separator: "\n") }
+        func publish(_ text: String) async throws {
+          try await network.until("both hear \(text)") {
+            network.succeeds("\(shoal(at: "n3")) broadcast \(topic) \(text)", on: "n3")
+              && programs.keys.allSatisfy { heard(at: $0).contains { $0.contains(text) } }
+          }
+        }
+        for number in 1...3 { try network.addMachine("n\(number)", "10.77.0.\(number)") }
+        for (name, program) in programs.sorted(by: <) {
+          try await start(name, program)
+          try network.startScript("exec \(shoal(at: name)) listen --json \(topic)", on: name, as: "\(name)-heard")
+        }
+        try await start("n3", BuiltPrograms.shoal)
+        try await publish("from-new")
+        network.signal("n3", SIGTERM)
+        #expect(try await network.ending(of: "n3") == .success)
+        try await start("n3", former)
+        try await publish("from-old")
+        for name in programs.keys { #expect(!heard(at: name).contains { $0.contains(/"missed":[1-9]/) }, "\(name)") }
+        network.signal("n3", SIGKILL)
+        _ = try await network.ending(of: "n3")
+        try await start("n3", former)
+        try await publish("after-crash")
+        #expect(heard(at: "n1").first { $0.contains("after-crash") }?.contains(/"missed":[1-9]/) == true)
+      }
+    }
+
     @Test("agents of the last release see that a lossy agent drains")
     func loss() async throws {
       let former = try #require(BuiltPrograms.lastRelease)

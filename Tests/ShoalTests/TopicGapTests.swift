@@ -177,6 +177,18 @@ import Testing
     }
   }
 
+  @Test("a totally ordered topic that would skip subscribers is refused")
+  func skippingInTotalOrder() async throws {
+    let topic = Topic("ledger", order: .total).skippingSlowSubscribers()
+    try await withCluster(2) { cluster in
+      let error = await #expect(throws: MessageError.self) { try await cluster[0].publish([1], to: topic) }
+      #expect(error?.code == .badTopic && error?.message.contains("cannot skip") == true)
+      cluster[1].handlers.onTopic(topic) { _ in }
+      for await _ in cluster[1].subscribe(to: topic) { Issue.record("the loop has run") }
+      #expect(cluster.logCount(with: "handlers were refused", "cannot skip") == 2)
+    }
+  }
+
   @Test("a topic skips a stuck subscriber, which then sees what it has missed", arguments: [false, true])
   func skipping(isChosenByPublisher: Bool) async throws {
     try await withCluster(3) { cluster in

@@ -45,6 +45,7 @@ extension MessageError {
 
   static func badTopic(_ topic: Topic) -> MessageError {
     if topic.isFilter { return MessageError(.badTopic, "\"\(topic.name)\" is a filter; publish to a single topic") }
+    if let conflict = topic.orderConflict { return MessageError(.badTopic, conflict) }
     return MessageError(
       .badTopic,
       "\"\(topic.name)\" cannot be a topic: give it 1 to \(Message.nameLimit) bytes without control characters")

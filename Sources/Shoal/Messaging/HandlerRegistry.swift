@@ -168,7 +168,8 @@ final class HandlerRegistry: Sendable {
   ///
   /// - Returns: the loop's number, for `removeLoop`; nil after `stop()`.
   func add(_ loop: Loop, to topic: Topic) throws(MeshError) -> UInt64? {
-    try state.withLock { state throws(MeshError) -> UInt64? in
+    if let conflict = topic.orderConflict { throw MeshError(.invalidConfiguration, conflict) }
+    return try state.withLock { state throws(MeshError) -> UInt64? in
       guard !state.isStopped else { return nil }
       try checkLimit(of: state.subscriptions.union([topic]))
       state.nextLoop += 1

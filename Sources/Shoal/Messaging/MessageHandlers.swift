@@ -144,6 +144,7 @@ public struct MessageHandlers: Sendable {
   }
 
   private mutating func subscribe(to topic: Topic, _ handler: @escaping TopicHandler) {
+    if let conflict = topic.orderConflict { problems.append(conflict) }
     // The key is replaced too, because equal topics can differ in `skipsSlowSubscribers`.
     topics[topic] = nil
     topics[topic] = Entry(handler)

@@ -3,6 +3,8 @@ public struct MessagingConfiguration: Sendable, Hashable {
   /// Longest message, in bytes. Default 16 MiB, 1 KiB to 256 MiB. The sender refuses a longer message. A receiver
   /// with a lower limit than its sender refuses the message too, and logs that.
   public var messageLimit = 16 << 20
+  /// Lowest value of `messageLimit`, in bytes.
+  static let lowestMessageLimit = 1_024
   /// Highest value of `messageLimit`, in bytes. A peer that announces a longer message is disconnected.
   static let highestMessageLimit = 256 << 20
   /// Bytes that may wait for one peer until it acknowledges them. Default 8 MiB, 64 KiB to 1 GiB. Beyond it, senders
@@ -71,7 +73,8 @@ public struct MessagingConfiguration: Sendable, Hashable {
 
   package func validate() throws(ConfigurationError) {
     try ConfigurationError.require(
-      (1_024...Self.highestMessageLimit).contains(messageLimit), "messaging.messageLimit", messageLimit,
+      (Self.lowestMessageLimit...Self.highestMessageLimit).contains(messageLimit), "messaging.messageLimit",
+      messageLimit,
       "1 KiB to 256 MiB")
     try ConfigurationError.require(
       (65_536...1 << 30).contains(outboxLimit), "messaging.outboxLimit", outboxLimit, "64 KiB to 1 GiB")

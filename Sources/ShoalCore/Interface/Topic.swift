@@ -31,10 +31,11 @@ public struct Topic: Hashable, Sendable {
   /// Returns this topic for publishers or subscribers that prefer a gap to a wait. It is enough if either side uses it.
   ///
   /// A member keeps up to 16 MiB of publications for its slow subscribers. Beyond that it drops the oldest ones, and
-  /// reports them in `TopicMessage.missed`. Topics of order `.total` skip nothing.
+  /// reports them in `TopicMessage.missed`. Order `.total` cannot skip, so publishing and
+  /// subscribing are refused then.
   public func skippingSlowSubscribers() -> Topic {
     var topic = self
-    topic.skipsSlowSubscribers = order != .total
+    topic.skipsSlowSubscribers = true
     return topic
   }
 
@@ -72,8 +73,15 @@ public struct Topic: Hashable, Sendable {
   /// Topic of broadcasts, which all members get.
   package static let everybody = Topic("")
 
-  /// Whether other members accept the topic's name.
-  package var isValid: Bool { Message.isValid(name: name) }
+  /// Whether other members accept the topic.
+  package var isValid: Bool { Message.isValid(name: name) && orderConflict == nil }
+
+  /// Why the topic's order does not allow its other settings, and what to do; nil if it does.
+  package var orderConflict: String? {
+    guard skipsSlowSubscribers, order == .total else { return nil }
+    return "the topic \(name.debugDescription) has order .total, which cannot skip slow subscribers; "
+      + "remove skippingSlowSubscribers(), or use another order"
+  }
 }
 
 /// In which order the publications of a topic reach its subscribers.

@@ -170,9 +170,9 @@ extension Messenger {
     for lane in MessageLane.allCases {
       // A peer that still has an older session begins the new one from chunk 0, whatever it has received before.
       let position = isPeerBehind ? ChannelHello.Position(expected: 0, window: hello[lane].window) : hello[lane]
-      let (before, limit) = (sessions[slot]?.sending[lane].cost ?? 0, session.peerLimit)
+      let before = sessions[slot]?.sending[lane].cost ?? 0
       try sessions[slot]?.sending[lane].resume(at: position, bug: plantedBug) { message in
-        Self.acknowledged(message, by: session.peer, limit: limit, counters: &counters, into: &outbox)
+        session.peerLimit.acknowledged(message, by: session.peer, counters: &counters, into: &outbox)
       }
       laneCosts[lane] -= before - (sessions[slot]?.sending[lane].cost ?? 0)
     }
@@ -200,6 +200,8 @@ extension Messenger {
     counters.channelsOpened += 1
     mark(slot)
     guard let session = sessions[slot], let connection = session.connection else { return }
+    // A peer that announces no limit shows that by its pong.
+    if session.peerLimit.isAwaited { ping(slot, connection, now: connection.since, into: &outbox) }
     let flightLimit = connection.helper == nil ? .max : SessionRoute.flightLimit
     for lane in MessageLane.allCases { session.sending[lane].flightLimit = flightLimit }
     guard connection.helper == nil else {

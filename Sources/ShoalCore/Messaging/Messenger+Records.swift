@@ -55,8 +55,10 @@ extension Messenger {
           // The ping is answered with the next frame, so that a flood of pings causes one pong.
           session.connection?.owedPong = try reader.readUInt64()
         case .pong:
-          if let limit = UInt32(exactly: try reader.readUInt64() ^ ChannelRecord.limitToken) {
-            session.peerLimit = Int(limit)
+          let token = try reader.readUInt64()
+          let limit = UInt32(exactly: token ^ ChannelRecord.limitToken).map(Int.init)
+          if limit != nil || token <= counters.pingsSent {
+            session.peerLimit.learn(limit, of: session.peer, counters: &counters, into: &outbox)
           }
         case .firstChunk, .furtherChunk:
           let sequence = try reader.readVarint()
@@ -143,9 +145,10 @@ extension Messenger {
   private mutating func acknowledged(
     _ session: Session, _ lane: MessageLane, _ expected: UInt64, window: UInt64, into outbox: inout Outbox
   ) throws(ChannelFault) {
-    let (before, limit) = (session.sending[lane].cost, session.peerLimit)
+    session.peerLimit.learn(nil, of: session.peer, counters: &counters, into: &outbox)
+    let before = session.sending[lane].cost
     let isProgress = try session.sending[lane].acknowledge(expected, window: window) { message in
-      Self.acknowledged(message, by: session.peer, limit: limit, counters: &counters, into: &outbox)
+      session.peerLimit.acknowledged(message, by: session.peer, counters: &counters, into: &outbox)
     }
     if isProgress { session.attempts = 0 }
     laneCosts[lane] -= before - session.sending[lane].cost
@@ -319,7 +322,7 @@ extension Messenger {
   }
 
   /// Pings the peer, to find out whether it still answers.
-  private mutating func ping(
+  mutating func ping(
     _ slot: Int, _ connection: Session.Connection, now: Instant, into outbox: inout Outbox
   ) {
     sessions[slot]?.connection?.pingedAt = now

@@ -302,6 +302,9 @@ package struct Messenger: ~Copyable {
   /// - Parameter reason: nil when nothing was under way, so that no event is needed.
   mutating func end(_ slot: Int, _ reason: SessionEnd?, now: Instant, into outbox: inout Outbox) {
     guard let session = sessions[slot] else { return }
+    for message in session.peerLimit.takeUndecided() {
+      Self.finish(message, to: session.peer, .unknown, counters: &counters, into: &outbox)
+    }
     for lane in MessageLane.allCases {
       laneCosts[lane] -= session.sending[lane].cost
       sessions[slot]?.sending[lane].endAll(bug: plantedBug) { [peer = session.peer] message, outcome in
@@ -343,21 +346,6 @@ package struct Messenger: ~Copyable {
     }
     outbox.messages.append(
       .finished(number: message.number, payloadBytes: message.payload.count, to: peer, outcome))
-  }
-
-  /// Reports the outcome of an acknowledged message. The peer has dropped a message over its limit, so that message is
-  /// refused. For a request or reply, the peer reports the failure itself.
-  ///
-  /// - Parameter limit: the peer's `messageLimit`.
-  static func acknowledged(
-    _ message: Message, by peer: NodeID, limit: Int, counters: inout MessagingCounters, into outbox: inout Outbox
-  ) {
-    let length = message.payload.count
-    guard length > limit, length > MessagingSettings.limit(of: message.kind, messageLimit: limit),
-      [.send, .publication, .component].contains(message.kind)
-    else { return finish(message, to: peer, .delivered, counters: &counters, into: &outbox) }
-    counters.messagesNotDelivered += 1
-    outbox.messages.append(.refused(number: message.number, payloadBytes: length, to: peer, .tooLong))
   }
 }
 

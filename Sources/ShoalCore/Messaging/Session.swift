@@ -28,8 +28,7 @@ final class Session {
   /// Whether to connect even without messages to send: to tell the peer that a new session has begun, or to get
   /// messages that wait at the peer.
   var owesGreeting = false
-  /// The `messageLimit` that the peer has announced. Releases before 0.5 announce none.
-  var peerLimit = Int(Int32.max)
+  var peerLimit = PeerLimit()
 
   var sending = Lanes { SendLane($0) }
   var receiving = Lanes { _ in ReceiveLane() }
@@ -98,7 +97,7 @@ final class Session {
 
   /// Whether messages or a hello wait for a connection.
   var needsConnection: Bool {
-    !isGone && (owesGreeting || sending.contains { !$0.isEmpty })
+    !isGone && (owesGreeting || peerLimit.isAwaited || sending.contains { !$0.isEmpty })
   }
 
   /// Whether this node waits for the peer to connect or to acknowledge.
@@ -117,7 +116,8 @@ final class Session {
   var outboxCost: Int { sending[.messages].cost + sending[.bulk].cost }
   /// Whether messages or replies are on their way, in either direction.
   var isBusy: Bool {
-    !awaitedReplies.isEmpty || sending.contains { !$0.isEmpty } || receiving.contains { $0.isAssembling }
+    !awaitedReplies.isEmpty || peerLimit.isAwaited || sending.contains { !$0.isEmpty }
+      || receiving.contains { $0.isAssembling }
   }
 
   func hello(isAnswer: Bool, share: Int) -> ChannelHello {

@@ -46,10 +46,10 @@ final class MessagingWorld {
   // MARK: Processes
 
   @discardableResult
-  func start(asClient isClient: Bool = false) -> MessagingNode {
+  func start(asClient isClient: Bool = false, configuration own: MessagingConfiguration? = nil) -> MessagingNode {
     let id = NodeID(drawnFrom: &random)
     let node = MessagingNode(
-      index: nodes.count, id: id, configuration: configuration, seed: random.next(), isClient: isClient)
+      index: nodes.count, id: id, configuration: own ?? configuration, seed: random.next(), isClient: isClient)
     for other in nodes where other.isAlive {
       node.living.insert(other.id)
       other.living.insert(id)
@@ -151,7 +151,8 @@ final class MessagingWorld {
       ledger.finished(number, from: node.id, to: peer, outcome)
     case .broken(let peer, let generation, _): ledger.broken(peer, generation: generation, at: node.id)
     case .closed(_, let fault): crossedDials += fault == .duplicate ? 1 : 0
-    case .refused, .clientCame: break
+    case .refused: node.refusals += 1
+    case .clientCame: break
     case .clientGone(let peer):
       node.clientsGone += 1
       node.living.remove(peer)
@@ -332,6 +333,8 @@ final class MessagingNode {
   let isClient: Bool
   /// Number of clients that this member was told are gone.
   var clientsGone = 0
+  /// Number of this member's messages that their receivers have dropped.
+  var refusals = 0
   var messenger: Messenger
   var outbox = Outbox()
   var isAlive = true

@@ -53,6 +53,22 @@ import Testing
     #expect(assembling == 0)
   }
 
+  @Test("a message over the receiver's limit is refused, whenever the first connection breaks", arguments: 0..<8)
+  func limitLost(seed: UInt64) {
+    for delay in stride(from: Nanoseconds(0), to: .milliseconds(20), by: 250_000) {
+      let world = MessagingWorld(seed: seed, nodes: 1)
+      var small = MessagingConfiguration()
+      small.messageLimit = 2_000
+      let (sender, receiver) = (world.nodes[0], world.start(configuration: small))
+      (sender.kind, receiver.kind) = (.send, .send)
+      for bytes in [1_500, 3_000, 10] { world.send(from: sender, to: receiver, bytes: bytes) }
+      world.send(from: receiver, to: sender, bytes: 1)
+      world.after(delay) { for link in world.openLinks { world.breakLink(link) } }
+      world.run(for: .seconds(10))
+      #expect(sender.refusals == 1 && world.ledger.outcomes == [.delivered: 3], "break after \(delay) ns")
+    }
+  }
+
   @Test("a large transfer in bulk does not hold up small messages")
   func lanes() {
     let (world, sender, receiver) = Self.pair {

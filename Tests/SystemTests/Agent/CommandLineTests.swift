@@ -306,6 +306,22 @@ struct CommandLineTests {
     }
   }
 
+  @Test("listen --local prints what a program broadcasts through the same agent")
+  func listenLocally() async throws {
+    try await AgentHarness.run { agent in
+      let options = ["--admin", "\(agent.server.address)", "--token-file", try #require(agent.server.writtenTokenFile)]
+      let output = try await shoal(["listen", "--local"] + options) { program, out in
+        let isHeard = try await agent.waits {
+          _ = try await shoal(["broadcast", "from here"] + options)
+          return try String(contentsOfFile: out, encoding: .utf8).contains("a: from here")
+        }
+        #expect(isHeard)
+        program.send(SIGINT)
+      }
+      #expect(output.status == 0)
+    }
+  }
+
   @Test("overlapping filters print a publication once, and --exact turns them off", arguments: [false, true])
   func filters(isExact: Bool) async throws {
     try await AgentHarness.run(beside: ["b"]) { agent, others in

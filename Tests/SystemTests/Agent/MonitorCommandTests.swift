@@ -64,6 +64,19 @@ struct MonitorCommandTests {
     }
   }
 
+  @Test("a member that is replaced before its death is noticed has restarted")
+  func replaced() async throws {
+    try await AgentHarness.run(beside: ["b"]) { agent, others in
+      try await TerminalProgram.run(monitor(agent)) { terminal in
+        #expect(await terminal.shows("2 members"))
+        await others[0].shutdown()
+        let next = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint])
+        #expect(await terminal.shows("restarted"))
+        await next.shutdown()
+      }
+    }
+  }
+
   @Test("it keeps the picture while its agent is away, and is live again when the agent answers")
   func restart() async throws {
     try await AgentHarness.run(beside: ["b"]) { agent, _ in
