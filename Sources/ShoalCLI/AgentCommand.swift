@@ -134,8 +134,8 @@ struct AgentCommand: AsyncParsableCommand {
     let exporter = try exporter(logger: logger)
     var mesh = try meshConfiguration(logger: logger)
     mesh.tracer = exporter?.tracer
-    let peers = PeerFile(for: mesh)
-    mesh.formerPeers = peers?.read() ?? []
+    let peers = PeerFile(for: member)
+    mesh.formerPeers = peers?.read(logger: logger) ?? []
     let agent = Agent(
       mesh: mesh, peers: peers,
       admin: try await listening(by: settings, logger: logger).adminConfiguration(logger: logger),

@@ -1,8 +1,10 @@
 #if Tools
 import Foundation
+import Logging
 import Shoal
 import ShoalAdmin
 import ShoalCore
+import ShoalOptions
 
 /// The addresses of some members, kept beside the agent's token. After a restart the agent asks them as well, so that
 /// it finds its cluster even if it has no seeds but itself.
@@ -11,28 +13,53 @@ struct PeerFile {
   private static let limit = 8
 
   private let path: String
+  private let advertise: String?
+  private let stateFile: String?
 
   /// Each combination of cluster, name, address and seeds has its own file, so an agent with other settings starts
   /// afresh. Nil for an agent that picks a free port, since others do not know its next one.
-  init?(for configuration: MeshConfiguration) {
-    guard !configuration.bind.hasSuffix(":0") else { return nil }
-    let settings = [configuration.clusterID, configuration.name, configuration.bind] + configuration.seeds
+  init?(for member: MemberOptions) {
+    guard !member.bind.hasSuffix(":0") else { return nil }
+    (advertise, stateFile) = (member.advertise, member.coordination.stateFile)
+    let settings = [member.cluster, member.memberName, member.bind] + member.seeds
     path =
       "\(AdminTokenFile.folder())/peers-\(String(StableHash.hash(of: settings.joined(separator: "\n")), radix: 16))"
   }
 
-  /// The addresses in the file. A missing or damaged file has none.
-  func read() -> [Endpoint] {
-    ((try? TextFile.read(path, limit: 4_096)) ?? "").split(whereSeparator: \.isNewline).compactMap {
-      Endpoint(String($0))
+  /// The addresses in the file. A missing or damaged file has none, nor has one from before `shoal detach`.
+  ///
+  /// A file that was written at another address is ignored too: the disk may be a copy, which must not lead into the
+  /// cluster of the original.
+  func read(logger: Logger) -> [Endpoint] {
+    if let detached = stateFile.flatMap(DetachedFiles.time),
+      let written = (try? FileManager.default.attributesOfItem(atPath: path))?[.modificationDate] as? Date,
+      written < detached
+    {
+      return []
     }
+    let lines = ((try? TextFile.read(path, limit: 4_096)) ?? "").split(whereSeparator: \.isNewline).map(String.init)
+    let addresses = lines.compactMap { Endpoint($0) }
+    guard let before = lines.first(where: { $0.hasPrefix(Self.placeMark) }), let now = place(among: addresses),
+      before != now
+    else { return addresses }
+    logger.notice(
+      "this agent's address has changed, so it asks only its seeds; to use a former peer, run \"shoal join ADDRESS\"",
+      metadata: ["before": "\(before.dropFirst(Self.placeMark.count))", "peers": "\(addresses)"])
+    return []
+  }
+
+  private static let placeMark = "# written at "
+
+  /// The line that says at which address the file was written; nil while this machine has no route to the peers.
+  private func place(among addresses: [Endpoint]) -> String? {
+    (advertise ?? addresses.first.flatMap(SourceAddress.towards)?.host).map { Self.placeMark + $0 }
   }
 
   /// Keeps the file up to date until the member stops.
   func follow(_ mesh: Mesh) async {
     var events = mesh.engineEvents.makeAsyncIterator()
     var kept: [Member] = []
-    var written = read()
+    var written: [Endpoint] = []
     var revision: UInt64?
     repeat {
       // Choosing takes a pass over all members, so events that have waited together get one choice.
@@ -68,7 +95,8 @@ struct PeerFile {
   private func write(_ addresses: [Endpoint]) {
     try? FileManager.default.createDirectory(
       atPath: AdminTokenFile.folder(), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-    try? PrivateFile.replace(path, by: Data(addresses.map { "\($0)\n" }.joined().utf8))
+    let lines = addresses.map(\.description) + [place(among: addresses)].compactMap(\.self)
+    try? PrivateFile.replace(path, by: Data(lines.map { "\($0)\n" }.joined().utf8))
   }
 }
 #endif

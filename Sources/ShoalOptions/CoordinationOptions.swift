@@ -20,10 +20,7 @@ package struct CoordinationOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      """
-      Number of voters; the first members to join become voters. The coordinator needs a majority. Wait until every \
-      voter sees an elected coordinator before you start more agents.
-      """,
+      "Number of voters; the first members to join become voters. The coordinator needs a majority.",
       valueName: "1...\(Quorum.seatLimit)"))
   package var expectedSize: Int?
 
@@ -32,6 +29,12 @@ package struct CoordinationOptions: ParsableArguments {
       "With --voter or --expected-size: seconds that the coordinator may act without hearing from its voters, 0.2 to 60. Default 2.",
       valueName: "seconds"), transform: Units.seconds)
   package var lease: Double?
+
+  @Option(
+    help: ArgumentHelp(
+      "With --expected-size: seconds that a voter may be dead before its vote moves to another member, 1 to 86400. Default 15.",
+      valueName: "seconds"), transform: Units.seconds)
+  package var voterTimeout: Double?
 
   @Option(
     name: .customLong("state"),
@@ -57,6 +60,14 @@ package struct CoordinationOptions: ParsableArguments {
         throw ValidationError("--lease needs a quorum; give --voter or --expected-size, too.")
       }
     }
+    if let voterTimeout {
+      guard (1...86_400).contains(voterTimeout) else {
+        throw ValidationError("--voter-timeout is \(voterTimeout); give 1 to 86400 seconds.")
+      }
+      guard expectedSize != nil else {
+        throw ValidationError("--voter-timeout needs --expected-size; named voters stay.")
+      }
+    }
     guard expectedSize.map({ (1...Quorum.seatLimit).contains($0) }) ?? true else {
       throw ValidationError("--expected-size is \(expectedSize ?? 0); give 1 to \(Quorum.seatLimit).")
     }
@@ -66,6 +77,7 @@ package struct CoordinationOptions: ParsableArguments {
     configuration.stateFile = stateFile
     configuration.coordination.policy = policy.policy
     if let lease { configuration.coordination.leaseTime = .seconds(lease) }
+    if let voterTimeout { configuration.coordination.voterTimeout = .seconds(voterTimeout) }
     if !voters.isEmpty { configuration.coordination.quorum = .voters(Set(voters)) }
     if let expectedSize { configuration.coordination.quorum = .expectedSize(expectedSize) }
   }

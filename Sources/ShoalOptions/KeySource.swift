@@ -27,20 +27,55 @@ package enum KeySource {
     }
   }
 
-  /// Writes the keys to the file for the next start, after the cluster has changed them.
-  package func store(_ keys: [ClusterKey], logger: Logger) throws {
+  /// Returns the keys for a start. Keys that were rotated since the text last changed replace those of the text.
+  ///
+  /// - Parameter stateFile: the member's state file, beside which rotated keys are kept.
+  package func currentKeys(beside stateFile: String?, logger: Logger) throws(MeshError) -> [ClusterKey] {
+    let configured = try keys()
+    guard case .text(_, let origin) = self, let path = stateFile.map(Self.rotatedFile),
+      FileManager.default.fileExists(atPath: path), case let text = try read(path),
+      text.hasPrefix(Self.header(replacing: configured))
+    else { return configured }
+    logger.warning("the cluster's keys have changed, and are read from \(path); put them into \(origin)")
+    return try parse(text, from: "the key file \(path)")
+  }
+
+  /// Keeps the keys for the next start, after the cluster has changed them.
+  ///
+  /// - Throws: when the next start would not have the key that the cluster encrypts with.
+  package func store(_ keys: [ClusterKey], beside stateFile: String?, logger: Logger) throws {
     switch self {
-    case .file(let file):
-      do {
-        try PrivateFile.replace(FilePath.target(of: file), by: Data(keys.map { "\($0.base64)\n" }.joined().utf8))
-      } catch {
+    case .file(let file): try Self.write(keys, to: file)
+    case .text(_, let origin):
+      let configured = try self.keys()
+      if let stateFile {
+        try Self.write(keys, after: Self.header(replacing: configured), to: Self.rotatedFile(beside: stateFile))
+      } else if keys.first?.id != configured.first?.id {
         throw MeshError(
           .invalidConfiguration,
-          "\(file) cannot be written: \(FileFailure.reason(for: error)); let the agent's user write to it and to its folder"
-        )
+          "this member has no state file beside which to keep them; put the new key first in \(origin), and restart it")
       }
-    case .text(_, let origin):
-      logger.warning("the cluster's keys have changed: put the new ones into \(origin) before the next start")
+      guard keys.map(\.id) != configured.map(\.id) else { return }
+      logger.warning("the cluster's keys have changed: put the new ones into \(origin), for members without a disk")
+    }
+  }
+
+  private static func rotatedFile(beside stateFile: String) -> String { FilePath.target(of: stateFile) + "+keys" }
+
+  /// The first line of a file with rotated keys. It ties the file to the configured keys.
+  private static func header(replacing configured: [ClusterKey]) -> String {
+    "# Replaces the configured keys \(configured.map { "\($0.id)" }.joined(separator: " "))\n"
+  }
+
+  private static func write(_ keys: [ClusterKey], after header: String = "", to file: String) throws(MeshError) {
+    do {
+      try PrivateFile.replace(
+        FilePath.target(of: file), by: Data((header + keys.map { "\($0.base64)\n" }.joined()).utf8))
+    } catch {
+      throw MeshError(
+        .invalidConfiguration,
+        "\(file) cannot be written: \(FileFailure.reason(for: error)); let the agent's user write to it and to its folder"
+      )
     }
   }
 

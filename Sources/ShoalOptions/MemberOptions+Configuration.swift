@@ -12,7 +12,7 @@ extension MemberOptions {
   package var tagValues: [String: String] { Dictionary(tags.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 }) }
 
   /// The member's name. Without `--name` the state file gives it, since the host's name may change, or differ at boot.
-  private var memberName: String {
+  package var memberName: String {
     name ?? identityConfiguration?.certifiedName ?? coordination.stateFile.flatMap {
       StateFile.name(in: $0, cluster: cluster)
     }
@@ -32,7 +32,8 @@ extension MemberOptions {
   ///   - source: the place of the cluster's keys; nil for none.
   ///   - logger: the member's logger.
   package func configuration(keys source: KeySource?, logger: Logger) throws(MeshError) -> MeshConfiguration {
-    let keys = try source?.keys() ?? []
+    let stateFile = coordination.stateFile
+    let keys = try source?.currentKeys(beside: stateFile, logger: logger) ?? []
     var configuration = MeshConfiguration(
       name: memberName, clusterID: cluster, key: keys.first, bind: bind, seeds: seeds,
       preset: preset.preset)
@@ -41,7 +42,7 @@ extension MemberOptions {
     configuration.seedHeaders = Dictionary(seedHeaders.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 })
     configuration.registerCommand = registerCommand
     configuration.acceptedKeys = Array(keys.dropFirst())
-    if let source { configuration.persistKeys = { try source.store($0, logger: logger) } }
+    if let source { configuration.persistKeys = { try source.store($0, beside: stateFile, logger: logger) } }
     configuration.advertise = advertise
     configuration.transport = transport.transport
     configuration.role = role.role

@@ -54,6 +54,25 @@ extension FieldTests {
       }
     }
 
+    @Test("an agent joins through the last of 10,000 services in Consul, and others say which right their token lacks")
+    func catalog() async throws {
+      try await FieldNetwork.run { network in
+        try await network.startCluster(["n1"])
+        try network.startScript(
+          "exec python \(FieldNetwork.project)/Tests/FieldTests/consul.py", on: "n1", as: "consul")
+        try await network.until("the mock answers") { network.succeeds("curl -s 127.0.0.1:8500", on: "n1") }
+        for (number, token) in ["secret", "without-node-read", "unknown"].enumerated() {
+          try network.startScript(
+            "exec shoal agent --insecure --name \(token) --bind 0.0.0.0:\(8000 + number) --admin 127.0.0.1:0 "
+              + "--seed consul:http://127.0.0.1:8500/large --seed-header X-Consul-Token=\(token)", on: "n1", as: token)
+        }
+        try await network.until("one has joined, and two say why not") {
+          network.living(at: "n1") == 2 && network.log(of: "without-node-read").contains("node:read")
+            && network.log(of: "unknown").contains("ACL not found")
+        }
+      }
+    }
+
     @Test("shoal join merges two running agents, by an address without a port, and says why it cannot")
     func join() async throws {
       try await FieldNetwork.run { network in

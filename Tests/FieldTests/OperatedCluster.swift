@@ -48,7 +48,7 @@ struct OperatedCluster {
     let section = try #require(try sections(of: page)[heading], "\(page) has no section \(heading)")
     return section.matches(of: /```(\w+)\n([\s\S]*?)```/).filter { $0.1 == language }.map { block in
       String(block.2).replacing(/(?m)^ {3}/, with: "").replacing("/var/lib/shoal", with: "~/.local/state/shoal")
-        .replacing("/var/backups", with: "~")
+        .replacing("/var/backups", with: "~").replacing("detach /etc/shoal", with: "detach ~")
     }
   }
 

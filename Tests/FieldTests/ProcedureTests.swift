@@ -53,6 +53,30 @@ extension DataFieldTests {
       }
     }
 
+    @Test("an agent of a former cluster is refused until it is detached, and its files are kept")
+    func detach() async throws {
+      try await OperatedCluster.run { cluster in
+        try await cluster.shell("shoal detach agent.yaml 2>&1 | grep 'in use by another process'", on: ["db-3"])
+        try await cluster.stop(Self.hosts)
+        for host in Self.hosts {
+          try cluster.configure(host) { $0.replacing("expected-size: 3", with: "expected-size: 2") }
+        }
+        try await cluster.shell("\(Self.wipe); systemctl start shoal", on: ["db-1", "db-2"])
+        try await cluster.awaitHealth(of: ["db-1", "db-2"])
+        try await cluster.shell("systemctl start shoal; shoal status | grep 'shoal detach'", on: ["db-3"])
+        try await cluster.shell("shoal status | grep 'another cluster.*10.0.0.7'", on: ["db-1"])
+        try await cluster.follow("Move an agent to another cluster", in: "OPERATIONS", on: ["db-3"])
+        try await cluster.shell(
+          "cd .local/state/shoal; grep clusterUID state+detached-*/state; cat entries+detached-*/* | grep -aq Grüße; systemctl start shoal",
+          on: ["db-3"])
+        try await cluster.network.until("db-3 has joined, and none of its entries with it") {
+          try cluster.network.living(at: "db-3") == 3
+            && cluster.network.shoal("db-3", "set", "box", "new", "1").isSuccess
+            && !cluster.network.shoal("db-3", "entries", "box").text.contains("key-1")
+        }
+      }
+    }
+
     @Test("a restored backup has every earlier write and no later one; damaged files and full stores are refused")
     func backup() async throws {
       try await OperatedCluster.run { cluster in

@@ -91,6 +91,20 @@ extension OutageFieldTests {
             #expect(try await network.ending(of: name) == .success)
             try start(name, program)
             try await network.until("all agree after the restart of \(name)") { agree() }
+            if program == BuiltPrograms.shoal, number == 2, quorum.count == 2 {
+              try network.separate(["n2", "n4"])
+              try await network.until("each side sees only itself") {
+                network.living(at: "n1") == 3 && network.living(at: "n2") == 2
+              }
+              try network.reunite(["n2", "n4"])
+              try await network.until("all agree after the network partition") { agree() }
+            }
+            if program == BuiltPrograms.shoal, number == 4 {
+              try await network.until("all state files have one UID") {
+                let uids = "jq -r .clusterUID \(network.folder)/n?.state | sort -u | tr -d '\\n'"
+                return network.succeeds("\(uids) | grep -qxE '[0-9a-f]{16}'", on: name)
+              }
+            }
             // Releases are shown while they differ. After the last restart of a round, all agents have the same release.
             #expect(succeeds(BuiltPrograms.shoal, at: name, "members | grep -q RELEASE") == (number < 4))
             // Members of the last release pass a marker on, and report when it arrived.
@@ -122,6 +136,14 @@ extension OutageFieldTests {
                 succeeds(BuiltPrograms.shoal, at: name, "get numbers key-\(key) | grep -qx \(key)"), "key-\(key)")
             }
           }
+        }
+        // The first agent of a second upgrade has the UID again, although the last release has dropped it from the file.
+        network.signal("n1", SIGTERM)
+        _ = try await network.ending(of: "n1")
+        try start("n1", BuiltPrograms.shoal)
+        try await network.until("n1 has its UID") {
+          let uid = "$(curl -sf 127.0.0.1:7947/v1/self | jq -er .clusterUID || echo none)"
+          return network.succeeds("grep -q \(uid) \(network.folder)/n2.state+uid", on: "n1")
         }
       }
     }

@@ -14,8 +14,13 @@ class Consul(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def do_GET(self):
+        if self.headers["X-Consul-Token"] == "without-node-read":
+            return self.answer(200, [])
         if self.headers["X-Consul-Token"] != "secret":
-            return self.answer(403)
+            return self.answer(403, "ACL not found")
+        if self.path == "/v1/health/service/large?passing=true":
+            entries = [{"Node": {"Meta": "x" * 1200}, "Service": {"Address": "127.0.0.1", "Port": port}} for port in [1] * 9999 + [7946]]
+            return self.answer(200, entries)
         if self.path != "/v1/health/service/shoal?passing=true":
             return self.answer(404)
         return self.answer(200, [{"Node": {}, "Service": service} for service in services.values()])

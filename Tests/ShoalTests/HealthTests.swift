@@ -17,7 +17,10 @@ struct HealthTests {
   func well() {
     let health = Self.health { _ in }
     #expect(health.level == .well && health.findings == [])
-    #expect(health.summary == "All 5 members answer, 3 of 3 voters are there, and every key has 2 copies.")
+    #expect(
+      health.summary
+        == "All 5 members answer, 3 of 3 voters are there, and every key has 2 copies. The cluster survives 1 more failure."
+    )
   }
 
   @Test("voters that are away are named, and so is how many of them have to come back")

@@ -16,7 +16,9 @@ import Testing
         #"[{"Address": "10.0.0.5", "ServiceAddress": "fd00::5", "ServicePort": 7946}, {"Address": "x"}]"#,
         ["[fd00::5]:7946"]
       ),
-      ("", []),
+      ("", []), ("[]", []), ("[fd00::5]:7946\n[::1]:7946", ["[fd00::5]:7946", "[::1]:7946"]),
+      // A long page is cut off in the middle of an element.
+      (#"[{"Address": "a", "ServicePort": 1, "Note": "\"],{"}, {"Address": "b", "ServicePort": 7"#, ["a:1"]),
     ])
   func answers(answer: String, addresses: [String]) { #expect(SeedSource.addresses(in: answer) == addresses) }
 

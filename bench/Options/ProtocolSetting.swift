@@ -70,6 +70,7 @@ package struct ProtocolSetting: Sendable {
     entry("coordination.settleTime", \.coordination.settleTime),
     entry("coordination.quorum", \.coordination.quorum),
     entry("coordination.leaseTime", \.coordination.leaseTime),
+    entry("coordination.voterTimeout", \.coordination.voterTimeout),
     entry("messaging.messageLimit", \.messaging.messageLimit),
     entry("messaging.outboxLimit", \.messaging.outboxLimit),
     entry("messaging.outboxLimitInAll", \.messaging.outboxLimitInAll),

@@ -48,16 +48,16 @@ package final class BackupWriter {
     let summary = try decoder.finish()
     guard let (draft, final) = paths else { return summary }
     do {
-      try file.synchronize()
+      guard FileWriter.force(file.fileDescriptor) else { throw DiskFailure("cannot be written") }
       try file.close()
-      try SystemDisk().move(draft, to: final)
+      try FileWriter.move(draft, to: final)
     } catch { throw Self.failure(error, at: final) }
     paths = nil
     return summary
   }
 
   private static func failure(_ error: any Error, at path: String?) -> BackupError {
-    let error = (error as? DiskFailure).map { POSIXError(POSIXErrorCode(rawValue: $0.code) ?? .EIO) } ?? error
+    let error = (error as? DiskFailure)?.posixError ?? error
     return BackupError(.fileFailed, "\(path ?? "the backup") cannot be written: \(FileFailure.reason(for: error))")
   }
 }

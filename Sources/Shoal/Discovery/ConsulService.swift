@@ -20,7 +20,14 @@ struct ConsulService: SeedProvider {
 
   func addresses() async throws -> [String] {
     let url = url("health/service", name).appending(queryItems: [URLQueryItem(name: "passing", value: "true")])
-    return SeedSource.addresses(in: try await client.send("GET", url))
+    let addresses = SeedSource.addresses(in: try await client.send("GET", url))
+    // Consul hides services from a token without both rights, and answers 200 all the same.
+    guard !addresses.isEmpty else {
+      throw SeedFailure(
+        "Consul lists no healthy instance of \(name); if Consul has ACLs, give the token the rights service:read and node:read"
+      )
+    }
+    return addresses
   }
 
   func announce(_ member: Member) async throws {

@@ -13,9 +13,10 @@ package enum SeedSource: SeedProvider {
   /// The name of a DNS service record, whose servers are the addresses.
   case service(String)
 
-  /// The largest list of addresses that a source may return, in bytes. A longer list is cut off. If the source is a
-  /// web address, a longer answer is an error.
+  /// The largest list of addresses that a command or a name server may return, in bytes. A longer list is cut off.
   static let answerLimit = 1 << 20
+  /// The largest web page that is read, in bytes: about 25,000 services of Consul. The rest of a longer one is ignored.
+  static let pageLimit = 32 << 20
   /// Longest time, in seconds, that a command or server may take. After it, the source counts as failed.
   static let patience = 5
 
@@ -67,12 +68,13 @@ package enum SeedSource: SeedProvider {
   /// Returns the addresses in the text that a source of seeds has returned. The text is a JSON list of texts, a JSON
   /// list of Consul's services, or lines. Lines may have commas and comments.
   package static func addresses(in answer: String) -> [String] {
-    guard let json = try? JSONSerialization.jsonObject(with: Data(answer.utf8)) as? [Any] else {
+    guard let elements = elements(ofList: Array(answer.utf8)) else {
       return answer.split(whereSeparator: \.isNewline).flatMap { line in
         line.prefix { $0 != "#" }.split(separator: ",").map { $0.trimmingCharacters(in: .whitespaces) }
       }.filter { !$0.isEmpty }
     }
-    return json.compactMap { entry in
+    return elements.compactMap { element in
+      let entry = try? JSONSerialization.jsonObject(with: Data(element), options: .fragmentsAllowed)
       if let text = entry as? String { return text }
       guard let entry = entry as? [String: Any] else { return nil }
       let (service, node) = (entry["Service"] as? [String: Any], entry["Node"] as? [String: Any])
@@ -86,5 +88,31 @@ package enum SeedSource: SeedProvider {
       }
       return host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
     }
+  }
+
+  /// Cuts a JSON list into its elements, so that a long list is parsed piece by piece. Of a list that was cut off, the
+  /// complete elements remain. Returns nil for other texts, such as lines that begin with `[::1]:7946`.
+  private static func elements(ofList text: [UInt8]) -> [ArraySlice<UInt8>]? {
+    let signs = text.indices.lazy.filter { text[$0] > UInt8(ascii: " ") && text[$0] < 0x80 }
+    guard let first = signs.first, text[first] == UInt8(ascii: "["), let second = signs.dropFirst().first,
+      #"{"]"#.utf8.contains(text[second])
+    else { return nil }
+    var (elements, start) = ([ArraySlice<UInt8>](), second)
+    var (depth, isInText, isEscaped) = (0, false, false)
+    for position in second..<text.count {
+      switch Unicode.Scalar(text[position]) {
+      case _ where isEscaped: isEscaped = false
+      case "\\": isEscaped = isInText
+      case "\"": isInText.toggle()
+      case _ where isInText: break
+      case "," where depth == 0, "]" where depth == 0:
+        elements.append(text[start..<position])
+        start = position + 1
+      case "{", "[": depth += 1
+      case "}", "]": depth -= 1
+      default: break
+      }
+    }
+    return elements
   }
 }

@@ -43,6 +43,16 @@ package struct WebClient: Sendable {
       && value.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
   }
 
+  /// Most bytes of a server's error page that are shown.
+  static let errorTextLimit = 200
+
+  /// Describes an answer whose status is not 200, with the server's own words unless they are a web page.
+  package static func failure(status: String, body: some Collection<UInt8>) -> String {
+    let text = String(decoding: Array(body.prefix(WebClient.errorTextLimit)), as: UTF8.self).trimmingCharacters(
+      in: .whitespacesAndNewlines)
+    return "the server answered \(status)" + (text.isEmpty || text.hasPrefix("<") ? "" : ": \(text.debugDescription)")
+  }
+
   /// Returns the text of the answer. Fails when its status is not 200.
   @discardableResult
   func send(_ method: String, _ url: URL, body: Data = Data()) async throws -> String {
@@ -84,6 +94,7 @@ private final class PageReader: ChannelInboundHandler {
   private let server: HostPort
   private let answer: EventLoopPromise<ByteBuffer>
   private var collected = ByteBuffer()
+  private var status = HTTPResponseStatus.ok
 
   init(_ request: WebClient.Request, at server: HostPort, _ answer: EventLoopPromise<ByteBuffer>) {
     (self.request, self.server, self.answer) = (request, server, answer)
@@ -104,16 +115,23 @@ private final class PageReader: ChannelInboundHandler {
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     switch unwrapInboundIn(data) {
-    case .head(let head):
-      if head.status != .ok { answer.fail(SeedFailure("the server answered \(head.status)")) }
+    case .head(let head): status = head.status
     case .body(var part):
       collected.writeBuffer(&part)
-      if collected.readableBytes > SeedSource.answerLimit {
-        answer.fail(SeedFailure("the page has over \(SeedSource.answerLimit) bytes"))
-        context.close(promise: nil)
+      guard collected.readableBytes > (status == .ok ? SeedSource.pageLimit : WebClient.errorTextLimit) else { return }
+      // The last line is incomplete, and may look like another address.
+      if status == .ok, let end = collected.readableBytesView.lastIndex(of: UInt8(ascii: "\n")) {
+        collected.moveWriterIndex(to: end)
       }
-    case .end: answer.succeed(collected)
+      finish()
+      context.close(promise: nil)
+    case .end: finish()
     }
+  }
+
+  private func finish() {
+    guard status != .ok else { return answer.succeed(collected) }
+    answer.fail(SeedFailure(WebClient.failure(status: "\(status)", body: collected.readableBytesView)))
   }
 
   func channelInactive(context: ChannelHandlerContext) {

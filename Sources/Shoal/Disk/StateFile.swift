@@ -24,6 +24,7 @@ package final class StateFile: Sendable {
   private let disk: any Disk
   /// Releases the file lock that keeps other processes out; nil after `release()`.
   private let unlock: Mutex<(@Sendable () -> Void)?>
+  private let hasSpareUID = Atomic(false)
 
   /// - Throws: `MeshError` with code `.invalidConfiguration` when the file cannot be read or written, belongs to
   ///   another member, or is in use; `.diskFailed` when the disk is full or damaged.
@@ -34,7 +35,10 @@ package final class StateFile: Sendable {
     let unlock = try Self.lock(path, on: disk)
     self.unlock = Mutex(unlock)
     do throws(MeshError) {
-      memory = try Self.load(path, cluster: cluster, name: name, from: disk)
+      guard (try? disk.read(path + Self.copyMark, limit: 0)) == nil else { throw Self.copyError(path, name: name) }
+      var memory = try Self.load(path, cluster: cluster, name: name, from: disk)
+      if memory.cluster == nil { memory.cluster = Self.spareUID(beside: path, for: memory, on: disk) }
+      self.memory = memory
       try Self.write(StoredCoordination(memory, cluster: cluster, name: name), to: path, on: disk)
     } catch {
       unlock()
@@ -50,9 +54,44 @@ package final class StateFile: Sendable {
   /// Writes the state of coordination to the file. Returns when it is safe from a crash.
   func save(_ memory: CoordinationMemory) throws(MeshError) {
     try Self.write(StoredCoordination(memory, cluster: cluster, name: name), to: path, on: disk)
+    guard let uid = memory.cluster, let oldest = memory.history.first, !hasSpareUID.load(ordering: .relaxed) else {
+      return
+    }
+    do { try disk.replace(path + Self.uidEnding, with: Array("\(uid) \(oldest.reign.coordinator)\n".utf8)) } catch {
+      throw Self.failure(path, error)
+    }
+    hasSpareUID.store(true, ordering: .relaxed)
   }
 
-  private static func lock(_ path: String, on disk: any Disk) throws(MeshError) -> @Sendable () -> Void {
+  /// The ending of the file with a second copy of the cluster's UID, which survives a rollback to release 0.4.
+  static let uidEnding = "+uid"
+
+  /// Reads the second copy of the UID, unless the state file was replaced since then. That shows in its oldest term.
+  private static func spareUID(beside path: String, for memory: CoordinationMemory, on disk: any Disk) -> ClusterUID? {
+    let words = String(decoding: (try? disk.read(path + uidEnding, limit: 128)) ?? [], as: UTF8.self)
+      .split(whereSeparator: \.isWhitespace).map(String.init)
+    guard words.count == 2, memory.hasQuorum, memory.seats != nil,
+      memory.history.first?.reign.coordinator.description == words[1] || memory.history.count >= ReignHistory.limit
+    else { return nil }
+    return ClusterUID(words[0])
+  }
+
+  /// The ending of the file that marks a state file as a copy.
+  static let copyMark = "+copy"
+
+  /// Marks a state file as the copy of a running member's, so that it never takes that member's place.
+  static func markAsCopy(_ path: String, on disk: any Disk) {
+    try? disk.replace(disk.target(of: path) + copyMark, with: Array("The state file is a copy.\n".utf8))
+  }
+
+  private static func copyError(_ path: String, name: String) -> MeshError {
+    MeshError(
+      .nameTaken,
+      "the state file \(path) is a copy: the original \"\(name)\" was running when this node last tried to join; run \"shoal detach\" "
+        + "to start anew, or remove \(path)\(copyMark) if the original is gone for good")
+  }
+
+  static func lock(_ path: String, on disk: any Disk) throws(MeshError) -> @Sendable () -> Void {
     let unlock: (@Sendable () -> Void)?
     do { unlock = try disk.lock(path + ".lock") } catch { throw failure(path, error) }
     guard let unlock else {

@@ -18,6 +18,10 @@ struct StoredCoordination: Codable {
   var lease: UInt64?
   var seats: Seats?
   var history: [Entry]
+  /// The cluster's UID, as 16 hexadecimal digits. Releases before 0.5 ignore and drop it, as they do `process`.
+  var clusterUID: String?
+  /// The NodeID of the latest member that has used this file.
+  var process: String?
 
   /// Largest readable state file, in bytes. A longer file counts as damaged.
   static let byteLimit = 1_048_576
@@ -30,6 +34,8 @@ struct StoredCoordination: Codable {
     var size: Int?
     /// Hashes of the names of the quorum's voters.
     var names: [UInt64]
+    /// The UID that this list proposes. It is decided once a majority of the voters has the list.
+    var clusterUID: String?
   }
 
   struct Entry: Codable {
@@ -52,7 +58,10 @@ struct StoredCoordination: Codable {
     followedEpoch = memory.followedEpoch
     quorum = memory.hasQuorum ? 1 : 0
     lease = memory.leaseTime == 0 ? nil : memory.leaseTime / .milliseconds(1)
-    seats = memory.seats.map { Seats(change: $0.change, epoch: $0.epoch, size: $0.size, names: $0.names) }
+    seats = memory.seats.map {
+      Seats(change: $0.change, epoch: $0.epoch, size: $0.size, names: $0.names, clusterUID: $0.cluster?.description)
+    }
+    (clusterUID, process) = (memory.cluster?.description, memory.process?.description)
     history = memory.history.map { past in
       Entry(
         epoch: past.reign.epoch, coordinator: past.reign.coordinator.description, name: past.reign.name,
@@ -69,6 +78,8 @@ struct StoredCoordination: Codable {
     memory.followedEpoch = followedEpoch
     memory.hasQuorum = quorum != 0
     memory.leaseTime = .milliseconds(min(lease ?? 0, 60_000))
+    (memory.cluster, memory.process) = (clusterUID.flatMap { ClusterUID($0) }, process.flatMap { NodeID($0) })
+    guard (clusterUID == nil) == (memory.cluster == nil) else { return nil }
     if let grantedTo {
       guard let id = NodeID(grantedTo) else { return nil }
       memory.grantedTo = id
@@ -78,7 +89,9 @@ struct StoredCoordination: Codable {
         seats.change < SeatList.changeLimit,
         (seats.names.count...Quorum.seatLimit).contains(seats.size ?? seats.names.count)
       else { return nil }
-      memory.seats = SeatList(change: seats.change, epoch: seats.epoch, size: seats.size, names: seats.names)
+      memory.seats = SeatList(
+        change: seats.change, epoch: seats.epoch, size: seats.size, names: seats.names,
+        cluster: seats.clusterUID.flatMap { ClusterUID($0) })
     }
     for entry in history {
       guard let id = NodeID(entry.coordinator) else { return nil }

@@ -14,6 +14,7 @@ extension EngineDriver {
     tellResponsiveness(of: changed)
     for notice in notices {
       if case .firstRelease(let member) = notice { messages.firstRelease.insert(member) }
+      if case .copiedState = notice, let path = configuration.stateFile { StateFile.markAsCopy(path, on: runtime.disk) }
       log.write(notice, of: engine)
     }
     if let addressQuery { answerAddressQuery(towards: addressQuery) }

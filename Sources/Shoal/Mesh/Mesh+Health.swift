@@ -5,7 +5,54 @@ import Synchronization
 extension Mesh {
   /// Whether the cluster is healthy, as this member sees it now, and what to do if it is not. Costs a pass over the
   /// members and the partitions.
-  public var health: ClusterHealth { ClusterHealth(healthFacts) }
+  public var health: ClusterHealth { health(with: nil) }
+
+  /// The cluster's health, including partitions that this member cannot see because it runs without placement.
+  package func askedHealth() async -> ClusterHealth { health(with: await askForPartitions()) }
+
+  private func health(with asked: AskedPartitions?) -> ClusterHealth {
+    var facts = healthFacts
+    if case .told(let keys) = asked { facts.keys = keys }
+    let other = facts.keys == nil ? members.first(where: \.runsPlacement) : nil
+    let caveat = other.map {
+      "\(facts.name) runs without placement, and does not know the state of keys; ask \($0.name)."
+    }
+    return ClusterHealth(facts, caveat: caveat)
+  }
+
+  /// What a member without placement has found out about the partitions.
+  package enum AskedPartitions {
+    case told(HealthFacts.Keys)
+    /// No asked member has answered.
+    case unanswered
+    /// The members with placement run a release before 0.5, which does not answer the question.
+    case unknown
+  }
+
+  /// Asks up to two members with placement about the partitions; nil if this member knows them, or there are none.
+  package func askForPartitions() async -> AskedPartitions? {
+    let others = placement.isEnabled ? [] : members.filter(\.runsPlacement)
+    let answering = others.filter { !$0.record.predatesClusterUID }
+    for member in (answering.filter(\.isAvailable) + answering.filter { !$0.isAvailable }).prefix(2) {
+      if let keys: HealthFacts.Keys = await ask(.partitions, of: member) { return .told(keys) }
+    }
+    return others.isEmpty ? nil : answering.isEmpty ? .unknown : .unanswered
+  }
+
+  /// The facts about partitions for a member without placement. The facts about this member's own files and memory are
+  /// left out.
+  var sharedKeyFacts: HealthFacts.Keys? {
+    guard var keys = healthFacts.keys else { return nil }
+    (keys.setAsideFiles, keys.usedBytes) = (0, 0)
+    keys.isAtRisk = !placement.isComplete || placement.hasPartitionAtRisk
+    return keys
+  }
+
+  /// The processes of other clusters that this member has met lately.
+  var foreignContacts: [ForeignContact] {
+    let now = driver.runtime.monotonic
+    return driver.read { $0.foreignContacts(at: now) }
+  }
 
   /// The cluster's health now, and again whenever its level changes. This member checks once a second while the stream
   /// is read. The stream ends when this member stops, and when the service whose task reads it shuts down gracefully.
@@ -67,6 +114,9 @@ extension Mesh {
       facts.links.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name)
     }
     facts.links.lossy = living.filter { $0.losesPackets && $0.flags.contains(.draining) }.map(\.name)
+    facts.links.withoutStreams = living.filter(\.lacksStreams).map(\.name)
+    facts.links.foreign = foreignContacts.compactMap { $0.endpoint?.description }.sorted()
+    facts.regions.checkTags(of: living)
     // A zone with a single dead member need not be down, so only zones with two or more count.
     let deaths = Dictionary(grouping: dead.compactMap(\.zoneTitle)) { $0 }.filter { $0.value.count > 1 }
     facts.lostZones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()
@@ -75,10 +125,12 @@ extension Mesh {
       facts.quorum = .init(size: seats.count, missing: missingVoters().map(\.description))
       facts.quorum?.wantedSize = quorum.seatCount
       facts.quorum?.isRemembered = mayFoundAgain
+      let unfit = seats.compactMap { $0.name.flatMap(member(named:)) }.filter(\.lacksPlacement).map(\.name)
+      if !unfit.isEmpty, living.contains(where: \.runsPlacement) { facts.quorum?.withoutPlacement = unfit }
     }
     if case .expectedSize(let size) = quorum {
       facts.quorum?.isOpen = true
-      if seats.isEmpty { facts.awaitedVoters = size }
+      if seats.isEmpty { facts.awaitedVoters = (size, driver.read { $0.awaitedFounder }?.name) }
     }
     facts.mayAnybodyCoordinate = living.contains { $0.isEligible }
     facts.hasCoordinator = coordinator != nil

@@ -57,6 +57,7 @@ extension Mesh {
     of seed: HostPort, at endpoints: [Endpoint], until end: MeshClock.Instant
   ) async throws(MeshError) -> Member {
     var askAt = clock.now
+    let begin = driver.runtime.monotonic
     while true {
       if clock.now >= askAt {
         try await perform(.addSeed(seed.seedAddress))
@@ -73,6 +74,12 @@ extension Mesh {
         }
       }
       if let found, found.status.isLiving, phase == .admitted { return found }
+      if let other = foreignContacts.last(where: { $0.time >= begin && $0.endpoint.map(endpoints.contains) == true }) {
+        throw MeshError(
+          .wrongCluster,
+          "\(seed) belongs to the cluster \(other.cluster), and \(myself.name) to the cluster \(clusterUID ?? ""); stop the agent that "
+            + "is to move, and run \"shoal detach\" there")
+      }
       if failures.count == endpoints.count, let error = MeshError(failures) { throw error }
       guard clock.now < end else {
         throw MeshError(

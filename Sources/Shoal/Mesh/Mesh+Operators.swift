@@ -19,6 +19,7 @@ import ShoalStore
 /// operator ── POST …/accept-data-loss ▶ member ── formQuorum ▶ the member that should coordinate
 ///                                       member ── writeBack ─▶ each member that has set entries aside
 /// operator ── GET /v1/identities ────▶ member ── identities ▶ each other member
+/// operator ── GET /v1/health, /safe ─▶ member ── partitions ▶ a member with placement, when the first has none
 /// a member that has just started ───────────── history ──▶ another member
 /// ```
 enum PeerQuestion: Codable {
@@ -32,6 +33,7 @@ enum PeerQuestion: Codable {
   case formQuorum
   case writeBack
   case identities
+  case partitions
 }
 
 /// Facts about one member that others do not see in its record.
@@ -183,6 +185,7 @@ extension Mesh {
     guard let question = try? JSONDecoder().decode(PeerQuestion.self, from: Data(question)) else { return nil }
     switch question {
     case .facts: return encoded(facts)
+    case .partitions: return sharedKeyFacts.flatMap { encoded($0) }
     case .marker(let number, let origin): return encoded(sighting(ofMarker: number, from: origin))
     case .roundTrips(let groups): return encoded(await roundTrips(to: groups))
     case .identities: return encoded(await identityObstacles())

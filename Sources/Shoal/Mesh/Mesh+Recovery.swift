@@ -37,7 +37,8 @@ extension Mesh {
 
   /// The places in the quorum whose voters are absent or silent, if they leave no majority; otherwise nil.
   package var lostVoters: [Seat]? {
-    let (size, lost) = (seats.count, missingVoters())
+    // An isolated member suspects no others, although none of them answers.
+    let (size, lost) = (seats.count, isIsolated ? seats.filter { $0.name != myself.name } : missingVoters())
     return phase == .admitted && size > 0 && 2 * lost.count >= size ? lost : nil
   }
 

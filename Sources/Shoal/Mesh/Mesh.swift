@@ -17,6 +17,9 @@ public final class Mesh: MessageSender {
   public var endpoint: Endpoint { myself.endpoint }
   /// The name of the cluster, as configured.
   public var clusterID: String { driver.configuration.clusterID }
+  /// The unique ID that a cluster with a quorum gets at its first election, as 16 hexadecimal digits. Clusters with
+  /// different UIDs never merge. Nil without a quorum, and before that election.
+  public var clusterUID: String? { driver.read { $0.clusterUID }?.description }
   /// This member's clock. Code that sleeps and measures with it runs in virtual time in a `TestCluster`.
   public var clock: MeshClock { driver.runtime.clock }
   let outlet: MessageOutlet

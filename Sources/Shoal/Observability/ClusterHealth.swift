@@ -53,7 +53,8 @@ public struct ClusterHealth: Sendable, Hashable {
     return "\(worst.cause) \(worst.effect) \(worst.remedy)\(rest)"
   }
 
-  package init(_ facts: HealthFacts) {
+  /// - Parameter caveat: what this member cannot see. It follows the summary of a healthy cluster.
+  package init(_ facts: HealthFacts, caveat: String? = nil) {
     var all = facts.ownFindings
     // A process that is cut off, or has not joined yet, knows nothing about other members, so only its own problems are
     // listed.
@@ -61,13 +62,14 @@ public struct ClusterHealth: Sendable, Hashable {
       all +=
         facts.application.findings(at: facts.name) + facts.regions.findings
         + [facts.seatFinding, facts.coordinatorFinding].compactMap(\.self)
-        + facts.regions.homeFindings
+        + facts.regions.homeFindings + facts.regions.tagFindings
         + facts.keyFindings
         + facts.memberFindings
     }
+    all += [facts.foreignFinding].compactMap(\.self)
     all = facts.identities.causes + all + facts.identities.warnings
     findings = all.enumerated().sorted { ($1.element.level, $0.offset) < ($0.element.level, $1.offset) }.map(\.element)
-    praise = facts.praise
+    praise = facts.praise + (caveat.map { " \($0)" } ?? "")
   }
 }
 
@@ -81,6 +83,10 @@ package struct HealthFacts: Sendable {
     package var brokenEnds: [String] = []
     /// The members that drain while they lose most of their packets.
     package var lossy: [String] = []
+    /// The members that have lost TCP.
+    package var withoutStreams: [String] = []
+    /// The addresses of processes of other clusters that this member has met lately.
+    package var foreign: [String] = []
   }
 
   package struct Quorum: Sendable {
@@ -93,12 +99,14 @@ package struct HealthFacts: Sendable {
     package var wantedSize = 0
     /// Whether this process has been a member before its restart, and knows the voters from then.
     package var isRemembered = false
+    /// Voters that run without placement, in a cluster that has it.
+    package var withoutPlacement: [String] = []
 
     package init(size: Int, missing: [String]) { (self.size, self.missing) = (size, missing) }
   }
 
   /// How many partitions have all, some or none of their replicas on living members.
-  package struct Keys: Sendable {
+  package struct Keys: Codable, Sendable {
     package var partitions: Int
     package var copies: Int
     /// The number of replicas that each partition gets once there are enough members.
@@ -118,6 +126,8 @@ package struct HealthFacts: Sendable {
     /// Number of files with entries that this member has set aside.
     package var setAsideFiles = 0
     package var hasMap = true
+    /// Whether a partition lacks a replica, or could lose its entries if one more member failed.
+    package var isAtRisk = false
     package var usedBytes = 0
     /// The memory that entries of stores may take up on this member, in bytes; 0 when the member keeps no entries.
     package var byteLimit = 0
@@ -145,8 +155,9 @@ package struct HealthFacts: Sendable {
   var regions = RegionFacts()
   var application = ApplicationFacts()
   package var quorum: Quorum?
-  /// The number of members that must have joined before any of them votes; nil once they have.
-  package var awaitedVoters: Int?
+  /// The number of members that must have joined before any of them votes, and the founder if it is dead; nil once
+  /// there are voters.
+  package var awaitedVoters: (count: Int, deadFounder: String?)?
   package var mayAnybodyCoordinate = true
   package var hasCoordinator = true
   /// Whether there has been no coordinator for several seconds, so that owners lose their permission to answer.
@@ -201,13 +212,29 @@ package struct HealthFacts: Sendable {
   }
 
   fileprivate var seatFinding: ClusterHealth.Finding? {
-    if let awaitedVoters, living < awaitedVoters {
+    if let founder = awaitedVoters?.deadFounder {
+      return Finding(
+        level: .failing, cause: "\(founder) has died before it chose the first voters, or is cut off.",
+        effect: "Nobody coordinates.",
+        remedy: "Start it again, or run \"shoal evict \(founder)\" if it is gone for good.")
+    }
+    if let awaitedVoters = awaitedVoters?.count, living < awaitedVoters {
       return Finding(
         level: .failing, cause: "\(living) of \(awaitedVoters) expected members have started.",
         effect: "Nobody coordinates before all \(awaitedVoters) have been there once.", remedy: "Start the others.")
     }
     guard let quorum else { return nil }
     guard !quorum.missing.isEmpty else {
+      guard quorum.withoutPlacement.isEmpty else {
+        return Finding(
+          level: 2 * quorum.withoutPlacement.count >= quorum.size ? .failing : .degraded,
+          cause:
+            "\(quorum.withoutPlacement.count) of \(quorum.size) voters run without placement: \(Self.list(quorum.withoutPlacement)).",
+          effect: "Keys are placed only while a majority of the voters runs placement.",
+          remedy: quorum.isOpen
+            ? "Start more agents with --copies; the votes then move to them."
+            : "Start them with --copies, or name other voters.")
+      }
       guard quorum.size < quorum.wantedSize else { return nil }
       return Finding(
         level: .degraded, cause: "The quorum has \(quorum.size) of \(quorum.wantedSize) voters.",
@@ -219,11 +246,13 @@ package struct HealthFacts: Sendable {
     let areAway = missing == 1 ? "voters is away" : "voters are away"
     let cause = "\(missing) of \(quorum.size) \(areAway): \(Self.list(quorum.missing))."
     guard present < majority else {
-      let effect = present == majority ? "One more, and nobody coordinates." : "The others are enough."
+      let effect =
+        present == majority
+        ? "One more, and nobody coordinates." : "The quorum survives \(Self.failures(present - majority))."
       return Finding(
         level: .degraded, cause: cause, effect: effect,
         remedy: quorum.isOpen
-          ? "Start it again, or start another agent, which takes over its vote."
+          ? "Start it again, or start another agent, which takes over its vote once it has run for 10 s."
           : "Start \(missing == 1 ? "it" : "them") again.")
     }
     let needed = majority - present
@@ -233,6 +262,19 @@ package struct HealthFacts: Sendable {
       remedy: missing == 1
         ? "Start it. If it is gone for good, run \"shoal recover\"."
         : "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)")
+  }
+
+  private static func failures(_ count: Int) -> String {
+    count == 0 ? "no failure" : count == 1 ? "1 more failure" : "\(count) more failures"
+  }
+
+  fileprivate var foreignFinding: ClusterHealth.Finding? {
+    guard !links.foreign.isEmpty, joinFailure == nil else { return nil }
+    return Finding(
+      level: .degraded,
+      cause: "\(name) has met another cluster with the same name and key, at \(Self.list(links.foreign)).",
+      effect: "The two refuse each other, and share no members, entries or locks.",
+      remedy: "Correct the seeds that lead from one to the other. To move an agent, stop it and run \"shoal detach\".")
   }
 
   private static let recoveryHint = "If they are gone for good, run \"shoal recover\"."
@@ -335,6 +377,14 @@ package struct HealthFacts: Sendable {
           effect: "Calls to \(silent.count == 1 ? "it" : "them") wait.", remedy: "Run \"shoal why \(silent[0])\"."))
     }
     if !links.broken.isEmpty || !links.brokenEnds.isEmpty { findings.append(linkFinding) }
+    if !links.withoutStreams.isEmpty {
+      findings.append(
+        Finding(
+          level: .degraded,
+          cause: "No TCP connection of \(Self.list(links.withoutStreams)) works, although UDP passes.",
+          effect: "No message arrives there, so other members take over the work if they can.",
+          remedy: "Check the firewall, the sidecar and the limit of open files there."))
+    }
     if !links.lossy.isEmpty {
       findings.append(
         Finding(
@@ -386,7 +436,9 @@ package struct HealthFacts: Sendable {
   fileprivate var praise: String {
     let seats = quorum.map { ", \($0.size) of \($0.size) voters are there" } ?? ""
     let copies = keys.map { ", and every key has \($0.copies) \($0.copies == 1 ? "copy" : "copies")" } ?? ""
-    return living == 1 ? "One member, alone\(seats)\(copies)." : "All \(living) members answer\(seats)\(copies)."
+    let margins = [quorum.map { ($0.size - 1) / 2 }, keys.flatMap { $0.byteLimit > 0 ? $0.copies - 1 : nil }]
+    let margin = margins.compactMap(\.self).min().map { " The cluster survives \(Self.failures($0))." } ?? ""
+    return (living == 1 ? "One member, alone" : "All \(living) members answer") + "\(seats)\(copies).\(margin)"
   }
 
   /// Returns the first five names, and the number of others.

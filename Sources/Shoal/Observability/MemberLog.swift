@@ -113,6 +113,20 @@ final class MemberLog {
       reporter.complain(
         "two clusters that did not know each other have become one, since their name and key are the same; if they should be two, give one of them another name (--cluster)",
         about(theirs).merging(["name": "\(theirs.name)", "met by the cluster of": "\(ours)"]) { $1 })
+    case .otherCluster(let contact):
+      reporter.complain(
+        "a process of another cluster was refused; correct the seeds that lead from one cluster to the other, or move a member with \"shoal detach\"",
+        [
+          "address": "\(contact.endpoint?.description ?? "a client")", "theirs": "\(contact.cluster)",
+          "ours": "\(engine.clusterUID?.description ?? "")",
+        ])
+    case .copiedState:
+      logger.error(
+        "this node's state file is a copy of a running member's, and will not be used again; run \"shoal detach\"")
+    case .streamsLost:
+      reporter.complain(
+        "no TCP connection of this member works, and it drains until that ends; check its firewall or sidecar")
+    case .streamsRestored: logger.notice("TCP is no longer a reason for this member to drain")
     case .otherElection(let name, let election):
       reporter.complain(
         "a process with another election strategy was refused; give all members the same one",

@@ -19,7 +19,7 @@ public struct MeshError: Error, Sendable, CustomStringConvertible {
     case addressUnavailable
     /// Every seed node that answered uses another encryption key than this process.
     case wrongKey
-    /// Every seed node that answered belongs to a cluster with another name (`clusterID`).
+    /// Every seed node that answered belongs to a cluster with another name (`clusterID`) or `Mesh.clusterUID`.
     case wrongCluster
     /// This process and the cluster have no protocol version in common.
     case noCommonVersion

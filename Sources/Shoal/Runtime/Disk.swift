@@ -28,16 +28,6 @@ package protocol DiskThread: Sendable {
   func stop(then stopped: @escaping @Sendable () -> Void)
 }
 
-/// A failed file operation.
-package struct DiskFailure: Error {
-  /// Ends a sentence that begins with the file's path.
-  let what: String
-  /// The system's error number.
-  let code: Int32
-
-  package init(what: String, code: Int32) { (self.what, self.code) = (what, code) }
-}
-
 extension MeshError {
   init(_ failure: DiskFailure, of path: String) {
     let reason = FileFailure.reason(for: NSError(domain: NSPOSIXErrorDomain, code: Int(failure.code)))

@@ -8,9 +8,9 @@ import Darwin
 #endif
 
 /// Finds the local address from which this machine sends packets to other machines.
-enum SourceAddress {
+package enum SourceAddress {
   /// Returns the local address for packets to an endpoint, with port 0; nil when there is no route. Nothing is sent.
-  static func towards(_ endpoint: Endpoint) -> Endpoint? {
+  package static func towards(_ endpoint: Endpoint) -> Endpoint? {
     #if canImport(Glibc)
     let kind = CInt(SOCK_DGRAM.rawValue)
     #else

@@ -17,7 +17,9 @@ package enum SecurePage {
       tls: try context(authorities: ProcessInfo.processInfo.environment["SSL_CERT_FILE"]))
     let answer = try await exchange.perform(
       request.method, request.target, headers: request.headers, body: request.body)
-    guard answer.status == 200 else { throw AdminError(.refused, "the server answered \(answer.status)") }
+    guard answer.status == 200 else {
+      throw AdminError(.refused, WebClient.failure(status: "\(answer.status)", body: answer.body))
+    }
     return String(decoding: answer.body, as: UTF8.self)
   }
 

@@ -16,6 +16,8 @@ package struct SelfReport: Codable, Sendable, Hashable {
   /// What the member does: idle, joining, admitted, leaving or stopped.
   package var state: String
   package var cluster: String
+  /// The unique ID of a cluster with a quorum; absent before its first election.
+  package var clusterUID: String?
   /// The address that this member listens at. Other members reach it at `member.address`.
   package var bound: String
   package var fingerprint: String
@@ -31,7 +33,7 @@ package struct SelfReport: Codable, Sendable, Hashable {
     versions = Versions(
       shoal: ShoalVersion.current, protocolLowest: myself.versions.lowest, protocolHighest: myself.versions.highest)
     state = "\(mesh.phase)"
-    cluster = mesh.clusterID
+    (cluster, clusterUID) = (mesh.clusterID, mesh.clusterUID)
     bound = mesh.boundEndpoint.description
     fingerprint = Hexadecimal.digits(mesh.fingerprint)
     converged = mesh.isConverged

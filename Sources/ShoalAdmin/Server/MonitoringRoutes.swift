@@ -17,13 +17,20 @@ package enum MonitoringRoutes {
     }
     router.get("v1/health") { request, _ in
       try QueryParameters(of: request)
-      return try AdminRoutes.answer(HealthReport(mesh.health))
+      return try AdminRoutes.answer(HealthReport(await mesh.askedHealth()))
     }
     router.get("live") { _, _ in try answer(await mesh.deadness()) }
     router.get("ready") { _, _ in try answer(mesh.unreadiness) }
     router.get("safe") { request, _ in
       guard let name = try QueryParameters(of: request, texts: ["member"]).text("member") else {
-        return try answer(risk(in: mesh))
+        if let risk = risk(in: mesh) { return try answer(risk) }
+        switch await mesh.askForPartitions() {
+        case .told(let keys) where keys.isAtRisk: return try answer(incomplete)
+        case .unanswered:
+          return try answer("this agent runs without placement, and no agent with placement has answered it")
+        case .unknown: return try AdminRoutes.answer(["status": "ok", "partitions": "unknown"])
+        case .told, nil: return try answer(nil)
+        }
       }
       return try answer(RestartRisks(in: mesh).risk(of: try mesh.livingMember(name).name))
     }
@@ -45,6 +52,8 @@ package enum MonitoringRoutes {
     return try AdminRoutes.answer(ErrorReport(error: reason), status: .serviceUnavailable)
   }
 
+  private static let incomplete = "not every partition has all its copies"
+
   /// Why the next member should not be restarted yet; nil when a restart is safe.
   private static func risk(in mesh: Mesh) -> String? {
     if let reason = mesh.unreadiness { return reason }
@@ -61,7 +70,7 @@ package enum MonitoringRoutes {
         "only \(present) of \(seats.count) seats are held, so that one less leaves no majority; missing: \(missing)"
     }
     if mesh.placement.isEnabled, !mesh.placement.isComplete || mesh.placement.hasPartitionAtRisk {
-      return "not every partition has all its copies"
+      return incomplete
     }
     return RestartRisks.commonRisk(in: mesh)
   }

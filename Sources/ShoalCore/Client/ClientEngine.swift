@@ -42,6 +42,7 @@ package struct ClientEngine {
   private enum ClientTimer: BitwiseCopyable {
     case stream
     case search
+    case batch
     case refresh
     case homeless
   }
@@ -57,7 +58,11 @@ package struct ClientEngine {
   private var roster = Roster()
   private var seeds: [SeedAddress] = []
   private var resolving: [(id: ResolveID, seed: String)] = []
-  private var dialled: [Endpoint] = []
+  private var queue = DialQueue()
+  /// The UID of the client's cluster, once a member has told it. Members of other clusters refuse the client then.
+  private var cluster: ClusterUID?
+  /// Whether the cluster keeps its UID when all members restart.
+  private var isClusterLasting = false
   private var streams: [ClientStream] = []
   private var timers = TimerTable<ClientTimer>()
   private var random: PRNG
@@ -78,9 +83,6 @@ package struct ClientEngine {
   private let retryInterval: Nanoseconds
   private let retryLimit: Nanoseconds
   private let clientTimeout: Nanoseconds
-
-  /// Number of addresses that are dialled in one search. Further addresses are skipped.
-  static let dialLimit = 16
 
   package init(
     identity: NodeID, configuration: ClientConfiguration, messaging: MessagingConfiguration, randomSeed: UInt64
@@ -169,7 +171,7 @@ package struct ClientEngine {
   private mutating func search(now: Instant, into outbox: inout Outbox) {
     isBetweenSearches = false
     failures = []
-    dialled = []
+    queue.removeAll()
     for seed in seeds {
       switch seed {
       case .endpoint(let endpoint): seek(endpoint, named: seed.description, now: now, into: &outbox)
@@ -180,7 +182,7 @@ package struct ClientEngine {
         outbox.streamActions.append(.resolve(id, host: host, port: port))
       }
     }
-    for _ in 0..<min(roster.members.count, Self.dialLimit) {
+    for _ in 0..<min(roster.members.count, DialQueue.batch) {
       let endpoint = roster.members[random.below(roster.members.count)].endpoint
       seek(endpoint, named: endpoint.description, now: now, into: &outbox)
     }
@@ -188,9 +190,23 @@ package struct ClientEngine {
   }
 
   private mutating func seek(_ endpoint: Endpoint, named seed: String, now: Instant, into outbox: inout Outbox) {
-    guard !dialled.contains(endpoint), dialled.count < Self.dialLimit else { return }
-    dialled.append(endpoint)
-    dial(endpoint, expected: .unknown, for: .home(seed: seed), now: now, into: &outbox)
+    guard queue.insert(endpoint) else { return }
+    let wasEmpty = queue.isEmpty
+    if !queue.postpones(DialledSeed(address: seed, endpoint: endpoint), now: now) {
+      dial(endpoint, expected: .unknown, for: .home(seed: seed), now: now, into: &outbox)
+    }
+    if wasEmpty, let due = queue.due { timers.set(.batch, at: due) }
+  }
+
+  /// Dials further addresses of a long list.
+  private mutating func dialBatch(now: Instant, into outbox: inout Outbox) {
+    for seed in queue.nextBatch(thenAt: now + DialQueue.interval, random: &random) {
+      dial(seed.endpoint, expected: .unknown, for: .home(seed: seed.address), now: now, into: &outbox)
+    }
+    if let due = queue.due { timers.set(.batch, at: due) }
+    for stream in streams.dropLast(DialQueue.openLimit) where stream.peer == nil {
+      if case .home = stream.purpose { drop(stream.id, into: &outbox) }
+    }
   }
 
   /// Handles the result of looking up a seed's host name. Without endpoints, the look-up has failed.
@@ -204,7 +220,7 @@ package struct ClientEngine {
   }
 
   private var isSearching: Bool {
-    !resolving.isEmpty || streams.contains { if case .home = $0.purpose { true } else { false } }
+    !resolving.isEmpty || !queue.isEmpty || streams.contains { if case .home = $0.purpose { true } else { false } }
   }
 
   private mutating func endSearchIfOver(now: Instant) {
@@ -217,7 +233,10 @@ package struct ClientEngine {
   }
 
   private mutating func note(_ failure: JoinFailure, into outbox: inout Outbox) {
-    failures.append(failure)
+    // Of a long list, only the first silent addresses are reported.
+    if failures.count >= DialQueue.batch, case .stream(let cause) = failure.cause, cause.mayBeFirewall { return }
+    failures.insert(failure, at: failures.count < DialQueue.batch ? failures.count : 0)
+    if failures.count > DialQueue.batch { failures.removeLast() }
     outbox.events.append(.joinFailed(failure))
   }
 
@@ -239,6 +258,7 @@ package struct ClientEngine {
     streams[position].peer = peer
     let start = outbox.bytes.count
     FrameHeader.client(.current).write(to: &outbox.bytes)
+    if let cluster { outbox.bytes.writeField(cluster) }
     outbox.streamActions.append(.write(id, start..<outbox.bytes.count))
   }
 
@@ -248,10 +268,17 @@ package struct ClientEngine {
     do throws(WireError) {
       var reader = ByteReader(frame)
       switch try FrameHeader(from: &reader) {
-      case .admitted: admitted(stream, by: peer, into: &outbox)
+      case .admitted:
+        let fields = try FrameFields(from: reader)
+        if cluster == nil { (cluster, isClusterLasting) = (fields.cluster, fields.namesCluster) }
+        admitted(stream, by: peer, into: &outbox)
       case .refused(let refusal):
+        var cause = JoinFailure.Cause.refused(refusal)
+        if let theirs = try FrameFields(from: reader).cluster, let cluster {
+          cause = .otherCluster(theirs: theirs, ours: cluster, isClient: true)
+        }
         drop(id, into: &outbox)
-        ended(stream, cause: .refused(refusal), now: now, into: &outbox)
+        ended(stream, cause: cause, now: now, into: &outbox)
       default: throw .malformed
       }
     } catch {
@@ -266,6 +293,7 @@ package struct ClientEngine {
     guard case .home = stream.purpose else { return }
     home = peer
     homelessSince = nil
+    queue.dropWaiting()
     for other in streams {
       if case .home = other.purpose { drop(other.id, into: &outbox) }
     }
@@ -336,6 +364,7 @@ package struct ClientEngine {
   private mutating func settle(now: Instant) {
     phase = .connected
     query = nil
+    if cluster == nil, isClusterLasting { cluster = home.flatMap(member)?.record.cluster }
     backoff = retryInterval
     if isStale {
       isStale = false
@@ -374,6 +403,7 @@ package struct ClientEngine {
       case .search:
         guard isBetweenSearches, nextSearch == timer.deadline else { continue }
         search(now: now, into: &outbox)
+      case .batch: if queue.due == timer.deadline { dialBatch(now: now, into: &outbox) }
       case .refresh:
         guard home != nil, query == nil, nextRefresh == timer.deadline else { continue }
         ask(RosterQuery(cursor: 0, fingerprint: roster.fingerprint, position: roster.position))

@@ -18,6 +18,7 @@ struct Context: ~Copyable {
   /// Changes of the member list that the failure detector and the other parts of the engine have yet to handle.
   var changes = Fifo<MemberChange>()
   var markers = MarkerArrivals()
+  var cluster = ClusterGuard()
 
   // The state of this member in the cluster, in four properties. Each of them is changed by one part of the engine
   // only.

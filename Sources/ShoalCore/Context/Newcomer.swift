@@ -3,6 +3,8 @@ struct Newcomer {
   /// The newcomer's member record. Its seniority is set at admission.
   let record: Record
   /// The protocol version that the newcomer and this member use.
+  /// The address that the newcomer believes to have. `record` may have the address that this member sees instead.
+  let ownEndpoint: Endpoint
   let version: UInt8
   let answersChecks: Bool
   /// False if only an open port was found at its address. That port may belong to a later process of its name.

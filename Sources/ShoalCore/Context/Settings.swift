@@ -45,6 +45,7 @@ struct Settings {
   /// The hashes of the configured voters' names; nil when no voters are configured.
   let voters: [UInt64]?
   let leaseTime: Nanoseconds
+  let voterTimeout: Nanoseconds
   /// The hash of all configured rules for choosing the coordinator; 0 for the default rules.
   let coordinationRules: UInt64
   /// The hash of the rules for choosing the coordinator, as Shoal 0.1 computes it. Members that run Shoal 0.1 are
@@ -74,6 +75,9 @@ struct Settings {
   let farewellFanout = 16
   /// The largest number of streams (TCP connections) that this member keeps open. Further inbound ones are closed.
   let streamLimit = 1_024
+
+  /// Whether this member votes or follows a quorum, and so keeps and publishes its cluster's UID.
+  var keepsClusterUID: Bool { isCoordinating && quorum != .none }
 
   /// Whether no two members can coordinate under one epoch.
   var hasUniqueEpochs: Bool { quorum != .none || election != nil }
@@ -111,6 +115,7 @@ struct Settings {
     quorum = configuration.coordination.quorum
     if case .voters(let names) = quorum { voters = SeatList.hashes(of: names) } else { voters = nil }
     leaseTime = Nanoseconds(configuration.coordination.leaseTime)
+    voterTimeout = Nanoseconds(configuration.coordination.voterTimeout)
     firstCoordinationRules =
       quorum == .none
       ? ranking.fingerprint

@@ -119,11 +119,6 @@ struct StreamTable {
     entries.first { if case .dialingChannel(peer) = $0.role { true } else { false } }?.id
   }
 
-  /// Whether this member is connecting to a seed that is not among the members.
-  var isDiallingSeed: Bool {
-    entries.contains { if case .dialingRepair(.unknown) = $0.role { true } else { false } }
-  }
-
   var isAskingSeed: Bool { asked != nil }
 
   /// Whether this process is connecting or connected to a seed in order to join a cluster.

@@ -68,7 +68,7 @@ extension Coordination {
       return
     }
     // This member is asking the voters for a lease already, so there is nothing to do until they answer.
-    if let lease = self.lease, !lease.isHeld { return }
+    if let lease = self.lease, !lease.isHeld || context.members.me.reign == nil { return }
     guard context.now >= nextAttempt else {
       armCoordination(at: nextAttempt, in: &context)
       return
@@ -187,6 +187,7 @@ extension Coordination {
 
   mutating func beginReign(_ claim: ReignClaim, in context: inout Context) {
     isSuspended = false
+    (missingHolders, seatsLookedAt) = ([:], nil)
     operators.forcedUntil = nil
     context.counters.reignsClaimed += 1
     publishReign(claim, in: &context)

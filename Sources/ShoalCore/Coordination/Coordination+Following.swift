@@ -66,6 +66,7 @@ extension Coordination {
   /// Chooses the coordinator by the built-in rule, and begins or ends this member's own term.
   private mutating func deriveCoordinator(in context: inout Context) {
     nameCoordinator(in: &context)
+    chooseFirstVotersAsFounder(in: &context)
     if context.settings.coordinationRules != context.members.table.coordination.ruling, context.phase == .admitted,
       context.members.livingCount > 1
     {
@@ -168,6 +169,7 @@ extension Coordination {
       after = before
       awaitHandover(in: &context)
     }
+    learnUID(from: followed.map { context.members.record($0.index) }, in: &context)
     if followed != nil || after != before {
       handoverDue = nil
       isHandoverOver = false
@@ -179,7 +181,8 @@ extension Coordination {
     if let after {
       history.begin(after, wallMilliseconds: context.time.wallMilliseconds)
       followedBefore = context.settings.hasUniqueEpochs ? after : nil
-      knowsReigns = true
+      // While a quorum is being introduced, the coordinator may still have none.
+      if followed?.claim.seats != nil { knowsReigns = true }
       highestFollowed = max(highestFollowed, after.epoch)
     }
     reign = after

@@ -45,21 +45,8 @@ extension Coordination {
   /// Returns the list of voters that this member would ask for a lease, and whether it is the first list that the
   /// cluster has ever had. The list is nil while none can be made.
   private func seatsToClaim(in context: borrowing Context) -> (SeatList?, isFirst: Bool) {
-    if let seats = vote.seats { return (seats, false) }
-    guard !knowsReigns else { return (nil, false) }
-    guard case .expectedSize(let size) = context.settings.quorum else {
-      return (context.settings.voters.map { SeatList(names: $0) }, true)
-    }
-    var senior: [(seniority: UInt64, id: NodeID, name: UInt64)] = []
-    for index in context.members.living {
-      let record = context.members.record(index)
-      guard record.role == .member else { continue }
-      senior.append((record.seniority, record.id, record.nameHash))
-    }
-    guard senior.count >= size else { return (nil, false) }
-    senior.sort { ($0.seniority, $0.id) < ($1.seniority, $1.id) }
-    let names = Set(senior.prefix(size).map(\.name))
-    return names.count == size ? (SeatList(names: Array(names)), true) : (nil, false)
+    if let seats = vote.seats { return (seats, seats.change == 0 && !knowsReigns) }
+    return knowsReigns ? (nil, false) : (context.settings.voters.map { SeatList(names: $0) }, true)
   }
 
   /// Asks the voters for a lease under a new epoch. This member's own vote, if it has one, comes first.
@@ -170,6 +157,7 @@ extension Coordination {
         publishReign(self.claim(of: lease), in: &context)
       }
       reseatIfNeeded(in: &context)
+      if context.members.me.reign == nil { beginReignIfSettled(in: &context) }
       return
     }
     guard context.now < lease.end else { return }
@@ -180,6 +168,20 @@ extension Coordination {
     self.lease?.isHeld = true
     self.lease?.nextRound = context.now + Lease.renewal(context.settings.leaseTime)
     armCoordination(at: context.now + Lease.renewal(context.settings.leaseTime), in: &context)
+    // A new cluster gets its UID before any member coordinates.
+    if !knowsReigns, missingUID(under: lease, in: context) != nil {
+      seatsLookedAt = nil
+      reseatIfNeeded(in: &context)
+    } else {
+      beginReign(claim(of: lease), in: &context)
+    }
+  }
+
+  /// Begins the first term of a new cluster, once a majority of the voters has the cluster's UID.
+  private mutating func beginReignIfSettled(in context: inout Context) {
+    guard let lease = self.lease, lease.isSettled, lease.lasts(at: context.now), wantsToClaim(in: context) else {
+      return
+    }
     beginReign(claim(of: lease), in: &context)
   }
 
@@ -187,9 +189,12 @@ extension Coordination {
     ReignClaim(epoch: lease.epoch, reason: lease.reason, seats: lease.seats)
   }
 
-  /// Whether a received list of voters can be used: a quorum is configured here, and the list is not empty.
-  private func isPossible(_ seats: SeatList, in context: borrowing Context) -> Bool {
-    context.settings.quorum != .none && !seats.names.isEmpty
+  /// Whether a received list of voters can be used: a quorum is configured here, and the list is this cluster's.
+  func isPossible(_ seats: SeatList, in context: borrowing Context) -> Bool {
+    // A member that has only heard the UID must not go back to voters that it has known before.
+    let isOutdated = context.cluster.uid != nil && highestFollowed == 0 && seats.change < SeatList.changesForUID
+    return context.settings.quorum != .none && !seats.names.isEmpty && !isOutdated
+      && !context.cluster.isForeign(seats.cluster)
   }
 
   /// Asks other members for the list of voters. A coordinator publishes the list in its record. Without a coordinator,
@@ -250,7 +255,9 @@ extension Coordination {
     guard let lease = self.lease, !isLeaseToRemember else { return }
     if lease.isHeld, context.now >= lease.end, context.plantedBug != .leaseNeverEnds {
       endLostLease(in: &context)
-    } else if !lease.isHeld, context.now >= lease.giveUpAt || !wantsToClaim(in: context) {
+    } else if !lease.isHeld || context.members.me.reign == nil,
+      !lease.isHeld && context.now >= lease.giveUpAt || !wantsToClaim(in: context)
+    {
       // Pauses before the next attempt to get a lease, so that other candidates for coordinator get their turn.
       nextAttempt = context.now + context.random.jitter(context.settings.leaseTime)
       releaseLease(in: &context)
@@ -263,6 +270,7 @@ extension Coordination {
   }
 
   private mutating func endLostLease(in context: inout Context) {
+    guard context.members.me.reign != nil else { return releaseLease(in: &context) }
     context.counters.leasesLost += 1
     context.counters.reignsEnded += 1
     releaseLease(in: &context)

@@ -25,15 +25,21 @@ extension Coordination {
 
   /// Asks a few members whether the cluster has had a coordinator, and which voters. Members that join during a vacancy
   /// could otherwise take themselves for the first ones, and form a second quorum. Called once a probe period.
-  mutating func askForPast(in context: inout Context) {
-    guard case .expectedSize = context.settings.quorum, !knowsReigns, vote.seats == nil, context.members.livingCount > 1
-    else { return }
+  ///
+  /// - Parameter informed: a further member to ask, which knows the voters.
+  mutating func askForPast(also informed: SlotIndex? = nil, in context: inout Context) {
+    guard context.members.livingCount > 1 else { return }
+    if knowsReigns {
+      guard vote.seats == nil, context.cluster.uid != nil else { return }
+    } else {
+      guard case .expectedSize = context.settings.quorum, vote.seats?.change ?? 0 == 0 else { return }
+    }
     var question = seatsQuestion(in: context)
     question.isHeld = true
     let sequence = context.drawSequence()
     pastQuery = sequence
-    for _ in 0..<Self.seatsAskedLimit {
-      guard let index = context.members.randomLiving(&context.random) else { return }
+    for number in 0..<Self.seatsAskedLimit {
+      guard let index = (number == 0 ? informed : nil) ?? context.members.randomLiving(&context.random) else { return }
       // Most members do not answer, so this question must not count as missed.
       sendLease(.leaseRequest, sequence: sequence, to: index, expectsAnswer: false, in: &context) {
         question.write(to: &$0)
@@ -43,11 +49,14 @@ extension Coordination {
 
   /// Adopts the voters of a cluster that has had a coordinator.
   mutating func learnPast(_ seats: SeatList, in context: inout Context) {
-    guard vote.seats == nil, !seats.names.isEmpty else { return }
+    guard vote.seats == nil || !knowsReigns && vote.seats?.change == 0 && vote.seats != seats,
+      isPossible(seats, in: context)
+    else { return }
     knowsReigns = true
     releaseLease(in: &context)
     vote.adopt(seats)
     remember(in: &context)
+    armCoordination(at: context.now, in: &context)
   }
 
   /// The living voters that do not answer this member directly, if it should coordinate and the others are no majority.

@@ -6,17 +6,31 @@ extension Coordination {
       seatsLookedAt != context.members.table.coordination.version || seatsDue.map({ context.now >= $0 }) ?? false
     else { return }
     noteMissingHolders(of: lease, in: context)
-    guard let (names, size) = nextSeats(after: lease.seats, in: context) else {
+    let uid = missingUID(under: lease, in: context)
+    // Before its first term, a coordinator only adds the UID.
+    let next = context.members.me.reign == nil ? nil : nextSeats(after: lease.seats, in: context)
+    guard let (names, size) = uid == nil ? next : (lease.seats.names, lease.seats.size) else {
       seatsLookedAt = context.members.table.coordination.version
-      return
+      return planImprovement(of: lease.seats, in: context)
     }
     // First store the unchanged list of voters under this coordinator's epoch. Otherwise a change that an earlier
     // coordinator has begun could still succeed, and there would be two lists of voters.
     let isOurs = lease.seats.epoch == lease.epoch
     context.counters.seatsChanged += 1
-    self.lease?.reseat(isOurs ? names : lease.seats.names, size: isOurs ? size : lease.seats.size)
+    self.lease?.reseat(
+      isOurs ? names : lease.seats.names, size: isOurs ? size : lease.seats.size, adding: isOurs ? uid : nil)
     self.lease?.nextRound = context.now
     armCoordination(at: context.now, in: &context)
+  }
+
+  /// Plans the next look for better voters. A look passes over all members, so there is at most one a second.
+  private mutating func planImprovement(of seats: SeatList, in context: borrowing Context) {
+    guard case .expectedSize = context.settings.quorum else { return }
+    if context.now >= nextImprovement {
+      nextImprovement = context.now + .seconds(1)
+      guard SeatZones(seats, in: context).awaitsStableMember(in: context) else { return }
+    }
+    seatsDue = .earlier(seatsDue, nextImprovement)
   }
 
   /// By how many changes a forced list of voters is ahead, so that it replaces all lists that the lost voters made.
@@ -36,20 +50,22 @@ extension Coordination {
     vote.adopt(
       SeatList(
         change: min(seats.change + Self.forcedLead, SeatList.changeLimit - 1), epoch: context.members.highestEpoch,
-        names: living.isEmpty ? [own] : living))
+        names: living.isEmpty ? [own] : living, cluster: context.cluster.uid ?? seats.cluster))
     remember(in: &context)
     armCoordination(at: context.now, in: &context)
   }
 
-  /// Records which voters are not running, and since when this coordinator has seen them missing.
+  /// Records which voters are not running, and since when. A voter that this coordinator has not seen die
+  /// counts as missing from now on.
   private mutating func noteMissingHolders(of lease: Lease, in context: borrowing Context) {
     var missing: [UInt64: Instant] = [:]
     for name in lease.seats.names
     where name != context.members.me.nameHash && context.members.table.livingHolder(ofName: name) == nil {
-      missing[name] = lease.seats.epoch == lease.epoch ? missingHolders[name] ?? context.now : context.now
+      let death = context.members.table.deadHolder(ofName: name).map { context.members.table.buriedAt($0) }
+      missing[name] = death ?? missingHolders[name] ?? context.now
     }
     missingHolders = missing
-    seatsDue = missing.values.min().map { max($0 + Self.seatPatience, context.now + Self.seatsInterval) }
+    seatsDue = missing.values.min().map { max($0 + context.settings.voterTimeout, context.now + Self.seatsInterval) }
     let hasLeft = departuresSince != nil && context.members.table.departedName(among: lease.seats.names) != nil
     let isAnyLeaving = hasLeft || SeatZones(lease.seats, in: context).isAnyLeaving
     departuresSince = isAnyLeaving ? departuresSince ?? context.now : nil
@@ -58,11 +74,10 @@ extension Coordination {
     }
   }
 
-  /// Returns a voter that must be replaced, because it has left for good or has been missing for `seatPatience`.
-  private func goneHolder(of seats: SeatList, in context: borrowing Context) -> UInt64? {
-    guard !missingHolders.isEmpty else { return nil }
-    let late = seats.names.first { missingHolders[$0].map { context.now >= $0 + Self.seatPatience } ?? false }
-    return context.members.table.departedName(among: seats.names) ?? late
+  /// Returns a voter that has been missing for `voterTimeout`.
+  private func lateHolder(of seats: SeatList, in context: borrowing Context) -> UInt64? {
+    seats.names.first { name in missingHolders[name].map { context.now >= $0 + context.settings.voterTimeout } ?? false
+    }
   }
 
   /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
@@ -98,8 +113,8 @@ extension Coordination {
   }
 
   /// Moves the list of voters towards the members that were admitted first. The next member gets a free vote, or
-  /// replaces a voter that drains, leaves, has left, has been missing for `seatPatience`, or is in a crowded zone. Only
-  /// one name changes at a time, and only if a member can take the vote.
+  /// replaces a voter that drains, leaves, has left, has been missing for `voterTimeout`, is less fit, or is in a
+  /// crowded zone. Only one name changes at a time, and only if a member can take the vote.
   private func nextSeats(after seats: SeatList, towards size: Int, in context: borrowing Context) -> (
     names: [UInt64], size: Int
   )? {
@@ -116,13 +131,15 @@ extension Coordination {
       guard let given = missing ?? seats.names.first(where: { $0 != context.members.me.nameHash }) else { return nil }
       return (seats.names.filter { $0 != given }, seats.size)
     }
-    let (zones, gone) = (SeatZones(seats, in: context), goneHolder(of: seats, in: context))
+    let zones = SeatZones(seats, in: context)
     if seats.names.count < size { return zones.next(in: context).map { (seats.names + [$0.name], seats.size) } }
-    let retiring = zones.retiring
-    guard gone != nil || retiring != nil || zones.areShared, seats.names.count > seats.majority,
+    let departed = missingHolders.isEmpty ? nil : context.members.table.departedName(among: seats.names)
+    let (late, retiring) = (lateHolder(of: seats, in: context), zones.retiring)
+    guard departed ?? late ?? retiring != nil || context.now >= nextImprovement, seats.names.count > seats.majority,
       departuresSince.map({ context.now >= $0 + Self.departurePatience }) ?? true,
       let next = zones.next(in: context), !next.isLeaving,
-      let given = gone ?? (next.isRetiring ? nil : retiring ?? zones.surplus(for: next.zone, in: context))
+      let given = departed ?? (next.isStable ? late : nil)
+        ?? (next.isRetiring ? nil : retiring ?? zones.surplus(for: next, in: context))
     else { return nil }
     return (seats.names.filter { $0 != given }, seats.size)
   }

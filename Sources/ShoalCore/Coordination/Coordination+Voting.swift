@@ -65,7 +65,7 @@ extension Coordination {
   func verdict(on request: LeaseRequest, by claimant: NodeID, in context: borrowing Context) -> LeaseVerdict {
     if context.plantedBug == .grantsEverybody, request.seats.contains(context.members.me.nameHash) { return .granted }
     guard !context.isIsolated, !context.isProvingLinks else { return .abstains }
-    guard !request.seats.names.isEmpty else { return .notSeated }
+    guard !request.seats.names.isEmpty, !context.cluster.isForeign(request.seats.cluster) else { return .notSeated }
     let listsAreDrawn = if case .expectedSize = context.settings.quorum { true } else { false }
     return vote.verdict(
       on: request, by: claimant, seat: context.members.me.nameHash, knowsReigns: knowsReigns,
@@ -121,6 +121,9 @@ extension Coordination {
     memory.grantedTo = vote.claimant
     memory.followedEpoch = highestFollowed
     memory.seats = vote.seats
+    // Without its voters, a member could neither elect a coordinator nor found its cluster again.
+    if context.settings.keepsClusterUID, vote.seats != nil { memory.cluster = context.cluster.uid }
+    memory.process = context.members.me.id
     memory.history = history.reigns
     memory.hasQuorum = context.settings.quorum != .none
     memory.leaseTime = vote.leaseTime
@@ -134,5 +137,10 @@ extension Coordination {
     sendRememberedGrant(in: &context)
     publishRememberedClaim(in: &context)
     beginRememberedLease(in: &context)
+    // This member's own vote for a changed list of voters counts from the next round on.
+    if context.settings.remembers, lease?.before != nil {
+      lease?.nextRound = context.now
+      armCoordination(at: context.now, in: &context)
+    }
   }
 }

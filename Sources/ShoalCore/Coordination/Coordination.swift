@@ -19,6 +19,11 @@ struct Coordination {
   /// voters exists already, and a claim with a new first list is refused.
   var knowsReigns: Bool
 
+  /// For how many probe periods this member has been next to choose the first voters, in place of the founder.
+  var periodsAsSuccessor = 0
+  /// The process that has written this member's state file; nil without one.
+  let predecessor: NodeID?
+
   /// This member's vote for a coordinator.
   var vote: Vote
   /// The lease that this member has as coordinator, or tries to get; nil otherwise.
@@ -28,6 +33,8 @@ struct Coordination {
   /// When this coordinator checks the list of voters again although no member has joined or left; nil while no voter is
   /// missing.
   var seatsDue: Instant?
+  /// The earliest time at which this coordinator looks for members that would be better voters.
+  var nextImprovement = Instant.zero
   /// Since when this coordinator has known of voters that have announced their leave; nil while there are none.
   var departuresSince: Instant?
   /// The number of the pending request to other members for the list of voters, and when it is repeated; nil when there
@@ -82,7 +89,8 @@ struct Coordination {
   ///   - hasQuorum: whether a quorum is configured now.
   init(memory: CoordinationMemory?, hasQuorum: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
     vote = Vote(memory: memory, abstainsUntil: abstainsUntil)
-    knowsReigns = memory.map { $0.hasQuorum && hasQuorum && $0.followedEpoch > 0 } ?? false
+    predecessor = memory?.process
+    knowsReigns = memory.map { $0.hasQuorum && hasQuorum && ($0.followedEpoch > 0 || $0.cluster != nil) } ?? false
     followedBefore = memory?.history.last?.reign
     history = ReignHistory(memory?.history ?? [])
     history.end(for: .other, wallMilliseconds: wallMilliseconds)
@@ -122,8 +130,6 @@ struct Coordination {
   /// How long a member that should coordinate, but knows too few running voters, waits before it asks others for the
   /// list of voters again.
   static let seatsInterval = Nanoseconds.milliseconds(500)
-  /// How long a voter may be missing before another member replaces it.
-  static let seatPatience = Nanoseconds.seconds(300)
   /// How long a voter that leaves keeps its vote. When all members are stopped together, the others announce that in
   /// this time, and the voters stay the same.
   static let departurePatience = Nanoseconds.seconds(1)

@@ -7,4 +7,6 @@ struct DrainCause: OptionSet, Sendable, BitwiseCopyable {
   static let packetLoss = DrainCause(rawValue: 1 << 0)
   /// The member's disk or its health check fails.
   static let failure = DrainCause(rawValue: 1 << 1)
+  /// None of the member's TCP connections works.
+  static let noStreams = DrainCause(rawValue: 1 << 2)
 }

@@ -114,10 +114,11 @@ struct Lease {
     return true
   }
 
-  /// Changes one name in the list of voters, or the number of votes by one.
-  mutating func reseat(_ names: [UInt64], size: Int) {
+  /// Changes one name in the list of voters, changes the number of votes by one, or adds the cluster's UID.
+  mutating func reseat(_ names: [UInt64], size: Int, adding cluster: ClusterUID? = nil) {
     before = seats
-    seats = SeatList(change: seats.change + 1, epoch: epoch, size: size, names: names)
+    seats = SeatList(
+      change: seats.change + 1, epoch: epoch, size: size, names: names, cluster: seats.cluster ?? cluster)
     grants.removeAll { grant in !names.contains(grant.name) && before?.contains(grant.name) != true }
     for place in grants.indices { grants[place].holdsSeats = false }
     for name in names where !grants.contains(where: { $0.name == name }) { grants.append(Grant(name: name)) }

@@ -1,29 +1,58 @@
-/// The regions and zones of the voters, which members state in their tags. Voters are spread over regions first, and
-/// then over zones, so that the failure of one of them does not take away the majority.
+/// Chooses the members that should vote. Voters must be fit for the job, and are spread over regions first, and then
+/// over zones, so that the failure of one of them does not take away the majority.
 struct SeatZones {
+  /// A member that has a vote, or could get one.
+  struct Candidate {
+    let name: UInt64
+    let zone: Location
+    /// 0 for a member with placement and a region. Without placement, a voter keeps no partition maps, which is worse
+    /// than an unknown region.
+    let handicap: Int
+    let isRetiring: Bool
+    let isLeaving: Bool
+    /// Whether the member has been alive, and not suspected, for `stableTime`.
+    let isStable: Bool
+
+    fileprivate init(_ index: SlotIndex, in context: borrowing Context) {
+      let record = context.members.record(index)
+      (name, zone) = (record.nameHash, record.location)
+      handicap = (record.lacksPlacement ? 2 : 0) + (zone.region == 0 ? 1 : 0)
+      (isRetiring, isLeaving) = (record.isRetiring, record.flags.contains(.leaving))
+      isStable = SeatZones.isStable(index, in: context)
+    }
+  }
+
+  /// How long a member must have been alive before it replaces a dead voter, in milliseconds.
+  private static let stableTime: UInt64 = 10_000
+
   private let seats: SeatList
-  /// The living voters and their zones.
-  private var holders: [(name: UInt64, zone: Location, isRetiring: Bool)] = []
-  /// Whether any voter has announced that it leaves.
-  private(set) var isAnyLeaving = false
+  /// The living voters.
+  private var holders: [Candidate] = []
 
   init(_ seats: SeatList, in context: borrowing Context) {
     self.seats = seats
     for name in seats.names {
       let index =
         name == context.members.me.nameHash ? context.members.myIndex : context.members.table.livingHolder(ofName: name)
-      if let record = index.map({ context.members.record($0) }) {
-        holders.append((name, record.location, record.isRetiring))
-        if record.flags.contains(.leaving) { isAnyLeaving = true }
-      }
+      if let index { holders.append(Candidate(index, in: context)) }
     }
   }
 
-  /// Whether any voter has the tag `region` or `zone`.
-  private var areTold: Bool { holders.contains { $0.zone != Location() } }
-  /// Whether two or more voters are in one region, so that spreading them may be possible. False when no voter states
-  /// where it is.
-  var areShared: Bool { areTold && Set(holders.map(\.zone.region)).count < holders.count }
+  /// Whether any voter has announced that it leaves.
+  var isAnyLeaving: Bool { holders.contains(where: \.isLeaving) }
+
+  /// Whether a member without a vote is not stable yet, so that time alone can change the choice. O(members).
+  func awaitsStableMember(in context: borrowing Context) -> Bool {
+    context.members.living.contains {
+      !Self.isStable($0, in: context) && !seats.contains(context.members.record($0).nameHash)
+    }
+  }
+
+  private static func isStable(_ index: SlotIndex, in context: borrowing Context) -> Bool {
+    // After the clock was set back, the difference wraps around, and the member counts as stable.
+    context.members.status(index) == .alive
+      && context.time.wallMilliseconds &- context.members.table.statusSince(index) >= stableTime
+  }
 
   /// The numbers of voters in the region of a zone, and in the zone itself.
   private func crowd(at zone: Location, besides name: UInt64? = nil) -> (region: Int, zone: Int) {
@@ -31,26 +60,22 @@ struct SeatZones {
     return (others.count { $0.zone.region == zone.region }, others.count { $0.zone == zone })
   }
 
-  /// Returns the member that becomes the next voter: the most senior one in the region, and then the zone, with the
-  /// fewest voters. Members that drain or leave come last. O(members).
-  func next(in context: borrowing Context) -> (name: UInt64, zone: Location, isRetiring: Bool, isLeaving: Bool)? {
-    let areTold = areTold
-    var best: (count: (region: Int, zone: Int), record: Record, zone: Location)?
+  /// Returns the member that becomes the next voter: the fittest one, then a stable one, then the most senior one in
+  /// the region and the zone with the fewest voters. Members that drain or leave come last. O(members).
+  func next(in context: borrowing Context) -> Candidate? {
+    var best: (rank: (Int, Int, Int, Int, UInt64, NodeID), candidate: Candidate)?
     for index in context.members.living {
       let record = context.members.record(index)
       guard record.role == .member, !seats.contains(record.nameHash) else { continue }
-      let zone = areTold ? record.location : Location()
-      let count = record.isRetiring ? (region: Int.max, zone: 0) : crowd(at: zone)
-      if let best,
-        (best.count.region, best.count.zone, best.record.seniority, best.record.id) < (
-          count.region, count.zone, record.seniority, record.id
-        )
-      {
-        continue
-      }
-      best = (count, record, zone)
+      let candidate = Candidate(index, in: context)
+      let (region, zone) = crowd(at: candidate.zone)
+      let rank = (
+        candidate.isRetiring ? .max : candidate.handicap, candidate.isStable ? 0 : 1, region, zone, record.seniority,
+        record.id
+      )
+      if best.map({ rank < $0.rank }) ?? true { best = (rank, candidate) }
     }
-    return best.map { ($0.record.nameHash, $0.zone, $0.record.isRetiring, $0.record.flags.contains(.leaving)) }
+    return best?.candidate
   }
 
   /// Returns the voter to replace next because some voter drains or leaves; nil when none does. While a majority would
@@ -60,15 +85,18 @@ struct SeatZones {
     return holders.count > seats.majority ? name : seats.names.first { name in !holders.contains { $0.name == name } }
   }
 
-  /// Returns the voter that should give its vote to a member in `zone`, because its own region or zone has too many
-  /// voters. Nil if that would not spread them better.
-  func surplus(for zone: Location, in context: borrowing Context) -> UInt64? {
-    let others = holders.filter {
-      $0.name != context.members.me.nameHash && crowd(at: $0.zone, besides: $0.name) > crowd(at: zone, besides: $0.name)
+  /// Returns the voter that should give its vote to a candidate, because it is less fit, or because its own region or
+  /// zone has too many voters. Nil if the change would be no improvement, or would leave no living majority.
+  func surplus(for candidate: Candidate, in context: borrowing Context) -> UInt64? {
+    guard holders.count > seats.majority else { return nil }
+    let others = holders.filter { holder in
+      guard holder.handicap == candidate.handicap else { return holder.handicap > candidate.handicap }
+      return holder.name != context.members.me.nameHash
+        && crowd(at: holder.zone, besides: holder.name) > crowd(at: candidate.zone, besides: holder.name)
     }
     return others.max { left, right in
       let (one, other) = (crowd(at: left.zone), crowd(at: right.zone))
-      return (one.region, one.zone, left.name) < (other.region, other.zone, right.name)
+      return (left.handicap, one.region, one.zone, left.name) < (right.handicap, other.region, other.zone, right.name)
     }?.name
   }
 }

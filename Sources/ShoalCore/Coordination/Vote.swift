@@ -19,7 +19,7 @@ struct Vote {
   private(set) var leaseTime: Nanoseconds
   /// The earliest time at which this member may vote after its start. The votes that it gave before a restart must run
   /// out first.
-  let abstainsUntil: Instant
+  private(set) var abstainsUntil: Instant
 
   init(memory: CoordinationMemory?, abstainsUntil: Instant) {
     epoch = memory?.grantedEpoch ?? 0
@@ -36,9 +36,8 @@ struct Vote {
   ///   - knowsReigns: whether this member has ever followed a coordinator under this quorum. If so, a list of voters
   ///     exists, and no candidate may bring a first one.
   ///   - listsAreDrawn: whether the first voters are the members that were admitted first, instead of configured ones.
-  ///     If members come and go before there is a coordinator, voters may hold two different first lists, neither with
-  ///     a majority. A voter that has never followed a coordinator may then change to the other list. This is safe
-  ///     while no more members run than there are votes, as `Quorum.expectedSize` requires.
+  ///     If the clusters of two founders merge before there is a coordinator, voters hold two different first lists. A
+  ///     voter that has never followed a coordinator may then change to the other list.
   ///   - followed: the highest epoch that this member has followed, and its coordinator.
   func verdict(
     on request: LeaseRequest, by claimant: NodeID, seat: UInt64, knowsReigns: Bool, listsAreDrawn: Bool,
@@ -72,7 +71,9 @@ struct Vote {
     return hasChanged
   }
 
-  mutating func adopt(_ seats: SeatList) { self.seats = seats }
+  mutating func adopt(_ seats: SeatList?) { self.seats = seats }
+
+  mutating func abstain(until end: Instant) { abstainsUntil = max(abstainsUntil, end) }
 
   /// Makes this member free to vote for another one, because the coordinator has given up its lease.
   mutating func release(_ epoch: UInt64, by claimant: NodeID) {

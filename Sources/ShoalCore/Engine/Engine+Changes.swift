@@ -8,6 +8,7 @@ extension Engine {
       detector.follow(change, in: &context)
       metadata.follow(change, in: &context)
       seeds.follow(change, in: &context)
+      coordination.follow(change, in: &context)
       clients.follow(change, in: context)
       bury(change)
       followNames(change)

@@ -69,6 +69,7 @@ extension Engine {
         let index = context.members.find(peer)
       else { return }
       detector.probeNow(index, in: &context)
+      detector.streams.noteTrouble(with: peer, at: context.now)
     case .dial(let peer, let helper):
       if let direct = context.streams.channelDial(to: peer) { context.drop(direct) }
       guard isLivingPeer(peer) else { return context.outbox.handovers.append(.failed(peer)) }

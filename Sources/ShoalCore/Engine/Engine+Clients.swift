@@ -8,15 +8,25 @@
 /// ```
 extension Engine {
   /// Admits a client, or refuses it with a reason.
-  mutating func admitClient(_ id: StreamID, peer: NodeID, versions: WireVersionRange) {
-    if let refusal = refusal(ofClient: peer, versions: versions) {
+  mutating func admitClient(_ id: StreamID, peer: NodeID, versions: WireVersionRange, cluster: ClusterUID?) {
+    if context.refusesForeign(cluster, at: nil, on: id) {
+      context.counters.clientsRefused += 1
+      return
+    }
+    // Before its first election, this member cannot tell whether it belongs to the client's cluster.
+    let isUndecided = cluster != nil && context.settings.keepsClusterUID && !coordination.knowsReigns
+    if let refusal = isUndecided ? .notAdmitted : refusal(ofClient: peer, versions: versions) {
       context.counters.clientsRefused += 1
       context.write(.refused(refusal), on: id)
       context.drop(id)
       return
     }
     context.streams[id] = .client(peer: peer)
-    context.write(.admitted(version: versions.common(with: context.members.me.versions) ?? versions.lowest), on: id)
+    context.write(.admitted(version: versions.common(with: context.members.me.versions) ?? versions.lowest), on: id) {
+      // A cluster without state files gets a new UID when all members restart, and its clients must follow it then.
+      [isLasting = context.settings.keepsClusterUID && context.settings.remembers, uid = context.cluster.uid] bytes in
+      if isLasting { bytes.writeField(uid) }
+    }
   }
 
   private func refusal(ofClient peer: NodeID, versions: WireVersionRange) -> Refusal? {

@@ -59,8 +59,10 @@ extension Engine {
       detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context)
     }
     coordination.askForPast(in: &context)
+    coordination.chooseFirstVotersAsSuccessor(in: &context)
     coordination.callAbsentVoters(in: &context)
     guard mayChangeRecord else { return }
+    coordination.publishUID(in: &context)
     var detoured = 0
     for index in coordination.doubtedVoters(in: context) {
       if detector.detours[context.members.id(index)]?.helper != nil { detoured += 1 }

@@ -32,7 +32,7 @@ extension Engine {
   /// Whether all seeds that this process has asked for admission have failed or refused, and it now waits before it
   /// asks them again.
   package var isBetweenJoinRounds: Bool {
-    context.phase == .joining && seeds.resolving.isEmpty && !context.streams.isSearching
+    context.phase == .joining && !seeds.isInRound(context)
   }
 
   package var myself: Member {
@@ -264,6 +264,17 @@ extension Engine {
   /// The quorum's voters as this member knows them, by hashes of their names. Before the first coordinator, these are
   /// the configured voters, or nil.
   package var seats: SeatList? { coordination.seats(in: context) }
+
+  /// The UID of this member's cluster; nil without a quorum, and before the first election.
+  package var clusterUID: ClusterUID? { context.cluster.uid }
+
+  /// The processes of other clusters that this one has met lately.
+  package func foreignContacts(at now: Instant) -> [ForeignContact] {
+    context.cluster.contacts.filter { now.since($0.time) < ClusterGuard.memory }
+  }
+
+  /// The dead member without which the cluster cannot get its first voters.
+  package var awaitedFounder: Member? { coordination.awaitedFounder(in: context).map { context.members.member($0) } }
 
   /// The quorum's voters with their names, sorted. Empty without a quorum.
   package var namedSeats: [Seat] { coordination.namedSeats(in: context) }

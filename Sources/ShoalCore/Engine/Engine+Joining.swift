@@ -16,9 +16,10 @@ extension Engine {
     // Use an incarnation above all that seeds may have granted to this process in earlier attempts to join. Then no
     // member knows a different record with this incarnation.
     enter(as: context.members.me.with(incarnation: seeds.asked + 1, seniority: 1))
+    coordination.admitted(with: nil, in: &context)
     context.outbox.events.append(.admitted(myself, founded: true))
     seeds.close(except: nil, in: &context)
-    seeds.resetBackoff()
+    seeds.admitted(in: &context)
     endRoundIfOver()
   }
 
@@ -34,6 +35,8 @@ extension Engine {
       Jump.isAcceptable(from: 0, to: granted.seniority), granted.name == context.members.me.name
     else { throw .malformed }
     guard context.phase == .joining else { return context.drop(id) }
+    guard !context.cluster.isForeign(granted.cluster) else { throw .malformed }
+    let voters = try FrameFields(from: reader).voters
     if context.settings.election != nil {
       // Seeds of earlier releases admit a process whatever its election strategy is.
       var rest = reader
@@ -45,8 +48,10 @@ extension Engine {
     }
     let own = context.members.me.with(
       incarnation: granted.incarnation, seniority: granted.seniority, endpoint: granted.endpoint,
-      supersedes: .some(granted.supersedes))
+      supersedes: .some(granted.supersedes)
+    ).with(cluster: granted.cluster)
     enter(as: granted)
+    coordination.admitted(with: voters, in: &context)
     // A seed with an earlier version of Shoal leaves out the fields of this member's record that it does not know, so
     // publish them again.
     if !own.hasWords(of: granted) { context.publish(own.with(incarnation: granted.incarnation + 1)) }
@@ -83,7 +88,7 @@ extension Engine {
   mutating func joinEnded(_ id: StreamID) {
     context.pullingTable = nil
     context.outbox.events.append(.admitted(myself, founded: false))
-    seeds.resetBackoff()
+    seeds.admitted(in: &context)
     endRoundIfOver()
     antiEntropy.compareSoon(in: &context)
     leaveIfPostponed()
@@ -91,18 +96,31 @@ extension Engine {
 
   /// Handles a seed's refusal to admit this process. A final refusal, such as for a wrong version, stops this process.
   /// After any other refusal, this process asks the next seed.
-  mutating func seedRefused(
-    _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, endpoint: Endpoint?
-  ) {
-    if refusal != .notAdmitted { seeds.noteRefusal() }
-    let cause: JoinFailure.Cause =
-      if refusal == .unreachable, let endpoint { .notReached(endpoint) } else { .refused(refusal) }
-    if refusal.isFinal || !seeds.isFormerPeer(seed.endpoint) {
-      context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: cause)))
+  mutating func seedRefused(_ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, fields: FrameFields) {
+    if refusal == .invalidRecord, let name = fields.election {
+      return stop(because: seed, electsBy: name.isEmpty ? nil : name)
     }
+    if let theirs = fields.cluster, let ours = context.cluster.uid, context.reportsForeign(theirs, at: seed.endpoint) {
+      report(.otherCluster(theirs: theirs, ours: ours, isClient: false), of: seed)
+      seeds.isForeign(seed.endpoint)
+      context.drop(id)
+      return askNextSeed()
+    }
+    if refusal != .notAdmitted { seeds.noteRefusal() }
+    if refusal == .nameTaken, let holder = fields.holder, holder == coordination.predecessor {
+      context.outbox.notices.append(.copiedState)
+    }
+    let cause: JoinFailure.Cause =
+      if refusal == .unreachable, let endpoint = fields.endpoint { .notReached(endpoint) } else { .refused(refusal) }
+    report(cause, of: seed)
     guard !refusal.isFinal else { return stop(.refused(refusal)) }
-    seeds.refused(id, seed: seed, peer: peer, refusal: refusal, in: &context)
+    seeds.refused(id, seed: seed, peer: peer, refusal: refusal, at: fields.endpoint, in: &context)
     askNextSeed()
+  }
+
+  private mutating func report(_ cause: JoinFailure.Cause, of seed: DialledSeed) {
+    guard seeds.isWorthReporting(cause, at: seed.endpoint) else { return }
+    context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: cause)))
   }
 
   /// Stops this process, because a seed has another election strategy; nil stands for the built-in rule.
@@ -115,9 +133,7 @@ extension Engine {
   /// Asks the next seed after a connection has failed before admission.
   mutating func seedFailed(_ seed: DialledSeed, failure: StreamFailure) {
     if context.phase == .joining {
-      if !seeds.isFormerPeer(seed.endpoint) {
-        context.outbox.events.append(.joinFailed(JoinFailure(seed: seed.address, cause: .stream(failure))))
-      }
+      report(.stream(failure), of: seed)
       seeds.failed(seed, failure, in: &context)
     }
     askNextSeed()
@@ -149,10 +165,14 @@ extension Engine {
     if context.phase == .joining {
       // This process is searching for a cluster itself. The process that asks it may be one of its seeds, and searching
       // too. Then only one of the two may found a cluster.
-      seeds.asksUs(newcomer.record.endpoint, defers: context.members.me.id < peer)
+      for endpoint in [newcomer.record.endpoint, newcomer.ownEndpoint] {
+        seeds.asksUs(endpoint, defers: context.members.me.id < peer)
+      }
       if seeds.resolving.isEmpty, seeds.leaveFoundingToUs { foundCluster() }
     }
-    guard context.phase == .admitted else { return context.refuse(id, .notAdmitted) }
+    guard context.phase == .admitted else {
+      return context.refuse(id, .notAdmitted) { [endpoint = context.members.me.endpoint] in $0.writeField(endpoint) }
+    }
     if let path = context.streams.path(of: id) { reached(at: path.local) }
     desk.add(newcomer, on: id, detector, &dissemination, in: &context)
   }
@@ -174,9 +194,15 @@ extension Engine {
   }
 
   private mutating func admit(_ grant: AdmissionDesk.Grant, on id: StreamID) {
+    guard !context.refusesForeign(grant.newcomer.cluster, at: grant.newcomer.endpoint, on: id) else { return }
     buryAtAddress(of: grant.newcomer)
+    // A UID in the first record saves the newcomer a second announcement. Earlier releases would remove it again.
+    let takesUID =
+      context.settings.keepsClusterUID && coordination.vote.seats != nil && grant.newcomer.cluster == nil
+      && grant.newcomer.rules == context.members.me.rules && !grant.newcomer.predatesClusterUID
     let granted = grant.newcomer.with(
-      seniority: context.members.table.highestSeniority + 1, supersedes: .some(grant.supersedes))
+      seniority: context.members.table.highestSeniority + 1, supersedes: .some(grant.supersedes)
+    ).with(cluster: takesUID ? context.cluster.uid : nil)
     _ = merge(.alive(granted), from: NewsOrigin(source: .admission, teller: granted.id))
     guard let index = context.members.find(granted.id), context.members.incarnation(index) == granted.incarnation,
       context.members.status(index).isLiving
@@ -185,7 +211,8 @@ extension Engine {
       // may ask again, with a higher incarnation.
       return context.refuse(id, .busy)
     }
-    desk.tell(granted, grant.version, on: id, in: &context)
+    coordination.chooseFirstVotersAsFounder(in: &context)
+    desk.tell(granted, grant.version, voters: coordination.vote.seats, on: id, in: &context)
   }
 
   /// Declares the former member at a newcomer's address dead. No two members share an address, and the newcomer has

@@ -1,4 +1,4 @@
-/// Drains this member while it loses most of its packets; see `LossWatch`.
+/// Drains this member while it loses most of its packets, or has lost TCP; see `LossWatch` and `StreamWatch`.
 extension Engine {
   /// The flags of about this many members show whether the loss is widespread.
   private static let lossSample = 512
@@ -14,6 +14,30 @@ extension Engine {
       if coordination.drain(because: .packetLoss, in: &context) { context.outbox.notices.append(.losesPackets) }
     } else if coordination.undrain(after: .packetLoss, in: &context) {
       context.outbox.notices.append(.packetLossEnded)
+    }
+  }
+
+  package var doubtsStreams: Bool { detector.streams.isInDoubt }
+
+  package mutating func noteWorkingStream() { detector.streams.noteSuccess() }
+
+  mutating func watchStreams() {
+    guard context.uses(.adaptiveTimeout), mayChangeRecord else { return }
+    for index in detector.beginStreamTest(in: &context) where context.streams.count < context.settings.streamLimit {
+      context.dialRepair(context.members.record(index).endpoint, peer: context.members.id(index))
+    }
+    let (me, watch) = (context.members.me, detector.streams)
+    guard watch.isLost || me.lacksStreams else { return }
+    if watch.isLost != me.lacksStreams {
+      context.publish(me.with(incarnation: me.incarnation + 1).with(lacksStreams: watch.isLost), asChange: true)
+    }
+    let flagged = context.members.living.count {
+      $0 != context.members.myIndex && context.members.record($0).lacksStreams
+    }
+    if watch.isConfirmed, !isLastCandidate, 2 * flagged < context.members.livingCount - 1 {
+      if coordination.drain(because: .noStreams, in: &context) { context.outbox.notices.append(.streamsLost) }
+    } else if coordination.undrain(after: .noStreams, in: &context) {
+      context.outbox.notices.append(.streamsRestored)
     }
   }
 

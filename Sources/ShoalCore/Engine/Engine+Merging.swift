@@ -125,6 +125,7 @@ extension Engine {
       context.counters.rejectedConflictingRecord += 1
       return false
     }
+    guard !rejectsForeign(offered) else { return false }
     guard let index = context.members.find(offered.id) else {
       guard !context.members.table.isEvicted(offered.id) else {
         answerEvicted(offered, told: origin.teller)
@@ -147,6 +148,19 @@ extension Engine {
     context.counters.updatesApplied += 1
     context.adopt(offered, at: index, from: origin)
     return false
+  }
+
+  /// Whether a record names another cluster. If this member counts that process as living, it declares it dead.
+  private mutating func rejectsForeign(_ offered: Record) -> Bool {
+    guard context.cluster.uid != nil,
+      context.reportsForeign(offered.cluster ?? offered.reign?.seats?.cluster, at: offered.endpoint)
+    else { return false }
+    if let index = context.members.find(offered.id), context.members.status(index).isLiving {
+      context.die(
+        index, incarnation: context.members.incarnation(index),
+        evidence: Evidence(accuser: context.members.me.id, paths: .direct), isDecidedHere: false, from: .here)
+    }
+    return true
   }
 
   /// Handles a record that does not change its member's status, because its incarnation is too low. The record may

@@ -13,6 +13,7 @@ extension Engine {
       return
     }
     context.counters.streamsOpened += 1
+    if doubtsStreams, isLivingPeer(peer) { noteWorkingStream() }
     if inbound {
       guard context.streams.count < context.settings.streamLimit, peer != context.members.me.id else {
         if peer != context.members.me.id { context.counters.rejectedOverLimit += 1 }
@@ -40,11 +41,12 @@ extension Engine {
       let isFound =
         expected == .unknown && context.members.find(peer).map { context.members.status($0).isLiving } == true
       guard expected == .unknown || expected == peer, peer != context.members.me.id, !isFound else {
+        seeds.dialEnded(id, hasAnswered: true)
         context.drop(id)
         antiEntropy.repairEnded(id, in: &context)
         return
       }
-      antiEntropy.beginRepair(id, peer: peer, in: &context)
+      antiEntropy.beginRepair(id, peer: peer, isWithSeed: expected == .unknown, in: &context)
     case .probing: detector.probeStreamOpened(id, in: &context)
     case .dialingMetadata(let owner, let source):
       metadata.requestMetadata(of: owner, from: source, on: id, in: &context)
@@ -158,13 +160,12 @@ extension Engine {
     case (.relay(let target), .accepted(let peer)): channelRelay.serve(id, of: peer, to: target, in: &context)
     case (.admitted, .asking(let seed, let peer)): try seedAdmitted(id, seed: seed, peer: peer, reader: &reader)
     case (.refused(let refusal), .asking(let seed, let peer)):
-      if refusal == .invalidRecord, let field = try reader.nextField(), field.tag == FieldTag.election {
-        var content = ByteReader(field.bytes)
-        let name = try content.readString(limit: RecordLimits.nameBytes)
-        return stop(because: seed, electsBy: name.isEmpty ? nil : name)
-      }
-      let endpoint = try reader.nextEndpoint()
-      seedRefused(id, seed: seed, peer: peer, refusal: refusal, endpoint: endpoint)
+      seedRefused(id, seed: seed, peer: peer, refusal: refusal, fields: try FrameFields(from: reader))
+    case (.refused, .repairing):
+      let cluster = try FrameFields(from: reader).cluster
+      _ = context.reportsForeign(cluster, at: seeds.dialEnded(id, hasAnswered: true))
+      context.drop(id)
+      antiEntropy.repairEnded(id, in: &context)
     case (.redirect, .asking):
       try seeds.redirected(id, reader: &reader, in: &context)
       askNextSeed()
@@ -181,7 +182,10 @@ extension Engine {
         context.drop(id)
         joinEnded(id)
       }
-    case (.repair, .accepted(let peer)): antiEntropy.serveRepair(id, peer: peer, in: &context)
+    case (.repair, .accepted(let peer)):
+      let fields = try FrameFields(from: reader)
+      guard !context.refusesForeign(fields.cluster, at: fields.endpoint, on: id) else { return }
+      antiEntropy.serveRepair(id, peer: peer, in: &context)
     case (.digest(let digest), .accepted(let peer)):
       let fine = reader.isAtEnd ? nil : try FineDigest(from: &reader)
       antiEntropy.serveRepair(id, peer: peer, digest: digest, fine: fine, in: &context)
@@ -206,7 +210,7 @@ extension Engine {
       context.drop(id)
       metadata.pullFailed(owner, on: id, in: &context)
     case (.client(let versions), .accepted(let peer)):
-      admitClient(id, peer: peer, versions: versions)
+      admitClient(id, peer: peer, versions: versions, cluster: try FrameFields(from: reader).cluster)
     case (.done, .repairing): antiEntropy.repairServed(id, in: &context)
     default: throw .malformed
     }
@@ -249,8 +253,12 @@ extension Engine {
     case .dialing(let seed), .standby(let seed, _), .asking(let seed, _):
       seedFailed(seed, failure: failure)
     case .pulling: joinEnded(id)
-    case .dialingRepair, .comparing, .repairing: antiEntropy.repairEnded(id, in: &context)
-    case .probing: detector.probeStreamClosed(id, failure: failure, in: &context)
+    case .dialingRepair, .comparing, .repairing:
+      seeds.dialEnded(id, hasAnswered: false)
+      antiEntropy.repairEnded(id, in: &context)
+    case .probing:
+      if failure == .wrongPeer, let target = detector.target(probedOn: id) { seeds.isReplaced(target, in: &context) }
+      detector.probeStreamClosed(id, failure: failure, in: &context)
     case .dialingMetadata(let owner, _), .pullingMetadata(let owner, _):
       metadata.pullFailed(owner, on: id, in: &context)
     case .dialingChannel(let peer): channelFailed(to: peer, failure)
@@ -262,8 +270,8 @@ extension Engine {
     // If the connection timed out, the newcomer's port may still be open, because a busy process accepts connections
     // but answers late.
     case .dialingTunnel(let peer): if failure != .timedOut { desk.dialled(peer, isPortOpen: false, in: &context) }
-    case .accepted, .checking, .checked, .waiting, .admitting, .serving, .servingMetadata, .awaitingMetadata, .client,
-      .answeringRequest:
+    case .answeringRequest(_, let peer): detector.streams.noteTrouble(with: peer, at: context.now)
+    case .accepted, .checking, .checked, .waiting, .admitting, .serving, .servingMetadata, .awaitingMetadata, .client:
       break
     }
   }

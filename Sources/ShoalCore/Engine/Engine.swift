@@ -63,9 +63,12 @@ package struct Engine: ~Copyable {
     if identity.lacksPlacement { me = me.withoutPlacement() }
     if let election { me = me.with(election: election) }
     if let credential = identity.credential { me = me.with(credential: credential) }
+    let cluster = settings.keepsClusterUID ? memory?.cluster : nil
+    me = me.with(cluster: cluster)
     context = Context(
       settings: settings, me: me, followsSeenAddress: identity.followsSeenAddress, interner: interner,
       proofs: proofs, randomSeed: randomSeed, time: now)
+    context.cluster.uid = cluster
     metadata = MetadataExchange(own: identity.metadata, stamp: metadataStamp, of: identity.id)
     detector = FailureDetector(
       region: settings.features.contains(.regions) ? me.location.region : nil,
@@ -180,6 +183,7 @@ package struct Engine: ~Copyable {
     watchVoters()
     watchRelays()
     watchLoss()
+    watchStreams()
     followChanges()
     context.members.expireNewcomers(now: context.now)
     if context.isComparing { antiEntropy.healByTurns(in: &context) }

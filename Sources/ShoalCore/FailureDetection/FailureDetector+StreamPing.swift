@@ -49,6 +49,9 @@ extension FailureDetector {
     _ = concludeIfDecided(position, in: &context)
   }
 
+  /// The member that a connection probes.
+  func target(probedOn id: StreamID) -> NodeID? { probes.position(on: id).map { probes[$0].target } }
+
   mutating func closeStream(of probe: Probe, in context: inout Context) {
     if let id = probe.stream.stream, context.streams[id] != nil { context.drop(id) }
   }

@@ -23,6 +23,7 @@ struct FailureDetector {
   var detours = Detours()
   var cuts = RegionCuts()
   var loss = LossWatch()
+  var streams = StreamWatch()
   var answerTimes = AnswerTimes()
   /// Limits the probes that are made outside of the probe period; see `probeNow`.
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)

@@ -5,7 +5,7 @@
 /// |---|---|---|
 /// | 1 | acknowledgement | next expected sequence number (varint), bytes that may follow (varint) |
 /// | 2 | ping | token (8) |
-/// | 3 | pong | the ping's token (8); the offer of `CompressedFrame`; or `limitToken` |
+/// | 3 | pong | the ping's token (8); the offer of `CompressedFrame`; `limitToken`; or `lastToken` |
 /// | 4 | first chunk | sequence (varint), message head, length of all (varint), length of the chunk (varint), bytes |
 /// | 5 | further chunk | sequence (varint), length (varint), bytes |
 ///
@@ -23,6 +23,9 @@ enum ChannelRecord: UInt8 {
   /// The token of a pong with which each side announces its `messageLimit`: `size` in ASCII, and the limit in the low
   /// 32 bits. Releases before 0.5 ignore it.
   static let limitToken: UInt64 = 0x7369_7A65 << 32
+  /// The token of a pong with which a member that stops ends a client's connection: `last` in ASCII. The member has
+  /// received no more than it has acknowledged. Releases before 0.5 ignore it.
+  static let lastToken: UInt64 = 0x6C61_7374 << 32
   private static let laneShift: UInt8 = 4
   private static let kindMask: UInt8 = 0x0F
 

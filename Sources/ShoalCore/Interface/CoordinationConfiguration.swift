@@ -19,6 +19,10 @@ public struct CoordinationConfiguration: Sendable, Hashable {
   /// that is cut off acts for at most this time. After a crash, the others wait for at most this time. Default 2 s,
   /// 200 ms to 1 min. Use the same time on all members. Clocks may run up to 5 % fast or slow.
   public var leaseTime: Duration = .seconds(2)
+  /// With `Quorum.expectedSize`: how long a voter may be dead before its vote moves to a member that has been alive for
+  /// 10 s. Default 15 s, 1 s to 1 day. With a higher value, votes stay in place during reboots, but a second failure
+  /// within that time can cost the quorum.
+  public var voterTimeout: Duration = .seconds(15)
 
   /// Makes the default settings.
   public init() {}
@@ -32,5 +36,8 @@ public struct CoordinationConfiguration: Sendable, Hashable {
     try ConfigurationError.require(
       leaseTime >= .milliseconds(200) && leaseTime <= .seconds(60), "coordination.leaseTime", leaseTime,
       "200 ms to 1 min")
+    try ConfigurationError.require(
+      voterTimeout >= .seconds(1) && voterTimeout <= .seconds(86_400), "coordination.voterTimeout", voterTimeout,
+      "1 s to 1 day")
   }
 }

@@ -13,6 +13,10 @@ package struct CoordinationMemory: Sendable, Equatable {
   package var hasQuorum = false
   /// The quorum's voters as this member last knew them; nil if it never knew them.
   package var seats: SeatList?
+  /// The UID of this member's cluster; nil while it has none.
+  package var cluster: ClusterUID?
+  /// The process that has written this state. If it still runs when another process reads the state, that is a copy.
+  package var process: NodeID?
   /// Lease time of the coordinator for which this member voted last.
   package var leaseTime: Nanoseconds = 0
   /// The latest coordinators, oldest first; at most 64.

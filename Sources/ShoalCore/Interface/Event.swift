@@ -53,6 +53,8 @@ package struct JoinFailure: Sendable, Equatable {
     case notReached(Endpoint)
     /// The seed has another election strategy than this node. Nil stands for the built-in rule.
     case otherElection(theirs: String?, ours: String?)
+    /// The seed belongs to a cluster with another UID than this node, or this client, remembers.
+    case otherCluster(theirs: ClusterUID, ours: ClusterUID, isClient: Bool)
   }
 
   /// The seed as configured, or another member that was asked instead.

@@ -10,6 +10,9 @@ extension JoinFailure {
     case .otherElection(let theirs, let ours):
       "seed \(seed) elects the coordinator by \(theirs ?? "the built-in rule"), and this node by \(ours ?? "the built-in rule"); "
         + "give all members the same election strategy"
+    case .otherCluster(let theirs, let ours, let isClient):
+      "seed \(seed) belongs to the cluster \(theirs), and this \(isClient ? "client" : "node") to the cluster \(ours); correct the seed, or "
+        + (isClient ? "connect anew" : "stop this node and run \"shoal detach\"") + " to move to that cluster"
     case .refused(let refusal):
       switch refusal {
       case .notAdmitted: "seed \(seed) is not in a cluster itself yet"

@@ -31,6 +31,14 @@ package enum Notice: Sendable, Equatable {
   case packetLossEnded
   /// Two clusters that did not know each other have become one. `ours` and `theirs` are their coordinators.
   case clustersMet(ours: String, theirs: Member)
+  /// A process of another cluster was refused, or has refused this one.
+  case otherCluster(ForeignContact)
+  /// The process that has written this node's state file still runs, so the file is a copy.
+  case copiedState
+  /// This node drains itself, since none of its TCP connections works.
+  case streamsLost
+  /// This node has ended the drain that it began because TCP did not work.
+  case streamsRestored
   /// Most members were started with other rules of coordination: with another policy, quorum or lease.
   case settingsDiffer
   /// A process was refused, because it has another election strategy; nil stands for the built-in rule.

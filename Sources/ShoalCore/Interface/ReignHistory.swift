@@ -19,9 +19,9 @@ public struct PastReign: Sendable, Hashable {
 }
 
 /// Latest coordinators that this member has followed, oldest first.
-struct ReignHistory {
+package struct ReignHistory {
   /// Number of coordinators that are remembered. Beyond it, the oldest is dropped.
-  static let limit = 64
+  package static let limit = 64
 
   private(set) var reigns: [PastReign]
 

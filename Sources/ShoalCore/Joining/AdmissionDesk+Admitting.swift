@@ -30,6 +30,7 @@ extension AdmissionDesk {
       context.refuse(id, .invalidRecord)
       return nil
     }
+    guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return nil }
     guard context.sharesElection(with: wanted) else {
       // Earlier releases know this reason, and skip the field.
       context.refuse(id, .invalidRecord) { [name = context.settings.election ?? ""] bytes in
@@ -38,8 +39,9 @@ extension AdmissionDesk {
       return nil
     }
     let fields = try HelloFields(from: &reader)
+    let seen = fields.isAddressSeen ? Self.seenEndpoint(of: wanted, dialling: fields.dialled, on: id, in: context) : nil
     return Newcomer(
-      record: fields.isAddressSeen ? wanted.with(endpoint: Self.seenEndpoint(of: wanted, on: id, in: context)) : wanted,
+      record: seen.map { wanted.with(endpoint: $0) } ?? wanted, ownEndpoint: wanted.endpoint,
       version: version, answersChecks: fields.answersChecks)
   }
 
@@ -121,8 +123,10 @@ extension AdmissionDesk {
       // Two processes cannot share a port, so the earlier process of this name is gone.
       return Grant(newcomer: wanted, version: version, supersedes: context.members.id(holder))
     }
-    if holder == context.members.myIndex || context.pings.isFull {
-      context.refuse(id, holder == context.members.myIndex ? .nameTaken : .busy)
+    if holder == context.members.myIndex {
+      refuseName(on: id, heldBy: context.members.me.id, in: &context)
+    } else if context.pings.isFull {
+      context.refuse(id, .busy)
     } else {
       context.streams[id] = .admitting(newcomer: wanted, version: version, holder: context.members.id(holder))
       // The ping is repeated, since a datagram may be lost, and a member that has just joined does not know this one
@@ -136,7 +140,11 @@ extension AdmissionDesk {
 
   /// Refuses a newcomer, because another member has its name and has answered a ping.
   func nameHolderAnswered(_ id: StreamID, in context: inout Context) {
-    if case .admitting = context.streams[id] { context.refuse(id, .nameTaken) }
+    if case .admitting(_, _, let holder) = context.streams[id] { refuseName(on: id, heldBy: holder, in: &context) }
+  }
+
+  private func refuseName(on id: StreamID, heldBy holder: NodeID, in context: inout Context) {
+    context.refuse(id, .nameTaken) { bytes in bytes.writeField(FieldTag.holder) { $0.write(holder) } }
   }
 
   /// Lets a newcomer replace the member that has its name, because that member has not answered a ping.
@@ -146,14 +154,15 @@ extension AdmissionDesk {
     return Grant(newcomer: newcomer, version: version, supersedes: holder)
   }
 
-  /// Tells a newcomer that it is admitted. Sends the newcomer's record as it was admitted, and this member's own
-  /// record.
-  func tell(_ granted: Record, _ version: UInt8, on id: StreamID, in context: inout Context) {
+  /// Tells a newcomer that it is admitted. Sends the newcomer's record as it was admitted, this member's own
+  /// record, and the quorum's voters.
+  func tell(_ granted: Record, _ version: UInt8, voters: SeatList?, on id: StreamID, in context: inout Context) {
     context.counters.joinsAdmitted += 1
     context.streams[id] = .serving(peer: granted.id)
     context.write(.admitted(version: version), on: id) { [me = context.members.me] bytes in
       bytes.writeField(FieldTag.update) { granted.write(to: &$0) }
       bytes.writeField(FieldTag.update) { me.write(to: &$0) }
+      bytes.writeField(voters: voters)
     }
   }
 }
@@ -179,11 +188,16 @@ extension Context {
 /// Options in a newcomer's request for admission, besides its record.
 private struct HelloFields {
   var isAddressSeen = false
+  /// The address at which the newcomer has dialled this member.
+  var dialled: Endpoint?
   var answersChecks = false
 
   init(from reader: inout ByteReader) throws(WireError) {
     while let field = try reader.nextField() {
-      if field.tag == FieldTag.seenAddress { isAddressSeen = true }
+      if field.tag == FieldTag.seenAddress {
+        var content = ByteReader(field.bytes)
+        (isAddressSeen, dialled) = (true, try? Endpoint(from: &content))
+      }
       if field.tag == FieldTag.answersChecks { answersChecks = true }
     }
   }

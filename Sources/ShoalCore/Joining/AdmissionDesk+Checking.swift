@@ -15,12 +15,17 @@ extension AdmissionDesk {
   /// The address of a newcomer that does not know its own: the one from which it has connected.
   ///
   /// A newcomer that connects over loopback runs on this machine, so it gets this member's address.
-  static func seenEndpoint(of newcomer: Record, on id: StreamID, in context: borrowing Context) -> Endpoint {
-    guard let path = context.streams.path(of: id) else { return newcomer.endpoint }
+  ///
+  /// - Returns: nil when the connection comes from a proxy: from the load balancer that the newcomer has dialled, or from
+  ///   a sidecar on this machine. The newcomer's own guess is better then.
+  static func seenEndpoint(
+    of newcomer: Record, dialling dialled: Endpoint?, on id: StreamID, in context: borrowing Context
+  ) -> Endpoint? {
+    guard let path = context.streams.path(of: id) else { return nil }
     let host =
       path.remote.isLoopback && !context.members.me.endpoint.isLoopback ? context.members.me.endpoint : path.remote
     let seen = host.with(port: newcomer.endpoint.port)
-    return seen.canBeMembers ? seen : newcomer.endpoint
+    return seen.canBeMembers && seen != dialled && seen != context.members.me.endpoint ? seen : nil
   }
 
   /// Begins to check the address of a newcomer that waits for admission.
@@ -46,9 +51,7 @@ extension AdmissionDesk {
         return reached(id, hasAnswered: false, in: &context)
       }
       context.outbox.notices.append(.newcomerUnreachable(name: newcomer.name, newcomer.endpoint))
-      context.refuse(id, .unreachable) { bytes in
-        bytes.writeField(FieldTag.endpoint) { newcomer.endpoint.write(to: &$0) }
-      }
+      context.refuse(id, .unreachable) { $0.writeField(newcomer.endpoint) }
       return
     }
     if check.attempts == AddressCheck.attemptsBeforeDial {

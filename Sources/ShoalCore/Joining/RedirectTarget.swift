@@ -10,17 +10,6 @@ package struct RedirectTarget: Equatable, Sendable, BitwiseCopyable {
 }
 
 extension ByteReader {
-  /// Reads the endpoint among the fields of a frame, skipping all others; nil when there is none.
-  @_lifetime(self: copy self)
-  mutating func nextEndpoint() throws(WireError) -> Endpoint? {
-    while let field = try nextField() {
-      guard field.tag == FieldTag.endpoint else { continue }
-      var content = ByteReader(field.bytes)
-      return try Endpoint(from: &content)
-    }
-    return nil
-  }
-
   /// Reads the next member to ask from the fields of a redirect, skipping all others; nil at the end.
   @_lifetime(self: copy self)
   package mutating func nextTarget() throws(WireError) -> RedirectTarget? {

@@ -6,21 +6,31 @@ extension SeedSearch {
   /// for admission.
   mutating func search(in context: inout Context) -> Bool {
     planRound(at: nil)
-    guard context.phase == .joining || context.phase == .admitted, resolving.isEmpty, !context.streams.isSearching
-    else { return false }
+    guard context.phase == .joining || context.phase == .admitted, !isInRound(context) else { return false }
     beginRound(now: context.now)
     if context.phase == .joining { context.counters.joinAttempts += 1 }
-    for address in addresses { look(for: address, in: &context) }
+    for address in sample(of: addresses, in: &context) { look(for: address, in: &context) }
     for endpoint in formerPeers where context.phase == .joining && isFormerPeer(endpoint) {
       dial(DialledSeed(address: endpoint.description, endpoint: endpoint), expected: .unknown, in: &context)
     }
     return endRound(in: &context)
   }
 
+  /// Returns all seeds for a joiner. A member takes the first and a few random ones in each round.
+  private func sample<Seed>(of seeds: [Seed], in context: inout Context) -> [Seed] {
+    guard context.phase == .admitted, seeds.count > DialQueue.batch else { return seeds }
+    return [seeds[0]] + (1..<DialQueue.batch).map { _ in seeds[context.random.below(seeds.count)] }
+  }
+
   private mutating func look(for address: SeedAddress, in context: inout Context) {
     switch address {
     case .endpoint(let endpoint): found(endpoint, seed: address.description, in: &context)
     case .host(let host, let port):
+      // A command or a web server may be slow, or limit its calls. So members ask it less often than they dial.
+      if port == 0, let endpoints = watch.recentAnswer(of: host, at: context.now) {
+        for endpoint in endpoints { found(endpoint, seed: host, in: &context) }
+        return
+      }
       let id = beginLookUp(of: address.description)
       context.outbox.streamActions.append(.resolve(id, host: host, port: port))
     }
@@ -30,7 +40,7 @@ extension SeedSearch {
   mutating func add(_ address: SeedAddress, in context: inout Context) -> Bool {
     guard context.phase == .joining || context.phase == .admitted else { return false }
     prepend(address)
-    guard !resolving.isEmpty || context.streams.isSearching else { return search(in: &context) }
+    guard isInRound(context) else { return search(in: &context) }
     look(for: address, in: &context)
     return false
   }
@@ -40,23 +50,52 @@ extension SeedSearch {
     guard change.kind == .died || change.kind == .left, change.wasLiving, context.phase == .admitted,
       let endpoint = context.members.endpoint(change.index), found.contains(endpoint)
     else { return }
-    eagerUntil = context.now + Self.eagerTime
-    let wait = eagerWait(in: &context)
+    watch.hurry(for: SeedWatch.departureTime, now: context.now)
+    let wait = SeedWatch.drawWait(in: &context)
     if nextRound.map({ context.now + wait < $0 }) ?? false { planRound(in: wait, isWoken: true, &context) }
   }
 
-  /// The wait between two looks for a departed seed: up to a second, and longer in large clusters, so that all members
-  /// together dial it about ten times a second at most.
-  private func eagerWait(in context: inout Context) -> Nanoseconds {
-    let longest = max(Nanoseconds.seconds(1), UInt64(context.members.livingCount) * .milliseconds(125))
-    return longest / 2 + context.random.jitter(longest / 2)
+  /// Looks for a seed at once, because another process has answered at its member's address. That process may have no
+  /// disk, and found a second quorum before the member is declared dead.
+  mutating func isReplaced(_ id: NodeID, in context: inout Context) {
+    guard context.phase == .admitted, context.settings.keepsClusterUID, nextRound != nil,
+      let endpoint = context.members.find(id).flatMap({ context.members.endpoint($0) }), found.contains(endpoint),
+      watch.isHeld(endpoint, in: context)
+    else { return }
+    watch.noteReplaced(id)
+    if !watch.isHeld(endpoint, in: context) { planRound(in: 0, isWoken: true, &context) }
+  }
+
+  /// Notes the end of a stream by which a member has looked for a seed, and returns the seed's address.
+  @discardableResult
+  mutating func dialEnded(_ id: StreamID, hasAnswered: Bool) -> Endpoint? {
+    watch.dialEnded(id, hasAnswered: hasAnswered)
   }
 
   /// Begins the next round of the search if it is due. A member checks this in its probe period, so that no timer needs
   /// to wake it.
   mutating func searchIfDue(in context: inout Context) -> Bool {
+    if let due = queue.due, due <= context.now { dialBatch(in: &context) }
     guard let due = nextRound, due <= context.now else { return false }
     return search(in: &context)
+  }
+
+  /// Dials further addresses of a long list, unless a seed is being asked.
+  private mutating func dialBatch(in context: inout Context) {
+    let next = context.now + patience(DialQueue.interval) + context.patience
+    if context.streams.isAskingSeed {
+      queue.postponeBatch(to: next)
+    } else {
+      for seed in queue.nextBatch(thenAt: next, random: &context.random) {
+        dial(seed, expected: .unknown, in: &context)
+      }
+    }
+    if let due = queue.due { context.timers.set(.seeds, at: due) }
+    for entry in context.streams.entries.dropLast(DialQueue.openLimit) {
+      guard case .dialing(let seed) = entry.role else { continue }
+      context.drop(entry.id)
+      fails(seed.endpoint, .timedOut)
+    }
   }
 
   /// Handles the result of a DNS look-up. If `endpoints` is nil, the look-up has failed, and a later one may still find
@@ -66,7 +105,13 @@ extension SeedSearch {
     if endpoints == nil, context.phase == .joining {
       context.outbox.events.append(.joinFailed(JoinFailure(seed: seed, cause: .unresolvable)))
     }
-    for endpoint in endpoints ?? [] { found(endpoint, seed: seed, in: &context) }
+    let sampled = sample(of: endpoints ?? [], in: &context)
+    if context.phase == .admitted {
+      watch.keep(sampled, of: seed, until: context.now + context.settings.joinRetryLimit / 2)
+    }
+    for endpoint in sampled {
+      found(endpoint, seed: endpoints?.count == 1 ? seed : "\(endpoint) (from \(seed))", in: &context)
+    }
     return endRound(in: &context)
   }
 
@@ -75,11 +120,10 @@ extension SeedSearch {
   private mutating func found(_ endpoint: Endpoint, seed: @autoclosure () -> String, in context: inout Context) {
     guard endpoint != context.members.me.endpoint else { return findsItself() }
     guard finds(endpoint) else { return }
-    if context.phase == .admitted {
-      if !holdsLivingSeed(endpoint, in: context) { context.dialRepair(endpoint, peer: .unknown) }
-      return
-    }
-    dial(DialledSeed(address: seed(), endpoint: endpoint), expected: .unknown, in: &context)
+    guard context.phase != .admitted else { return watch.look(for: endpoint, in: &context) }
+    let (seed, wasEmpty) = (DialledSeed(address: seed(), endpoint: endpoint), queue.isEmpty)
+    if !queue.postpones(seed, now: context.now) { dial(seed, expected: .unknown, in: &context) }
+    if wasEmpty, let due = queue.due { context.timers.set(.seeds, at: due) }
   }
 
   @discardableResult
@@ -91,27 +135,12 @@ extension SeedSearch {
     return id
   }
 
-  /// Whether a living member has a seed's address. Checks the member that had it in an earlier round first, then all
-  /// members.
-  private mutating func holdsLivingSeed(_ endpoint: Endpoint, in context: borrowing Context) -> Bool {
-    if let holder = holders[endpoint], let index = context.members.find(holder),
-      context.members.status(index).isLiving, context.members.endpoint(index) == endpoint
-    {
-      return true
-    }
-    guard let index = context.members.living.first(where: { context.members.endpoint($0) == endpoint }) else {
-      return false
-    }
-    noteHolder(context.members.id(index), of: endpoint)
-    return true
-  }
-
   /// Ends a round of the search once nothing is under way, and plans the next one. Returns true when this process must
   /// found the cluster: other seeds leave this to it, all seeds are this process itself, or it has searched alone for
   /// long enough.
   mutating func endRound(in context: inout Context) -> Bool {
     if context.phase == .joining, resolving.isEmpty, leaveFoundingToUs { return true }
-    guard resolving.isEmpty, !context.streams.isSearching else { return false }
+    guard !isInRound(context) else { return false }
     switch context.phase {
     case .joining:
       if found.isEmpty, selves > 0 || addresses.isEmpty { return true }
@@ -122,17 +151,33 @@ extension SeedSearch {
       planRound(in: nextWait(now: context.now, random: &context.random), isWoken: true, &context)
     case .admitted:
       guard !addresses.isEmpty else { return false }
-      // Wait until the connections of this round have ended.
-      let wait = max(nextWait(now: context.now, random: &context.random), context.settings.joinTimeout)
-      if context.now < eagerUntil, context.streams.isDiallingSeed || found.isEmpty && selves == 0 {
-        planRound(in: min(wait, eagerWait(in: &context)), isWoken: true, &context)
-      } else {
-        planRound(in: wait, isWoken: wait < context.settings.probeInterval, &context)
-      }
+      planWatch(in: &context)
     case .idle, .leaving, .stopped: break
     }
     return false
   }
+
+  /// Plans a member's next look for seeds that are not among the members.
+  private mutating func planWatch(in context: inout Context) {
+    var (unheld, absent) = (found.isEmpty && selves == 0 ? 1 : 0, found.isEmpty && selves == 0 ? 1 : 0)
+    for endpoint in found where !watch.isHeld(endpoint, in: context) {
+      unheld += 1
+      if watch.isAbsent(endpoint, in: context) { absent += 1 }
+    }
+    let isHurried = watch.isHurried(at: context.now) && (unheld > 0 || found.isEmpty && !balancers.isEmpty)
+    guard isHurried || absent > 0 && context.settings.keepsClusterUID else {
+      // Wait until the connections of this round have ended.
+      let usual = max(nextWait(now: context.now, random: &context.random), context.settings.joinTimeout)
+      let wait = context.members.livingCount > Self.manyMembers ? max(usual, SeedWatch.drawWait(in: &context)) : usual
+      return planRound(in: wait, isWoken: wait < context.settings.probeInterval, &context)
+    }
+    // A list with many dead addresses is a registry, in which fresh members find the living ones by themselves.
+    planRound(in: SeedWatch.drawWait(in: &context) * UInt64(1 + absent / 8), isWoken: true, &context)
+  }
+
+  /// Above this size, members look for seeds less often than `joinRetryLimit` says, to spare name servers and
+  /// registries.
+  private static let manyMembers = 128
 
   /// Plans the next round of the search for seeds. A member begins the round in one of its probe periods. With
   /// `isWoken`, a timer begins the round, because no probe period comes in time.
@@ -143,7 +188,8 @@ extension SeedSearch {
   }
 
   /// Closes the streams of the search after admission, except the stream that brings the member table.
-  func close(except kept: StreamID?, in context: inout Context) {
+  mutating func close(except kept: StreamID?, in context: inout Context) {
+    queue.dropWaiting()
     for entry in context.streams.entries where entry.id != kept {
       switch entry.role {
       case .dialing, .standby, .asking: context.drop(entry.id)
@@ -199,23 +245,42 @@ extension SeedSearch {
     context.members.draft(context.members.me.with(incarnation: ask()))
     context.write(.hello(context.members.me.versions), on: id) {
       [
-        me = context.members.me, followsSeenAddress = context.followsSeenAddress
+        me = context.members.me, followsSeenAddress = context.followsSeenAddress && !usesGuessedAddress
       ] bytes in
       bytes.writeField(FieldTag.update) { me.write(to: &$0) }
       bytes.writeField(FieldTag.answersChecks) { _ in }
-      if followsSeenAddress { bytes.writeField(FieldTag.seenAddress) { _ in } }
+      if followsSeenAddress { bytes.writeField(FieldTag.seenAddress) { seed.endpoint.write(to: &$0) } }
     }
   }
 
   /// Handles a seed's refusal after which this process may ask other seeds.
+  ///
+  /// - Parameter endpoint: the address at which this process was not reached, or else the seed's own address.
   mutating func refused(
-    _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, in context: inout Context
+    _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, at endpoint: Endpoint?, in context: inout Context
   ) {
     context.drop(id)
     let defers = refusal == .notAdmitted && context.members.me.id < peer
-    if defers, balancers.contains(seed.endpoint) { return dialAgain(seed, in: &context) }
+    if defers, balancers.contains(seed.endpoint) || endpoint.map({ $0 != seed.endpoint }) == true,
+      !seed.endpoint.isLoopback
+    {
+      guard balancers.wantsAnotherAttempt(at: seed.endpoint, isSlow: false) else {
+        return asksUs(seed.endpoint, defers: true)
+      }
+      dial(seed, expected: .unknown, in: &context)
+      return
+    }
     balancers.restart(at: seed.endpoint)
     if refusal == .notAdmitted { isSearching(seed.endpoint, defers: defers) }
+    // When many seeds start together, the one with the lowest NodeID goes through the long list for all others. If that
+    // takes long, it may have another list.
+    if refusal == .notAdmitted, !defers, duration(at: context.now) < .seconds(3) {
+      queue.shorten(random: &context.random)
+    }
+    guard refusal == .unreachable, context.followsSeenAddress else { return }
+    // The seed may have seen the address of a proxy.
+    usesGuessedAddress = !usesGuessedAddress && endpoint != context.members.me.endpoint
+    if usesGuessedAddress { dial(seed, expected: .unknown, in: &context) }
   }
 
   /// Asks the next seed for admission: a member that a redirect named, or a seed that is connected already.

@@ -6,8 +6,11 @@ struct SeedSearch {
   /// Whether former peers may found the cluster among themselves, as seeds do. A quorum makes that safe.
   private var doPeersFound = false
   var balancers = Balancers()
-  /// Until when a seed that has died or left is looked for about once a second.
-  var eagerUntil = Instant.zero
+  var queue = DialQueue()
+  var watch = SeedWatch()
+  /// Whether this process names its own guess of its address, because it was not reached at the address that a seed
+  /// saw.
+  var usesGuessedAddress = false
   /// How often this process has asked a seed for admission. The number is also the incarnation in its request, so that
   /// a new admission outranks an earlier one whose answer was lost.
   private(set) var asked: UInt64 = 0
@@ -22,6 +25,7 @@ struct SeedSearch {
   /// Whether a seed of this round has turned this process away, because of another key, another cluster id, or no
   /// common version.
   private var isTurnedAway = false
+  private var wasTurnedAway = false
   /// The number of rounds that have begun since a running member last refused this process.
   private var roundsSinceRefusal = 0
   /// When this process began to search.
@@ -48,9 +52,6 @@ struct SeedSearch {
   private var targets: [RedirectTarget] = []
   /// The number of redirects to other members that were followed in this round of the search.
   private var redirects = 0
-  /// The living members found at seeds' addresses, so that the next round need not search all members. For look-ups
-  /// only, never iterated: the order of a dictionary differs from run to run.
-  private(set) var holders: [Endpoint: NodeID] = [:]
   /// When the next round of the search begins; nil while a round is under way.
   private(set) var nextRound: Instant?
 
@@ -62,14 +63,9 @@ struct SeedSearch {
   private var backoff: Nanoseconds
   private var nextResolve: UInt64 = 0
 
-  /// Limit for the number of seeds' addresses that are dialled in one round of the search. Further addresses are
-  /// ignored.
-  static let dialLimit = 16
   /// How long rounds of the search stay frequent while seeds' names do not resolve. Name servers usually remember for
   /// half a minute that a name does not exist.
   private static let namePatience = Nanoseconds.seconds(60)
-  /// How long a seed that has died or left is looked for about once a second. Its next process may have no seeds itself.
-  static let eagerTime = Nanoseconds.seconds(120)
   /// Limit for the number of redirects that are followed in one round of the search. After that, the newcomer waits for
   /// the next round.
   static let redirectLimit = 16
@@ -80,19 +76,13 @@ struct SeedSearch {
     backoff = retryInterval
   }
 
-  /// Remembers which member has a seed's address. When the table is full, it is emptied first.
-  mutating func noteHolder(_ id: NodeID, of endpoint: Endpoint) {
-    if holders.count >= Self.dialLimit { holders.removeAll(keepingCapacity: true) }
-    holders[endpoint] = id
-  }
-
   /// Sets the seeds through which this process searches for a cluster.
   mutating func begin(through addresses: [SeedAddress], formerPeers: [Endpoint] = [], hasQuorum: Bool = false) {
     doPeersFound = hasQuorum
-    (self.addresses, self.formerPeers) = (addresses, Array(formerPeers.prefix(Self.dialLimit)))
+    (self.addresses, self.formerPeers) = (addresses, Array(formerPeers.prefix(DialQueue.batch)))
   }
 
-  /// Adds a seed before all others, so that `dialLimit` does not leave it out.
+  /// Adds a seed before all others, so that it is dialled first.
   mutating func prepend(_ address: SeedAddress) {
     remove(address)
     addresses.insert(address, at: 0)
@@ -112,16 +102,22 @@ struct SeedSearch {
     begunAt = begunAt ?? now
     roundsSinceRefusal += 1
     unresolved = 0
-    isTurnedAway = false
+    (wasTurnedAway, isTurnedAway) = (isTurnedAway, false)
+    queue.removeAll()
     isSilentRound = false
     resolving.removeAll()
-    found.removeAll(keepingCapacity: true)
+    found.removeAll(keepingCapacity: found.count <= DialQueue.batch)
     selves = 0
     standings.removeAll()
     wasAsked = false
     hasMet = false
     targets.removeAll()
     redirects = 0
+  }
+
+  /// Whether a round of the search for a cluster is under way.
+  func isInRound(_ context: borrowing Context) -> Bool {
+    !resolving.isEmpty || !queue.isEmpty || context.streams.isSearching
   }
 
   /// Begins to look up the name of a seed.
@@ -141,7 +137,7 @@ struct SeedSearch {
 
   /// Notes an address of a seed. False when this round of the search has the address already, or has reached its limit.
   mutating func finds(_ endpoint: Endpoint) -> Bool {
-    guard !found.contains(endpoint), found.count < Self.dialLimit else { return false }
+    guard queue.insert(endpoint) else { return false }
     found.append(endpoint)
     return true
   }
@@ -169,6 +165,22 @@ struct SeedSearch {
 
   /// Whether a whole round has passed in which no seed and no former peer has answered.
   var findsNoMember: Bool { roundsSinceRefusal > 1 }
+
+  /// Whether a failure tells the operator something. Silence does not, if it would hide the refusal of another seed, or
+  /// repeat itself for a long list of addresses.
+  func isWorthReporting(_ cause: JoinFailure.Cause, at endpoint: Endpoint) -> Bool {
+    if case .refused(let refusal) = cause, refusal.isFinal { return true }
+    if case .notReached = cause, usesGuessedAddress { return false }
+    guard !isFormerPeer(endpoint) else { return false }
+    guard case .stream(let failure) = cause, failure.mayBeFirewall else { return true }
+    return !isTurnedAway && !wasTurnedAway && !found.dropFirst(DialQueue.batch).contains(endpoint)
+  }
+
+  /// Notes that a seed belongs to another cluster. For this process, that is like a seed that is down.
+  mutating func isForeign(_ endpoint: Endpoint) {
+    balancers.restart(at: endpoint)
+    fails(endpoint, .wrongCluster)
+  }
 
   /// Notes that a connection to a seed has failed before admission.
   mutating func fails(_ endpoint: Endpoint, _ failure: StreamFailure) {
@@ -254,7 +266,12 @@ struct SeedSearch {
 
   /// Resets the search after admission. From then on, the search for seeds that are not among the members is less
   /// frequent.
-  mutating func resetBackoff() {
+  mutating func admitted(in context: inout Context) {
+    // Other processes behind a load balancer may have founded clusters at the same time.
+    if !balancers.isEmpty || found.count == 1 && !watch.isHeld(found[0], in: context) {
+      watch.hurry(for: SeedWatch.raceTime, now: context.now)
+    }
+    found = Array(found.prefix(DialQueue.batch))
     checker = nil
     backoff = retryLimit / 4 + 1
     silentRounds = 0

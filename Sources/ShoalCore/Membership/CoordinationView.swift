@@ -92,8 +92,8 @@ struct CoordinationView {
       if before != nil, after != nil { isCrowd = true }
       version += 1
     }
-    // A voter that drains or leaves hands over its vote.
-    if older.isRetiring != newer.isRetiring { version += 1 }
+    // A voter that drains, leaves or moves may hand over its vote.
+    if older.isRetiring != newer.isRetiring || older.location != newer.location { version += 1 }
     let claim = newer.reign
     guard claim != older.reign else { return }
     if older.reign != nil { withdrawClaim(at: index) }

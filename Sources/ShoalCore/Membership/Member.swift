@@ -102,6 +102,8 @@ extension Member {
   package var hasBrokenLink: Bool { record.flags.contains(.hasBrokenLink) }
   /// Whether the member has found that many of its packets get lost.
   package var losesPackets: Bool { record.flags.contains(.losesPackets) }
+  /// Whether the member has found that none of its TCP connections works.
+  package var lacksStreams: Bool { record.lacksStreams }
   /// Whether a job that the member runs as coordinator has thrown an error, and does not run again yet.
   package var hasFailedJob: Bool { record.flags.contains(.hasFailedJob) }
   /// Whether the member says that it runs without placement.

@@ -10,9 +10,9 @@ extension Messenger {
     case .left(let member) where member.leaveReason == .left: peerLeft(member.id, now: now, into: &outbox)
     case .died(let member), .left(let member): peerGone(member.id, now: now, into: &outbox)
     case .reaped(let member): peerForgotten(member.id, now: now, into: &outbox)
+    case .stopped: sendLastAcknowledgements(into: &outbox)
     case .updated, .metadataChanged, .suspected, .admitted, .joinFailed, .isolated, .isolationEnded,
-      .coordinatorChanged,
-      .stopped:
+      .coordinatorChanged:
       break
     }
   }

@@ -57,6 +57,7 @@ extension Messenger {
         case .pong:
           let token = try reader.readUInt64()
           let limit = UInt32(exactly: token ^ ChannelRecord.limitToken).map(Int.init)
+          if token == ChannelRecord.lastToken { session.hasPeerStopped = true }
           if limit != nil || token <= counters.pingsSent {
             session.peerLimit.learn(limit, of: session.peer, counters: &counters, into: &outbox)
           }
@@ -199,6 +200,22 @@ extension Messenger {
       session.connection?.owedPong = nil
     }
     if connection.acknowledgesNow { acknowledge(session, slot, onlyIfOwed: false, into: &outbox) }
+  }
+
+  /// Tells each client what this member has received, and that it takes nothing more. A client learns of a leave up to
+  /// a second late, and can then send its latest messages elsewhere.
+  mutating func sendLastAcknowledgements(into outbox: inout Outbox) {
+    for slot in sessions.indices {
+      guard let session = sessions[slot], session.isWithClient, let connection = session.connection, connection.isOpen
+      else { continue }
+      let start = outbox.bytes.count
+      writeControl(session, slot, connection, into: &outbox)
+      acknowledge(session, slot, onlyIfOwed: true, into: &outbox)
+      outbox.bytes.write(ChannelRecord.pong.tag())
+      outbox.bytes.write(ChannelRecord.lastToken)
+      outbox.streamActions.append(.write(connection.stream, start..<outbox.bytes.count))
+      disconnect(slot, fault: nil, into: &outbox)
+    }
   }
 
   /// Acknowledges received chunks, and tells the peer how many more bytes it may send.

@@ -3,6 +3,9 @@ extension Messenger {
   /// The peers that this node has reached only through helpers for several seconds.
   package var brokenLinks: [NodeID] { sessions.compactMap { $0?.route.isBroken == true ? $0?.peer : nil } }
 
+  /// Whether a connection leads to a member, not to a client.
+  func isWithMember(_ stream: StreamID) -> Bool { slotByStream[stream].flatMap { sessions[$0] }?.isWithClient == false }
+
   /// Handles the news that a helper may reach a peer which this node does not.
   package mutating func detourFound(
     to peer: NodeID, via helper: NodeID, isGuess: Bool, now: Instant, into outbox: inout Outbox

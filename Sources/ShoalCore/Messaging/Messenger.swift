@@ -308,7 +308,8 @@ package struct Messenger: ~Copyable {
     for lane in MessageLane.allCases {
       laneCosts[lane] -= session.sending[lane].cost
       sessions[slot]?.sending[lane].endAll(bug: plantedBug) { [peer = session.peer] message, outcome in
-        Self.finish(message, to: peer, outcome, counters: &counters, into: &outbox)
+        Self.finish(
+          message, to: peer, session.hasPeerStopped ? .notDelivered : outcome, counters: &counters, into: &outbox)
       }
       assembly.release(session.receiving[lane].assembling, slot: slot, lane: lane)
     }

@@ -29,6 +29,8 @@ final class Session {
   /// messages that wait at the peer.
   var owesGreeting = false
   var peerLimit = PeerLimit()
+  /// Whether the peer has said that it stops, and has acknowledged all that it has received.
+  var hasPeerStopped = false
 
   var sending = Lanes { SendLane($0) }
   var receiving = Lanes { _ in ReceiveLane() }

@@ -61,6 +61,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   /// Passes a received frame to the messenger or the engine, whichever uses the connection.
   package mutating func streamReceived(_ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox) {
     if messenger.uses(id) {
+      if engine.doubtsStreams, messenger.isWithMember(id) { engine.noteWorkingStream() }
       messenger.received(frame, on: id, now: now.monotonic, into: &outbox)
     } else {
       engine.streamReceived(id, frame: frame, now: now, into: &outbox)

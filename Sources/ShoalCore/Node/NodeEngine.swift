@@ -29,6 +29,10 @@ package protocol NodeEngine: ~Copyable {
   mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox)
   mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox)
   mutating func streamWritable(_ id: StreamID, _ isWritable: Bool)
+  /// Whether this member suspects that it has lost TCP.
+  var doubtsStreams: Bool { get }
+  /// Notes that a frame has arrived from a member.
+  mutating func noteWorkingStream()
   /// Handles the end of a client's session.
   mutating func clientGone(_ peer: NodeID)
 }
@@ -69,6 +73,8 @@ extension ClientEngine: NodeEngine {
   package var candidacy: Candidacy? { nil }
   package mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func clientGone(_ peer: NodeID) {}
+  package var doubtsStreams: Bool { false }
+  package mutating func noteWorkingStream() {}
   package mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) {}
 

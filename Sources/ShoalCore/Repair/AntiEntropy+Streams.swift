@@ -13,8 +13,13 @@ extension AntiEntropy {
     activeRepair = context.dialRepair(endpoint, peer: context.members.id(index))
   }
 
-  mutating func beginRepair(_ id: StreamID, peer: NodeID, in context: inout Context) {
-    guard !context.isComparing else {
+  /// Begins the exchange on a new stream.
+  ///
+  /// - Parameter isWithSeed: whether the peer is only known by a seed address, and may belong to another cluster. It is
+  ///   then told this cluster's UID first. Earlier releases accept no field behind a digest, so none is sent.
+  mutating func beginRepair(_ id: StreamID, peer: NodeID, isWithSeed: Bool, in context: inout Context) {
+    let uid = isWithSeed ? context.cluster.uid : nil
+    guard !context.isComparing || uid != nil else {
       context.streams[id] = .comparing(peer: peer)
       let salt = UInt32(truncatingIfNeeded: context.random.next())
       let fine = FineDigest.bits(forMembers: context.members.livingCount).map { bits in
@@ -24,7 +29,11 @@ extension AntiEntropy {
       return
     }
     context.streams[id] = .repairing(peer: peer, dialled: true, pulled: false, served: false, groups: nil)
-    context.write(.repair, on: id)
+    context.write(.repair, on: id) { [endpoint = context.members.me.endpoint] bytes in
+      guard let uid else { return }
+      bytes.writeField(endpoint)
+      bytes.writeField(uid)
+    }
     context.write(.pageRequest(cursor: 0), on: id)
   }
 

@@ -11,13 +11,13 @@ package enum FieldTag {
   package static let cut: UInt8 = 11
   /// Field of a redirect: one member that the joiner may ask instead, as NodeID (16 bytes) and endpoint.
   package static let target: UInt8 = 2
-  /// Empty field of a joiner's hello: the joiner does not know its own address, so the member uses the address that the
-  /// connection comes from.
+  /// Field of a joiner's hello: the joiner does not know its own address, so the member uses the address that the
+  /// connection comes from. It holds the address that the joiner has dialled, or nothing before release 0.5.
   package static let seenAddress: UInt8 = 5
   /// Empty field of a joiner's hello: the joiner accepts `check` frames, and answers pings while it joins. Joiners of
   /// earlier versions do neither.
   package static let answersChecks: UInt8 = 7
-  /// Field of a refusal: the address and port at which the joiner was not reached.
+  /// Field of a refusal or a `repair`: the address at which the joiner was not reached, or else the sender's address.
   package static let endpoint: UInt8 = 6
   /// Field of an answer to a `RosterQuery`: up to which of the member's changes the answer goes, counted from the
   /// member's start, and how many are left to fetch. Both are varints.
@@ -26,6 +26,13 @@ package enum FieldTag {
   package static let memberCount: UInt8 = 13
   /// Field of a refusal: the election strategy of the cluster, as text; empty text for the built-in rule.
   package static let election: UInt8 = 14
+  /// Field of a `repair`, of a `client`, and of the answers to these and to a hello: the sender's `ClusterUID` (8
+  /// bytes). It is empty in the admission of a client while the cluster's UID is not decided yet.
+  package static let cluster: UInt8 = 15
+  /// Field of a joiner's admission: the quorum's voters, a `SeatList`.
+  package static let voters: UInt8 = 16
+  /// Field of a refusal: the NodeID of the member that has the joiner's name.
+  package static let holder: UInt8 = 17
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
   /// `RecordLimits.tagCount`, sorted by name.
@@ -51,6 +58,10 @@ package enum FieldTag {
   package static let recordCredential: UInt8 = 10
   /// Field of a member's record: the name of its election strategy, as text; absent for the built-in rule.
   package static let recordElection: UInt8 = 11
+  /// Field of a member's record: its `ClusterUID` (8 bytes); absent without a quorum, and before the first election.
+  package static let recordCluster: UInt8 = 12
+  /// Empty field of a member's record: no TCP connection between the member and others works.
+  package static let recordNoStreams: UInt8 = 13
 }
 
 extension [UInt8] {

@@ -32,11 +32,11 @@
 /// | type | name | body, then fields |
 /// |---|---|---|
 /// | 1 | hello | versions (1 + 1); field 1: the record wanted; 5: use the address that you see; 7: accepts checks |
-/// | 2 | admitted | version chosen (1); field 1 each: the record granted, and that of the member |
-/// | 3 | refused | `Refusal` (1); field 6: the address where the joiner was not reached |
+/// | 2 | admitted | version chosen (1); field 1 each: the record granted, and that of the member; 15: cluster; 16: voters |
+/// | 3 | refused | `Refusal` (1); field 6: an address; 14: the election strategy; 15: the other cluster; 17: the name's holder |
 /// | 4 | pageRequest | cursor (4): 0 first, then what the last page said |
 /// | 5 | page | next cursor (4), 0 when it was the last; field 1 each: updates |
-/// | 6 | repair | |
+/// | 6 | repair | to a seed: field 6: the sender's address; 15: its cluster |
 /// | 7 | updates | field 1 each: updates |
 /// | 8 | done | |
 /// | 9 | digest | `CompactDigest` (516): our views differ, take this instead of a `repair`; a `FineDigest` may follow |
@@ -46,7 +46,7 @@
 /// | 13 | metadataChunk | version (8), length of all (4), offset (4), then 1 to 32,768 bytes |
 /// | 14 | metadataAbsent | ask elsewhere |
 /// | 15 | channel | the rest of `ChannelHello`: from here on the stream belongs to the messenger |
-/// | 16 | client | lowest and highest version (1 + 1); bytes behind them are skipped |
+/// | 16 | client | lowest and highest version (1 + 1); field 15: the client's cluster |
 /// | 17 | check | field 1: the record of the member that checks |
 /// | 18 | datagram | the rest is one datagram, as it is before sealing |
 /// | 19 | reversed | the number of the `dialRequest` (4) |

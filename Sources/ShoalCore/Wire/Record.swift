@@ -15,7 +15,7 @@
 ///
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`ReignClaim`) · 5
 /// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty) ·
-/// 10 credential · 11 election (text). A malformed field 1 or 2 makes the record malformed. Other fields that cannot be
+/// 10 credential · 11 election (text) · 12 cluster (8) · 13 no streams (empty). A malformed field 1 or 2 makes the record malformed. Other fields that cannot be
 /// read count as absent.
 ///
 /// A `Record` is only a reference to these bytes, because every member table has a record of every member. Its values
@@ -128,25 +128,36 @@ package struct Record: Equatable, Sendable {
     bytes.append(contentsOf: body)
   }
 
-  /// Returns this record with the field that says that its member runs without placement. The field comes last, where
-  /// `with` and earlier releases keep the fields that they do not write themselves.
-  func withoutPlacement() -> Record { Record(bytes: bytes + [FieldTag.recordNoPlacement, 0]) }
+  /// Returns this record with the field that says that its member runs without placement.
+  func withoutPlacement() -> Record { with(field: FieldTag.recordNoPlacement, []) }
 
-  /// Returns this record with the name of its member's election strategy, as the last field.
+  /// Returns this record with the name of its member's election strategy.
   package func with(election: String) -> Record {
-    var longer = bytes
-    longer.writeField(FieldTag.recordElection) { $0.writeString(election) }
-    return Record(bytes: longer)
+    var content: [UInt8] = []
+    content.writeString(election)
+    return with(field: FieldTag.recordElection, content)
   }
 
-  /// Returns this record with another credential, which comes last like the fields of later versions.
-  package func with(credential: [UInt8]) -> Record {
+  package func with(credential: [UInt8]) -> Record { with(field: FieldTag.recordCredential, credential) }
+
+  package func with(cluster: ClusterUID?) -> Record {
+    guard let cluster, cluster != self.cluster else { return self }
+    var content: [UInt8] = []
+    content.write(cluster.raw)
+    return with(field: FieldTag.recordCluster, content)
+  }
+
+  func with(lacksStreams: Bool) -> Record { with(field: FieldTag.recordNoStreams, lacksStreams ? [] : nil) }
+
+  /// Returns this record with other content in one field, or without the field if `content` is nil. The field comes
+  /// last, where `with` and earlier releases keep the fields that they do not write themselves.
+  private func with(field changed: UInt8, _ content: [UInt8]?) -> Record {
     var kept = Array(bytes[..<nameRange.upperBound])
-    eachField { tag, content throws(WireError) in
-      let bytes = try content.readSpan(content.remaining)
-      if tag != FieldTag.recordCredential { kept.writeField(tag) { $0.write(bytes) } }
+    eachField { tag, field throws(WireError) in
+      let bytes = try field.readSpan(field.remaining)
+      if tag != changed { kept.writeField(tag) { $0.write(bytes) } }
     }
-    kept.writeField(FieldTag.recordCredential) { $0 += credential }
+    if let content { kept.writeField(changed) { $0 += content } }
     return Record(bytes: kept)
   }
 
@@ -239,6 +250,23 @@ extension Record {
 
   /// Whether the member runs a release before 0.4, which neither relays nor hands over its vote.
   var predatesRelays: Bool { release?.hasPrefix("0.3.") ?? true }
+
+  /// Whether the member runs a release before 0.5, which keeps no `ClusterUID`.
+  package var predatesClusterUID: Bool { predatesRelays || release?.hasPrefix("0.4.") == true }
+
+  /// The UID of the member's cluster; nil if the member has not published one.
+  package var cluster: ClusterUID? {
+    var found: ClusterUID?
+    eachField(FieldTag.recordCluster) { field throws(WireError) in found = ClusterUID(try field.readUInt64()) }
+    return found
+  }
+
+  /// Whether the member says that no TCP connection between it and others works.
+  package var lacksStreams: Bool {
+    var found = false
+    eachField(FieldTag.recordNoStreams) { _ throws(WireError) in found = true }
+    return found
+  }
 
   /// The release of Shoal that the member runs, such as `0.3.0`; nil for releases before 0.3.
   package var release: String? {

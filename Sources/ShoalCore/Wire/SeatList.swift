@@ -22,9 +22,16 @@ package struct SeatList: Hashable, Sendable {
   /// The hashes of the names of the members that may vote for a coordinator: sorted, without duplicates, at most
   /// `size`.
   package let names: [UInt64]
+  /// The cluster's UID. The coordinator adds it by a change of the list, so that it is decided once a majority has it.
+  /// Releases before 0.5 drop it.
+  package let cluster: ClusterUID?
+
+  /// Lists with fewer changes are older than their cluster's UID, because adding the UID takes two changes.
+  static let changesForUID: UInt32 = 2
 
   /// - Parameter size: the number of votes (seats). By default, there are as many as names.
-  package init(change: UInt32 = 0, epoch: UInt64 = 0, size: Int? = nil, names: [UInt64]) {
+  package init(change: UInt32 = 0, epoch: UInt64 = 0, size: Int? = nil, names: [UInt64], cluster: ClusterUID? = nil) {
+    self.cluster = cluster
     self.change = change
     self.epoch = epoch
     self.size = size ?? names.count
@@ -45,14 +52,14 @@ package struct SeatList: Hashable, Sendable {
     if names == other.names, size == other.size { return change >= other.change }
     if change != other.change { return change > other.change }
     // Two different lists with equally many changes compete. If two coordinators made them, only the change under the
-    // later epoch could succeed. If both are first lists, the list that a majority has wins. At most one can have a
-    // majority, while no more names than seats are running.
+    // later epoch could succeed. If both are first lists, the list that a majority has wins. Two first lists come from
+    // two founders.
     return isHeld || change > 0 && epoch > other.epoch
   }
 
   // MARK: Encoding of a list of seats
-  // Fields, with their lengths in bytes: change (4), epoch (8), size (1), number of names (1), names (8 each). Shoal
-  // 0.1 had no free seats, and leaves the size out.
+  // Fields, with their lengths in bytes: change (4), epoch (8), size (1), number of names (1), names (8 each), and the
+  // cluster's UID (8) if there is one. Shoal 0.1 had no free seats, and leaves the size out.
 
   init(from reader: inout ByteReader) throws(WireError) {
     change = try reader.readUInt32()
@@ -69,6 +76,7 @@ package struct SeatList: Hashable, Sendable {
       names.append(name)
     }
     self.names = names
+    cluster = reader.remaining >= 8 ? ClusterUID(try reader.readUInt64()) : nil
   }
 
   func write(to bytes: inout [UInt8]) {
@@ -77,5 +85,6 @@ package struct SeatList: Hashable, Sendable {
     bytes.write(UInt8(clamping: size))
     bytes.write(UInt8(clamping: names.count))
     for name in names { bytes.write(name) }
+    if let cluster { bytes.write(cluster.raw) }
   }
 }

@@ -45,13 +45,9 @@ extension Scenario {
     let seeds = min(count, 1 + random.below(3))
     var draw = FaultDraw(random: random, nodes: count, seeds: seeds, length: length)
     let operations = FaultDraw.operations(seed: seed, nodes: count, length: length)
-    // Without a coordinator, a group of as many new members as there are votes would begin a cluster of its own.
-    let hasFewSeats = quorum == .expectedSize(seats) && seats < count
     let faults =
-      (draw.faults() + operations.faults
-      + Self.drawRegionFaults(conditions.topology, seed: seed, nodes: count, length: length)).filter {
-        !hasFewSeats || $0.starts >= .seconds(10) && $0.fault.kind != .join
-      }
+      draw.faults() + operations.faults
+      + Self.drawRegionFaults(conditions.topology, seed: seed, nodes: count, length: length)
     self.init(
       seed: seed, nodeCount: count, seedCount: seeds, configuration: configuration, preset: preset,
       conditions: conditions, sealing: count <= Self.sealedLimit ? .real : .counted, length: length,

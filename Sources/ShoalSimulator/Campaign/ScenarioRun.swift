@@ -23,7 +23,6 @@ struct ScenarioRun {
     // A member that restarts on another machine takes its disk along. Otherwise all copies of an entry could be lost.
     world.disksMove = scenario.placement?.isOnDisk ?? false
     world.notEligible = Set(scenario.notEligible)
-    if !scenario.allowed.isEmpty { world.firstMembers = scenario.nodeCount }
     world.keepsOneOf = (0..<scenario.seedCount).map { "node-\($0)" }
     if let placement = scenario.placement {
       let planted: PlacementBug? = if case .placement(let bug) = world.brokenRule { bug } else { nil }

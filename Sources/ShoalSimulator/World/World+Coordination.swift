@@ -32,13 +32,6 @@ extension World {
     act(node) { core, now, _ in core.written(state.version, of: state.name, now: now) }
   }
 
-  /// Whether a fault may start a further member. `Quorum.expectedSize` forbids that until all first members know the
-  /// voters: joiners would form a second quorum with members that were cut off before they heard of the first.
-  var mayJoin: Bool {
-    guard case .expectedSize = configuration.coordination.quorum else { return true }
-    return (0..<firstMembers).allSatisfy { process(on: Int32($0))?.engine.namedSeats.isEmpty != true }
-  }
-
   /// The running members that may coordinate now, each by its own lease and clock.
   package var coordinatorsNow: [VirtualNode] { nodes.filter { $0.isCoordinator(at: clock) } }
 

@@ -104,7 +104,7 @@ extension World {
     case .restart(let nodes, let kind): for name in names(nodes) where mayGo(name) { restart(name, kind) }
     case .upgrade(let nodes, let build): for name in names(nodes) where mayGo(name) { upgrade(name, to: build) }
     case .join(let nodes, let seeds):
-      let count = names(nodes).count { mayJoin && join($0, through: seeds) }
+      let count = names(nodes).count { join($0, through: seeds) }
       if count >= Self.mass { faults.massJoins += 1 }
     case .leave(let nodes):
       let count = names(nodes).count { mayGo($0) && leave($0) }

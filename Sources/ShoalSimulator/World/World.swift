@@ -101,8 +101,6 @@ public final class World {
   /// Names of nodes of which at least one stays a member: a fault that would end the last one does nothing. Default
   /// none. Name the seed nodes here, since newcomers could never join without any.
   public var keepsOneOf: [String] = []
-  /// Number of members with which a random scenario begins; 0 in other worlds.
-  var firstMembers = 0
   /// Names of nodes that never coordinate. Applies to processes that start after the change.
   public var notEligible: Set<String> = []
 

@@ -41,6 +41,8 @@ struct PlacementCoordinator {
 
   /// When each member that keeps store entries has last reported.
   private var reports: [NodeID: Duration] = [:]
+  /// Holders of partitions that have never reported to this coordinator, and since when it has waited for each.
+  private var unheard: [NodeID: Duration] = [:]
   /// When the coordinator last checked for silent members.
   private var lookedAt: Duration?
 
@@ -63,7 +65,7 @@ struct PlacementCoordinator {
 
   // MARK: Regular reports of members
 
-  mutating func reported(_ member: NodeID, at now: Duration) { reports[member] = now }
+  mutating func reported(_ member: NodeID, at now: Duration) { (reports[member], unheard[member]) = (now, nil) }
 
   /// Takes what a member says about its replicas, or asks for on behalf of an operator.
   ///
@@ -81,8 +83,17 @@ struct PlacementCoordinator {
 
   func hasReported(_ member: NodeID) -> Bool { reports[member] != nil }
 
-  /// Whether a member has reported before, but not recently.
-  func isSilent(_ member: NodeID, at now: Duration) -> Bool { reports[member].map { $0 + Self.silence < now } ?? false }
+  /// Whether a member has not reported recently. A holder of partitions has twice the usual time for its first report.
+  func isSilent(_ member: NodeID, at now: Duration) -> Bool {
+    (reports[member] ?? unheard[member].map { $0 + Self.silence }).map { $0 + Self.silence < now } ?? false
+  }
+
+  /// Begins to wait for reports of the other holders of partitions.
+  private mutating func expectReports(of map: PlacementMap, among peers: [NodeID], at now: Duration) {
+    for member in Set(map.partitions.flatMap(\.holders)).intersection(peers) where reports[member] == nil {
+      unheard[member] = unheard[member] ?? now
+    }
+  }
 
   /// Removes the reports of members that are gone. After a stall of this process, all other members get more time,
   /// since their reports may still be unread.
@@ -91,7 +102,8 @@ struct PlacementCoordinator {
     lookedAt = now
     reports = reports.filter { isLiving($0.key) }
     replicaReports = replicaReports.filter { isLiving($0.key) }
-    if hasStalled { reports = reports.mapValues { _ in now } }
+    unheard = unheard.filter { isLiving($0.key) }
+    if hasStalled { (reports, unheard) = (reports.mapValues { _ in now }, unheard.mapValues { _ in now }) }
   }
 
   /// Counts the living members of which it is not known yet whether they can take partitions.
@@ -103,7 +115,7 @@ struct PlacementCoordinator {
   func nextDeadline(after now: Duration) -> Duration? {
     var due = planAt
     func note(_ time: Duration) { due = min(due ?? time, time) }
-    if !reports.isEmpty { note(now + Self.looking) }
+    if !reports.isEmpty || !unheard.isEmpty { note(now + Self.looking) }
     for deadline in deadlines.values { note(deadline) }
     for time in refusals.values where time > now { note(time) }
     for time in newcomers.values where time + Self.decisionTime > now { note(time + Self.decisionTime) }
@@ -136,6 +148,7 @@ struct PlacementCoordinator {
       if tracksEligible { ReplicaRules.begin(&next.partitions[number]) } else { next.partitions[number].eligible = [] }
     }
     endMoves(in: &next)
+    if configuration.hasStores { expectReports(of: latest, among: peers, at: now) }
     let living = Set(peers.filter { !isSilent($0, at: now) } + [context.nodeID])
     let replaced = reclaim(&next, members, among: living, at: context.nodeID)
     let nodes = nodes(living.sorted(), at: context.nodeID, for: next, members, participants)

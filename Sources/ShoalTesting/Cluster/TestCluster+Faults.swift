@@ -2,7 +2,7 @@ import Shoal
 import ShoalCore
 import Synchronization
 
-/// Faults of links, and random faults. They apply to datagrams and streams alike.
+/// Faults of links, and random faults. Unless their names say otherwise, they apply to datagrams and streams alike.
 extension TestCluster {
   /// The kinds of fault that `injectFaults` draws from.
   #if hasAttribute(nonexhaustive)
@@ -60,6 +60,21 @@ extension TestCluster {
     guard let sender = machine(sender), let receiver = machine(receiver) else { return }
     history.note(fault: "cut from \(sender.name) to \(receiver.name)")
     network.changeLink(from: sender.address, to: receiver.address) { $0.isCut = true }
+  }
+
+  /// Drops all TCP packets to and from a member, as a dead sidecar does. UDP still passes. `heal` ends that.
+  public func blockTCP(of member: some TestMember) { changeLinks(of: member, "loses TCP") { $0.dropsStreams = true } }
+
+  /// Drops all UDP packets to and from a member. TCP still passes. `heal` ends that.
+  public func blockUDP(of member: some TestMember) { changeLinks(of: member, "loses UDP") { $0.dropsDatagrams = true } }
+
+  private func changeLinks(of member: some TestMember, _ fault: String, _ change: (inout MemoryNetwork.Link) -> Void) {
+    guard let machine = machine(member) else { return }
+    history.note(fault: "\(machine.name) \(fault)")
+    for other in state.withLock(\.machines) where other.name != machine.name {
+      network.changeLink(from: machine.address, to: other.address, change)
+      network.changeLink(from: other.address, to: machine.address, change)
+    }
   }
 
   /// Sets delay and loss of the packets from one member or client to another. The other direction stays as it is.

@@ -18,6 +18,8 @@ public final class MemoryNetwork: Transport {
     /// The share of packets that are lost, 0 to 1. A stream sends them again.
     var loss = 0.0
     var isCut = false
+    var dropsDatagrams = false
+    var dropsStreams = false
     /// The latency between the regions or zones of the two hosts, which adds to `delay`.
     fileprivate var distance = Duration.zero
   }
@@ -139,9 +141,11 @@ public final class MemoryNetwork: Transport {
   }
 
   /// Returns how long one packet travels; nil when it is lost.
-  func packetDelay(from: Endpoint, to: Endpoint) -> TimeAmount? {
+  func packetDelay(from: Endpoint, to: Endpoint, isDatagram: Bool) -> TimeAmount? {
     state.withLock { state in
-      guard let link = state.link(Route(from, to)), !state.isLost(on: link) else { return nil }
+      guard let link = state.link(Route(from, to)), !(isDatagram ? link.dropsDatagrams : link.dropsStreams),
+        !state.isLost(on: link)
+      else { return nil }
       return state.delay(on: link)
     }
   }
@@ -150,7 +154,7 @@ public final class MemoryNetwork: Transport {
   /// `retry` when that may have changed.
   func streamDelay(from: Endpoint, to: Endpoint, retry: @escaping @Sendable () -> Void) -> TimeAmount? {
     state.withLock { state in
-      guard let link = state.link(Route(from, to)) else {
+      guard let link = state.link(Route(from, to)), !link.dropsStreams else {
         state.stalled.append(retry)
         return nil
       }

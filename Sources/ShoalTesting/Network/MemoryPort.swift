@@ -24,7 +24,8 @@ final class MemoryPort: TransportPort, @unchecked Sendable {
   func start(_ receiver: any TransportReceiver) { self.receiver.withLock { $0 = receiver } }
 
   func send(_ datagram: RawSpan, to endpoint: Endpoint) -> Bool {
-    guard let target = network.port(at: endpoint), let delay = network.packetDelay(from: address, to: endpoint),
+    guard let target = network.port(at: endpoint),
+      let delay = network.packetDelay(from: address, to: endpoint, isDatagram: true),
       target.waitingCount.load(ordering: .relaxed) < Self.datagramLimit
     else { return true }
     let bytes = unsafe datagram.withUnsafeBytes { unsafe ByteBuffer(bytes: $0) }

@@ -81,8 +81,9 @@ final class MemoryStream: TransportStream, @unchecked Sendable {
   private func attemptDial() {
     guard !isClosing else { return }
     let network = port.network
-    guard network.hasHost(of: remote), let there = network.packetDelay(from: port.address, to: remote),
-      let back = network.packetDelay(from: remote, to: port.address)
+    guard network.hasHost(of: remote),
+      let there = network.packetDelay(from: port.address, to: remote, isDatagram: false),
+      let back = network.packetDelay(from: remote, to: port.address, isDatagram: false)
     else {
       eventLoop.scheduleTask(in: Self.dialInterval) { self.attemptDial() }
       return

@@ -285,7 +285,7 @@ struct EngineTests {
     try node.answerCheck(as: alice.id)
     node.advance(by: .milliseconds(20))
     let frames = node.frames
-    #expect(frames.last == [FrameType.refused.rawValue, Refusal.nameTaken.rawValue])
+    #expect(frames.last?.starts(with: [FrameType.refused.rawValue, Refusal.nameTaken.rawValue]) == true)
   }
 
   @Test("a joiner may only bring its own record")

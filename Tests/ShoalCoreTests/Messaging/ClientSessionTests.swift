@@ -29,6 +29,19 @@ import Testing
     #expect(dials == 0)
   }
 
+  @Test("a message that is on its way while the member stops is known not to have arrived")
+  func stopping() {
+    let (world, member, client) = Self.pair()
+    world.send(from: client, to: member, bytes: 10)
+    world.run(for: .milliseconds(20))
+    world.send(from: client, to: member, bytes: 10)
+    world.act(member) { $0.follow(.stopped(.left(.left)), now: $1, into: &$2) }
+    world.run(for: .milliseconds(4))
+    world.kill(member)
+    world.run(for: .seconds(5))
+    #expect([1, 2].map { world.ledger.outcome(of: $0, from: client.id) } == [.delivered, .notDelivered])
+  }
+
   @Test("what a member has for a client that is gone ends after the timeout, and the session is forgotten")
   func gone() {
     let (world, member, client) = Self.pair { $0.clientTimeout = .seconds(10) }

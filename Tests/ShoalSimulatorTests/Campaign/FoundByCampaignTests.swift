@@ -1,6 +1,7 @@
 import ShoalCore
 import ShoalSimulator
 import TestSupport
+import ShoalStore
 import Testing
 
 /// What campaigns have found, each kept as the shortest story that shows it.
@@ -123,9 +124,19 @@ import Testing
     "a coordinator that begins late restarts a partition once its absent owner's permission is over",
     .enabled(if: isOptimised))
   func lateCoordinator() {
-    let outcome = Scenario(seed: 641_996).run()
+    // The lease is 10 s, so the restarted voters elect late in the quiet time.
+    let found = Scenario(seed: 641_996)
+    var scenario = Scenario(
+      seed: found.seed, nodes: 6, seeds: 4, configuration: found.configuration,
+      faults: [
+        .at(.seconds(59), .crash(.named(["node-4", "node-5"]))),
+        .at(.seconds(59), .restart(.named(["node-0", "node-1", "node-2"]))),
+      ])
+    scenario.placement = found.placement
+    scenario.placement?.isOnDisk = false
+    let outcome = scenario.run()
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
-    #expect(outcome.virtualTime > .seconds(80))
+    #expect(outcome.virtualTime > .seconds(83))
   }
 
   @Test(

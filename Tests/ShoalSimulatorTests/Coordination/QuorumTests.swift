@@ -199,7 +199,7 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
-  @Test("the seat of a member that has left goes to the next name, and that of a dead one after some minutes")
+  @Test("the seat of a member that has left goes to the next name, and that of a dead one after voterTimeout")
   func seats() throws {
     let world = try formed(3, .expectedSize(3))
     for name in ["late-0", "late-1"] {
@@ -213,9 +213,9 @@ import Testing
     world.run(for: .seconds(10))
     #expect(seated() == ["node-0", "node-1", "late-0"])
     world.crash("node-1")
-    world.run(for: .seconds(60))
+    world.run(for: .seconds(14))
     #expect(seated() == ["node-0", "node-1", "late-0"])
-    world.run(for: .seconds(300))
+    world.run(for: .seconds(16))
     #expect(seated() == ["node-0", "late-0", "late-1"])
     // All members know the seats, so that the next candidate may claim a reign.
     #expect(world.seats(at: "late-1") == world.seats(at: "node-0"))

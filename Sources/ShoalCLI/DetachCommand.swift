@@ -1,0 +1,42 @@
+#if Tools
+import ArgumentParser
+import Foundation
+import Shoal
+import ShoalAdmin
+import ShoalOptions
+
+struct DetachCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "detach",
+    abstract: "Take a stopped agent out of its cluster, so that it can join another one.",
+    discussion: """
+      Moves the agent's state file, store file and the files beside them into folders named FILE+detached-TIME, and \
+      deletes no data. The agent then starts like a new one. To undo that, move the files back. Takes the agent's \
+      configuration file, or its options.
+
+        shoal detach /etc/shoal/agent.yaml
+        shoal detach --state /var/lib/shoal/state
+      """)
+
+  @Argument(parsing: .captureForPassthrough, help: "A YAML or JSON file, or any options of \"shoal agent\".")
+  var words: [String] = []
+
+  func run() throws {
+    guard !words.contains("--help"), !words.contains("-h") else { throw CleanExit.helpRequest(Self.self) }
+    let isFile = words.first.map { !$0.hasPrefix("-") } ?? false
+    let member = try AgentCommand.parse(try AgentSettings(isFile ? ["--config"] + words : words).words).member
+    guard let state = member.coordination.stateFile else {
+      throw CommandFailure(
+        "Give the agent's configuration file, or its --state. An agent without a state file forgets its cluster when it stops.",
+        status: .wrongUse)
+    }
+    let result: DetachedFiles
+    do { result = try DetachedFiles(stateFile: state, storeFile: member.storeFile, at: Date()) } catch {
+      throw Agent.explained(error)
+    }
+    try StandardOutput.say(
+      "The agent is detached from \(result.cluster.map { "the cluster \($0)" } ?? "its cluster"). Its files are in "
+        + "\(result.folders.joined(separator: " and ")). Correct its seeds, and start it.")
+  }
+}
+#endif

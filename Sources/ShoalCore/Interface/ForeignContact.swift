@@ -1,0 +1,7 @@
+/// A process of another cluster that has refused this one, or was refused by it.
+package struct ForeignContact: Sendable, Equatable {
+  /// The address of the process; nil for a client.
+  package let endpoint: Endpoint?
+  package let cluster: ClusterUID
+  package let time: Instant
+}
