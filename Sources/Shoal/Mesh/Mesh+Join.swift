@@ -10,6 +10,8 @@ extension Mesh {
   /// A cluster with a quorum, a coordinator and stores refuses a seed that it does not know. If the seed had such a
   /// cluster too, the entries and locks of one of them would be set aside.
   ///
+  /// Two clusters with different values of `clusterUID` never merge: the call throws `.wrongCluster`.
+  ///
   /// - Parameters:
   ///   - seed: `HOST:PORT`, or a host alone for port 7946.
   ///   - timeout: how long to wait for the seed. Default 10 s.

@@ -13,8 +13,8 @@ public enum Quorum: Sendable, Hashable {
   /// Names of the members that vote: 1 to 31 names, of up to 64 bytes. To change them, restart one member after the
   /// other.
   case voters(Set<String>)
-  /// Number of voters, 1 to 31. The first members to join become the voters, once there are enough. Start no more
-  /// members than that until all of them know of the first coordinator.
+  /// Number of voters, 1 to 31. The first members to join become the voters, once there are enough. Any number of
+  /// members can start at once from one seed node.
   case expectedSize(Int)
 
   /// Maximum number of voters (seats) in a quorum: 31.
