@@ -464,7 +464,8 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
     .testTarget(
       name: "FieldTests",
       dependencies: shared + ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
-      exclude: ["consul.py", "registers.py"] + ["calls", "confirmation", "fuzz", "load"].map { "GRPC/\($0).py" },
+      exclude: ["consul.py", "sidecar.py", "registers.py"]
+        + ["calls", "confirmation", "fuzz", "load"].map { "GRPC/\($0).py" },
       swiftSettings: testSettings),
     .executableTarget(
       name: "FieldProgram", dependencies: shared + ["ShoalActors", "ShoalRecipes"], path: "Tests/FieldProgram",

@@ -31,6 +31,90 @@ extension FieldTests {
       }
     }
 
+    @Test("seed nodes behind sidecars, which hide the addresses of their connections, become one cluster")
+    func sidecars() async throws {
+      try await FieldNetwork.run { network in
+        let names = Self.names.prefix(3)
+        for (number, name) in names.enumerated() {
+          try network.addMachine(name, "10.77.0.\(number + 1)")
+          try network.start(
+            ["python3", "\(FieldNetwork.project)/Tests/FieldTests/sidecar.py", "10.77.0.\(number + 1)"], on: name,
+            as: "\(name)-sidecar")
+          try await network.until("the sidecar listens") { network.log(of: "\(name)-sidecar").contains("listening") }
+          try network.on(
+            name,
+            """
+            nft 'table ip sidecar {
+              chain in { type nat hook prerouting priority -100; iifname "eth0" tcp dport 7946 redirect to :15006; }
+            }'
+            """)
+        }
+        let seeds = (1...3).flatMap { ["--seed", "10.77.0.\($0)"] }
+        for name in names { try network.startAgent(on: name, seeds + ["--transport", "tcp", "--expected-size", "3"]) }
+        try await network.until("all see all, and are healthy") {
+          try names.allSatisfy { try network.living(at: $0) == 3 && network.shoal($0, "status").isSuccess }
+        }
+      }
+    }
+
+    @Test("new keys and a new CA are synced with their folders before a command succeeds")
+    func syncedKeys() async throws {
+      try await FieldNetwork.run { network in
+        try network.addMachine("n1", "10.77.0.1")
+        try network.startScript(
+          """
+          traced() { strace --follow-forks --decode-fds=path --trace=fsync,/rename --output-append-mode -o calls "$@"; }
+          mkdir keys; traced shoal keygen --out keys/cluster.key; traced shoal ca init --out ca
+          shoal keygen --out new.key
+          traced shoal agent --name n1 --key-file keys/cluster.key &
+          until shoal keys > /dev/null 2>&1; do sleep 0.1; done
+          shoal keys install new.key; cp calls confirmed; shoal leave
+          """, on: "n1", as: "script")
+        try #require(try await network.ending(of: "script") == .success, "\(network.log(of: "script"))")
+        var calls = try String(contentsOfFile: "\(network.folder)/confirmed", encoding: .utf8)[...]
+        for call in [
+          /fsync.*keys\/cluster.key>/, /fsync.*keys>/, /fsync.*ca.key/, /fsync.*ca.pub/, /fsync.*keys\/cluster.key\./,
+          /rename.*cluster.key"/, /fsync.*keys>/,
+        ] { calls = calls[try #require(calls.firstRange(of: call), "a call is missing in:\n\(calls)").upperBound...] }
+      }
+    }
+
+    @Test("a detached agent leaves its rotated keys and saved peers behind, and a store file in use stays")
+    func detach() async throws {
+      try await FieldNetwork.run { network in
+        for number in 1...2 { try network.addMachine("n\(number)", "10.77.0.\(number)") }
+        func run(_ script: String, on machine: String) async throws {
+          try network.startScript(script, on: machine, as: "script")
+          try #require(try await network.ending(of: "script") == .success, "\(network.log(of: "script"))")
+        }
+        func startSecond(seed: String) throws {
+          try network.startScript(
+            "echo \(seed) > seeds; SHOAL_KEY=$(cat old.key) exec shoal agent --name n2 --seed file:seeds --state second",
+            on: "n2", as: "n2")
+        }
+        try await run("shoal keygen --out old.key; shoal keygen --out new.key; cp old.key n1.key", on: "n1")
+        try network.startScript(
+          "exec shoal agent --name n1 --key-file n1.key --state first --copies 1 --store-limit 16MiB --store-file entries",
+          on: "n1",
+          as: "n1")
+        try startSecond(seed: FieldNetwork.seed)
+        try await network.until("n2 has saved its peers") {
+          network.succeeds("grep -q 10.77.0.1 \(network.folder)/n2/.local/state/shoal/peers-*", on: "n2")
+        }
+        try await run("shoal keys install new.key; test -e second+keys", on: "n1")
+        network.signal("n2", SIGTERM)
+        _ = try await network.ending(of: "n2")
+        try await run(
+          """
+          shoal detach --state second --copies 1 --store-limit 16MiB --store-file entries 2>&1 | grep 'entries is in use'
+          shoal detach --state second; test -e entries -a ! -e second+keys -a -e second+detached-*/second+keys
+          """, on: "n2")
+        try startSecond(seed: "10.77.0.2")
+        try await network.until("n2 runs alone") { network.log(of: "n2").contains("founded") }
+        #expect(network.living(at: "n1") == 1)
+      }
+    }
+
     @Test("a copy of a disk neither follows the saved peers of the original, nor takes its place")
     func copy() async throws {
       try await FieldNetwork.run { network in
@@ -47,7 +131,7 @@ extension FieldTests {
         try start("original", seed: FieldNetwork.seed)
         try await network.until("the original has saved its peers and its state") {
           network.succeeds(
-            "cd \(network.folder); grep -q process original/state && grep -q written original/.local/state/shoal/peers-* && cp -aT original copy",
+            "cd \(network.folder); grep -q origin original/state && grep -q written original/.local/state/shoal/peers-* && cp -aT original copy",
             on: "n1")
         }
         try start("copy", seed: "10.77.0.3")
@@ -57,6 +141,10 @@ extension FieldTests {
         network.signal("copy", SIGKILL)
         _ = try await network.ending(of: "copy")
         try network.on("n1", "cp -aT \(network.folder)/original \(network.folder)/copy")
+        network.signal("original", SIGTERM)
+        #expect(try await network.ending(of: "original") == .success)
+        try start("original", seed: FieldNetwork.seed)
+        try await network.until("the original is back") { network.living(at: "original") == 2 }
         try start("copy", seed: FieldNetwork.seed)
         #expect(try await network.ending(of: "copy") != .success)
         network.signal("original", SIGTERM)

@@ -131,8 +131,12 @@ struct TrustPolicyTests {
       flags: .draining, metadata: MetadataStamp(version: 1 << 32, of: Array(repeating: 0, count: 65_536)),
       reign: ReignClaim(epoch: 1 << 45, reason: .forced), rules: 1, release: "10.10.10", marker: .max
     ).with(credential: trust.own.recordField)
-    let voters = 15 + 8 * Quorum.seatLimit
-    #expect(record.body.count + voters + 2 <= Record.bodyLimit)
+    let seats = SeatList(
+      change: SeatList.changeLimit - 1, epoch: 1 << 45, size: Quorum.seatLimit,
+      names: (1...Quorum.seatLimit).map(UInt64.init), cluster: ClusterUID(1))
+    let longest = record.with(reign: ReignClaim(epoch: 1 << 45, reason: .forced, seats: seats)).with(origin: 1)
+      .with(cluster: ClusterUID(1)).with(partitions: PartitionSummary(.hasStores, firstEpoch: 1 << 45)).shortened()
+    #expect(longest.body.count <= Record.bodyLimit && longest.reign != nil && longest.credential != nil)
   }
 
   @Test(

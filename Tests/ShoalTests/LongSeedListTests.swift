@@ -41,6 +41,15 @@ import Testing
     }
   }
 
+  @Test("a client connects through a member anywhere in its list", arguments: [0, 16, 1_000])
+  func client(place: Int) async throws {
+    try await TestCluster.run(members: 1) { cluster in
+      let registry = Registry(living: "\(cluster[0].endpoint)", place: place)
+      let client = try await cluster.connectClient(through: []) { $0.seedProviders = [registry] }
+      #expect(client.home?.id == cluster[0].id)
+    }
+  }
+
   private final class CountingRegistry: SeedProvider {
     let calls = Atomic(0)
 

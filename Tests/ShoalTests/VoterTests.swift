@@ -45,7 +45,6 @@ import Testing
       try await cluster.wait { Self.voters(at: cluster[0]) == ["node-0", "node-3", "node-4"] }
       try await cluster[0].store("s", of: Int.self).set("k", 1)
       try await cluster.wait { cluster[1].health.level == .well }
-      #expect(cluster[1].health.summary.contains("does not know the state of keys; ask node-0"))
       await cluster.crash(4)
       #expect(await cluster[1].askedHealth().findings.isEmpty)
       try await cluster.wait {

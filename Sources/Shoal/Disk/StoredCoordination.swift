@@ -18,10 +18,10 @@ struct StoredCoordination: Codable {
   var lease: UInt64?
   var seats: Seats?
   var history: [Entry]
-  /// The cluster's UID, as 16 hexadecimal digits. Releases before 0.5 ignore and drop it, as they do `process`.
+  /// The cluster's UID, as 16 hexadecimal digits. Releases before 0.5 ignore and drop it, as they do `origin`.
   var clusterUID: String?
-  /// The NodeID of the latest member that has used this file.
-  var process: String?
+  /// A random number in hexadecimal digits, which stays with the file and its copies.
+  var origin: String?
 
   /// Largest readable state file, in bytes. A longer file counts as damaged.
   static let byteLimit = 1_048_576
@@ -61,7 +61,7 @@ struct StoredCoordination: Codable {
     seats = memory.seats.map {
       Seats(change: $0.change, epoch: $0.epoch, size: $0.size, names: $0.names, clusterUID: $0.cluster?.description)
     }
-    (clusterUID, process) = (memory.cluster?.description, memory.process?.description)
+    (clusterUID, origin) = (memory.cluster?.description, memory.origin.map { String($0, radix: 16) })
     history = memory.history.map { past in
       Entry(
         epoch: past.reign.epoch, coordinator: past.reign.coordinator.description, name: past.reign.name,
@@ -78,7 +78,7 @@ struct StoredCoordination: Codable {
     memory.followedEpoch = followedEpoch
     memory.hasQuorum = quorum != 0
     memory.leaseTime = .milliseconds(min(lease ?? 0, 60_000))
-    (memory.cluster, memory.process) = (clusterUID.flatMap { ClusterUID($0) }, process.flatMap { NodeID($0) })
+    (memory.cluster, memory.origin) = (clusterUID.flatMap { ClusterUID($0) }, origin.flatMap { UInt64($0, radix: 16) })
     guard (clusterUID == nil) == (memory.cluster == nil) else { return nil }
     if let grantedTo {
       guard let id = NodeID(grantedTo) else { return nil }

@@ -13,7 +13,7 @@ extension Mesh {
   private func health(with asked: AskedPartitions?) -> ClusterHealth {
     var facts = healthFacts
     if case .told(let keys) = asked { facts.keys = keys }
-    let other = facts.keys == nil ? members.first(where: \.runsPlacement) : nil
+    let other = facts.keys == nil && facts.partitions == nil ? members.first(where: \.runsPlacement) : nil
     let caveat = other.map {
       "\(facts.name) runs without placement, and does not know the state of keys; ask \($0.name)."
     }
@@ -138,6 +138,12 @@ extension Mesh {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
     facts.keys = placement.keyFacts
+    if let member = coordinator.flatMap({ member($0.coordinator) }), let summary = member.partitions {
+      facts.partitions = (member.name, summary.flags)
+    } else if !living.contains(where: { !$0.lacksPlacement }) {
+      let former = departed.filter { $0.runsPlacement && $0.leaveReason != .evicted }
+      facts.formerPlacement = Set(former.map(\.name)).subtracting(livingNames).sorted()
+    }
     facts.identities = identityFindings
     facts.regions.homeFindings = placement.homeFindings(among: living)
     if living.contains(where: \.isSilent) {

@@ -163,6 +163,10 @@ package struct HealthFacts: Sendable {
   /// Whether there has been no coordinator for several seconds, so that owners lose their permission to answer.
   package var isVacancyLong = false
   package var keys: Keys?
+  /// What the coordinator says about the partitions, for members without placement.
+  var partitions: (coordinator: String, flags: PartitionSummary.Flags)?
+  /// The departed members with placement, if no living member has it.
+  var formerPlacement: [String] = []
   /// Findings about identities: the causes of other findings, and warnings about the future.
   var identities: (causes: [ClusterHealth.Finding], warnings: [ClusterHealth.Finding]) = ([], [])
 
@@ -295,8 +299,30 @@ package struct HealthFacts: Sendable {
         ? "Run \"shoal coordinator\"." : "It takes a second or two. If it lasts, run \"shoal coordinator\".")
   }
 
+  /// The findings about keys at a member without placement.
+  private var summaryFindings: [ClusterHealth.Finding] {
+    guard formerPlacement.isEmpty else {
+      return [
+        Finding(
+          level: .degraded, cause: "No member with placement runs any more.", effect: "Stores do not answer.",
+          remedy: "Start \(Self.list(formerPlacement)).")
+      ]
+    }
+    guard let (coordinator, flags) = partitions else { return [] }
+    let texts: [(flag: PartitionSummary.Flags, cause: String, effect: String)] = [
+      (.unavailable, "have no live replica", "Their keys can be neither read nor written."),
+      (.restarted, "have restarted without a complete replica", "Entries may be lost."),
+      (.incomplete, "lack a replica", "Do not restart a member with placement now."),
+    ]
+    return texts.filter { flags.contains($0.flag) }.map {
+      Finding(
+        level: $0.flag == .unavailable ? .failing : .degraded, cause: "Some partitions \($0.cause).", effect: $0.effect,
+        remedy: "Run \"shoal status\" at \(coordinator).")
+    }
+  }
+
   fileprivate var keyFindings: [ClusterHealth.Finding] {
-    guard let keys else { return [] }
+    guard let keys else { return summaryFindings }
     guard keys.hasMap else {
       return [
         Finding(

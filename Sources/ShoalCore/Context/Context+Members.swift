@@ -61,6 +61,7 @@ extension Context {
   /// - Parameter isChange: whether only the changed fields are sent. A refutation sends the whole record, for members
   ///   that missed the previous version.
   mutating func publish(_ newer: Record, asChange isChange: Bool = false) {
+    let newer = newer.shortened()
     guard phase == .admitted, let myIndex = members.myIndex else { return members.draft(newer) }
     let older = members.me
     members.publish(newer, now: time)

@@ -70,6 +70,7 @@ extension Coordination {
       context.members.me.cluster == nil, context.random.below(context.members.livingCount) < Self.publishersPerPeriod
     else { return }
     let me = context.members.me
-    context.publish(me.with(incarnation: me.incarnation + 1).with(cluster: uid), asChange: true)
+    let newer = me.with(incarnation: me.incarnation + 1).with(cluster: uid)
+    if newer.body.count <= Record.bodyLimit { context.publish(newer, asChange: true) }
   }
 }

@@ -123,7 +123,7 @@ extension Coordination {
     memory.seats = vote.seats
     // Without its voters, a member could neither elect a coordinator nor found its cluster again.
     if context.settings.keepsClusterUID, vote.seats != nil { memory.cluster = context.cluster.uid }
-    memory.process = context.members.me.id
+    memory.origin = context.members.me.origin
     memory.history = history.reigns
     memory.hasQuorum = context.settings.quorum != .none
     memory.leaseTime = vote.leaseTime

@@ -11,6 +11,9 @@ extension Engine {
       detector.probeNow(index, in: &context)
     case .rejoin: detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context)
     case .coordinate(let mandate): coordination.take(mandate)
+    case .summarize(let summary):
+      partitions.own = summary
+      if mayChangeRecord { partitions.publish(in: &context) }
     }
   }
 

@@ -107,7 +107,7 @@ extension Engine {
       return askNextSeed()
     }
     if refusal != .notAdmitted { seeds.noteRefusal() }
-    if refusal == .nameTaken, let holder = fields.holder, holder == coordination.predecessor {
+    if refusal == .nameTaken, fields.holderOrigin == context.members.me.origin {
       context.outbox.notices.append(.copiedState)
     }
     let cause: JoinFailure.Cause =

@@ -25,6 +25,7 @@ package struct Engine: ~Copyable {
   var desk = AdmissionDesk()
   var channelRelay = ChannelRelay()
   var clients = ClientDesk()
+  var partitions = PartitionWatch()
 
   /// The reason why this member is leaving, or will leave once it has the member list. Nil while it does not want to
   /// leave.
@@ -65,6 +66,7 @@ package struct Engine: ~Copyable {
     if let credential = identity.credential { me = me.with(credential: credential) }
     let cluster = settings.keepsClusterUID ? memory?.cluster : nil
     me = me.with(cluster: cluster)
+    if let origin = memory?.origin { me = me.with(origin: origin) }
     context = Context(
       settings: settings, me: me, followsSeenAddress: identity.followsSeenAddress, interner: interner,
       proofs: proofs, randomSeed: randomSeed, time: now)
@@ -184,6 +186,8 @@ package struct Engine: ~Copyable {
     watchRelays()
     watchLoss()
     watchStreams()
+    partitions.follow(coordination.reign, in: &context)
+    if mayChangeRecord { partitions.publish(in: &context) }
     followChanges()
     context.members.expireNewcomers(now: context.now)
     if context.isComparing { antiEntropy.healByTurns(in: &context) }

@@ -15,8 +15,8 @@ package struct CoordinationMemory: Sendable, Equatable {
   package var seats: SeatList?
   /// The UID of this member's cluster; nil while it has none.
   package var cluster: ClusterUID?
-  /// The process that has written this state. If it still runs when another process reads the state, that is a copy.
-  package var process: NodeID?
+  /// The `Record.origin` of all processes that have used this state.
+  package var origin: UInt64?
   /// Lease time of the coordinator for which this member voted last.
   package var leaseTime: Nanoseconds = 0
   /// The latest coordinators, oldest first; at most 64.

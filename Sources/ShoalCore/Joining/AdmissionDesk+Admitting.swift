@@ -144,7 +144,8 @@ extension AdmissionDesk {
   }
 
   private func refuseName(on id: StreamID, heldBy holder: NodeID, in context: inout Context) {
-    context.refuse(id, .nameTaken) { bytes in bytes.writeField(FieldTag.holder) { $0.write(holder) } }
+    let origin = context.members.find(holder).map { context.members.record($0).origin } ?? holder.low
+    context.refuse(id, .nameTaken) { bytes in bytes.writeField(FieldTag.holder) { $0.write(origin) } }
   }
 
   /// Lets a newcomer replace the member that has its name, because that member has not answered a ping.

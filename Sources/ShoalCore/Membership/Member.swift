@@ -106,6 +106,8 @@ extension Member {
   package var lacksStreams: Bool { record.lacksStreams }
   /// Whether a job that the member runs as coordinator has thrown an error, and does not run again yet.
   package var hasFailedJob: Bool { record.flags.contains(.hasFailedJob) }
+  /// What the member says about the partitions; nil unless it coordinates, or reports that the stores are lost.
+  package var partitions: PartitionSummary? { record.partitions }
   /// Whether the member says that it runs without placement.
   package var lacksPlacement: Bool { record.lacksPlacement }
   /// Whether the member certainly runs placement. For members of releases before 0.4, this is not known.

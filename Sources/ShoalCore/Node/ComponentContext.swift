@@ -133,6 +133,9 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   /// the others need this member's vote.
   public mutating func rejoin() { requests.append(.rejoin) }
 
+  /// Puts a summary of the partitions into this member's record; nil removes it.
+  package mutating func publish(_ summary: PartitionSummary?) { requests.append(.summarize(summary)) }
+
   /// Asks for one call of the component's `wake` after this span of time. A later request replaces an earlier one.
   public mutating func wake(after span: Duration) { wakeTime = time + Nanoseconds(roundingUp: span) }
 

@@ -9,6 +9,7 @@ struct ComponentHost {
     /// Whether the component has had input since its last `finishStep`.
     var isInStep = false
 
+    var hasStep: Bool { isInStep || !context.requests.isEmpty }
     var hasUnwritten: Bool {
       context.unwritten != nil || !context.unwrittenRecords.isEmpty || context.unwrittenLog != nil
     }
@@ -78,7 +79,7 @@ struct ComponentHost {
   func isNew(_ candidacy: Candidacy?) -> Bool { election != nil && election?.candidacy != candidacy }
 
   /// Whether `finishStep`, `takeMessages` or `takeStates` have anything to do.
-  var hasWork: Bool { residents.contains { $0.isInStep || $0.hasUnwritten || $0.hasSendable } }
+  var hasWork: Bool { residents.contains { $0.hasStep || $0.hasUnwritten || $0.hasSendable } }
 
   var nextDeadline: Instant? { residents.reduce(nil) { .earlier($0, $1.context.wakeTime) } }
 
@@ -144,7 +145,7 @@ struct ComponentHost {
   /// Lets the components that had input finish their step. Returns what they ask of the membership engine.
   mutating func finishStep(_ candidacy: Candidacy?, now: Instant, into outbox: inout Outbox) -> [ComponentRequest] {
     var requests: [ComponentRequest] = []
-    for index in residents.indices where residents[index].isInStep || index == election?.index && isNew(candidacy) {
+    for index in residents.indices where residents[index].hasStep || index == election?.index && isNew(candidacy) {
       residents[index].call(now: now, isCoordinating: isCoordinating) { $0.finishStep(in: &$1) }
       if index == election?.index, let candidacy, var strategy = residents[index].component as? any Election {
         residents[index].component = Vacancy()

@@ -31,7 +31,7 @@ package enum FieldTag {
   package static let cluster: UInt8 = 15
   /// Field of a joiner's admission: the quorum's voters, a `SeatList`.
   package static let voters: UInt8 = 16
-  /// Field of a refusal: the NodeID of the member that has the joiner's name.
+  /// Field of a refusal: the `Record.origin` (8 bytes) of the member that has the joiner's name.
   package static let holder: UInt8 = 17
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
@@ -62,6 +62,10 @@ package enum FieldTag {
   package static let recordCluster: UInt8 = 12
   /// Empty field of a member's record: no TCP connection between the member and others works.
   package static let recordNoStreams: UInt8 = 13
+  /// Field of a member's record: a `PartitionSummary`; absent in clusters where all members run placement.
+  package static let recordPartitions: UInt8 = 14
+  /// Field of a member's record: its origin (8 bytes); absent unless an earlier process has written its state file.
+  package static let recordOrigin: UInt8 = 15
 }
 
 extension [UInt8] {

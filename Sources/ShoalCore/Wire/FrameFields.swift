@@ -7,7 +7,8 @@ struct FrameFields {
   /// The name of an election strategy; empty for the built-in rule.
   private(set) var election: String?
   private(set) var voters: SeatList?
-  private(set) var holder: NodeID?
+  /// The `Record.origin` of the member that has a joiner's name.
+  private(set) var holderOrigin: UInt64?
 
   /// Reads all remaining fields of a frame, and skips those of other kinds.
   init(from frame: ByteReader) throws(WireError) {
@@ -18,7 +19,7 @@ struct FrameFields {
       case FieldTag.endpoint: endpoint = try Endpoint(from: &content)
       case FieldTag.election: election = try content.readString(limit: RecordLimits.nameBytes)
       case FieldTag.voters: voters = try SeatList(from: &content)
-      case FieldTag.holder: holder = try content.readNodeID()
+      case FieldTag.holder: holderOrigin = try content.readUInt64()
       case FieldTag.cluster:
         namesCluster = true
         if !content.isAtEnd { cluster = ClusterUID(try content.readUInt64()) }

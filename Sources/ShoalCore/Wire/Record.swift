@@ -15,8 +15,8 @@
 ///
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`ReignClaim`) · 5
 /// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty) ·
-/// 10 credential · 11 election (text) · 12 cluster (8) · 13 no streams (empty). A malformed field 1 or 2 makes the record malformed. Other fields that cannot be
-/// read count as absent.
+/// 10 credential · 11 election (text) · 12 cluster (8) · 13 no streams (empty) · 14 partitions (`PartitionSummary`) ·
+/// 15 origin (8). A malformed field 1 or 2 makes the record malformed. Other fields that cannot be read count as absent.
 ///
 /// A `Record` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
@@ -149,6 +149,23 @@ package struct Record: Equatable, Sendable {
 
   func with(lacksStreams: Bool) -> Record { with(field: FieldTag.recordNoStreams, lacksStreams ? [] : nil) }
 
+  package func with(partitions: PartitionSummary?) -> Record {
+    with(field: FieldTag.recordPartitions, partitions?.bytes)
+  }
+
+  package func with(origin: UInt64) -> Record {
+    var content: [UInt8] = []
+    content.write(origin)
+    return with(field: FieldTag.recordOrigin, content)
+  }
+
+  /// Returns this record without the fields that the cluster can do without, if it is longer than `bodyLimit`.
+  package func shortened() -> Record {
+    [FieldTag.recordOrigin, FieldTag.recordPartitions, FieldTag.recordCluster, FieldTag.recordMarker].reduce(self) {
+      $0.body.count > Self.bodyLimit ? $0.with(field: $1, nil) : $0
+    }
+  }
+
   /// Returns this record with other content in one field, or without the field if `content` is nil. The field comes
   /// last, where `with` and earlier releases keep the fields that they do not write themselves.
   private func with(field changed: UInt8, _ content: [UInt8]?) -> Record {
@@ -265,6 +282,20 @@ extension Record {
   package var lacksStreams: Bool {
     var found = false
     eachField(FieldTag.recordNoStreams) { _ throws(WireError) in found = true }
+    return found
+  }
+
+  var partitions: PartitionSummary? {
+    var found: PartitionSummary?
+    eachField(FieldTag.recordPartitions) { field throws(WireError) in found = try PartitionSummary(from: &field) }
+    return found
+  }
+
+  /// Half of the NodeID of the first process that has used the member's state file. If two running processes have the
+  /// same origin, one has a copy of the other's file.
+  var origin: UInt64 {
+    var found = id.low
+    eachField(FieldTag.recordOrigin) { field throws(WireError) in found = try field.readUInt64() }
     return found
   }
 

@@ -115,6 +115,8 @@ struct Charter {
     outsiders.isEmpty ? context.peers : context.peers.filter { !outsiders.contains($0) }
   }
 
+  var hasOutsiders: Bool { !outsiders.isEmpty }
+
   /// Notes that a member runs without placement.
   mutating func exclude(_ member: NodeID) { outsiders.insert(member) }
 

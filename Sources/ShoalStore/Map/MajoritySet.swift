@@ -46,6 +46,23 @@ extension PlacementMap.Partition {
 }
 
 extension PlacementMap {
+  /// Whether the cluster has had a partition map, or a member has entries on its disk.
+  var hasPast: Bool { version.epoch > 0 || version.revision > 0 || partitions.contains { !$0.away.isEmpty } }
+
+  /// The state of the partitions, as the coordinator that has made this map sees it.
+  func summaryFlags(_ configuration: PlacementConfiguration) -> PartitionSummary.Flags {
+    var flags: PartitionSummary.Flags = configuration.hasStores ? .hasStores : []
+    let wanted = configuration.hasStores ? max(copies, min(configuration.copies, 2)) : copies
+    for partition in partitions {
+      if partition.awaited(isLiving: partition.holders.contains)?.isEmpty == false {
+        flags.insert(.unavailable)
+      } else if partition.holders.count < wanted || !partition.moves.isEmpty {
+        flags.insert(.incomplete)
+      }
+    }
+    return unacknowledgedLosses.isEmpty ? flags : flags.union(.restarted)
+  }
+
   /// Partitions that have restarted without some of their entries, until an operator acknowledges that.
   package var unacknowledgedLosses: [Int] {
     partitions.indices.filter { partitions[$0].lostAt.map { $0 >= acknowledged } ?? false }

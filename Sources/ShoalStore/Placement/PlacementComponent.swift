@@ -36,6 +36,13 @@ package struct PlacementComponent: RecordKeeper {
   private var toldLosses = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
   /// Whether the next map that this member makes reports all partitions as possibly incomplete.
   private var doubtsMap = false
+  /// The epoch in which this member started the stores empty, as in a new cluster; 0 if it did not, or has learned that
+  /// the cluster was not new.
+  private var firstEpoch: UInt64 = 0
+  /// Whether a member without placement has reported that the cluster had stores before they started empty.
+  private var hadStores = false
+  /// The summary of the partitions in this member's record.
+  private var summary: PartitionSummary?
   /// The stores of this member; nil before this node is a member, and in clusters without stores.
   private var stores: Stores?
   /// Tells from the partition maps when partitions move; nil when the observer does not want to hear of it.
@@ -88,7 +95,7 @@ package struct PlacementComponent: RecordKeeper {
       stores?.forget(member.id)
     default:
       guard let member = event.member else { return }
-      guard !member.lacksPlacement else { return charter.exclude(member.id) }
+      guard !member.lacksPlacement else { return follow(withoutPlacement: member, in: &context) }
       members[member.id] = member
       if case .joined = event {
         charter.missed(member.id)
@@ -97,6 +104,24 @@ package struct PlacementComponent: RecordKeeper {
       if case .recovered = event { charter.missed(member.id) }
     }
     replan(in: &context)
+  }
+
+  /// Follows a member that runs without placement. It may report that the cluster had stores before.
+  private mutating func follow(withoutPlacement member: Member, in context: inout ComponentContext) {
+    charter.exclude(member.id)
+    if summary == nil { summarize(in: &context) }
+    guard member.partitions?.flags.contains(.hadStores) == true else { return }
+    hadStores = true
+    replan(in: &context)
+  }
+
+  /// Tells members without placement about the partitions, while this member coordinates.
+  private mutating func summarize(in context: inout ComponentContext) {
+    var next: PartitionSummary?
+    if charter.hasOutsiders, charter.isCoordinating, map.version.epoch > 0 {
+      next = PartitionSummary(map.summaryFlags(configuration), firstEpoch: firstEpoch)
+    }
+    if exchange(&summary, with: next) != next { context.publish(next) }
   }
 
   /// Expects a new partition map when a member joins while the present map has too few copies, since the new member
@@ -170,7 +195,7 @@ package struct PlacementComponent: RecordKeeper {
   }
 
   private mutating func react(to news: Charter.News?, in context: inout ComponentContext) {
-    if !charter.isCoordinating { coordinator = nil }
+    if !charter.isCoordinating, coordinator.take() != nil { summarize(in: &context) }
     switch news {
     case .holds:
       use(in: &context)
@@ -213,8 +238,10 @@ package struct PlacementComponent: RecordKeeper {
         after: charter.latest, members: members, peers: charter.peers(in: context), participants: charter.participants,
         in: context)
     else { return }
-    if exchange(&doubtsMap, with: false), configuration.hasStores {
+    if configuration.hasStores, !charter.latest.hasPast { firstEpoch = context.coordinator?.epoch ?? 0 }
+    if exchange(&doubtsMap, with: false) || hadStores && firstEpoch > 0, configuration.hasStores {
       for number in next.partitions.indices { next.partitions[number].lostAt = charter.latest.version }
+      firstEpoch = 0
     }
     // A new coordinator always offers a first partition map, even without changes, so that all members have one version.
     guard next != charter.latest || !charter.isOfThisReign else { return }
@@ -271,6 +298,7 @@ package struct PlacementComponent: RecordKeeper {
         map.sharedCount == configuration.partitions ? .otherHomes : .otherPartitions(count: map.sharedCount))
     }
     tellLosses()
+    summarize(in: &context)
     let own = map.partitions.enumerated().flatMap { number, partition in
       partition.moves.filter { $0.target == context.nodeID }.map { MoveKey(partition: number, move: $0) }
     }

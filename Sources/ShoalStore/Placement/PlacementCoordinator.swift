@@ -249,7 +249,7 @@ struct PlacementCoordinator {
   private mutating func finish(_ next: inout PlacementMap, after latest: PlacementMap, by rules: ReplicaRules) {
     next.noteDisks { replicaReports[$0]?.disk }
     // Without a map, members have told what is on their disks. Partitions that none of them has are lost.
-    let isRebuilt = latest.version.epoch == 0 && latest.partitions.contains { !$0.away.isEmpty }
+    let isRebuilt = latest.version.epoch == 0 && latest.hasPast
     for (number, before) in latest.partitions.enumerated() {
       rules.finish(&next.partitions[number], after: before, copies: next.copies)
       if isRebuilt, before.away.isEmpty { next.partitions[number].lostAt = latest.version }
