@@ -120,10 +120,13 @@ extension FieldTests {
       try await FieldNetwork.run { network in
         func start(_ machine: String, seed: String) throws {
           try network.startScript(
-            "echo \(seed) > seeds; exec shoal agent --insecure --preset local --name b --seed file:seeds --state \(machine)/state",
+            "echo \(seed) > seeds; exec shoal agent --insecure --name b --seed file:seeds --state \(machine)/state",
             on: machine, as: machine)
         }
-        try await network.startCluster(["n1"])
+        for (machine, address) in [("n1", "10.77.0.1"), ("n2", "10.77.0.4")] {
+          try network.addMachine(machine, address)
+          try network.startAgent(on: machine, ["--seed", FieldNetwork.seed], preset: "lan")
+        }
         for (machine, address) in [("original", "10.77.0.2"), ("copy", "10.77.0.3")] {
           try network.addMachine(machine, address)
         }
@@ -138,20 +141,29 @@ extension FieldTests {
         try await network.until("the copy runs alone") {
           network.living(at: "copy") == 1 && network.log(of: "copy").contains("founded")
         }
+        #expect(try network.shoal("copy", "join", FieldNetwork.seed).text.contains("a copy of the other's state file"))
+        #expect(try network.shoal("n1", "status").text.contains("another cluster"))
+        _ = try network.shoal("n1", "join", "10.77.0.3")
+        try await network.until("the copy has given up its name") { network.living(at: "copy") == nil }
+        #expect(network.living(at: "original") == 3)
         network.signal("copy", SIGKILL)
         _ = try await network.ending(of: "copy")
         try network.on("n1", "cp -aT \(network.folder)/original \(network.folder)/copy")
         network.signal("original", SIGTERM)
         #expect(try await network.ending(of: "original") == .success)
         try start("original", seed: FieldNetwork.seed)
-        try await network.until("the original is back") { network.living(at: "original") == 2 }
+        try await network.until("the original is back") { network.living(at: "original") == 3 }
+        network.signal("original", SIGSTOP)
         try start("copy", seed: FieldNetwork.seed)
+        try await network.pass(seconds: 1)
+        network.signal("original", SIGCONT)
+        try await network.until("the copy is refused") { network.log(of: "copy").contains("is a copy") }
         #expect(try await network.ending(of: "copy") != .success)
         network.signal("original", SIGTERM)
         #expect(try await network.ending(of: "original") == .success)
         try start("copy", seed: FieldNetwork.seed)
         #expect(try await network.ending(of: "copy") != .success)
-        #expect(network.log(of: "copy").contains("is a copy") && network.living(at: "n1") == 1)
+        #expect(network.log(of: "copy").contains("is a copy") && network.living(at: "n1") == 2)
       }
     }
 

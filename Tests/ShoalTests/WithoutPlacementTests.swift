@@ -65,6 +65,47 @@ import Testing
     }
   }
 
+  @Test("a loss is reported although the members that remember the stores have restarted")
+  func lateWitness() async throws {
+    try await Self.run { cluster in
+      for number in 0..<5 { await cluster.powerOff(number) }
+      for number in 0..<3 { try await cluster.restart(number, keepingDisk: false) { $0.seeds = ["10.0.0.1:7946"] } }
+      for number in 3..<5 { try await cluster.restart(number) }
+      try await cluster.wait(within: .seconds(90)) {
+        cluster.members.count { Self.reports("have restarted", at: $0) } == 5
+      }
+    }
+  }
+
+  @Test("a loss is reported although the coordinator that started the stores empty has stepped down")
+  func handover() async throws {
+    try await Self.run(.none) { cluster in
+      cluster.partition(0..<3, from: 3..<5)
+      for number in 0..<3 { await cluster.powerOff(number) }
+      for number in 0..<3 { try await cluster.restart(number, keepingDisk: false) { $0.seeds = ["10.0.0.1:7946"] } }
+      try await cluster[0].store("s", of: Int.self).set("new", 1)
+      _ = try await cluster[0].abdicate()
+      try await cluster.run(for: .seconds(5))
+      cluster.heal()
+      try await cluster.wait { cluster.members.allSatisfy { Self.reports("have restarted", at: $0) } }
+    }
+  }
+
+  @Test("a member that started alone, joined, and coordinates later reports no loss")
+  func merged() async throws {
+    try await Self.run(.none) { cluster in
+      let late = try await cluster.addMember { $0.seeds = [] }
+      try await late.store("s", of: Int.self).set("late", 1)
+      try await late.join("10.0.0.1:7946")
+      for number in 0..<3 {
+        try await cluster.run(for: .seconds(15))
+        try await cluster[number].drain()
+      }
+      try await cluster.run(for: .seconds(15))
+      #expect(late.isCoordinator && !cluster.members.contains { Self.reports("have restarted", at: $0) })
+    }
+  }
+
   @Test("a healed network partition without a quorum is no loss")
   func healed() async throws {
     try await Self.run(.none) { cluster in
@@ -85,6 +126,7 @@ import Testing
         $0.placement = PlacementConfiguration()
         $0.placement?.storeMemoryLimit = 1 << 24
       }
+      try await cluster.wait { Self.reports("coordinator node-0 runs without placement", at: cluster[1]) }
       for number in 0..<3 { try await cluster[number].drain() }
       try await cluster.run(for: .seconds(30))
       #expect(cluster[3].placement.isComplete && !cluster.members.contains { Self.reports("have restarted", at: $0) })

@@ -18,10 +18,12 @@ struct StoredCoordination: Codable {
   var lease: UInt64?
   var seats: Seats?
   var history: [Entry]
-  /// The cluster's UID, as 16 hexadecimal digits. Releases before 0.5 ignore and drop it, as they do `origin`.
+  /// The cluster's UID, as 16 hexadecimal digits. Releases before 0.5 ignore and drop it, as they do the next two.
   var clusterUID: String?
   /// A random number in hexadecimal digits, which stays with the file and its copies.
   var origin: String?
+  /// An epoch in which the cluster had stores, at a member without placement.
+  var storesEpoch: UInt64?
 
   /// Largest readable state file, in bytes. A longer file counts as damaged.
   static let byteLimit = 1_048_576
@@ -62,6 +64,7 @@ struct StoredCoordination: Codable {
       Seats(change: $0.change, epoch: $0.epoch, size: $0.size, names: $0.names, clusterUID: $0.cluster?.description)
     }
     (clusterUID, origin) = (memory.cluster?.description, memory.origin.map { String($0, radix: 16) })
+    storesEpoch = memory.storesEpoch
     history = memory.history.map { past in
       Entry(
         epoch: past.reign.epoch, coordinator: past.reign.coordinator.description, name: past.reign.name,
@@ -79,6 +82,9 @@ struct StoredCoordination: Codable {
     memory.hasQuorum = quorum != 0
     memory.leaseTime = .milliseconds(min(lease ?? 0, 60_000))
     (memory.cluster, memory.origin) = (clusterUID.flatMap { ClusterUID($0) }, origin.flatMap { UInt64($0, radix: 16) })
+    // Earlier releases keep no origin. Their oldest entry is the same in a file and its copies.
+    memory.origin = memory.origin ?? history.first.map { StableHash.hash(of: "\(name) \($0.coordinator) \($0.from)") }
+    memory.storesEpoch = storesEpoch
     guard (clusterUID == nil) == (memory.cluster == nil) else { return nil }
     if let grantedTo {
       guard let id = NodeID(grantedTo) else { return nil }

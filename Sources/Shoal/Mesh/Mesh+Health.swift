@@ -39,6 +39,13 @@ extension Mesh {
     return others.isEmpty ? nil : answering.isEmpty ? .unknown : .unanswered
   }
 
+  /// The names of the departed members with placement, if no living member runs it.
+  package var formerMembersWithPlacement: [String] {
+    let former = placement.isEnabled ? [] : departed.filter { $0.runsPlacement && $0.leaveReason != .evicted }
+    guard !former.isEmpty, members.allSatisfy(\.lacksPlacement) else { return [] }
+    return Set(former.map(\.name)).subtracting(members.map(\.name)).sorted()
+  }
+
   /// The facts about partitions for a member without placement. The facts about this member's own files and memory are
   /// left out.
   var sharedKeyFacts: HealthFacts.Keys? {
@@ -138,12 +145,11 @@ extension Mesh {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
     facts.keys = placement.keyFacts
-    if let member = coordinator.flatMap({ member($0.coordinator) }), let summary = member.partitions {
-      facts.partitions = (member.name, summary.flags)
-    } else if !living.contains(where: { !$0.lacksPlacement }) {
-      let former = departed.filter { $0.runsPlacement && $0.leaveReason != .evicted }
-      facts.formerPlacement = Set(former.map(\.name)).subtracting(livingNames).sorted()
+    if let member = coordinator.flatMap({ member($0.coordinator) }) {
+      facts.partitions = member.partitions.map { (member.name, $0.flags) }
+      if member.lacksPlacement, living.contains(where: \.runsPlacement) { facts.unfitCoordinator = member.name }
     }
+    facts.formerPlacement = formerMembersWithPlacement
     facts.identities = identityFindings
     facts.regions.homeFindings = placement.homeFindings(among: living)
     if living.contains(where: \.isSilent) {

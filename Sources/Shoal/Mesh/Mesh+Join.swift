@@ -77,10 +77,12 @@ extension Mesh {
       }
       if let found, found.status.isLiving, phase == .admitted { return found }
       if let other = foreignContacts.last(where: { $0.time >= begin && $0.endpoint.map(endpoints.contains) == true }) {
-        throw MeshError(
-          .wrongCluster,
-          "\(seed) belongs to the cluster \(other.cluster), and \(myself.name) to the cluster \(clusterUID ?? ""); stop the agent that "
-            + "is to move, and run \"shoal detach\" there")
+        let cause =
+          other.cluster.map {
+            "\(seed) belongs to the cluster \($0), and \(myself.name) to the cluster \(clusterUID ?? "")"
+          }
+          ?? "another \(myself.name) runs in the cluster of \(seed), and one of the two has a copy of the other's state file"
+        throw MeshError(.wrongCluster, "\(cause); stop the agent that is to move, and run \"shoal detach\" there")
       }
       if failures.count == endpoints.count, let error = MeshError(failures) { throw error }
       guard clock.now < end else {

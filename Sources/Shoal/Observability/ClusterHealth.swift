@@ -167,6 +167,8 @@ package struct HealthFacts: Sendable {
   var partitions: (coordinator: String, flags: PartitionSummary.Flags)?
   /// The departed members with placement, if no living member has it.
   var formerPlacement: [String] = []
+  /// The coordinator, if it runs without placement in a cluster that has it.
+  var unfitCoordinator: String?
   /// Findings about identities: the causes of other findings, and warnings about the future.
   var identities: (causes: [ClusterHealth.Finding], warnings: [ClusterHealth.Finding]) = ([], [])
 
@@ -306,6 +308,13 @@ package struct HealthFacts: Sendable {
         Finding(
           level: .degraded, cause: "No member with placement runs any more.", effect: "Stores do not answer.",
           remedy: "Start \(Self.list(formerPlacement)).")
+      ]
+    }
+    if let unfitCoordinator {
+      return [
+        Finding(
+          level: .degraded, cause: "The coordinator \(unfitCoordinator) runs without placement.",
+          effect: "Keys are not placed.", remedy: "Start each agent with --copies or --not-eligible.")
       ]
     }
     guard let (coordinator, flags) = partitions else { return [] }

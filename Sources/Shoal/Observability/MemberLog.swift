@@ -117,7 +117,8 @@ final class MemberLog {
       reporter.complain(
         "a process of another cluster was refused; correct the seeds that lead from one cluster to the other, or move a member with \"shoal detach\"",
         [
-          "address": "\(contact.endpoint?.description ?? "a client")", "theirs": "\(contact.cluster)",
+          "address": "\(contact.endpoint?.description ?? "a client")",
+          "theirs": "\(contact.cluster?.description ?? "started from the same state file")",
           "ours": "\(engine.clusterUID?.description ?? "")",
         ])
     case .copiedState:

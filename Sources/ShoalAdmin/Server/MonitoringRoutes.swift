@@ -72,6 +72,7 @@ package enum MonitoringRoutes {
     if mesh.placement.isEnabled, !mesh.placement.isComplete || mesh.placement.hasPartitionAtRisk {
       return incomplete
     }
+    if !mesh.formerMembersWithPlacement.isEmpty { return "no member with placement runs any more" }
     return RestartRisks.commonRisk(in: mesh)
   }
 

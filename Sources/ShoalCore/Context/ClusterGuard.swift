@@ -24,10 +24,13 @@ extension Context {
   /// Whether a process belongs to another cluster. Reports the process if it does.
   mutating func reportsForeign(_ other: ClusterUID?, at endpoint: Endpoint?) -> Bool {
     guard let other, cluster.isForeign(other) else { return false }
-    let contact = ForeignContact(endpoint: endpoint, cluster: other, time: now)
+    report(ForeignContact(endpoint: endpoint, cluster: other, time: now))
+    return true
+  }
+
+  mutating func report(_ contact: ForeignContact) {
     cluster.note(contact)
     outbox.notices.append(.otherCluster(contact))
-    return true
   }
 
   /// Refuses the process at the other end of a stream if it belongs to another cluster. Returns whether it does.

@@ -123,6 +123,8 @@ extension Coordination {
     memory.seats = vote.seats
     // Without its voters, a member could neither elect a coordinator nor found its cluster again.
     if context.settings.keepsClusterUID, vote.seats != nil { memory.cluster = context.cluster.uid }
+    // Without a UID, the next process may join another cluster, whose stores have lost nothing.
+    if memory.cluster != nil { memory.storesEpoch = partitions.storesEpoch }
     memory.origin = context.members.me.origin
     memory.history = history.reigns
     memory.hasQuorum = context.settings.quorum != .none

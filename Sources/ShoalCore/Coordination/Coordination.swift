@@ -21,6 +21,7 @@ struct Coordination {
 
   /// For how many probe periods this member has been next to choose the first voters, in place of the founder.
   var periodsAsSuccessor = 0
+  var partitions: PartitionWatch
 
   /// This member's vote for a coordinator.
   var vote: Vote
@@ -87,6 +88,7 @@ struct Coordination {
   ///   - hasQuorum: whether a quorum is configured now.
   init(memory: CoordinationMemory?, hasQuorum: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
     vote = Vote(memory: memory, abstainsUntil: abstainsUntil)
+    partitions = PartitionWatch(storesEpoch: hasQuorum ? memory?.storesEpoch : nil)
     knowsReigns = memory.map { $0.hasQuorum && hasQuorum && ($0.followedEpoch > 0 || $0.cluster != nil) } ?? false
     followedBefore = memory?.history.last?.reign
     history = ReignHistory(memory?.history ?? [])

@@ -13,24 +13,32 @@ struct PartitionWatch {
 
   /// The summary that this member has to publish; nil for none.
   var own: PartitionSummary?
-  /// The latest coordinator with stores that this member has followed, and the epoch of the first.
-  private var seen: (coordinator: NodeID, firstEpoch: UInt64)?
+  /// An epoch in which the cluster had stores, not before their `firstEpoch`; nil while this member has seen none.
+  private(set) var storesEpoch: UInt64?
+  /// The latest coordinator of these stores.
+  private var coordinator = NodeID.unknown
+
+  init(storesEpoch: UInt64?) { self.storesEpoch = storesEpoch }
 
   /// Compares the coordinator's summary with what this member has seen before. Called once a probe period.
   mutating func follow(_ reign: Reign?, in context: inout Context) {
-    guard let reign, let index = context.members.find(reign.coordinator), context.members.me.lacksPlacement,
-      let summary = context.members.record(index).partitions, summary.flags.contains(.hasStores)
-    else { return }
-    // Two new clusters that merge have lost nothing. Their coordinators are both alive.
-    guard let seen, summary.firstEpoch > seen.firstEpoch,
-      context.members.find(seen.coordinator).map({ context.members.status($0) }) != .alive
-    else {
-      (own, seen) = (nil, (reign.coordinator, max(seen?.firstEpoch ?? reign.epoch, summary.firstEpoch)))
+    guard let reign, let index = context.members.find(reign.coordinator), context.members.me.lacksPlacement else {
       return
     }
-    if context.random.below(context.members.livingCount) < Self.reportersPerPeriod {
-      own = PartitionSummary(.hadStores)
+    let record = context.members.record(index)
+    // Release 0.4 publishes no summary.
+    let assumed = record.predatesClusterUID && record.runsPlacement ? PartitionSummary(.hasStores) : nil
+    guard let summary = record.partitions ?? assumed, summary.flags.contains(.hasStores) else { return }
+    if let storesEpoch, summary.firstEpoch > storesEpoch, coordinator != reign.coordinator {
+      guard let former = context.members.find(coordinator), context.members.status(former).isLiving else {
+        let reports = context.random.below(context.members.livingCount) < Self.reportersPerPeriod
+        if reports { own = PartitionSummary(.hadStores) }
+        return
+      }
+      // Two clusters that merge lose nothing. The former coordinator then steps down, which shows that it still runs.
+      guard context.members.record(former).reign == nil else { return }
     }
+    (own, coordinator, storesEpoch) = (nil, reign.coordinator, max(storesEpoch ?? reign.epoch, summary.firstEpoch))
   }
 
   func publish(in context: inout Context) {
@@ -38,5 +46,14 @@ struct PartitionWatch {
     guard context.phase == .admitted, own != me.partitions else { return }
     let newer = me.with(incarnation: me.incarnation + 1).with(partitions: own)
     if newer.body.count <= Record.bodyLimit { context.publish(newer, asChange: true) }
+  }
+}
+
+extension Coordination {
+  /// Follows the coordinator's summary of the partitions, and saves what a restart must not lose.
+  mutating func watchPartitions(in context: inout Context) {
+    let before = partitions.storesEpoch
+    partitions.follow(reign, in: &context)
+    if partitions.storesEpoch != before, context.settings.remembers { remember(in: &context) }
   }
 }

@@ -188,7 +188,7 @@ extension Engine {
 
   /// Admits a newcomer that wants the name of another member, because that member has not answered a ping.
   mutating func nameHolderSilent(_ id: StreamID) {
-    guard let grant = desk.nameHolderSilent(id, in: context) else { return }
+    guard let grant = desk.nameHolderSilent(id, in: &context) else { return }
     admit(grant, on: id)
     dissemination.announce(in: &context)
   }

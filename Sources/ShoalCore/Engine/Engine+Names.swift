@@ -16,11 +16,34 @@ extension Engine {
         context.supersede(index, by: adopted.id, from: change.origin)
       }
     }
-    let isSenior = (adopted.seniority, adopted.id) < (context.members.me.seniority, context.members.me.id)
-    if adopted.hasName(of: context.members.me), isSenior, context.members.me.supersedes != adopted.id {
+    let me = context.members.me
+    if adopted.hasName(of: me), Self.keepsName(adopted, against: me), me.supersedes != adopted.id {
       rival = adopted.id
       checkRival()
     }
+  }
+
+  /// Whether a member keeps its name against another. The more senior one does, unless it has founded a cluster from a
+  /// copy of the other's state file.
+  private static func keepsName(_ one: Record, against other: Record) -> Bool {
+    func rank(_ record: Record) -> (Int, UInt64, NodeID) {
+      let isCopy = one.isTwin(of: other) && record.seniority == 1 && record.origin != record.id.low
+      return (isCopy ? 1 : 0, record.seniority, record.id)
+    }
+    return rank(one) < rank(other)
+  }
+
+  /// Refuses to merge with the cluster of a process that has the state file of a living member. Returns whether it does.
+  mutating func refusesTwin(_ caller: Record, on id: StreamID) -> Bool {
+    guard let index = context.members.table.livingNamesake(of: caller), !context.members.isLiving(caller.id),
+      caller.isTwin(of: context.members.record(index)), caller.supersedes != context.members.id(index)
+    else { return false }
+    // The member may have moved, and be about to be declared dead at its former address.
+    if index != context.members.myIndex { detector.probeNow(index, in: &context) }
+    context.report(ForeignContact(endpoint: caller.endpoint, cluster: nil, time: context.now))
+    context.write(.refused(.nameTaken), on: id)
+    context.drop(id)
+    return true
   }
 
   /// Pings the earlier admitted member that has this member's name. If it answers, it is alive, and this member leaves.

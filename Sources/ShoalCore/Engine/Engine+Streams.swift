@@ -161,9 +161,12 @@ extension Engine {
     case (.admitted, .asking(let seed, let peer)): try seedAdmitted(id, seed: seed, peer: peer, reader: &reader)
     case (.refused(let refusal), .asking(let seed, let peer)):
       seedRefused(id, seed: seed, peer: peer, refusal: refusal, fields: try FrameFields(from: reader))
-    case (.refused, .repairing):
+    case (.refused(let refusal), .repairing):
       let cluster = try FrameFields(from: reader).cluster
-      _ = context.reportsForeign(cluster, at: seeds.dialEnded(id, hasAnswered: true))
+      let endpoint = seeds.dialEnded(id, hasAnswered: true)
+      if !context.reportsForeign(cluster, at: endpoint), refusal == .nameTaken {
+        context.report(ForeignContact(endpoint: endpoint, cluster: nil, time: context.now))
+      }
       context.drop(id)
       antiEntropy.repairEnded(id, in: &context)
     case (.redirect, .asking):
@@ -185,6 +188,7 @@ extension Engine {
     case (.repair, .accepted(let peer)):
       let fields = try FrameFields(from: reader)
       guard !context.refusesForeign(fields.cluster, at: fields.endpoint, on: id) else { return }
+      if case .alive(let caller)? = try reader.nextUpdate(), caller.id == peer, refusesTwin(caller, on: id) { return }
       antiEntropy.serveRepair(id, peer: peer, in: &context)
     case (.digest(let digest), .accepted(let peer)):
       let fine = reader.isAtEnd ? nil : try FineDigest(from: &reader)

@@ -25,7 +25,6 @@ package struct Engine: ~Copyable {
   var desk = AdmissionDesk()
   var channelRelay = ChannelRelay()
   var clients = ClientDesk()
-  var partitions = PartitionWatch()
 
   /// The reason why this member is leaving, or will leave once it has the member list. Nil while it does not want to
   /// leave.
@@ -186,8 +185,8 @@ package struct Engine: ~Copyable {
     watchRelays()
     watchLoss()
     watchStreams()
-    partitions.follow(coordination.reign, in: &context)
-    if mayChangeRecord { partitions.publish(in: &context) }
+    coordination.watchPartitions(in: &context)
+    if mayChangeRecord { coordination.partitions.publish(in: &context) }
     followChanges()
     context.members.expireNewcomers(now: context.now)
     if context.isComparing { antiEntropy.healByTurns(in: &context) }

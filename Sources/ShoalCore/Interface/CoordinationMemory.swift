@@ -17,6 +17,8 @@ package struct CoordinationMemory: Sendable, Equatable {
   package var cluster: ClusterUID?
   /// The `Record.origin` of all processes that have used this state.
   package var origin: UInt64?
+  /// An epoch in which the cluster had stores. Only members without placement keep it.
+  package var storesEpoch: UInt64?
   /// Lease time of the coordinator for which this member voted last.
   package var leaseTime: Nanoseconds = 0
   /// The latest coordinators, oldest first; at most 64.

@@ -2,6 +2,7 @@
 package struct ForeignContact: Sendable, Equatable {
   /// The address of the process; nil for a client.
   package let endpoint: Endpoint?
-  package let cluster: ClusterUID
+  /// Nil if one of the two clusters runs on copies of the other's state files.
+  package let cluster: ClusterUID?
   package let time: Instant
 }

@@ -129,13 +129,15 @@ extension AdmissionDesk {
       context.refuse(id, .busy)
     } else {
       context.streams[id] = .admitting(newcomer: wanted, version: version, holder: context.members.id(holder))
-      // The ping is repeated, since a datagram may be lost, and a member that has just joined does not know this one
-      // yet.
-      let far = context.farRegion(of: holder).map { context.roundTripTimeout(to: $0) }
-      let timeout = max(context.settings.probeTimeout / 2, far ?? 0)
-      context.ping(holder, for: .nameHolder(id), timeout: timeout, retries: 3)
+      pingNameHolder(holder, for: id, in: &context)
     }
     return nil
+  }
+
+  private func pingNameHolder(_ holder: SlotIndex, for id: StreamID, in context: inout Context) {
+    // The ping is repeated, since a datagram may be lost, and a member that has just joined does not know this one yet.
+    let far = context.farRegion(of: holder).map { context.roundTripTimeout(to: $0) }
+    context.ping(holder, for: .nameHolder(id), timeout: max(context.settings.probeTimeout / 2, far ?? 0), retries: 3)
   }
 
   /// Refuses a newcomer, because another member has its name and has answered a ping.
@@ -148,10 +150,17 @@ extension AdmissionDesk {
     context.refuse(id, .nameTaken) { bytes in bytes.writeField(FieldTag.holder) { $0.write(origin) } }
   }
 
-  /// Lets a newcomer replace the member that has its name, because that member has not answered a ping.
-  func nameHolderSilent(_ id: StreamID, in context: borrowing Context) -> Grant? {
+  /// Lets a newcomer replace the member that has its name, because that member has not answered a ping. A newcomer
+  /// with that member's state file may be a copy, and waits until the member is declared dead.
+  func nameHolderSilent(_ id: StreamID, in context: inout Context) -> Grant? {
     guard case .admitting(let newcomer, let version, let holder) = context.streams[id], context.phase == .admitted
     else { return nil }
+    if let index = context.members.find(holder), context.members.status(index).isLiving, !context.isIsolated,
+      newcomer.isTwin(of: context.members.record(index)), !context.pings.isFull
+    {
+      pingNameHolder(index, for: id, in: &context)
+      return nil
+    }
     return Grant(newcomer: newcomer, version: version, supersedes: holder)
   }
 

@@ -111,7 +111,7 @@ extension Member {
   /// Whether the member says that it runs without placement.
   package var lacksPlacement: Bool { record.lacksPlacement }
   /// Whether the member certainly runs placement. For members of releases before 0.4, this is not known.
-  package var runsPlacement: Bool { !record.lacksPlacement && !record.predatesRelays }
+  package var runsPlacement: Bool { record.runsPlacement }
   /// The earlier process of the same name that this member replaces; nil if there was none.
   package var supersedes: NodeID? { record.supersedes }
   /// A random number in the member's datagrams, which makes their nonces (numbers for encryption) unique.

@@ -16,10 +16,10 @@ extension AntiEntropy {
   /// Begins the exchange on a new stream.
   ///
   /// - Parameter isWithSeed: whether the peer is only known by a seed address, and may belong to another cluster. It is
-  ///   then told this cluster's UID first. Earlier releases accept no field behind a digest, so none is sent.
+  ///   then told this cluster's UID and this member's record first. Earlier releases accept no field behind a digest, so none is sent.
   mutating func beginRepair(_ id: StreamID, peer: NodeID, isWithSeed: Bool, in context: inout Context) {
-    let uid = isWithSeed ? context.cluster.uid : nil
-    guard !context.isComparing || uid != nil else {
+    let introduces = isWithSeed && (context.cluster.uid != nil || context.settings.remembers)
+    guard !context.isComparing || introduces else {
       context.streams[id] = .comparing(peer: peer)
       let salt = UInt32(truncatingIfNeeded: context.random.next())
       let fine = FineDigest.bits(forMembers: context.members.livingCount).map { bits in
@@ -29,10 +29,11 @@ extension AntiEntropy {
       return
     }
     context.streams[id] = .repairing(peer: peer, dialled: true, pulled: false, served: false, groups: nil)
-    context.write(.repair, on: id) { [endpoint = context.members.me.endpoint] bytes in
-      guard let uid else { return }
-      bytes.writeField(endpoint)
+    context.write(.repair, on: id) { [me = context.members.me, uid = context.cluster.uid] bytes in
+      guard introduces else { return }
+      bytes.writeField(me.endpoint)
       bytes.writeField(uid)
+      bytes.writeField(FieldTag.update) { me.write(to: &$0) }
     }
     context.write(.pageRequest(cursor: 0), on: id)
   }

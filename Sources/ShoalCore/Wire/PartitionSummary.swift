@@ -18,12 +18,12 @@ package struct PartitionSummary: Equatable, Sendable {
     package static let unavailable = Flags(rawValue: 1 << 2)
     /// Some partitions may have lost entries, and no operator has acknowledged that.
     package static let restarted = Flags(rawValue: 1 << 3)
-    /// Set only by a member without placement: the cluster had stores before the coordinator's `firstEpoch`.
+    /// Set only by a member without placement: the cluster had stores before `firstEpoch` of the coordinator's summary.
     package static let hadStores = Flags(rawValue: 1 << 4)
   }
 
   package var flags: Flags
-  /// The epoch in which the coordinator started the stores empty, as in a new cluster; 0 if it did not.
+  /// The epoch in which the stores started empty, as in a new cluster; 0 if that is not known, or was a loss.
   package var firstEpoch: UInt64
 
   package init(_ flags: Flags, firstEpoch: UInt64 = 0) { (self.flags, self.firstEpoch) = (flags, firstEpoch) }

@@ -112,6 +112,9 @@ package struct Record: Equatable, Sendable {
   /// Whether both records have the same name, byte for byte.
   func hasName(of other: Record) -> Bool { bytes[nameRange] == other.bytes[other.nameRange] }
 
+  /// Whether two processes at different addresses have started from one state file, or from copies of it.
+  func isTwin(of other: Record) -> Bool { id != other.id && origin == other.origin && endpoint != other.endpoint }
+
   /// Whether the record's body consists of these bytes.
   func isEncoded(as span: RawSpan) -> Bool {
     guard span.byteCount == bytes.count - Self.bodyOffset else { return false }
@@ -326,6 +329,9 @@ extension Record {
     eachField(FieldTag.recordNoPlacement) { _ throws(WireError) in found = true }
     return found
   }
+
+  /// Whether the member certainly runs placement. For members of releases before 0.4, this is not known.
+  var runsPlacement: Bool { !lacksPlacement && !predatesRelays }
 
   /// The name of the member's election strategy; nil for the built-in rule.
   var election: String? {

@@ -12,6 +12,7 @@ package import ShoalCore
 /// | for each member, the identity of its disk | 0 for none |
 /// | for each partition, flags and what they announce | 1: eligible members; 2: majority set and lag; 4: latest loss |
 /// | 2, and the `StoreHomes` | only if stores have homes of their own |
+/// | 3, and `firstEpoch` | unless it is 0; releases before 0.5 skip it |
 ///
 /// Partitions refer to a member by its position in the list of members plus 1; 0 means no member. A move has a target,
 /// a source, a replaced member and an identifier.
@@ -70,9 +71,13 @@ extension PlacementMap {
       write(partition.away, to: &bytes)
     }
     writeReplicas(of: members, to: &bytes) { write($0, to: &$1) }
-    guard !homes.groups.isEmpty else { return }
-    bytes.write(2 as UInt8)
-    homes.write(to: &bytes)
+    if !homes.groups.isEmpty {
+      bytes.write(2 as UInt8)
+      homes.write(to: &bytes)
+    }
+    guard firstEpoch != 0 else { return }
+    bytes.write(3 as UInt8)
+    bytes.writeVarint(firstEpoch)
   }
 
   private func writeReplicas(
@@ -137,24 +142,30 @@ extension PlacementMap {
       partitions.append(partition)
     }
     // In a file of Shoal 0.3, the letters of `CharterRecord` follow here.
-    let section = reader.remaining > 0 ? try reader.readUInt8() : 0
-    if section == 2 { homes = try StoreHomes(from: &reader, total: number) }
-    guard section == 1 else { return }
-    acknowledged = try Version(from: &reader)
-    for member in members {
-      let disk = try reader.readVarint()
-      if disk != 0 { disks[member] = disk }
-    }
-    for number in partitions.indices {
-      let flags = try reader.readUInt8()
-      if flags & 1 != 0 { partitions[number].eligible = try list(&reader) }
-      if flags & 2 != 0 {
-        let members = try list(&reader)
-        partitions[number].majority = MajoritySet(members: members, lag: try count(&reader, limit: Self.listLimit))
+    func next(_ reader: inout ByteReader) throws(WireError) -> UInt8 { reader.isAtEnd ? 0 : try reader.readUInt8() }
+    var section = try next(&reader)
+    if section == 1 {
+      acknowledged = try Version(from: &reader)
+      for member in members {
+        let disk = try reader.readVarint()
+        if disk != 0 { disks[member] = disk }
       }
-      if flags & 4 != 0 { partitions[number].lostAt = try Version(from: &reader) }
+      for number in partitions.indices {
+        let flags = try reader.readUInt8()
+        if flags & 1 != 0 { partitions[number].eligible = try list(&reader) }
+        if flags & 2 != 0 {
+          let members = try list(&reader)
+          partitions[number].majority = MajoritySet(members: members, lag: try count(&reader, limit: Self.listLimit))
+        }
+        if flags & 4 != 0 { partitions[number].lostAt = try Version(from: &reader) }
+      }
+      section = try next(&reader)
     }
-    if reader.remaining > 0, try reader.readUInt8() == 2 { homes = try StoreHomes(from: &reader, total: number) }
+    if section == 2 {
+      homes = try StoreHomes(from: &reader, total: number)
+      section = try next(&reader)
+    }
+    if section == 3 { firstEpoch = try reader.readVarint() }
   }
 }
 

@@ -103,6 +103,8 @@ public struct PlacementMap: Sendable, Hashable {
   package var disks: [NodeID: UInt64] = [:]
   /// An operator has acknowledged all losses of entries before the map of this version.
   package var acknowledged = Version(epoch: 0, coordinator: 0, revision: 0)
+  /// The epoch in which the stores started empty, as in a new cluster; 0 if that is not known, or was a loss.
+  var firstEpoch: UInt64 = 0
   /// The stores that have partitions of their own, at the end of `partitions`.
   package var homes = StoreHomes()
 

@@ -36,11 +36,8 @@ package struct PlacementComponent: RecordKeeper {
   private var toldLosses = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
   /// Whether the next map that this member makes reports all partitions as possibly incomplete.
   private var doubtsMap = false
-  /// The epoch in which this member started the stores empty, as in a new cluster; 0 if it did not, or has learned that
-  /// the cluster was not new.
-  private var firstEpoch: UInt64 = 0
-  /// Whether a member without placement has reported that the cluster had stores before they started empty.
-  private var hadStores = false
+  /// The members without placement that say that the cluster had stores before they started empty.
+  private var witnesses: Set<NodeID> = []
   /// The summary of the partitions in this member's record.
   private var summary: PartitionSummary?
   /// The stores of this member; nil before this node is a member, and in clusters without stores.
@@ -110,16 +107,19 @@ package struct PlacementComponent: RecordKeeper {
   private mutating func follow(withoutPlacement member: Member, in context: inout ComponentContext) {
     charter.exclude(member.id)
     if summary == nil { summarize(in: &context) }
-    guard member.partitions?.flags.contains(.hadStores) == true else { return }
-    hadStores = true
-    replan(in: &context)
+    if member.status.isLiving, member.partitions?.flags.contains(.hadStores) == true {
+      witnesses.insert(member.id)
+      replan(in: &context)
+    } else {
+      witnesses.remove(member.id)
+    }
   }
 
   /// Tells members without placement about the partitions, while this member coordinates.
   private mutating func summarize(in context: inout ComponentContext) {
     var next: PartitionSummary?
     if charter.hasOutsiders, charter.isCoordinating, map.version.epoch > 0 {
-      next = PartitionSummary(map.summaryFlags(configuration), firstEpoch: firstEpoch)
+      next = PartitionSummary(map.summaryFlags(configuration), firstEpoch: map.firstEpoch)
     }
     if exchange(&summary, with: next) != next { context.publish(next) }
   }
@@ -238,10 +238,10 @@ package struct PlacementComponent: RecordKeeper {
         after: charter.latest, members: members, peers: charter.peers(in: context), participants: charter.participants,
         in: context)
     else { return }
-    if configuration.hasStores, !charter.latest.hasPast { firstEpoch = context.coordinator?.epoch ?? 0 }
-    if exchange(&doubtsMap, with: false) || hadStores && firstEpoch > 0, configuration.hasStores {
+    if configuration.hasStores, !charter.latest.hasPast { next.firstEpoch = context.coordinator?.epoch ?? 0 }
+    if exchange(&doubtsMap, with: false) || !witnesses.isEmpty && next.firstEpoch > 0, configuration.hasStores {
       for number in next.partitions.indices { next.partitions[number].lostAt = charter.latest.version }
-      firstEpoch = 0
+      next.firstEpoch = 0
     }
     // A new coordinator always offers a first partition map, even without changes, so that all members have one version.
     guard next != charter.latest || !charter.isOfThisReign else { return }
