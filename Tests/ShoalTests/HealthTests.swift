@@ -41,7 +41,7 @@ struct HealthTests {
   @Test("a member that the others hold for dead says so, and nothing about the others")
   func heldDead() {
     let health = Self.health {
-      $0.isHeldDead = true
+      $0.links.isHeldDead = true
       $0.dead = ["db-2"]
     }
     #expect(health.level == .failing && health.findings.count == 1)

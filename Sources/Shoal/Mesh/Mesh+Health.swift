@@ -13,7 +13,7 @@ extension Mesh {
   private func health(with asked: AskedPartitions?) -> ClusterHealth {
     var facts = healthFacts
     if case .told(let keys) = asked { facts.keys = keys }
-    let other = facts.keys == nil && facts.partitions == nil ? members.first(where: \.runsPlacement) : nil
+    let other = facts.keys == nil && facts.placement == nil ? members.first(where: \.runsPlacement) : nil
     let caveat = other.map {
       "\(facts.name) runs without placement, and does not know the state of keys; ask \($0.name)."
     }
@@ -101,7 +101,7 @@ extension Mesh {
     }
     facts.application = applicationFacts
     (facts.isIsolated, facts.diskFailure, facts.living) = (isIsolated, stateFailure, living.count)
-    facts.isHeldDead = isHeldDead
+    facts.links.isHeldDead = isHeldDead
     facts.regions.cuts = driver.read { $0.regionCuts }
     let cutRegions = Set(facts.regions.cuts.map(\.theirs))
     let unexplained = cutRegions.isEmpty ? living : living.filter { !cutRegions.contains($0.region) }
@@ -145,11 +145,7 @@ extension Mesh {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
     facts.keys = placement.keyFacts
-    if let member = coordinator.flatMap({ member($0.coordinator) }) {
-      facts.partitions = member.partitions.map { (member.name, $0.flags) }
-      if member.lacksPlacement, living.contains(where: \.runsPlacement) { facts.unfitCoordinator = member.name }
-    }
-    facts.formerPlacement = formerMembersWithPlacement
+    if facts.keys == nil { facts.placement = placementFacts(among: living) }
     facts.identities = identityFindings
     facts.regions.homeFindings = placement.homeFindings(among: living)
     if living.contains(where: \.isSilent) {
@@ -157,6 +153,13 @@ extension Mesh {
       facts.keys?.stalled = placement.map.partitions.count { $0.holders.contains(where: silent.contains) }
     }
     return facts
+  }
+
+  private func placementFacts(among living: [Member]) -> PlacementFacts? {
+    if case let former = formerMembersWithPlacement, !former.isEmpty { return .departed(former) }
+    guard let member = coordinator.flatMap({ member($0.coordinator) }) else { return nil }
+    if member.lacksPlacement { return living.contains(where: \.runsPlacement) ? .unfitCoordinator(member.name) : nil }
+    return member.partitions.map { .summary($0.flags, coordinator: member.name) }
   }
 
   private var applicationFacts: ApplicationFacts {

@@ -87,6 +87,8 @@ package struct HealthFacts: Sendable {
     package var withoutStreams: [String] = []
     /// The addresses of processes of other clusters that this member has met lately.
     package var foreign: [String] = []
+    /// Whether the others hold this member for dead, since its connection has not been stable for long enough.
+    package var isHeldDead = false
   }
 
   package struct Quorum: Sendable {
@@ -140,8 +142,6 @@ package struct HealthFacts: Sendable {
   /// Why this process is not a member yet; nil when it is one.
   package var joinFailure: String?
   package var isIsolated = false
-  /// Whether the others hold this member for dead, since its connection has not been stable for long enough.
-  package var isHeldDead = false
   package var diskFailure: String?
   package var living = 1
   package var silent: [String] = []
@@ -163,12 +163,8 @@ package struct HealthFacts: Sendable {
   /// Whether there has been no coordinator for several seconds, so that owners lose their permission to answer.
   package var isVacancyLong = false
   package var keys: Keys?
-  /// What the coordinator says about the partitions, for members without placement.
-  var partitions: (coordinator: String, flags: PartitionSummary.Flags)?
-  /// The departed members with placement, if no living member has it.
-  var formerPlacement: [String] = []
-  /// The coordinator, if it runs without placement in a cluster that has it.
-  var unfitCoordinator: String?
+  /// Stands in for `keys` at a member without placement.
+  var placement: PlacementFacts?
   /// Findings about identities: the causes of other findings, and warnings about the future.
   var identities: (causes: [ClusterHealth.Finding], warnings: [ClusterHealth.Finding]) = ([], [])
 
@@ -195,7 +191,7 @@ package struct HealthFacts: Sendable {
           remedy: "Look at the network of its machine. If that works, all others have stopped: start them."
             + (quorum == nil ? "" : " \(Self.recoveryHint)")))
     }
-    if isHeldDead {
+    if links.isHeldDead {
       findings.append(
         Finding(
           level: .failing, cause: "The others hold \(name) for dead, because it was cut off.",
@@ -301,37 +297,8 @@ package struct HealthFacts: Sendable {
         ? "Run \"shoal coordinator\"." : "It takes a second or two. If it lasts, run \"shoal coordinator\".")
   }
 
-  /// The findings about keys at a member without placement.
-  private var summaryFindings: [ClusterHealth.Finding] {
-    guard formerPlacement.isEmpty else {
-      return [
-        Finding(
-          level: .degraded, cause: "No member with placement runs any more.", effect: "Stores do not answer.",
-          remedy: "Start \(Self.list(formerPlacement)).")
-      ]
-    }
-    if let unfitCoordinator {
-      return [
-        Finding(
-          level: .degraded, cause: "The coordinator \(unfitCoordinator) runs without placement.",
-          effect: "Keys are not placed.", remedy: "Start each agent with --copies or --not-eligible.")
-      ]
-    }
-    guard let (coordinator, flags) = partitions else { return [] }
-    let texts: [(flag: PartitionSummary.Flags, cause: String, effect: String)] = [
-      (.unavailable, "have no live replica", "Their keys can be neither read nor written."),
-      (.restarted, "have restarted without a complete replica", "Entries may be lost."),
-      (.incomplete, "lack a replica", "Do not restart a member with placement now."),
-    ]
-    return texts.filter { flags.contains($0.flag) }.map {
-      Finding(
-        level: $0.flag == .unavailable ? .failing : .degraded, cause: "Some partitions \($0.cause).", effect: $0.effect,
-        remedy: "Run \"shoal status\" at \(coordinator).")
-    }
-  }
-
   fileprivate var keyFindings: [ClusterHealth.Finding] {
-    guard let keys else { return summaryFindings }
+    guard let keys else { return placement?.findings ?? [] }
     guard keys.hasMap else {
       return [
         Finding(

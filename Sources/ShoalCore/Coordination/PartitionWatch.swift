@@ -50,6 +50,10 @@ struct PartitionWatch {
 }
 
 extension Coordination {
+  mutating func take(_ summary: PartitionSummary?) { partitions.own = summary }
+
+  func publishPartitions(in context: inout Context) { partitions.publish(in: &context) }
+
   /// Follows the coordinator's summary of the partitions, and saves what a restart must not lose.
   mutating func watchPartitions(in context: inout Context) {
     let before = partitions.storesEpoch

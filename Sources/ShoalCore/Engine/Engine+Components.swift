@@ -12,8 +12,8 @@ extension Engine {
     case .rejoin: detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context)
     case .coordinate(let mandate): coordination.take(mandate)
     case .summarize(let summary):
-      coordination.partitions.own = summary
-      if mayChangeRecord { coordination.partitions.publish(in: &context) }
+      coordination.take(summary)
+      if mayChangeRecord { coordination.publishPartitions(in: &context) }
     }
   }
 

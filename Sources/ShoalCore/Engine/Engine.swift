@@ -186,7 +186,7 @@ package struct Engine: ~Copyable {
     watchLoss()
     watchStreams()
     coordination.watchPartitions(in: &context)
-    if mayChangeRecord { coordination.partitions.publish(in: &context) }
+    if mayChangeRecord { coordination.publishPartitions(in: &context) }
     followChanges()
     context.members.expireNewcomers(now: context.now)
     if context.isComparing { antiEntropy.healByTurns(in: &context) }
