@@ -47,12 +47,16 @@ extension Dissemination {
       gossipPlainly(change.index, in: &context)
       return
     }
-    if let older = change.older {
+    // In a busy cluster, a claim can overtake earlier changes of its record, so the whole record is sent.
+    let isClaim = change.older.map { $0.reign == nil && context.members.me.reign != nil } ?? false
+    if isClaim { hasClaim = true }
+    if let older = change.older, !(isClaim && isBusy(in: &context)) {
       news.append(change.index, from: older, to: context.members.me)
     } else {
       news.append(change.index, from: context.members.table)
     }
-    armNews(isRoot: isBusy(in: &context) && currentRoot(in: &context) == context.members.myIndex, in: &context)
+    let isRoot = !hasClaim && isBusy(in: &context) && currentRoot(in: &context) == context.members.myIndex
+    armNews(isRoot: isRoot, in: &context)
   }
 
   /// Puts an update into the next batch for all members, because another member has handed it over for this purpose.
@@ -76,7 +80,8 @@ extension Dissemination {
     guard context.phase == .admitted || context.phase == .leaving else { return }
     if context.phase == .admitted, let newsDue, newsDue > context.now { return }
     newsDue = nil
-    let root = isBusy(in: &context) && context.phase == .admitted ? currentRoot(in: &context) : nil
+    let mayWait = !exchange(&hasClaim, with: false) && context.phase == .admitted
+    let root = isBusy(in: &context) && mayWait ? currentRoot(in: &context) : nil
     for piece in news.take(pieceBytes: pieceBytes(in: context)) {
       if let root, root != context.members.myIndex {
         handOver(piece.news.rawSpan, to: root, in: &context)

@@ -31,6 +31,18 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
+  @Test("a new coordinator's claim does not wait among the updates of a busy cluster")
+  func busy() throws {
+    let world = try formed(70, Self.voters)
+    world.run(for: .seconds(10))
+    world.crash("node-0")
+    for step in 0..<500 where world.coordinators.isEmpty {
+      world.setTags(["step": "\(step)"], of: "node-\(10 + step % 60)")
+      world.run(for: .milliseconds(20))
+    }
+    #expect(world.run(until: { $0.hasOneCoordinator }, limit: .milliseconds(50)) != nil)
+  }
+
   @Test("it goes on for as long as nothing happens, at a few packets a second")
   func lasts() throws {
     let world = try formed(5, Self.voters)
