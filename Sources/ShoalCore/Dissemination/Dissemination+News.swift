@@ -48,7 +48,8 @@ extension Dissemination {
       return
     }
     // In a busy cluster, a claim can overtake earlier changes of its record, so the whole record is sent.
-    let isClaim = change.older.map { $0.reign == nil && context.members.me.reign != nil } ?? false
+    let isClaim =
+      change.older.map { $0.reign == nil && (context.members.me.reign?.reason ?? .first) != .first } ?? false
     if isClaim { hasClaim = true }
     if let older = change.older, !(isClaim && isBusy(in: &context)) {
       news.append(change.index, from: older, to: context.members.me)

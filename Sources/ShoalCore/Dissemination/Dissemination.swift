@@ -11,7 +11,7 @@ struct Dissemination {
   /// Membership updates that wait until this member starts its next broadcast tree.
   var news = NewsBatch()
   var newsDue: Instant?
-  /// Whether `news` has a coordinator's new claim, which never waits at the member that gathers updates.
+  /// Whether `news` has the claim of a coordinator's successor, which never waits at the member that gathers updates.
   var hasClaim = false
   /// Newcomers that this member has admitted, and will announce to the cluster together.
   var announcements = NewsBatch()
