@@ -70,6 +70,17 @@ protocol Cluster: AnyObject {
   func sentByNode() throws -> [String: Traffic]
   /// The traffic that all members have sent, including those that are gone.
   func sent() throws -> Traffic
+  /// What all running members have done since their start.
+  func work() throws -> Work
+}
+
+/// Counts of the steps that cost members the most.
+struct Work {
+  var dials: UInt64 = 0
+  /// Comparisons of member lists that were begun.
+  var repairs: UInt64 = 0
+  /// Received updates about members, new or not.
+  var updates: UInt64 = 0
 }
 
 /// Times from a member's crash or pause until others suspected it or declared it dead; nil for what did not happen.

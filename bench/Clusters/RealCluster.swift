@@ -56,7 +56,7 @@ final class RealCluster: Cluster {
   /// Raises the limit of open files to what the members need: two sockets each, and streams while they join. Throws
   /// when the limit stays too low.
   private static func raiseFileLimit(nodes: Int) throws {
-    let needed = nodes * 3 + 1_000
+    let needed = nodes * 5 + 1_000
     FileLimit.raise(to: needed)
     guard FileLimit.current < needed else { return }
     throw StepFailure(
@@ -297,6 +297,15 @@ final class RealCluster: Cluster {
   }
 
   func sent() throws -> Traffic { try sentByNode().values.reduce(sentByGone, +) }
+
+  func work() throws -> Work {
+    try running.reduce(into: Work()) { work, name in
+      let figures = try figures(of: mesh(name))
+      work.dials += figures.dials
+      work.repairs += figures.repairs
+      work.updates += figures.updates
+    }
+  }
 
   private func stalls() throws -> UInt64 {
     try running.reduce(0) { $0 + (try figures(of: mesh($1)).stalls) }

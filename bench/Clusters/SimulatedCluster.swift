@@ -173,7 +173,7 @@ final class SimulatedCluster: Cluster {
   func waitUntilGone(_ name: String, limit: Duration) -> Duration? {
     guard let place = places[name] else { return nil }
     if leavers.contains(name) { return world.run(until: { $0.everyone(holds: name, as: .left) }, limit: limit) }
-    let others = plan.nodes - 1
+    let others = world.admittedCount - (world.admitted.contains(name) ? 1 : 0)
     return world.run(until: { ($0.measurement?.members[place].deadAt.count ?? 0) >= others }, limit: limit)
   }
 
@@ -215,6 +215,14 @@ final class SimulatedCluster: Cluster {
   }
 
   func sent() -> Traffic { world.traffic }
+
+  func work() -> Work {
+    world.nodes.filter { $0.state == .running }.reduce(into: Work(dials: UInt64(world.dialCount))) { work, node in
+      let counters = node.engine.counters
+      work.repairs += counters.repairsStarted
+      work.updates += counters.updatesApplied + counters.updatesStale
+    }
+  }
 
   /// The share of all bytes since `beginMeasuring` that went from one region to another.
   var crossRegionShare: Double {

@@ -56,6 +56,13 @@ package struct Metric: Sendable, Hashable {
   /// Time from the last start, or from the end of a fault, until every member has the same correct view.
   package static let timeToOneView = Metric("time_to_one_view", "s")
   package static let seedBytes = Metric("seed_bytes", "B")
+  /// Connections that all members have dialled until they converged, for each member that joined.
+  package static let connectionsPerJoiner = Metric("connections_per_joiner", "1")
+  package static let datagramsPerJoiner = Metric("datagrams_per_joiner", "1")
+  /// Comparisons of member lists (anti-entropy) that members have begun until they converged, for each joiner.
+  package static let repairsPerJoiner = Metric("repairs_per_joiner", "1")
+  /// How often a member has received the record of each other member, on average. About 1 at best.
+  package static let copiesPerRecord = Metric("copies_per_record", "1")
   /// Bytes that a member with new metadata sends until all members have the metadata.
   package static let ownerBytes = Metric("owner_bytes", "B")
   package static let totalBytes = Metric("total_bytes", "B")

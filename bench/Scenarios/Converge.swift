@@ -5,12 +5,15 @@ import ShoalSimulator
 struct Converge: BenchScenario {
   static let configuration = CommandConfiguration(
     commandName: "converge",
-    abstract: "All nodes join through one seed node, at once or gradually: time to converge, and bytes.",
+    abstract: "All nodes join through one seed node, at once or gradually: time to converge, and its cost.",
     discussion: """
       The time counts from the start of the last node. The curve shows how much of the cluster a member knows on average.
       Example: shoal-bench converge --nodes 1000 --runs 3 --expect 'time_to_one_view.p50<=5'
       """)
-  static let metrics: [Metric] = [.timeToOneView, .seedBytes, .totalBytes]
+  static let metrics: [Metric] = [
+    .timeToOneView, .seedBytes, .totalBytes, .connectionsPerJoiner, .datagramsPerJoiner, .repairsPerJoiner,
+    .copiesPerRecord,
+  ]
 
   @OptionGroup var options: RunOptions
 
@@ -31,7 +34,12 @@ struct Converge: BenchScenario {
     let time = try cluster.converge(over: .seconds(over), limit: .seconds(600))
     samples.add(.timeToOneView, time)
     samples.add(.seedBytes, Double(try cluster.sentByNode()["node-0"]?.bytes ?? 0))
-    samples.add(.totalBytes, Double(try cluster.sent().bytes))
+    let (sent, work, joiners) = (try cluster.sent(), try cluster.work(), Double(max(1, cluster.plan.nodes - 1)))
+    samples.add(.totalBytes, Double(sent.bytes))
+    samples.add(.connectionsPerJoiner, Double(work.dials) / joiners)
+    samples.add(.datagramsPerJoiner, Double(sent.packets) / joiners)
+    samples.add(.repairsPerJoiner, Double(work.repairs) / joiners)
+    samples.add(.copiesPerRecord, Double(work.updates) / joiners / Double(cluster.plan.nodes))
     samples.add(cluster.joins.curve(of: cluster.plan.nodes, oneViewAfter: time))
     return samples
   }

@@ -17,25 +17,37 @@ struct Detect: BenchScenario {
   @Option(help: "mute: the machine falls silent; killed: it refuses connections to the port.")
   var crash = CrashName.mute
 
+  @Option(help: "Number of members that crash together. The times then hold for the last of them.")
+  var victims = 1
+
+  func checkOptions() throws { try check("--victims", victims, in: 1...1_000_000, " members") }
+
   var question: Question {
-    .death(crash == .mute ? "One member's machine falls silent" : "One member's process is killed", length: 8)
+    guard victims == 1 else {
+      return .death("\(victims) members \(crash == .mute ? "fall silent" : "are killed") at once", length: 8)
+    }
+    return .death(crash == .mute ? "One member's machine falls silent" : "One member's process is killed", length: 8)
   }
 
   func measure(in cluster: any Cluster) throws -> Samples {
+    guard victims < cluster.plan.nodes else {
+      throw StepFailure("--victims \(victims) leaves no survivor among \(cluster.plan.nodes) members: raise --nodes")
+    }
     try cluster.form()
-    let victim = cluster.pick(1)[0]
+    let picked = cluster.pick(victims)
     try cluster.beginMeasuring()
-    try cluster.crash(victim, crash)
-    let known = try cluster.waitUntilGone(victim, limit: .seconds(600))
+    for victim in picked { try cluster.crash(victim, crash) }
+    let known = try picked.map { try cluster.waitUntilGone($0, limit: .seconds(600)) }
     // If members wrongly declare others dead after the crash, they do so within this time.
     try cluster.run(for: .seconds(5))
-    let verdicts = cluster.verdicts(on: victim)
+    let verdicts = picked.map(cluster.verdicts)
+    func last(_ times: [Duration?]) -> Duration? { times.contains(nil) ? nil : times.compactMap(\.self).max() }
     var samples = Samples()
-    samples.add(.firstSuspect, verdicts.firstSuspected)
-    samples.add(.firstDead, verdicts.firstDead)
-    samples.add(.deadEverywhere, known)
+    samples.add(.firstSuspect, last(verdicts.map(\.firstSuspected)))
+    samples.add(.firstDead, last(verdicts.map(\.firstDead)))
+    samples.add(.deadEverywhere, victims == 1 || known.contains(nil) ? last(known) : last(verdicts.map(\.lastDead)))
     samples.add(.falseDeaths, cluster.falseDeaths())
-    samples.add(Curve(times: verdicts.goneAfter, of: cluster.plan.nodes - 1))
+    samples.add(Curve(times: verdicts.flatMap(\.goneAfter), of: victims * (cluster.plan.nodes - victims)))
     return samples
   }
 }

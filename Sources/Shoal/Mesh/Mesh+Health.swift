@@ -112,6 +112,7 @@ extension Mesh {
     let lostNames = Set(facts.regions.lost.map(\.theirs))
     if !lostNames.isEmpty { dead.removeAll { lostNames.contains($0.region) } }
     facts.dead = Set(dead.map(\.name)).sorted()
+    facts.forgottenDead = driver.read { $0.forgottenDeadCount }
     let mismatches = driver.publisher.read { $0.mismatches }
     for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
     facts.links.broken = driver.brokenLinks.compactMap { member($0) }.filter { !cutRegions.contains($0.region) }.map(

@@ -37,6 +37,10 @@ package struct NodeFigures: Sendable, Codable {
   /// The encrypted bytes that were written to TCP connections, without IP and TCP headers.
   package let streamBytes: UInt64
   package let stalls: UInt64
+  package let dials: UInt64
+  package let repairs: UInt64
+  /// The number of received updates about members, new or not.
+  package let updates: UInt64
 
   init(transport: TransportCounters, engine: Counters) {
     datagrams = transport.datagramsWritten
@@ -45,5 +49,7 @@ package struct NodeFigures: Sendable, Codable {
     streamWrites = transport.streamWrites
     streamBytes = transport.streamBytesWritten
     stalls = engine.stallsNoticed
+    (dials, repairs) = (transport.streamsDialled, engine.repairsStarted)
+    updates = engine.updatesApplied + engine.updatesStale
   }
 }

@@ -8,11 +8,13 @@ extension Mesh {
   /// seconds.
   public var metrics: [MeshMetric] {
     let (living, departed, coordinator) = (members, departed, coordinator)
+    let forgottenDead = driver.read { $0.forgottenDeadCount }
     func isSo(_ condition: Bool) -> Double { condition ? 1 : 0 }
     let byStatus = [MemberStatus.alive, .suspect, .dead, .left].map { status in
       MeshMetric(
         "members", .gauge, "Known members by status. Members that died or left are counted for a day.",
-        labels: ["status": status.name], Double((living + departed).count { $0.status == status }))
+        labels: ["status": status.name],
+        Double((living + departed).count { $0.status == status } + (status == .dead ? forgottenDead : 0)))
     }
     let (times, counted, faultPrefix) = (observedTimes, counters, "channel_fault_")
     let faults = counted.filter { $0.name.hasPrefix(faultPrefix) }.reduce(0) { $0 + $1.value }

@@ -129,7 +129,7 @@ extension Mesh {
     guard let arrival = driver.read({ $0.arrival(ofMarker: marker, from: origin) }) else { return MarkerSighting() }
     let way =
       switch arrival.source {
-      case .tree, .handover, .here, .admission: "tree"
+      case .tree, .handover, .here, .admission, .feed: "tree"
       case .gossip: "gossip"
       case .piggyback: "piggyback"
       case .repair, .page, .regionLost: "anti-entropy"

@@ -147,6 +147,8 @@ package struct HealthFacts: Sendable {
   package var silent: [String] = []
   /// Members that died and have not returned.
   package var dead: [String] = []
+  /// The number of further dead members, whose tombstones were dropped.
+  package var forgottenDead = 0
   /// The dead members that still run, each with what it differs in from this one, such as `key`.
   package var mismatches: [String: String] = [:]
   package var links = Links()
@@ -407,12 +409,14 @@ package struct HealthFacts: Sendable {
     if !lostZones.isEmpty, !dead.isEmpty {
       findings.append(
         Finding(
-          level: .degraded, cause: "All members of zone \(Self.list(lostZones)) are gone; dead are \(Self.list(dead)).",
+          level: .degraded,
+          cause:
+            "All members of zone \(Self.list(lostZones)) are gone; dead are \(Self.list(dead, further: forgottenDead)).",
           effect: "They may live, and have a cluster of their own.", remedy: "Look at the network between the zones."))
     } else if !dead.isEmpty {
       findings.append(
         Finding(
-          level: .degraded, cause: "\(Self.list(dead)) died.",
+          level: .degraded, cause: "\(Self.list(dead, further: forgottenDead)) died.",
           effect: "\(living) \(living == 1 ? "member is" : "members are") left.",
           remedy:
             "\"shoal why \(dead[0])\" says how. Start it again, or run \"shoal evict \(dead[0])\" if it is gone for good."
@@ -444,8 +448,9 @@ package struct HealthFacts: Sendable {
   }
 
   /// Returns the first five names, and the number of others.
-  static func list(_ names: [String]) -> String {
-    let rest = names.count > 5 ? " and \(names.count - 5) more" : ""
+  static func list(_ names: [String], further: Int = 0) -> String {
+    let unnamed = max(0, names.count - 5) + further
+    let rest = unnamed > 0 ? " and \(unnamed) more" : ""
     return names.prefix(5).joined(separator: ", ") + rest
   }
 }

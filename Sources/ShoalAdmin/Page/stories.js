@@ -105,7 +105,7 @@ const tellers = {
     return ['coordinator', '★', `became coordinator${reason ? `: ${reason}` : ''}`, coordinator.name];
   },
   isolated: () => ['warnings', '!', 'heard no other member'],
-  'isolation ended': () => ['warnings', '✓', 'heard other members again'],
+  'isolation ended': () => ['warnings', '✓', 'is no longer isolated'],
   'rebalancing ended': () => ['other', '⇄', 'Partitions moved', ''],
   'join failed': ({ why }) => stories.at(-1)?.why !== why && ['warnings', '!', 'could not join'],
 };

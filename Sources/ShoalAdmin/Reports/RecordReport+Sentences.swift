@@ -67,7 +67,11 @@ extension RecordReport {
   private var verdict: String? {
     guard let decidedHere else { return nil }
     guard decidedHere else { return "Another node reached the verdict; it was adopted here." }
-    if evidence?.paths.contains("alone") == true { return "This node took itself for the last one: decided here." }
+    if let paths = evidence?.paths, paths.contains("alone") {
+      return paths.contains("refused")
+        ? "Its process is gone, and no other member was left to confirm that: decided here."
+        : "This node took itself for the last one: decided here."
+    }
     return evidence?.paths.contains("refused") == true
       ? "There was nothing left to wait for: decided here."
       : "This node's own suspicion ran out unrefuted: decided here."
@@ -120,7 +124,7 @@ extension RecordReport.Accusation {
       case "direct": "a ping over UDP got no answer"
       case "indirect": "a ping through other nodes got no answer"
       case "stream": "a connection over TCP got no answer"
-      case "alone": "nobody at all was heard for long"
+      case "alone": "no other member answered either"
       case "region": "no member of its region answered"
       case "stalled": "the kernel accepted a connection and the process said nothing, so it is paused"
       case "refused": "a connection over TCP was refused, so the process is gone"

@@ -28,8 +28,8 @@ struct Context: ~Copyable {
   /// The incarnation at which others declared this member dead. Set while this member waits to refute its death, until
   /// its connection has been stable for a while.
   var pendingReturn: UInt64?
-  /// The stream over which this process downloads the member list after joining; nil otherwise.
-  var pullingTable: StreamID?
+  /// Whether this process is admitted, but still downloads the member list.
+  var isDownloading = false
 
   /// The time at which the driver made the current call of the engine.
   private(set) var time: Now

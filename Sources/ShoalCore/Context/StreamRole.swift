@@ -2,9 +2,12 @@
 /// other. Roles with a question mark may be left out.
 ///
 /// ```
-/// dialled: dialing ─▶ standby | asking ─▶ pulling ─▶ gone          a join
+/// dialled: dialing ─▶ standby? ─▶ asking ─▶ pulling ─▶ feeding? ─▶ gone        a join
+///          dialingSource ─▶ pulling ─▶ feeding? ─▶ gone                        the list, from another member
+///          dialingFeed ─▶ feeding ─▶ gone                                      others' mass join
 ///          dialing ─▶ comparing? ─▶ repairing ─▶ gone                          a repair
-/// inbound: accepted ─▶ waiting ─▶ checking ─▶ checked ─▶ admitting? ─▶ serving ─▶ gone    a newcomer joins here
+/// inbound: accepted ─▶ applying | awaitingList ─▶ serving ─▶ feeding? ─▶ gone     a joiner
+///          accepted ─▶ feeding ─▶ gone
 ///          accepted ─▶ repairing ─▶ gone
 /// dialled: dialingMetadata ─▶ pullingMetadata ─▶ gone              metadata is pulled
 /// inbound: accepted ─▶ awaitingMetadata? ─▶ servingMetadata ─▶ gone
@@ -35,16 +38,16 @@ enum StreamRole {
   case probing(sequence: UInt32)
   /// An inbound stream whose purpose is not known yet, because no frame has arrived on it.
   case accepted(peer: NodeID)
-  /// A newcomer that asks this member for admission. This member is checking whether the newcomer answers at its
-  /// address.
-  case checking(AddressCheck)
-  /// A newcomer that has answered at its address, and can be admitted.
-  case checked(Newcomer)
-  /// A newcomer that waits until this member checks its address, or sends it to another member for admission.
-  case waiting(Newcomer)
-  /// A newcomer with the name of another member. That member is being pinged; if it does not answer, the newcomer gets
-  /// the name.
-  case admitting(newcomer: Record, version: UInt8, holder: NodeID)
+  /// A process that asks this member for admission. `Admitter` knows how far the request has come.
+  case applying(peer: NodeID)
+  /// A joiner that waits for the member list, which this member is still downloading itself.
+  case awaitingList(joiner: Record, followsFeed: Bool)
+  /// A connection is being made to a member from which this joiner downloads the member list.
+  case dialingSource(peer: NodeID)
+  /// A connection is being made to subscribe to a feed.
+  case dialingFeed(peer: NodeID)
+  /// A link of a feed, which carries records in bulk.
+  case feeding(peer: NodeID)
   /// A newly admitted member that downloads the member list from this one.
   case serving(peer: NodeID)
   /// A connection is being made, to download the metadata of the member `owner` from `peer`.
@@ -79,11 +82,10 @@ extension StreamRole {
       .repairing(let peer, _, _, _, _), .comparing(let peer), .accepted(let peer), .serving(let peer),
       .dialingMetadata(_, let peer), .pullingMetadata(_, let peer), .servingMetadata(let peer),
       .awaitingMetadata(let peer, _), .dialingChannel(let peer), .client(let peer), .dialingTunnel(let peer),
-      .tunnel(let peer), .answeringRequest(_, let peer), .overtaken(let peer):
+      .tunnel(let peer), .answeringRequest(_, let peer), .overtaken(let peer), .applying(let peer),
+      .dialingSource(let peer), .dialingFeed(let peer), .feeding(let peer):
       peer
-    case .admitting(let newcomer, _, _): newcomer.id
-    case .waiting(let newcomer), .checked(let newcomer): newcomer.record.id
-    case .checking(let check): check.newcomer.record.id
+    case .awaitingList(let joiner, _): joiner.id
     }
   }
 
@@ -91,9 +93,9 @@ extension StreamRole {
   var takesDatagrams: Bool {
     switch self {
     case .accepted, .tunnel: true
-    case .dialing, .standby, .asking, .pulling, .dialingRepair, .repairing, .comparing, .probing, .checking, .checked,
-      .waiting,
-      .admitting, .serving, .dialingMetadata, .pullingMetadata, .servingMetadata, .awaitingMetadata, .dialingChannel,
+    case .dialing, .standby, .asking, .pulling, .dialingRepair, .repairing, .comparing, .probing, .applying,
+      .awaitingList, .dialingSource, .dialingFeed, .feeding, .serving, .dialingMetadata, .pullingMetadata,
+      .servingMetadata, .awaitingMetadata, .dialingChannel,
       .client, .dialingTunnel, .answeringRequest, .overtaken:
       false
     }
@@ -103,10 +105,10 @@ extension StreamRole {
   var isReversible: Bool {
     switch self {
     case .dialingRepair(let peer): peer != .unknown
-    case .dialingMetadata, .dialingChannel: true
-    case .dialing, .standby, .asking, .pulling, .repairing, .comparing, .probing, .accepted, .checking, .checked,
-      .waiting,
-      .admitting, .serving, .pullingMetadata, .servingMetadata, .awaitingMetadata, .client, .dialingTunnel, .tunnel,
+    case .dialingMetadata, .dialingChannel, .dialingFeed: true
+    case .dialing, .standby, .asking, .pulling, .repairing, .comparing, .probing, .accepted, .applying,
+      .awaitingList, .dialingSource, .feeding, .serving, .pullingMetadata, .servingMetadata, .awaitingMetadata, .client,
+      .dialingTunnel, .tunnel,
       .answeringRequest, .overtaken:
       false
     }
@@ -122,4 +124,15 @@ package struct StreamPath: Sendable, BitwiseCopyable {
     self.remote = remote
     self.local = local
   }
+}
+
+/// A seed, or a member that a seed has named instead of itself, to which this process connects in order to join.
+struct DialledSeed {
+  /// The address of the seed as the user wrote it.
+  let address: String
+  let endpoint: Endpoint
+  /// Whether the seed's kernel has accepted the connection.
+  var isConnected = false
+  /// How many dials of this address are under way that began before this one.
+  var earlierDials = 0
 }

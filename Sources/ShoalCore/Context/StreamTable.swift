@@ -1,6 +1,8 @@
-/// The open streams of this member. They are few, so that a linear search is enough.
+/// The open streams of this member. They are about a thousand at most, so a linear search of their IDs is enough.
 struct StreamTable {
   private(set) var entries: [(id: StreamID, role: StreamRole)] = []
+  /// The IDs of `entries`, which are searched without touching the roles.
+  private var ids: [StreamID] = []
   /// The local and the remote address of each inbound stream, where they are known.
   private var paths: [(id: StreamID, path: StreamPath)] = []
   /// The streams that carry a member list of several pages.
@@ -10,7 +12,10 @@ struct StreamTable {
   /// The usual number of open streams of a quiet member, for which memory is reserved.
   private static let usualCount = 4
 
-  init() { entries.reserveCapacity(Self.usualCount) }
+  init() {
+    entries.reserveCapacity(Self.usualCount)
+    ids.reserveCapacity(Self.usualCount)
+  }
 
   var count: Int { entries.count }
 
@@ -24,16 +29,19 @@ struct StreamTable {
   }
 
   subscript(id: StreamID) -> StreamRole? {
-    get { entries.first { $0.id == id }?.role }
+    get { ids.firstIndex(of: id).map { entries[$0].role } }
     set {
-      let position = entries.firstIndex { $0.id == id }
+      let position = ids.firstIndex(of: id)
       switch (position, newValue) {
       case (let position?, let role?): entries[position].role = role
       case (let position?, nil):
         entries.remove(at: position)
+        ids.remove(at: position)
         if !paths.isEmpty { paths.removeAll { $0.id == id } }
         if !transfers.isEmpty { transfers.removeAll { $0.id == id } }
-      case (nil, let role?): entries.append((id, role))
+      case (nil, let role?):
+        entries.append((id, role))
+        ids.append(id)
       case (nil, nil): break
       }
     }
@@ -67,10 +75,11 @@ struct StreamTable {
   mutating func removeAll() -> [StreamID] {
     defer {
       entries.removeAll()
+      ids.removeAll()
       paths.removeAll()
       transfers.removeAll()
     }
-    return entries.map(\.id)
+    return ids
   }
 
   /// How many peers download metadata from this member, and how many of them wait because it has not arrived here yet.
@@ -93,26 +102,8 @@ struct StreamTable {
     }
   }
 
-  /// The streams of newcomers that have answered at their addresses, and can be admitted.
-  var checkedNewcomers: [StreamID] {
-    entries.compactMap { if case .checked = $0.role { $0.id } else { nil } }
-  }
-
-  /// The newcomer whose address is being checked, and its stream. `handle` is a part of its NodeID.
-  func addressCheck(handle: UInt64) -> (id: StreamID, check: AddressCheck)? {
-    for entry in entries {
-      if case .checking(let check) = entry.role, check.newcomer.record.id.handle == handle { return (entry.id, check) }
-    }
-    return nil
-  }
-
   /// The stream on which this process has asked a member to admit it; nil when there is none.
   var asked: StreamID? { entries.first { if case .asking = $0.role { true } else { false } }?.id }
-
-  /// Whether this process has asked `member` to admit it.
-  func isAsking(_ member: NodeID) -> Bool {
-    entries.contains { if case .asking(_, member) = $0.role { true } else { false } }
-  }
 
   /// The stream that is being dialled for messages to a member; nil when there is none.
   func channelDial(to peer: NodeID) -> StreamID? {
@@ -125,18 +116,14 @@ struct StreamTable {
   var isSearching: Bool {
     entries.contains {
       switch $0.role {
-      case .dialing, .standby, .asking, .pulling: true
-      case .dialingRepair, .comparing, .repairing, .probing, .accepted, .checking, .checked, .waiting, .admitting,
+      case .dialing, .standby, .asking, .pulling, .dialingSource: true
+      case .dialingRepair, .comparing, .repairing, .probing, .accepted, .applying, .awaitingList, .dialingFeed,
+        .feeding,
         .serving, .dialingMetadata, .pullingMetadata, .servingMetadata, .awaitingMetadata, .dialingChannel,
         .client, .dialingTunnel, .tunnel, .answeringRequest, .overtaken:
         false
       }
     }
-  }
-
-  /// The streams of newcomers that have asked for admission, and have yet to be checked or sent to another member.
-  var waitingNewcomers: [StreamID] {
-    entries.compactMap { if case .waiting = $0.role { $0.id } else { nil } }
   }
 
   /// The number of admitted clients that have not begun their message sessions yet.

@@ -16,7 +16,7 @@ extension Coordination {
   /// coordinates or claims to. If this member coordinates already, it claims again only when its epoch is outdated, its
   /// lease is lost, or an operator asks for a new epoch.
   func wantsToClaim(in context: borrowing Context) -> Bool {
-    guard context.settings.election == nil, mayCoordinate(in: context), context.pullingTable == nil,
+    guard context.settings.election == nil, mayCoordinate(in: context), !context.isDownloading,
       named?.id == context.members.me.id,
       !context.members.table.coordination.claimants.contains(where: { $0 != context.members.myIndex })
     else { return false }

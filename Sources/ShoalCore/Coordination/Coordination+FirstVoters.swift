@@ -10,7 +10,7 @@ extension Coordination {
   /// Whether the cluster waits for its first list of voters, as far as this member knows.
   private func awaitsFirstVoters(in context: borrowing Context) -> Bool {
     guard case .expectedSize = context.settings.quorum, context.settings.isCoordinating else { return false }
-    return vote.seats == nil && !knowsReigns && context.phase == .admitted && context.pullingTable == nil
+    return vote.seats == nil && !knowsReigns && context.phase == .admitted && !context.isDownloading
   }
 
   /// Chooses the first voters, if this member has founded the cluster and enough members have joined.

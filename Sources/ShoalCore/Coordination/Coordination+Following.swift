@@ -83,7 +83,7 @@ extension Coordination {
     Inputs(
       version: context.members.table.coordination.version, phase: context.phase, isIsolated: context.isIsolated,
       isProvingLinks: context.isProvingLinks,
-      isPullingTable: context.pullingTable != nil, isHandoverOver: isHandoverOver,
+      isPullingTable: context.isDownloading, isHandoverOver: isHandoverOver,
       keepsReignWhileDrained: keepsReignWhileDrained(in: context), operations: operators.version)
   }
 

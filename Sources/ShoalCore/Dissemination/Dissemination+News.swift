@@ -83,6 +83,7 @@ extension Dissemination {
     newsDue = nil
     let mayWait = !exchange(&hasClaim, with: false) && context.phase == .admitted
     let root = isBusy(in: &context) && mayWait ? currentRoot(in: &context) : nil
+    if root != nil, root == context.members.myIndex { feedGatheredRecords(in: &context) }
     for piece in news.take(pieceBytes: pieceBytes(in: context)) {
       if let root, root != context.members.myIndex {
         handOver(piece.news.rawSpan, to: root, in: &context)
@@ -90,6 +91,23 @@ extension Dissemination {
         sendToAll(piece, in: &context)
       }
     }
+  }
+
+  /// Moves the gathered records of living members to a feed if they are many, as when a network partition heals.
+  private mutating func feedGatheredRecords(in context: inout Context) {
+    guard isWorthFeed(news.bytes.count, in: context) else { return }
+    var rest = news
+    let records = rest.removeRecords(in: context.members.table)
+    let bytes = news.bytes.count - rest.bytes.count
+    guard isWorthFeed(bytes, in: context), opensFeed(forBytes: bytes, in: &context) else { return }
+    news = rest
+    for index in records { feed.append(index, at: context.now) }
+  }
+
+  /// How many bytes of announcements can be sent by broadcast trees now.
+  mutating func announcementRoom(in context: inout Context) -> Int {
+    guard context.isUsingTrees else { return .max }
+    return Int(treeAllowance.available(at: context.now)) * pieceBytes(in: context) * 3 / 4
   }
 
   /// Announces newcomers to all members, before the newcomers learn of their admission. Sends the announcements at

@@ -194,7 +194,7 @@ extension Dissemination {
   /// Whether this member may acknowledge updates that it should forward. A newcomer without the member list cannot
   /// forward them, so the sender must try another member.
   private func answersFor(_ header: DatagramHeader, in context: borrowing Context) -> Bool {
-    header.members <= 1 || context.pullingTable == nil
+    header.members <= 1 || !context.isDownloading
   }
 
   private mutating func acknowledge(_ sequence: UInt32, to sender: NodeID, in context: inout Context) {

@@ -4,6 +4,7 @@
 /// ```
 /// arose here ──▶ gathered for half a millisecond ──▶ a tree of its own
 ///                               in a busy cluster ──▶ handed to one member, which sends much in one tree
+/// many records at once ──▶ a `Feed` over TCP
 /// came by tree ──▶ passed on to this member's part     came otherwise ──▶ piggybacked on pings and acks
 /// ```
 struct Dissemination {
@@ -15,6 +16,7 @@ struct Dissemination {
   var hasClaim = false
   /// Newcomers that this member has admitted, and will announce to the cluster together.
   var announcements = NewsBatch()
+  var feed = Feed()
   var isGossipArmed = false
 
   var updateRate = UpdateRate()
@@ -27,12 +29,16 @@ struct Dissemination {
   /// were sent again count as well.
   var forwardRoundTrip = RoundTripEstimate()
 
-  mutating func stop() { tree.removeAll() }
+  mutating func stop() {
+    tree.removeAll()
+    feed = Feed()
+  }
 
   /// Passes a change of the member list on to other members, if needed. Changes that came by a broadcast tree spread
   /// without help; changes that begin at this member need a new tree.
   mutating func follow(_ change: MemberChange, in context: inout Context) {
     let index = change.index
+    if change.origin.source == .feed || change.origin.source == .page { feed.append(index, at: context.now) }
     guard change.kind != .completed, change.origin.source != .page, change.origin.source != .regionLost else { return }
     guard context.isUsingTrees, change.kind != .repeated else {
       context.queueNews(index, sends: context.isUsingTrees ? DisseminationQueue.followUpSends : 0)
@@ -48,7 +54,7 @@ struct Dissemination {
       if index == context.members.myIndex { context.queueNews(index, sends: DisseminationQueue.followUpSends) }
     case .admission: announcements.append(index, from: context.members.table)
     case .gossip: gossipPlainly(index, in: &context)
-    case .tree, .handover, .page, .regionLost: break
+    case .tree, .handover, .page, .feed, .regionLost: break
     }
   }
 

@@ -29,6 +29,23 @@ struct NewsBatch {
     entries.append((index ?? SlotIndex(-1), bytes.count))
   }
 
+  /// Removes the whole records of members that are alive in `table`, and returns these members.
+  mutating func removeRecords(in table: borrowing MemberTable) -> [SlotIndex] {
+    let all = self
+    self = NewsBatch()
+    var (removed, start) = ([SlotIndex](), 0)
+    for (index, end) in all.entries {
+      if all.bytes[start] == FieldTag.update, table.isOccupied(index), table.status(index) == .alive {
+        removed.append(index)
+      } else {
+        bytes += all.bytes[start..<end]
+        entries.append((index, bytes.count))
+      }
+      start = end
+    }
+    return removed
+  }
+
   /// Empties the batch into pieces that each fit in a datagram. Each piece has at least one update, even if that is too
   /// large.
   mutating func take(pieceBytes: Int) -> [Piece] {

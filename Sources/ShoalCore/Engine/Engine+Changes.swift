@@ -19,7 +19,7 @@ extension Engine {
   /// Reports that two clusters have met. They have met if an unknown member joins that already coordinates, while this
   /// cluster has a coordinator of its own.
   private mutating func noteOtherCluster(_ change: MemberChange) {
-    guard change.kind == .joined, context.phase == .admitted, context.pullingTable == nil,
+    guard change.kind == .joined, context.phase == .admitted, !context.isDownloading,
       context.members.record(change.index).reign != nil, let own = coordination.reign,
       own.coordinator == context.members.me.id || isLivingPeer(own.coordinator)
     else { return }
@@ -43,11 +43,20 @@ extension Engine {
     guard context.plantedBug != .neverReaps else { return }
     let lifetime = context.settings.tombstoneLifetime
     while let first = context.members.burials.first, context.now.since(first.buriedAt) >= lifetime { forgetOldest() }
+    context.members.forgottenDead.expire(at: context.now)
     if let next = context.members.burials.first { context.timers.set(.reap, at: next.buriedAt + lifetime) }
   }
 
   private mutating func forgetOldest() {
     guard let index = context.members.popBurial() else { return }
+    let (record, expiry) = (
+      context.members.record(index), context.members.table.buriedAt(index) + context.settings.tombstoneLifetime
+    )
+    if context.now < expiry, context.members.status(index) == .dead,
+      context.members.table.livingNamesake(of: record) == nil, context.members.table.deadNamesake(of: record) == nil
+    {
+      context.members.forgottenDead.insert(record, until: expiry, limit: context.settings.memberLimit)
+    }
     context.outbox.events.append(.reaped(context.members.member(index)))
     metadata.forget(context.members.id(index))
     detector.forget(index, in: context)

@@ -64,7 +64,7 @@ extension Engine {
   package var clientCount: Int { clients.count }
 
   /// Whether this member has just been admitted, and still fetches the list of members.
-  package var isFetchingMembers: Bool { context.pullingTable != nil }
+  package var isFetchingMembers: Bool { context.isDownloading }
 
   /// Answers a client's query: with the changes since its copy of the list, or else with one page of the living
   /// members. The answer is the fingerprint of the list alone if the copy is up to date.
@@ -80,7 +80,7 @@ extension Engine {
         return bytes
       }
     }
-    context.members.writePage(from: query.cursor, of: nil, to: &bytes)
+    _ = context.members.writePage(from: query.cursor, of: nil, to: &bytes)
     if query.cursor == 0 { ClientDesk.write(position: clients.position, left: 0, to: &bytes) }
     return bytes
   }

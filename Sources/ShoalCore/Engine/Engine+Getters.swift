@@ -197,13 +197,16 @@ extension Engine {
     return introducedRecord(handle: handle) ?? context.pings.hearsayRecord(handle: handle)
   }
 
+  /// The number of dead members that are no longer listed, because more have died than `tombstoneLimit`.
+  package var forgottenDeadCount: Int { context.members.forgottenDead.count }
+
   /// The records of all living members.
   package var livingRecords: [Record] { context.members.living.map { context.members.record($0) } }
 
   /// Returns the record of the other side of an admission in progress.
   private func introducedRecord(handle: UInt64) -> Record? {
-    if let check = context.streams.addressCheck(handle: handle)?.check { return check.newcomer.record }
-    guard context.phase == .joining, let checker = seeds.checker, checker.id.handle == handle else { return nil }
+    if let applicant = admitter.applicant(handle: handle) { return applicant.record }
+    guard context.phase == .joining, let checker = joiner.checker, checker.id.handle == handle else { return nil }
     return checker
   }
 

@@ -33,11 +33,11 @@ extension Engine {
       }
       return
     }
-    if let stream = context.pullingTable {
+    if context.isDownloading {
       // Other members know this newcomer already. If it just stopped, they would declare it dead. It knows too few of
       // them to say goodbye, so it first waits for the member list.
       farewell = farewell ?? reason
-      context.timers.set(.stream, key: stream.raw, at: context.now + Self.leavePatience)
+      joiner.giveUp(after: Self.leavePatience, in: &context)
       return
     }
     context.phase = .leaving
@@ -76,6 +76,7 @@ extension Engine {
     detector.stop()
     dissemination.stop()
     metadata.stop()
+    admitter = Admitter()
     channelRelay.stop(in: &context)
     context.changes = Fifo()
     context.pings.removeAll()

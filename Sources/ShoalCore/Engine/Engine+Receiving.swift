@@ -13,7 +13,7 @@ extension Engine {
     _ bytes: RawSpan, from sender: NodeID, by way: DatagramWay
   ) {
     guard context.phase == .admitted || context.phase == .leaving else {
-      if context.phase == .joining { seeds.answerCheck(bytes, from: sender, by: way, in: &context) }
+      if context.phase == .joining { joiner.answerCheck(bytes, from: sender, by: way, in: &context) }
       return
     }
     context.counters.datagramsReceived += 1
@@ -30,7 +30,7 @@ extension Engine {
       fieldBytes = reader.remaining
       // While this member downloads the member list, it knows few others. So it accepts datagrams from every
       // authenticated process.
-      isStranger = context.members.find(sender) == nil && context.pullingTable == nil
+      isStranger = context.members.find(sender) == nil && !context.isDownloading
       if isStranger, isOverheard(header, from: sender) { return }
       if header.type == .dialRequest {
         if let index = context.members.find(sender) { dialRequested(header.sequence, by: index) }
@@ -96,7 +96,7 @@ extension Engine {
     _ header: DatagramHeader, from sender: NodeID
   ) -> Bool {
     switch header.type {
-    case .ping, .ack: return desk.heard(header, from: sender, in: &context)
+    case .ping, .ack: return admitter.heard(header, from: sender, in: &context)
     case .gossip, .nack, .pingRequest, .digest: return false
     case .tree, .treeAck, .entries, .coordinationQuery, .coordinationAnswer, .coordinationElection, .leaseRequest,
       .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
@@ -123,6 +123,7 @@ extension Engine {
       try merge(change, from: origin)
     case FieldTag.cut where origin.source == .tree:
       return detector.cutReported(try CutReport(from: field.bytes), in: &context)
+    case FieldTag.feed where origin.source == .tree: return invited(by: origin.teller)
     default: return
     }
     if origin.source == .handover { dissemination.gather(field, about: claim.id, in: &context) }
@@ -190,7 +191,7 @@ extension Engine {
     guard let ping else {
       // No ping waits for this ack. It may come from a process that is a member already, but asks to join once more
       // because it has not heard of its admission. Then the ping has checked its address.
-      desk.answered(sequence, by: sender, in: &context)
+      admitter.answered(sequence, by: sender, in: &context)
       // An ack that is too late for its probe still shows that the sender lives, and hears this member.
       if context.members.find(sender) != nil { detector.answered(sender, in: &context) }
       return false
@@ -198,7 +199,7 @@ extension Engine {
     switch ping.purpose {
     case .relay(let requester, let theirs):
       if let index = context.members.find(requester) { context.send(.ack, sequence: theirs, to: index) }
-    case .nameHolder(let stream): desk.nameHolderAnswered(stream, in: &context)
+    case .nameHolder(let stream): admitter.nameHolderAnswered(stream, in: &context)
     case .hearsay(let stranger):
       _ = merge(.alive(stranger), from: NewsOrigin(source: .here, teller: sender))
     case .rival:

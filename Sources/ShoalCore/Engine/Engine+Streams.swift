@@ -34,7 +34,10 @@ extension Engine {
   /// member's request.
   mutating func dialled(_ id: StreamID, peer: NodeID) {
     switch context.streams[id] {
-    case .dialing(let seed): if seeds.opened(id, seed: seed, peer: peer, in: &context) { foundCluster() }
+    case .dialing(let seed):
+      if seeds.opened(id, seed: seed, peer: peer, in: &context) { foundCluster() } else { askChosenSeed() }
+    case .dialingSource: joiner.request(on: id, from: peer, in: &context)
+    case .dialingFeed: dissemination.feed.subscribe(on: id, peer: peer, in: &context)
     case .dialingRepair(let expected):
       // The process at a seed's address may turn out to be a known living member. Then the two member lists need no
       // comparison.
@@ -53,9 +56,9 @@ extension Engine {
     case .dialingChannel: channelOpened(id, peer: peer)
     case .dialingTunnel:
       context.useTunnel(id, to: peer)
-      desk.dialled(peer, isPortOpen: true, isReady: true, in: &context)
+      admitter.dialled(peer, isPortOpen: true, isReady: true, in: &context)
     case .answeringRequest(let request, _): requestAnswered(id, request, peer: peer)
-    case .standby, .asking, .pulling, .comparing, .repairing, .accepted, .checking, .checked, .waiting, .admitting,
+    case .standby, .asking, .pulling, .comparing, .repairing, .accepted, .applying, .awaitingList, .feeding,
       .serving, .pullingMetadata, .servingMetadata, .awaitingMetadata, .client, .tunnel, .overtaken, nil:
       context.drop(id)
     }
@@ -105,8 +108,10 @@ extension Engine {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     switch context.streams[id] {
-    case .dialingTunnel(let peer): desk.dialled(peer, isPortOpen: true, in: &context)
+    case .dialingTunnel(let peer): admitter.dialled(peer, isPortOpen: true, in: &context)
     case .probing: detector.streamConnected(id)
+    case .dialing(let seed): seeds.connected(id, seed: seed, in: &context)
+    case .dialingSource: joiner.connected(id)
     case .overtaken(let peer):
       reversals.remove(peer)
       context.drop(id)
@@ -139,8 +144,8 @@ extension Engine {
   mutating func streamExpired(_ id: StreamID) {
     guard let role = context.streams[id] else { return }
     if case .tunnel(let peer) = role { return context.tunnelDue(id, peer: peer) }
-    // A joiner that wants to leave waits only briefly for the member list.
-    if farewell == nil, context.streams.extend(id) {
+    if case .feeding = role { return dissemination.feed.linkDue(id, in: &context) }
+    if context.streams.extend(id) {
       return context.timers.set(.stream, key: id.raw, at: context.now + context.settings.joinTimeout)
     }
     context.counters.streamsFailed += 1
@@ -154,7 +159,7 @@ extension Engine {
     switch (header, role) {
     case (.hello(let versions), .accepted(let peer)):
       try admit(id, peer: peer, versions: versions, reader: &reader)
-    case (.check, .asking(_, let peer)): try seeds.checkAnnounced(by: peer, reader: &reader, in: &context)
+    case (.check, .asking(_, let peer)): try joiner.checkAnnounced(by: peer, reader: &reader, in: &context)
     case (.reversed(let request), .accepted(let peer)):
       reversed(request, on: id, by: peer)
     case (.relay(let target), .accepted(let peer)): channelRelay.serve(id, of: peer, to: target, in: &context)
@@ -172,19 +177,14 @@ extension Engine {
     case (.redirect, .asking):
       try seeds.redirected(id, reader: &reader, in: &context)
       askNextSeed()
-    case (.pageRequest(let cursor), .serving): antiEntropy.writePage(from: cursor, on: id, of: nil, in: &context)
+    case (.subscribe(let wanted), .accepted(let peer)), (.subscribe(let wanted), .serving(let peer)):
+      try subscribed(wanted, on: id, peer: peer, reader: &reader)
+    case (.feed, .feeding(let peer)), (.feed, .pulling(let peer)), (.feed, .serving(let peer)):
+      try takeFeed(&reader, on: id, from: peer)
+    case (.pageRequest(let cursor), .serving): servePage(from: cursor, on: id)
     case (.pageRequest(let cursor), .repairing(_, _, _, _, let groups)):
       antiEntropy.writePage(from: cursor, on: id, of: groups, in: &context)
-    case (.page(let next), .pulling):
-      try makeRoom(forPagesAfter: reader)
-      try takeUpdates(&reader, on: id, from: NewsOrigin(source: .page))
-      if next != 0 {
-        context.streams.notePage(on: id)
-        context.write(.pageRequest(cursor: next), on: id)
-      } else {
-        context.drop(id)
-        joinEnded(id)
-      }
+    case (.page(let next), .pulling(let peer)): try takePage(&reader, next: next, on: id, from: peer)
     case (.repair, .accepted(let peer)):
       let fields = try FrameFields(from: reader)
       guard !context.refusesForeign(fields.cluster, at: fields.endpoint, on: id) else { return }
@@ -204,7 +204,7 @@ extension Engine {
       } else {
         antiEntropy.repairPulled(id, in: &context)
       }
-    case (.updates, .pulling), (.updates, .repairing), (.updates, .serving):
+    case (.updates, .pulling), (.updates, .repairing), (.updates, .serving), (.updates, .feeding):
       try takeUpdates(&reader, on: id, from: NewsOrigin(source: .repair, teller: role.peer))
     case (.metadataRequest(let request), .accepted), (.metadataRequest(let request), .servingMetadata):
       metadata.serveMetadata(request, to: role.peer, on: id, in: &context)
@@ -222,7 +222,7 @@ extension Engine {
 
   /// Applies the updates of a received frame. If the peer reports members as alive that this member knows as dead or
   /// left, tells the peer so.
-  private mutating func takeUpdates(
+  mutating func takeUpdates(
     _ reader: inout ByteReader, on id: StreamID, from origin: NewsOrigin
   ) throws(WireError) {
     var contradicted: [SlotIndex] = []
@@ -256,7 +256,8 @@ extension Engine {
     switch role {
     case .dialing(let seed), .standby(let seed, _), .asking(let seed, _):
       seedFailed(seed, failure: failure)
-    case .pulling: joinEnded(id)
+    case .pulling, .dialingSource: if joiner.failed(id, in: &context) { joinEnded() }
+    case .applying: admitter.remove(id)
     case .dialingRepair, .comparing, .repairing:
       seeds.dialEnded(id, hasAnswered: false)
       antiEntropy.repairEnded(id, in: &context)
@@ -273,9 +274,9 @@ extension Engine {
       }
     // If the connection timed out, the newcomer's port may still be open, because a busy process accepts connections
     // but answers late.
-    case .dialingTunnel(let peer): if failure != .timedOut { desk.dialled(peer, isPortOpen: false, in: &context) }
+    case .dialingTunnel(let peer): if failure != .timedOut { admitter.dialled(peer, isPortOpen: false, in: &context) }
     case .answeringRequest(_, let peer): detector.streams.noteTrouble(with: peer, at: context.now)
-    case .accepted, .checking, .checked, .waiting, .admitting, .serving, .servingMetadata, .awaitingMetadata, .client:
+    case .accepted, .awaitingList, .dialingFeed, .feeding, .serving, .servingMetadata, .awaitingMetadata, .client:
       break
     }
   }

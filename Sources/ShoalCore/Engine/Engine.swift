@@ -21,8 +21,8 @@ package struct Engine: ~Copyable {
 
   /// Searches for a cluster to join, and later for seeds that are not among the members.
   var seeds: SeedSearch
-  /// Admits newcomers, and limits how many join through this member at once.
-  var desk = AdmissionDesk()
+  var joiner = Joiner()
+  var admitter = Admitter()
   var channelRelay = ChannelRelay()
   var clients = ClientDesk()
 
@@ -31,11 +31,14 @@ package struct Engine: ~Copyable {
   var farewell: LeaveReason?
   /// An earlier admitted member with this member's name. If it answers a ping, this member leaves.
   var rival: NodeID?
-  var evictionAnswers = TokenBucket(perSecond: Engine.evictionAnswersPerSecond, burst: Engine.evictionAnswerBurst)
 
   /// Members to which this member cannot connect, and which connect to it on request instead.
   var reversals = Detours()
-  var dialRequestAllowance = TokenBucket(perSecond: Engine.dialRequestsPerSecond, burst: Engine.dialRequestsPerSecond)
+  /// Limits on what other processes can make this member do.
+  var allowances = (
+    evictionAnswers: TokenBucket(perSecond: Engine.evictionAnswersPerSecond, burst: Engine.evictionAnswerBurst),
+    dialRequests: TokenBucket(perSecond: Engine.dialRequestsPerSecond, burst: Engine.dialRequestsPerSecond)
+  )
 
   /// - Parameters:
   ///   - identity: name, address and other data of this member; validated by the caller.
@@ -100,6 +103,7 @@ package struct Engine: ~Copyable {
       for (report, scope) in detector.cuts.reports { dissemination.tell(report, to: scope, in: &context) }
       detector.cuts.reports.removeAll()
     }
+    dissemination.feed.flush(in: &context)
     context.end(returning: &outbox)
   }
 
@@ -155,17 +159,18 @@ package struct Engine: ~Copyable {
       case .reap: reap()
       case .comeback: detector.comeBack(endsReign: coordination.isSuspended, in: &context)
       case .farewell: stop(.left(farewell ?? .left))
-      case .admissions: desk.admitWaiting(detector, &dissemination, in: &context)
+      case .redial: seeds.redial(StreamID(timer.key), in: &context)
       case .redirect: targetSilent(StreamID(timer.key))
-      case .pull: pullTable(StreamID(timer.key))
+      case .joiner: if joiner.timerDue(key: timer.key, in: &context) { joinEnded() }
       case .compare: antiEntropy.compareAgain(in: &context)
       case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .news: dissemination.newsGathered(in: &context)
       case .treeForward: dissemination.forwardExpired(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .coordination: coordination.coordinationDue(in: &context)
       case .standIn: detector.standIn(for: SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
-      case .check: desk.checkDue(StreamID(timer.key), in: &context)
-      case .admitChecked: admitChecked()
+      case .check: admitter.checkDue(StreamID(timer.key), in: &context)
+      case .cohort: admitCohort()
+      case .sweep: detector.sweepDue(in: &context)
       case .cut: detector.cutDue(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .dialRequest: requestDial(for: StreamID(timer.key))
       }
@@ -176,6 +181,11 @@ package struct Engine: ~Copyable {
   /// Does the work that is due once in each probe interval.
   private mutating func probePeriod() {
     guard context.phase == .admitted else { return }
+    // A joiner without the member list would only probe the member that has admitted it.
+    guard !context.isDownloading else {
+      return context.timers.set(.probe, at: context.now + context.settings.probeInterval)
+    }
+    if dissemination.feed.startedAt == nil { admitter.sources.endFeed() }
     if !context.uses(.adaptiveTimeout) { detector.concludePeriodic(in: &context) }
     checkRival()
     detector.watchIsolation(in: &context)
@@ -214,7 +224,9 @@ package struct Engine: ~Copyable {
 
   /// Timers that wait for answers: when they fire, a request is repeated, given up or started anew. After a stall of
   /// this process they are postponed.
-  private static let patientTimers: [TimerKind] = [.probeStep, .pendingPing, .redirect, .stream, .compare]
+  private static let patientTimers: [TimerKind] = [
+    .probeStep, .pendingPing, .redirect, .redial, .joiner, .check, .stream, .compare,
+  ]
 
   /// Removes the earliest timers if they have no purpose any more, such as the timers of answered pings. Otherwise they
   /// would wake the process for nothing.
@@ -227,11 +239,13 @@ package struct Engine: ~Copyable {
     case .probeStep: !detector.isProbing(sequence: UInt32(truncatingIfNeeded: timer.key))
     case .pendingPing: !context.pings.contains(sequence: UInt32(truncatingIfNeeded: timer.key))
     case .treeForward: dissemination.tree[UInt32(truncatingIfNeeded: timer.key)] == nil
-    case .stream, .redirect, .pull, .check: context.streams[StreamID(timer.key)] == nil
+    case .stream, .redirect, .redial: context.streams[StreamID(timer.key)] == nil
+    case .check: admitter.applicants[StreamID(timer.key)] == nil
+    case .joiner: context.phase != .joining && !context.isDownloading
     case .dialRequest: context.streams[StreamID(timer.key)]?.isReversible != true
     case .cut: detector.cuts[UInt32(truncatingIfNeeded: timer.key)] == nil
-    case .probe, .suspicion, .gossip, .seeds, .heal, .reap, .comeback, .farewell, .admissions, .compare, .metadata,
-      .news, .coordination, .standIn, .admitChecked:
+    case .probe, .suspicion, .gossip, .seeds, .heal, .reap, .comeback, .farewell, .sweep, .compare, .metadata,
+      .news, .coordination, .standIn, .cohort:
       false
     }
   }

@@ -11,6 +11,14 @@ extension FailureDetector {
       recruit(helper, for: position, target, in: &context)
     }
     guard wanted > 0 else { return }
+    // After a mass failure, most random helpers would be dead.
+    if probes[position].region == nil, let survivors = sweep?.survivors.latest, !survivors.isEmpty {
+      let start = context.random.below(survivors.count)
+      for step in survivors.indices where probes[position].helpers.count < max(1, wanted - 1) {
+        guard let helper = context.members.find(survivors[(start + step) % survivors.count]) else { continue }
+        if context.members.status(helper).isLiving { recruit(helper, for: position, target, in: &context) }
+      }
+    }
     if let region = probes[position].region {
       // Helpers near the target tell whether it or its region is silent. A neighbour of this member tells whether this
       // member's own connection is at fault, and a third region whether there is a way around.

@@ -4,6 +4,7 @@ extension FailureDetector {
   /// Records that this member has received something from another one, which ends its isolation.
   mutating func heard(_ sender: NodeID, in context: inout Context) {
     hearing.heard(sender, at: context.now)
+    sweep?.survivors.note(sender)
     guard context.isIsolated else { return }
     context.isIsolated = false
     context.outbox.events.append(.isolationEnded)

@@ -260,6 +260,7 @@ extension FailureDetector {
   private mutating func conclude(_ position: Int, in context: inout Context) {
     let probe = probes.remove(at: position)
     closeStream(of: probe, in: &context)
+    noteForSweep(probe, in: &context)
     guard let target = context.members.find(probe.target), context.members.status(target).isLiving else { return }
     if probe.purpose == .periodic { context.counters.probesFailed += 1 }
     if let region = probe.region, probe.bypass != nil || !blamesTarget(probe, in: context) {
@@ -278,6 +279,7 @@ extension FailureDetector {
         accuse(target, after: probe, in: &context)
       }
     case .secondOpinion, .watch: accuse(target, after: probe, in: &context)
+    case .sweep: if probe.stream == .refusedTwice { accuse(target, after: probe, in: &context) }
     case .recheck: recheckFailed(target, probe, in: &context)
     case .jury: juryFailed(target, probe, in: &context)
     }

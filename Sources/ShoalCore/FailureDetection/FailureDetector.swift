@@ -24,6 +24,8 @@ struct FailureDetector {
   var cuts = RegionCuts()
   var loss = LossWatch()
   var streams = StreamWatch()
+  /// The latest search for further victims of a mass failure; nil when there was none lately.
+  var sweep: Sweep?
   var answerTimes = AnswerTimes()
   /// Limits the probes that are made outside of the probe period; see `probeNow`.
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)
@@ -62,6 +64,7 @@ struct FailureDetector {
     probes.removeAll()
     suspicions.removeAll()
     cuts.removeAll()
+    sweep = nil
   }
 
   /// Removes a member from the probe order before its slot is used for another one.

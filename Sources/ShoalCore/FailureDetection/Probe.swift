@@ -21,6 +21,8 @@ struct Probe {
     case jury
     /// A probe that tests whether the target's region answers.
     case watch
+    /// A probe in search of further victims of a mass failure.
+    case sweep
   }
 
   let target: NodeID

@@ -1,4 +1,4 @@
-/// A member to which a newcomer is redirected.
+/// A member to which a joiner is sent: for the member list, or by releases before 0.5 for admission.
 package struct RedirectTarget: Equatable, Sendable, BitwiseCopyable {
   package let id: NodeID
   package let endpoint: Endpoint
@@ -7,10 +7,30 @@ package struct RedirectTarget: Equatable, Sendable, BitwiseCopyable {
     self.id = id
     self.endpoint = endpoint
   }
+
+  func write(to bytes: inout [UInt8]) {
+    bytes.writeField(FieldTag.target) {
+      $0.write(id)
+      endpoint.write(to: &$0)
+    }
+  }
 }
 
 extension ByteReader {
-  /// Reads the next member to ask from the fields of a redirect, skipping all others; nil at the end.
+  /// Most members that are read from a redirect or an admission. Further ones are ignored.
+  private static var targetLimit: Int { 3 }
+
+  /// Returns the members that the remaining fields name, except the process `me`.
+  func targets(besides me: Record) throws(WireError) -> [RedirectTarget] {
+    var reader = self
+    var targets: [RedirectTarget] = []
+    while targets.count < Self.targetLimit, let target = try reader.nextTarget() {
+      if target.id != me.id, target.endpoint != me.endpoint { targets.append(target) }
+    }
+    return targets
+  }
+
+  /// Reads the next member from the fields of a redirect or an admission, skipping all others; nil at the end.
   @_lifetime(self: copy self)
   package mutating func nextTarget() throws(WireError) -> RedirectTarget? {
     while !isAtEnd {

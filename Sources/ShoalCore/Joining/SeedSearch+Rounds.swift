@@ -127,12 +127,42 @@ extension SeedSearch {
   }
 
   @discardableResult
-  private func dial(_ seed: DialledSeed, expected: NodeID, in context: inout Context) -> StreamID {
+  private func dial(_ seed: DialledSeed, expected: NodeID, earlierDials: Int = 0, in context: inout Context) -> StreamID
+  {
     let id = context.streams.drawID()
+    let seed = DialledSeed(address: seed.address, endpoint: seed.endpoint, earlierDials: earlierDials)
     context.streams[id] = .dialing(seed: seed)
     context.timers.set(.stream, key: id.raw, at: context.now + patience(context.settings.joinTimeout))
     context.outbox.streamActions.append(.dial(id, seed.endpoint, expected: expected))
+    if expected == .unknown, seed.earlierDials + 1 < Self.dialLimit {
+      let wait = patience(Self.redialWait) * UInt64(1 + seed.earlierDials) + context.patience
+      context.timers.set(.redial, key: id.raw, at: context.now + wait)
+    }
     return id
+  }
+
+  /// Dials a seed once more if no seed has accepted a connection yet, because a packet may be lost. Long lists of seeds
+  /// need no second dial.
+  func redial(_ id: StreamID, in context: inout Context) {
+    guard case .dialing(let seed) = context.streams[id], found.count <= DialQueue.batch, !context.streams.isAskingSeed,
+      !context.streams.entries.contains(where: {
+        if case .dialing(let other) = $0.role { other.isConnected } else { false }
+      })
+    else { return }
+    dial(seed, expected: .unknown, earlierDials: seed.earlierDials + 1, in: &context)
+  }
+
+  /// Notes that a seed's kernel has accepted a connection.
+  func connected(_ id: StreamID, seed: DialledSeed, in context: inout Context) {
+    dropDials(of: seed, except: id, in: &context)
+    context.streams[id] = .dialing(seed: DialledSeed(address: seed.address, endpoint: seed.endpoint, isConnected: true))
+  }
+
+  /// Ends the other dials of a seed, because one dial has shown whether the seed answers.
+  private func dropDials(of seed: DialledSeed, except kept: StreamID? = nil, in context: inout Context) {
+    for entry in context.streams.entries where entry.id != kept {
+      if case .dialing(let other) = entry.role, other.endpoint == seed.endpoint { context.drop(entry.id) }
+    }
   }
 
   /// Ends a round of the search once nothing is under way, and plans the next one. Returns true when this process must
@@ -193,8 +223,9 @@ extension SeedSearch {
     for entry in context.streams.entries where entry.id != kept {
       switch entry.role {
       case .dialing, .standby, .asking: context.drop(entry.id)
-      case .pulling, .dialingRepair, .comparing, .repairing, .probing, .accepted, .checking, .checked, .waiting,
-        .admitting, .serving, .dialingMetadata, .pullingMetadata, .servingMetadata, .awaitingMetadata,
+      case .pulling, .dialingRepair, .comparing, .repairing, .probing, .accepted, .applying, .awaitingList,
+        .dialingSource, .dialingFeed, .feeding, .serving, .dialingMetadata, .pullingMetadata, .servingMetadata,
+        .awaitingMetadata,
         .dialingChannel, .client, .dialingTunnel, .tunnel, .answeringRequest, .overtaken:
         break
       }
@@ -203,7 +234,7 @@ extension SeedSearch {
 
   // MARK: Asking seeds for admission in turn
 
-  /// Asks a connected seed for admission, or keeps it in reserve while another one is being asked.
+  /// Chooses a connected seed as the one to ask for admission, or keeps it in reserve while another one is being asked.
   mutating func opened(_ id: StreamID, seed: DialledSeed, peer: NodeID, in context: inout Context) -> Bool {
     guard peer != context.members.me.id else {
       // The seed's address belongs to this process itself, or to a load balancer with this process behind it.
@@ -216,7 +247,7 @@ extension SeedSearch {
     } else if context.streams.isAskingSeed {
       context.streams[id] = .standby(seed: seed, peer: peer)
     } else {
-      ask(id, seed: seed, peer: peer, in: &context)
+      context.streams[id] = .asking(seed: seed, peer: peer)
     }
     return false
   }
@@ -232,25 +263,13 @@ extension SeedSearch {
 
   /// Handles a connection to a seed that has failed before admission.
   mutating func failed(_ seed: DialledSeed, _ failure: StreamFailure, in context: inout Context) {
+    dropDials(of: seed, in: &context)
     guard balancers.contains(seed.endpoint), failure.mayBeFirewall || failure == .closedByPeer || failure == .reset
     else {
       balancers.restart(at: seed.endpoint)
       return fails(seed.endpoint, failure)
     }
     dialAgain(seed, isSlow: failure == .timedOut || failure == .unreachable, in: &context)
-  }
-
-  private mutating func ask(_ id: StreamID, seed: DialledSeed, peer: NodeID, in context: inout Context) {
-    context.streams[id] = .asking(seed: seed, peer: peer)
-    context.members.draft(context.members.me.with(incarnation: ask()))
-    context.write(.hello(context.members.me.versions), on: id) {
-      [
-        me = context.members.me, followsSeenAddress = context.followsSeenAddress && !usesGuessedAddress
-      ] bytes in
-      bytes.writeField(FieldTag.update) { me.write(to: &$0) }
-      bytes.writeField(FieldTag.answersChecks) { _ in }
-      if followsSeenAddress { bytes.writeField(FieldTag.seenAddress) { seed.endpoint.write(to: &$0) } }
-    }
   }
 
   /// Handles a seed's refusal after which this process may ask other seeds.
@@ -283,13 +302,13 @@ extension SeedSearch {
     if usesGuessedAddress { dial(seed, expected: .unknown, in: &context) }
   }
 
-  /// Asks the next seed for admission: a member that a redirect named, or a seed that is connected already.
+  /// Chooses the next seed to ask for admission: a member that a redirect named, or a seed that is connected already.
   mutating func askNext(in context: inout Context) -> Bool {
     if dialNextTarget(in: &context) { return false }
     if !context.streams.isAskingSeed, context.phase == .joining {
       for entry in context.streams.entries {
         if case .standby(let seed, let peer) = entry.role {
-          ask(entry.id, seed: seed, peer: peer, in: &context)
+          context.streams[entry.id] = .asking(seed: seed, peer: peer)
           return false
         }
       }
@@ -297,15 +316,12 @@ extension SeedSearch {
     return endRound(in: &context)
   }
 
-  // MARK: Following redirects to other members
+  // MARK: Following redirects, which members of releases before 0.5 send
 
   /// Follows a seed's redirect: the members that it names are tried in turn. After too many redirects, a new round
   /// begins.
   mutating func redirected(_ id: StreamID, reader: inout ByteReader, in context: inout Context) throws(WireError) {
-    var targets: [RedirectTarget] = []
-    while let target = try reader.nextTarget(), targets.count < AdmissionDesk.redirectTargets {
-      if target.id != context.members.me.id, target.endpoint != context.members.me.endpoint { targets.append(target) }
-    }
+    let targets = try reader.targets(besides: context.members.me)
     if case .asking(let seed, _) = context.streams[id] { balancers.restart(at: seed.endpoint) }
     context.drop(id)
     redirected(to: targets)
@@ -319,30 +335,5 @@ extension SeedSearch {
     let patience = patience(context.settings.probeTimeout) + context.patience
     context.timers.set(.redirect, key: id.raw, at: context.now + patience)
     return true
-  }
-
-  // MARK: The check of this process's address
-
-  /// Prepares for the pings by which the asked member checks this process's address. Sends a ping to that member, so
-  /// that this machine's own firewall lets the member's pings in.
-  mutating func checkAnnounced(
-    by member: NodeID, reader: inout ByteReader, in context: inout Context
-  ) throws(WireError) {
-    guard context.phase == .joining, case .alive(let checker)? = try reader.nextUpdate(), checker.id == member else {
-      throw .malformed
-    }
-    isChecked(by: checker)
-    let start = context.beginDatagram(.ping, sequence: context.drawSequence())
-    context.endDatagram(from: start, receiver: checker.id, endpoint: checker.endpoint)
-  }
-
-  /// Answers the pings of the member that checks this joiner's address, and nothing else.
-  func answerCheck(_ bytes: RawSpan, from sender: NodeID, by way: DatagramWay, in context: inout Context) {
-    guard let checker, checker.id == sender, context.streams.isAsking(sender) else { return }
-    var reader = ByteReader(bytes)
-    guard let header = try? DatagramHeader(from: &reader), header.type == .ping else { return }
-    context.counters.datagramsReceived += 1
-    let start = context.beginDatagram(.ack, sequence: header.sequence)
-    context.endDatagram(from: start, receiver: sender, endpoint: checker.endpoint, by: way)
   }
 }

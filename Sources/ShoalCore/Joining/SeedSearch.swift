@@ -11,9 +11,6 @@ struct SeedSearch {
   /// Whether this process names its own guess of its address, because it was not reached at the address that a seed
   /// saw.
   var usesGuessedAddress = false
-  /// How often this process has asked a seed for admission. The number is also the incarnation in its request, so that
-  /// a new admission outranks an earlier one whose answer was lost.
-  private(set) var asked: UInt64 = 0
   /// DNS look-ups of seeds that are under way.
   private(set) var resolving: [(id: ResolveID, seed: String)] = []
   /// The distinct addresses of seeds that the present round of the search has found, without this process's own.
@@ -41,8 +38,6 @@ struct SeedSearch {
     /// because the process with the lowest NodeID founds it.
     case searching(defers: Bool)
   }
-  /// The member that checks whether this process is reachable.
-  private(set) var checker: Record?
   /// Whether a seed in this round of the search is searching for a cluster as well.
   private var hasMet = false
   /// Whether a seed that leaves the founding of the cluster to this process has asked it for admission.
@@ -69,6 +64,10 @@ struct SeedSearch {
   /// Limit for the number of redirects that are followed in one round of the search. After that, the newcomer waits for
   /// the next round.
   static let redirectLimit = 16
+  /// How long a joiner waits for a connection before it dials once more. The kernel would wait for a second.
+  static let redialWait = Nanoseconds.milliseconds(200)
+  /// Most dials of one address that are under way at once.
+  static let dialLimit = 3
 
   init(retryInterval: Nanoseconds, retryLimit: Nanoseconds) {
     self.retryInterval = retryInterval
@@ -149,16 +148,6 @@ struct SeedSearch {
   }
 
   // MARK: Asking seeds for admission
-
-  /// Counts a request for admission, and returns the incarnation for it.
-  mutating func ask() -> UInt64 {
-    asked += 1
-    checker = nil
-    return asked
-  }
-
-  /// Notes which member is about to check this process's address.
-  mutating func isChecked(by member: Record) { checker = member }
 
   /// Notes that a running member has refused this process.
   mutating func noteRefusal() { roundsSinceRefusal = 0 }
@@ -272,7 +261,6 @@ struct SeedSearch {
       watch.hurry(for: SeedWatch.raceTime, now: context.now)
     }
     found = Array(found.prefix(DialQueue.batch))
-    checker = nil
     backoff = retryLimit / 4 + 1
     silentRounds = 0
   }

@@ -15,7 +15,8 @@ extension Members {
   /// Writes one page of living members. It begins at the slot `cursor`, where the previous page ended.
   ///
   /// - Parameter groups: the groups (by NodeID) whose members are written; nil for all.
-  func writePage(from cursor: UInt32, of groups: GroupSet?, to bytes: inout [UInt8]) {
+  /// - Returns: the slot at which the next page begins; 0 after the last page.
+  func writePage(from cursor: UInt32, of groups: GroupSet?, to bytes: inout [UInt8]) -> UInt32 {
     let start = bytes.count
     FrameHeader.page(next: 0).write(to: &bytes)
     if cursor == 0, groups == nil, livingCount >= Self.countedFrom {
@@ -27,10 +28,9 @@ extension Members {
       if groups?.contains(id(index)) ?? true { writeEntry(index, to: &bytes) }
       position += 1
     }
-    if position < table.slotCount, position <= Int(UInt32.max) {
-      let next = UInt32(position)
-      for byte in 0..<4 { bytes[start + 1 + byte] = UInt8(truncatingIfNeeded: next >> UInt32(24 - 8 * byte)) }
-    }
+    guard position < table.slotCount, let next = UInt32(exactly: position) else { return 0 }
+    for byte in 0..<4 { bytes[start + 1 + byte] = UInt8(truncatingIfNeeded: next >> UInt32(24 - 8 * byte)) }
+    return next
   }
 
   /// Writes the record of this member, once it is admitted.

@@ -15,6 +15,7 @@ struct Members: ~Copyable {
   private(set) var myLocation: Location
   /// The dead and left members, in the order in which they died or left.
   private(set) var burials = Fifo<Burial>()
+  var forgottenDead = ForgottenDead()
   /// The members that were admitted a moment ago.
   private(set) var newcomers = Newcomers()
   /// When the view last changed.
@@ -73,6 +74,7 @@ struct Members: ~Copyable {
   mutating func insert(_ record: Record, now: Now) -> SlotIndex {
     let index = table.insert(record, now: now)
     enterRings(index)
+    forgottenDead.remove(record)
     lastChange = now.monotonic
     return index
   }

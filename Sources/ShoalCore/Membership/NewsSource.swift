@@ -16,13 +16,15 @@ package enum NewsSource: Sendable {
   case repair
   /// The news was in the member table that this newcomer is fetching. All other members know it.
   case page
+  /// The news came in bulk over TCP, or this member has admitted a newcomer in a mass join.
+  case feed
   /// This member has given up a region that does not answer. The others around it do so on their own.
   case regionLost
 
   /// Whether the other members may already know the news that comes from this source.
   var bringsOldNews: Bool {
     switch self {
-    case .repair, .page, .regionLost: true
+    case .repair, .page, .feed, .regionLost: true
     case .here, .admission, .tree, .handover, .piggyback, .gossip: false
     }
   }

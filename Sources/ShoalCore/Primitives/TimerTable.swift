@@ -108,9 +108,11 @@ enum TimerKind: UInt8, BitwiseCopyable {
   case reap
   case comeback
   case farewell
-  case admissions
   case redirect
-  case pull
+  /// Dial a seed a second time, because the first attempt may be lost.
+  case redial
+  /// Ping the member that checks this joiner again, or turn to another source of the member list.
+  case joiner
   case compare
   case news
   case treeForward
@@ -121,9 +123,11 @@ enum TimerKind: UInt8, BitwiseCopyable {
   /// Ping a newcomer's address again, or give it up.
   case check
   /// Admit the newcomers that have answered at their addresses.
-  case admitChecked
+  case cohort
   /// Ask a member to dial this node, because it has not accepted a connection in time.
   case dialRequest
   /// Probe a region that does not answer once more.
   case cut
+  /// Probe further members after a mass failure.
+  case sweep
 }

@@ -38,7 +38,10 @@ extension AntiEntropy {
   /// Compares member lists with a random member, unless other members turn out to have the same list. While newcomers
   /// arrive, the comparison may be put off until a moment after the last one.
   mutating func compareAgain(in context: inout Context) {
-    guard context.phase == .admitted, context.pullingTable == nil, consecutiveMatches == 0, activeRepair == nil,
+    guard context.now >= heldUntil else {
+      return context.timers.set(.compare, at: heldUntil + context.random.jitter(Self.shortestInterval))
+    }
+    guard context.phase == .admitted, !context.isDownloading, consecutiveMatches == 0, activeRepair == nil,
       isDue(isPatient: false, at: context.now)
     else { return }
     guard isDue(isPatient: context.areNewcomersArriving, at: context.now) else {
@@ -67,6 +70,12 @@ extension AntiEntropy {
     guard context.isComparing else { return }
     context.timers.set(
       .compare, at: context.now + Newcomers.arrivalTime + context.random.jitter(Self.shortestInterval))
+  }
+
+  /// Puts comparisons of member lists off until `end`, and plans one for then.
+  mutating func hold(until end: Instant, in context: inout Context) {
+    if context.now >= heldUntil, end > context.now { compareSoon(in: &context) }
+    heldUntil = max(heldUntil, end)
   }
 
   /// Returns a member to compare member lists with: a random one, or in half of the cases the last member that has come

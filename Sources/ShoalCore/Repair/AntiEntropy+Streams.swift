@@ -98,12 +98,14 @@ extension AntiEntropy {
   }
 
   /// Writes one page of the list of living members, limited to some groups (by NodeID) unless `groups` is nil.
-  /// `cursor` is where the page before ended.
-  mutating func writePage(from cursor: UInt32, on id: StreamID, of groups: GroupSet?, in context: inout Context) {
+  /// `cursor` is where the page before ended. Returns where this page ends; 0 after the last one.
+  @discardableResult
+  func writePage(from cursor: UInt32, on id: StreamID, of groups: GroupSet?, in context: inout Context) -> UInt32 {
     if cursor != 0 { context.streams.notePage(on: id) }
     let start = context.outbox.bytes.count
-    context.members.writePage(from: cursor, of: groups, to: &context.outbox.bytes)
+    let next = context.members.writePage(from: cursor, of: groups, to: &context.outbox.bytes)
     context.outbox.streamActions.append(.write(id, start..<context.outbox.bytes.count))
+    return next
   }
 }
 

@@ -18,6 +18,8 @@ struct AntiEntropy {
   private(set) var nextAllowed: Instant
   /// While newcomers arrive, this member also waits until this time before it compares member lists again.
   private var patientUntil = Instant.zero
+  /// Until this time, records are expected by a feed, and this member begins no comparison.
+  var heldUntil = Instant.zero
 
   /// The member that was the last to come back after this one had considered it dead; nil when none has. After a split,
   /// it knows what this member has missed.
@@ -85,7 +87,9 @@ struct AntiEntropy {
   }
 
   /// Whether this member may compare its member list with another member's again.
-  func isDue(isPatient: Bool, at now: Instant) -> Bool { now >= nextAllowed && (!isPatient || now >= patientUntil) }
+  func isDue(isPatient: Bool, at now: Instant) -> Bool {
+    now >= max(nextAllowed, heldUntil) && (!isPatient || now >= patientUntil)
+  }
 
   /// Notes whether the sender of a datagram has the same member list as this member. True when the two should repair
   /// the difference.

@@ -9,7 +9,7 @@ package enum FieldTag {
   package static let scope: UInt8 = 10
   /// Field of a broadcast tree's datagram: a `CutReport`, which says whether another region answers.
   package static let cut: UInt8 = 11
-  /// Field of a redirect: one member that the joiner may ask instead, as NodeID (16 bytes) and endpoint.
+  /// Field of a redirect or an admission: a member that the joiner may turn to, as NodeID (16 bytes) and endpoint.
   package static let target: UInt8 = 2
   /// Field of a joiner's hello: the joiner does not know its own address, so the member uses the address that the
   /// connection comes from. It holds the address that the joiner has dialled, or nothing before release 0.5.
@@ -33,6 +33,9 @@ package enum FieldTag {
   package static let voters: UInt8 = 16
   /// Field of a refusal: the `Record.origin` (8 bytes) of the member that has the joiner's name.
   package static let holder: UInt8 = 17
+  /// Field of a broadcast tree's datagram: an invitation to a feed, with a random number (8 bytes). Empty field of an
+  /// admission: the joiner subscribes to the feed.
+  package static let feed: UInt8 = 18
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
   /// `RecordLimits.tagCount`, sorted by name.

@@ -3,9 +3,11 @@
 /// ```
 /// joiner ── hello ────────▶ member           my record, and the versions that I speak
 /// joiner ◀──────── check ── member           I will ping the address in your record: answer
-/// joiner ◀───── admitted ── member           your record as granted, and mine; or: ◀── refused, or: ◀── redirect
-/// joiner ── pageRequest ──▶ member           until a page says that it is the last
-/// joiner ◀───────── page ── member
+/// joiner ◀───── admitted ── member           your record as granted, and sources of the list; or: ◀── refused
+/// joiner ── subscribe ────▶ source           send me the member list, and in a mass join later records too
+/// joiner ◀───────── page ── source
+/// joiner ── pageRequest ──▶ source           until a page says that it is the last
+/// joiner ◀───── feed ─────▶ source           later records of a mass join
 ///
 /// peer   ── repair ───────▶ peer             our fingerprints differ
 ///        ◀─ pageRequest ──▶                  each pulls the other's pages
@@ -32,7 +34,7 @@
 /// | type | name | body, then fields |
 /// |---|---|---|
 /// | 1 | hello | versions (1 + 1); field 1: the record wanted; 5: use the address that you see; 7: accepts checks |
-/// | 2 | admitted | version chosen (1); field 1 each: the record granted, and that of the member; 15: cluster; 16: voters |
+/// | 2 | admitted | version chosen (1); field 1: the record granted, and before 0.5 that of the member; 2 each: a source; 15: cluster; 16: voters; 18: feed |
 /// | 3 | refused | `Refusal` (1); field 6: an address; 14: the election strategy; 15: the other cluster; 17: the name's holder |
 /// | 4 | pageRequest | cursor (4): 0 first, then what the last page said |
 /// | 5 | page | next cursor (4), 0 when it was the last; field 1 each: updates |
@@ -41,7 +43,7 @@
 /// | 8 | done | |
 /// | 9 | digest | `CompactDigest` (516): our views differ, take this instead of a `repair`; a `FineDigest` may follow |
 /// | 10 | buckets | `BucketSet` (32): pages from here on hold only these, or only the `GroupSet` that follows |
-/// | 11 | redirect | field 2 each: a member to ask instead |
+/// | 11 | redirect | field 2 each: a member to ask instead; sent by releases before 0.5 |
 /// | 12 | metadataRequest | owner (16), version (8), offset (4), flags (1): bit 0 may wait |
 /// | 13 | metadataChunk | version (8), length of all (4), offset (4), then 1 to 32,768 bytes |
 /// | 14 | metadataAbsent | ask elsewhere |
@@ -52,6 +54,8 @@
 /// | 19 | reversed | the number of the `dialRequest` (4) |
 /// | 20 | relay | the member to connect to (16) |
 /// | 21 | relayed | the member that has asked (16), then its `channel` frame |
+/// | 23 | subscribe | `Subscription` (1); with the list, field 1: the joiner's record |
+/// | 24 | feed | field 1 each: updates |
 ///
 /// Type 22 never reaches the engine. Its body is a piece of a stream that the two ends of a relay encrypt themselves.
 package enum FrameType: UInt8, Sendable, CaseIterable {
@@ -76,6 +80,8 @@ package enum FrameType: UInt8, Sendable, CaseIterable {
   case reversed = 19
   case relay = 20
   case relayed = 21
+  case subscribe = 23
+  case feed = 24
 }
 
 /// A frame's fixed part. The updates behind it are read one by one.
@@ -101,6 +107,8 @@ package enum FrameHeader: Equatable, Sendable {
   case reversed(request: UInt32)
   case relay(to: NodeID)
   case relayed(from: NodeID)
+  case subscribe(Subscription)
+  case feed
 
   package init(from reader: inout ByteReader) throws(WireError) {
     guard let type = FrameType(rawValue: try reader.readUInt8()) else { throw .unknownType }
@@ -128,6 +136,8 @@ package enum FrameHeader: Equatable, Sendable {
     case .reversed: self = .reversed(request: try reader.readUInt32())
     case .relay: self = .relay(to: try reader.readNodeID())
     case .relayed: self = .relayed(from: try reader.readNodeID())
+    case .subscribe: self = .subscribe(Subscription(rawValue: try reader.readUInt8()))
+    case .feed: self = .feed
     }
   }
 
@@ -188,6 +198,10 @@ package enum FrameHeader: Equatable, Sendable {
     case .relayed(let origin):
       bytes.write(FrameType.relayed.rawValue)
       bytes.write(origin)
+    case .subscribe(let wanted):
+      bytes.write(FrameType.subscribe.rawValue)
+      bytes.write(wanted.rawValue)
+    case .feed: bytes.write(FrameType.feed.rawValue)
     }
   }
 }

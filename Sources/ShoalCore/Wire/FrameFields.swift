@@ -9,6 +9,7 @@ struct FrameFields {
   private(set) var voters: SeatList?
   /// The `Record.origin` of the member that has a joiner's name.
   private(set) var holderOrigin: UInt64?
+  private(set) var hasFeed = false
 
   /// Reads all remaining fields of a frame, and skips those of other kinds.
   init(from frame: ByteReader) throws(WireError) {
@@ -20,6 +21,7 @@ struct FrameFields {
       case FieldTag.election: election = try content.readString(limit: RecordLimits.nameBytes)
       case FieldTag.voters: voters = try SeatList(from: &content)
       case FieldTag.holder: holderOrigin = try content.readUInt64()
+      case FieldTag.feed: hasFeed = true
       case FieldTag.cluster:
         namesCluster = true
         if !content.isAtEnd { cluster = ClusterUID(try content.readUInt64()) }

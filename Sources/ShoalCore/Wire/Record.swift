@@ -274,6 +274,15 @@ extension Record {
   /// Whether the member runs a release before 0.5, which keeps no `ClusterUID`.
   package var predatesClusterUID: Bool { predatesRelays || release?.hasPrefix("0.4.") == true }
 
+  /// Whether the member runs a release before 0.5, which knows no `subscribe` frame.
+  var predatesFeeds: Bool { predatesClusterUID }
+
+  /// Whether the member can take part in a feed, and serve the member list to others' joiners.
+  var takesFeeds: Bool { !predatesFeeds && !lacksStreams }
+
+  /// The length of the record as an update with its field, in bytes; a few bytes too many.
+  var updateBytes: Int { bytes.count }
+
   /// The UID of the member's cluster; nil if the member has not published one.
   package var cluster: ClusterUID? {
     var found: ClusterUID?

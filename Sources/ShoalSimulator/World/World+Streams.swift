@@ -48,6 +48,7 @@ extension World {
         machine: machine, expected: expected, at: clock)
     }
     node.links[stream] = link.id
+    dialCount += 1
     account(.stream, from: node, to: machine) { $0.addHandshake() }
     queue.add(.patienceEnds(link.id, toDialer: true), at: clock + Network.dialDeadline)
     if machine >= 0 { dialAttempt(link.id) }

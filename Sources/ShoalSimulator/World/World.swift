@@ -75,6 +75,8 @@ public final class World {
   var departureOf: [Int32: Int] = [:]
   /// Counts of the faults so far, and of the members' reactions.
   public internal(set) var faults = FaultCounts()
+  /// How many connections all processes have begun to open.
+  package internal(set) var dialCount = 0
   /// The measurement; nil until `beginMeasuring`.
   package var measurement: Measurement?
   /// The details for pictures; nil until `beginRecording`.

@@ -1,0 +1,92 @@
+/// The steps by which this member admits others, where they involve several parts of the engine.
+extension Engine {
+  /// Reads the request of a process that wants to join, and begins to check its address. Refuses an invalid request.
+  mutating func admit(
+    _ id: StreamID, peer: NodeID, versions: WireVersionRange, reader: inout ByteReader
+  ) throws(WireError) {
+    guard let applicant = try Applicant.read(on: id, peer: peer, versions: versions, reader: &reader, in: &context)
+    else { return }
+    if context.phase == .joining {
+      // This process is searching for a cluster itself. The process that asks it may be one of its seeds, and searching
+      // too. Then only one of the two may found a cluster.
+      for endpoint in [applicant.record.endpoint, applicant.ownEndpoint] {
+        seeds.asksUs(endpoint, defers: context.members.me.id < peer)
+      }
+      if seeds.resolving.isEmpty, seeds.leaveFoundingToUs { foundCluster() }
+    }
+    guard context.phase == .admitted else {
+      return context.refuse(id, .notAdmitted) { [endpoint = context.members.me.endpoint] in $0.writeField(endpoint) }
+    }
+    if let path = context.streams.path(of: id) { reached(at: path.local) }
+    admitter.add(applicant, in: &context)
+  }
+
+  /// Admits the applicants that have answered at their addresses, and announces them together.
+  mutating func admitCohort() {
+    guard context.phase == .admitted else { return }
+    let isFed = feeds(admitter.waiting)
+    let room = isFed ? .max : dissemination.announcementRoom(in: &context)
+    for applicant in admitter.takeCohort(isFed: isFed, byteLimit: room, in: &context) where context.phase == .admitted {
+      if let grant = admitter.decide(on: applicant, in: &context) { admit(grant, isFed: isFed) }
+      if !context.uses(.batchedAnnouncements) { dissemination.announce(in: &context) }
+    }
+    dissemination.announce(in: &context)
+    if isFed { awaitFeed() }
+  }
+
+  /// Returns whether a cohort is announced by a feed. Opens a feed if the demand makes this a mass join.
+  private mutating func feeds(_ cohort: [Applicant]) -> Bool {
+    guard let first = cohort.first, cohort.allSatisfy({ $0.answersChecks && $0.record.takesFeeds }) else {
+      return false
+    }
+    let demand = admitter.applicants.count
+    let isMass = demand >= Newcomers.burst
+    let recent = context.areNewcomersArriving ? context.members.newcomers.inRow : 0
+    return dissemination.opensFeed(
+      forBytes: isMass ? (demand + recent) * first.record.updateBytes : 0,
+      isCheap: isMass && demand + recent >= context.members.livingCount / 2, in: &context)
+  }
+
+  /// Admits an applicant that wants the name of another member, because that member has not answered a ping.
+  mutating func nameHolderSilent(_ id: StreamID) {
+    guard let grant = admitter.nameHolderSilent(id, in: &context) else { return }
+    admit(grant, isFed: feeds([grant.applicant]))
+    dissemination.announce(in: &context)
+  }
+
+  private mutating func admit(_ grant: Admitter.Grant, isFed: Bool) {
+    let (id, wanted) = (grant.applicant.stream, grant.applicant.record)
+    guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return }
+    buryAtAddress(of: wanted)
+    // A UID in the first record saves the newcomer a second announcement. Earlier releases would remove it again.
+    let takesUID =
+      context.settings.keepsClusterUID && coordination.vote.seats != nil && wanted.cluster == nil
+      && wanted.rules == context.members.me.rules && !wanted.predatesClusterUID
+    let granted = wanted.with(
+      seniority: context.members.table.highestSeniority + 1, supersedes: .some(grant.supersedes)
+    ).with(cluster: takesUID ? context.cluster.uid : nil)
+    _ = merge(.alive(granted), from: NewsOrigin(source: isFed ? .feed : .admission, teller: granted.id))
+    guard let index = context.members.find(granted.id), context.members.incarnation(index) == granted.incarnation,
+      context.members.status(index).isLiving
+    else {
+      // This member knows the newcomer under a newer incarnation, or as a member that has left for good. The newcomer
+      // may ask again, with a higher incarnation.
+      return context.refuse(id, .busy)
+    }
+    coordination.chooseFirstVotersAsFounder(in: &context)
+    admitter.tell(
+      grant.applicant, granted: granted, voters: coordination.vote.seats,
+      feed: isFed ? dissemination.feed.startedAt : nil, in: &context)
+  }
+
+  /// Declares the former member at a newcomer's address dead. No two members share an address, and the newcomer has
+  /// answered there.
+  private mutating func buryAtAddress(of newcomer: Record) {
+    guard let former = context.otherMember(atAddressOf: newcomer) else { return }
+    context.outbox.notices.append(.addressTaken(context.members.member(former), by: newcomer.name))
+    context.die(
+      former, incarnation: context.members.incarnation(former),
+      evidence: Evidence(accuser: context.members.me.id, paths: [.direct, .refused]), isDecidedHere: false, from: .here)
+    followChanges()
+  }
+}

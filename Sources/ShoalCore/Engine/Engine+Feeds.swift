@@ -1,0 +1,63 @@
+/// Serves the member list and the feed of a mass join to subscribers, and takes what arrives by a feed.
+extension Engine {
+  /// Handles a subscription. A joiner's request for the list waits while this member downloads the list itself.
+  mutating func subscribed(
+    _ wanted: Subscription, on id: StreamID, peer: NodeID, reader: inout ByteReader
+  ) throws(WireError) {
+    guard context.isTalking || context.phase == .joining else { return context.drop(id) }
+    guard wanted.contains(.list) else {
+      guard context.phase == .admitted, wanted.contains(.feed),
+        dissemination.feed.add(subscriber: id, isDownloading: false, at: context.now)
+      else { return context.drop(id) }
+      context.streams[id] = .feeding(peer: peer)
+      return
+    }
+    guard case .alive(let joiner)? = try reader.nextUpdate(), joiner.id == peer else { throw .malformed }
+    context.streams[id] = .awaitingList(joiner: joiner, followsFeed: wanted.contains(.feed))
+    // A joiner may be faster than the admission of its source.
+    if context.phase != .joining, !context.isDownloading { serveList(on: id) }
+  }
+
+  /// Sends the first page of the member list to the joiners that have waited for it.
+  mutating func serveWaitingJoiners() {
+    for entry in context.streams.entries { if case .awaitingList = entry.role { serveList(on: entry.id) } }
+  }
+
+  private mutating func serveList(on id: StreamID) {
+    guard case .awaitingList(let joiner, let followsFeed) = context.streams[id] else { return }
+    guard !context.refusesForeign(joiner.cluster, at: joiner.endpoint, on: id) else { return }
+    context.streams[id] = .serving(peer: joiner.id)
+    if followsFeed { _ = dissemination.feed.add(subscriber: id, isDownloading: true, at: context.now) }
+    // If the admitting member has died before it announced the joiner, the others learn of the joiner from here.
+    if context.members.find(joiner.id) == nil {
+      _ = merge(.alive(joiner), from: NewsOrigin(source: followsFeed ? .feed : .piggyback, teller: joiner.id))
+    }
+    if context.phase != .stopped { servePage(from: 0, on: id) }
+  }
+
+  mutating func servePage(from cursor: UInt32, on id: StreamID) {
+    let next = antiEntropy.writePage(from: cursor, on: id, of: nil, in: &context)
+    dissemination.feed.served(on: id, nextSlot: next, in: &context)
+  }
+
+  /// Merges the records that have come by a link of a feed. They go on to the other links at the end of the call.
+  mutating func takeFeed(_ reader: inout ByteReader, on id: StreamID, from peer: NodeID) throws(WireError) {
+    guard dissemination.feed.isLink(id) else { throw .malformed }
+    while context.phase != .stopped, let update = try reader.nextReceivedUpdate() {
+      _ = try merge(update, from: NewsOrigin(source: .feed, teller: peer))
+    }
+    dissemination.feed.received(on: id)
+    if context.members.isLiving(peer) { detector.heard(peer, in: &context) }
+    awaitFeed()
+  }
+
+  /// Follows an invitation to a feed, which has come down a broadcast tree.
+  mutating func invited(by sender: NodeID) {
+    guard context.phase == .admitted, let index = context.members.find(sender) else { return }
+    dissemination.feed.invited(by: index, in: &context)
+    awaitFeed()
+  }
+
+  /// Puts comparisons of member lists off while records are on their way, and plans a comparison for the time after.
+  mutating func awaitFeed() { antiEntropy.hold(until: dissemination.feed.expectedUntil(in: context), in: &context) }
+}

@@ -1,0 +1,93 @@
+/// A member's search for further victims after a failure that may have hit most of the cluster.
+struct Sweep {
+  /// The members that were heard lately, as helpers for probes.
+  struct Survivors {
+    /// Capacity. When it is full, the oldest entry is dropped.
+    private static let limit = 16
+    private(set) var latest: [NodeID] = []
+
+    mutating func note(_ id: NodeID) {
+      guard !latest.contains(id) else { return }
+      if latest.count == Self.limit { latest.removeFirst() }
+      latest.append(id)
+    }
+  }
+
+  /// Number of members that are probed first, to find out whether most have failed.
+  static let sampleSize = 16
+  /// Most probes of a sweep that run at once.
+  static let probeLimit = 64
+  /// Time between two steps of a sweep.
+  static let interval = Nanoseconds.milliseconds(25)
+  /// How long a sweep is remembered after its last probe. No other sweep begins meanwhile.
+  static let memory = Nanoseconds.seconds(2)
+
+  /// The members that were not probed yet, in random order.
+  var remaining: [NodeID]
+  var started = 0
+  /// How many members have refused connections, including the first victim.
+  var refusals = 1
+  var survivors = Survivors()
+  /// Whether at least two members, and at least half of the probed ones, have refused connections.
+  var isMassFailure = false
+  var isOver = false
+}
+
+/// Treats a mass failure as one event: a survivor probes all other members at once, instead of one in each period.
+///
+/// ```
+/// a target refuses connections, and half of the helpers are silent ─▶ probe a sample ─▶ most refuse ─▶ probe the rest
+/// ```
+/// The members that answer serve as witnesses. If none answers, the refusals alone are enough, but only for this
+/// member's own view: a firewall on its own machine would look the same.
+extension FailureDetector {
+  /// Counts a failed probe for the sweep, or begins a sweep if the probe points to a mass failure.
+  mutating func noteForSweep(_ probe: Probe, in context: inout Context) {
+    guard probe.stream == .refusedTwice, probe.region == nil else { return }
+    if probe.purpose == .sweep { sweep?.refusals += 1 }
+    guard sweep == nil, context.uses([.adaptiveTimeout, .shortWindow]), !probe.helpers.isEmpty,
+      2 * probe.nackCount <= probe.helpers.count
+    else { return }
+    var others = context.members.living.filter { $0 != context.members.myIndex && context.farRegion(of: $0) == nil }
+      .map { context.members.id($0) }.filter { $0 != probe.target }
+    context.random.shuffle(&others)
+    sweep = Sweep(remaining: others)
+    for helper in probe.helpers.indices where probe.hasNacked(helper) { sweep?.survivors.note(probe.helpers[helper]) }
+    context.timers.set(.sweep, at: context.now)
+  }
+
+  /// Starts the next probes of the sweep, or ends it.
+  mutating func sweepDue(in context: inout Context) {
+    guard var current = sweep.take(), !current.isOver, context.phase == .admitted else { return }
+    let running = probes.entries.count { $0.purpose == .sweep }
+    if current.refusals >= 2, 2 * current.refusals > current.started - running { current.isMassFailure = true }
+    var room = current.isMassFailure ? Sweep.probeLimit - running : Sweep.sampleSize - current.started
+    var targets: [SlotIndex] = []
+    while room > 0, probes.entries.count + targets.count < ProbeTable.limit, let id = current.remaining.popLast() {
+      guard let index = context.members.find(id), context.members.status(index).isLiving else { continue }
+      targets.append(index)
+      room -= 1
+    }
+    current.started += targets.count
+    current.isOver = running == 0 && targets.isEmpty && (current.remaining.isEmpty || !current.isMassFailure)
+    if current.isOver { current.remaining = [] }
+    sweep = current
+    for target in targets { startProbe(target, for: .sweep, in: &context) }
+    if current.isOver, current.isMassFailure, current.survivors.latest.isEmpty { buryRefusing(in: &context) }
+    context.timers.set(.sweep, at: context.now + (current.isOver ? Sweep.memory : Sweep.interval))
+  }
+
+  /// Declares the members dead that refuse connections, when no witness is left. Other members do not believe this.
+  private mutating func buryRefusing(in context: inout Context) {
+    for subject in suspicions.subjects {
+      guard var evidence = suspicions[subject]?.evidence, suspicions[subject]?.role == .accuser,
+        evidence.paths.contains(.refused), let index = context.members.find(subject)
+      else { continue }
+      evidence.paths.formUnion(.alone)
+      context.counters.deathsDeclared += 1
+      endProbes(of: subject, in: &context)
+      context.die(
+        index, incarnation: context.members.incarnation(index), evidence: evidence, isDecidedHere: true, from: .here)
+    }
+  }
+}
