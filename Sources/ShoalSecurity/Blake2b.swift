@@ -8,14 +8,24 @@ package enum Blake2b {
   }
 
   static func hash(_ input: UnsafeRawBufferPointer, personal: String) -> [UInt8] {
+    unsafe withHash(of: input, personal: personal) { unsafe Array($0) }
+  }
+
+  /// Calls `body` with the hash, which is wiped afterwards. Allocates nothing.
+  static func withHash<Result>(
+    of input: UnsafeRawBufferPointer, personal: String, _ body: (UnsafeRawBufferPointer) -> Result
+  ) -> Result {
     _ = Sodium.isReady
-    var output = [UInt8](repeating: 0, count: 32)
-    let salt = [UInt8](repeating: 0, count: 16)
-    var name = Array(personal.utf8.prefix(16))
-    name.append(contentsOf: repeatElement(0, count: 16 - name.count))
-    _ = unsafe crypto_generichash_blake2b_salt_personal(
-      &output, output.count, unsafe input.baseAddress?.assumingMemoryBound(to: UInt8.self), UInt64(input.count), nil, 0,
-      salt, name)
-    return output
+    // Safe: the buffer holds the output, the salt and the personal text, and is used only within the closure.
+    return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 64) { buffer in
+      unsafe buffer.initialize(repeating: 0)
+      guard let output = buffer.baseAddress else { preconditionFailure("a buffer of 64 bytes has no address") }
+      for (place, byte) in personal.utf8.prefix(16).enumerated() { unsafe buffer[48 + place] = byte }
+      _ = unsafe crypto_generichash_blake2b_salt_personal(
+        output, 32, unsafe input.baseAddress?.assumingMemoryBound(to: UInt8.self), UInt64(input.count), nil, 0,
+        output + 32, output + 48)
+      defer { unsafe sodium_memzero(output, 32) }
+      return unsafe body(UnsafeRawBufferPointer(start: output, count: 32))
+    }
   }
 }

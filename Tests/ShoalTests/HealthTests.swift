@@ -53,7 +53,7 @@ struct HealthTests {
     let health = Self.health {
       $0.diskFailure = "no space left on device"
       $0.dead = ["eu2-a", "eu2-b"]
-      $0.lostZones = ["eu2"]
+      $0.massFailure.zones = ["eu2"]
       $0.keys?.usedBytes = 995
       $0.keys?.lost = 16
       $0.keys?.formerHolders = ["eu2-a"]

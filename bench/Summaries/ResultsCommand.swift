@@ -95,7 +95,7 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(
         "memberlist-1000", "Real members join at once", "compare memberlist --nodes 1000 --pairs 1 --scenario converge"),
     ]
-    + [(100, 5), (1_000, 1)].map { nodes, runs in
+    + [(100, 5), (1_000, 3)].map { nodes, runs in
       SeriesEntry(
         "join-identities-\(nodes)", "Real members with identities join at once",
         "converge --nodes \(nodes) --runs \(runs) --transport loopback --identities")
@@ -130,6 +130,11 @@ struct ResultsCommand: ParsableCommand {
     [("mute", "falls silent"), ("killed", "is killed")].map { crash, event in
       SeriesEntry(
         "crash-\(crash)", "One of 100 real members \(event)", "detect --crash \(crash) --runs 40 --transport loopback")
+    }
+    + [(100, 90), (3, 2)].map { nodes, victims in
+      SeriesEntry(
+        "crash-\(victims)-of-\(nodes)", "Most real members are killed at once",
+        "detect --nodes \(nodes) --victims \(victims) --crash killed --runs 5 --transport loopback")
     }
     + [("", ""), ("-quorum", " --quorum 5")].flatMap { name, quorum in
       ["mute", "killed"].map { crash in

@@ -22,7 +22,8 @@ extension EngineDriver {
   }
 
   private func publish(_ events: [Event]) {
-    for event in events { times.observe(event, at: runtime.monotonic) }
+    let now = events.isEmpty ? .zero : runtime.monotonic
+    for event in events { times.observe(event, at: now) }
     publisher.publish(events.isEmpty ? [] : events.map { MeshEvent($0, judged: judged) }) { state in
       state.security = datagrams.counters
       state.transport = reporter.counters
@@ -37,7 +38,7 @@ extension EngineDriver {
       }
     }
     for event in events {
-      log.write(event)
+      log.write(event, at: now)
       outcome.observe(event)
       if case .reaped(let member) = event { datagrams.forget(member.id) }
       if case .admitted = event { settlePolicy() }

@@ -112,7 +112,7 @@ extension Mesh {
     let lostNames = Set(facts.regions.lost.map(\.theirs))
     if !lostNames.isEmpty { dead.removeAll { lostNames.contains($0.region) } }
     facts.dead = Set(dead.map(\.name)).sorted()
-    facts.forgottenDead = driver.read { $0.forgottenDeadCount }
+    facts.massFailure.forgotten = driver.read { $0.forgottenDeadCount }
     let mismatches = driver.publisher.read { $0.mismatches }
     for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
     facts.links.broken = driver.brokenLinks.compactMap { member($0) }.filter { !cutRegions.contains($0.region) }.map(
@@ -127,7 +127,7 @@ extension Mesh {
     facts.regions.checkTags(of: living)
     // A zone with a single dead member need not be down, so only zones with two or more count.
     let deaths = Dictionary(grouping: dead.compactMap(\.zoneTitle)) { $0 }.filter { $0.value.count > 1 }
-    facts.lostZones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()
+    facts.massFailure.zones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()
     let seats = seats
     if !seats.isEmpty {
       facts.quorum = .init(size: seats.count, missing: missingVoters().map(\.description))

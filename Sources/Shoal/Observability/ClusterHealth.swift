@@ -147,13 +147,12 @@ package struct HealthFacts: Sendable {
   package var silent: [String] = []
   /// Members that died and have not returned.
   package var dead: [String] = []
-  /// The number of further dead members, whose tombstones were dropped.
-  package var forgottenDead = 0
   /// The dead members that still run, each with what it differs in from this one, such as `key`.
   package var mismatches: [String: String] = [:]
   package var links = Links()
-  /// Zones without a living member, in which at least two members died.
-  package var lostZones: [String] = []
+  /// Zones without a living member, in which at least two members died. And the number of dead members besides `dead`,
+  /// whose tombstones were dropped.
+  package var massFailure: (zones: [String], forgotten: Int) = ([], 0)
   var regions = RegionFacts()
   var application = ApplicationFacts()
   package var quorum: Quorum?
@@ -406,17 +405,17 @@ package struct HealthFacts: Sendable {
           remedy: "Give both sides the same \(difference), and restart the side that you have changed."))
     }
     let dead = dead.filter { mismatches[$0] == nil }
-    if !lostZones.isEmpty, !dead.isEmpty {
+    if !massFailure.zones.isEmpty, !dead.isEmpty {
       findings.append(
         Finding(
           level: .degraded,
           cause:
-            "All members of zone \(Self.list(lostZones)) are gone; dead are \(Self.list(dead, further: forgottenDead)).",
+            "All members of zone \(Self.list(massFailure.zones)) are gone; dead are \(Self.list(dead, further: massFailure.forgotten)).",
           effect: "They may live, and have a cluster of their own.", remedy: "Look at the network between the zones."))
     } else if !dead.isEmpty {
       findings.append(
         Finding(
-          level: .degraded, cause: "\(Self.list(dead, further: forgottenDead)) died.",
+          level: .degraded, cause: "\(Self.list(dead, further: massFailure.forgotten)) died.",
           effect: "\(living) \(living == 1 ? "member is" : "members are") left.",
           remedy:
             "\"shoal why \(dead[0])\" says how. Start it again, or run \"shoal evict \(dead[0])\" if it is gone for good."

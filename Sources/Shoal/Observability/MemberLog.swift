@@ -7,6 +7,7 @@ import Tracing
 final class MemberLog {
   private let reporter: Reporter
   private let ownName: String
+  private let ownLowercasedName: String
   private var spans: MembershipSpans
   private var memberNews = MemberNews()
   /// Whether a log line that sums up events about many members is scheduled.
@@ -15,12 +16,13 @@ final class MemberLog {
 
   init(_ reporter: Reporter, name: String, tracer: (any Tracer)?) {
     (self.reporter, ownName, spans) = (reporter, name, MembershipSpans(tracer: tracer))
+    ownLowercasedName = name.lowercased()
   }
 
   func stop() { spans.stop() }
 
-  func write(_ event: Event) {
-    spans.observe(event, at: reporter.runtime.monotonic)
+  func write(_ event: Event, at now: Instant) {
+    spans.observe(event, at: now)
     switch event {
     case .joined(let member):
       note(.info, "member joined", member)
@@ -142,7 +144,10 @@ final class MemberLog {
 
   /// Warns of a member whose name differs from this member's only in case, or in its Unicode form.
   private func compareName(with member: Member) {
-    guard member.name.lowercased() == ownName.lowercased(), !member.name.utf8.elementsEqual(ownName.utf8) else {
+    let name = member.name
+    // Most names have no capital letters, and need no conversion.
+    let isLowercase = name.utf8.allSatisfy { $0 < 0x80 && !(UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) }
+    guard (isLowercase ? name : name.lowercased()) == ownLowercasedName, !name.utf8.elementsEqual(ownName.utf8) else {
       return
     }
     reporter.complain(

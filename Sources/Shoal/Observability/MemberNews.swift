@@ -26,15 +26,17 @@ package struct MemberNews {
   ///
   /// - Parameter sentence: the kind of event, such as `member joined`.
   package mutating func admit(_ sentence: String, about name: String, at now: Instant) -> Bool {
-    var kind = kinds[sentence] ?? Kind(start: now, lines: 0)
-    if kind.count == 0, now.since(kind.start) >= Self.span { kind = Kind(start: now, lines: 0) }
-    defer { kinds[sentence] = kind }
-    guard kind.lines >= Self.lineLimit else {
+    Self.admit(name, to: &kinds[sentence, default: Kind(start: now, lines: 0)], at: now)
+  }
+
+  private static func admit(_ name: String, to kind: inout Kind, at now: Instant) -> Bool {
+    if kind.count == 0, now.since(kind.start) >= span { kind = Kind(start: now, lines: 0) }
+    guard kind.lines >= lineLimit else {
       kind.lines += 1
       return true
     }
     kind.count += 1
-    if kind.names.count < Self.nameLimit { kind.names.append(name) }
+    if kind.names.count < nameLimit { kind.names.append(name) }
     return false
   }
 

@@ -12,7 +12,7 @@ final class DatagramHandler: ChannelInboundHandler {
   /// Each read reuses a buffer for one datagram, because a larger buffer would save little and stay allocated.
   static let fewestReads: UInt = 2
   /// The largest number of datagrams that a busy socket reads before the event loop runs other work.
-  static let mostReads: UInt = 32
+  static let mostReads: UInt = 256
 
   private let port: SocketPort
   private var received = 0
@@ -51,7 +51,7 @@ final class DatagramHandler: ChannelInboundHandler {
   private func adaptReads(_ channel: any Channel) {
     let wanted: UInt
     if received >= Int(reads) {
-      wanted = min(Self.mostReads, reads * 2)
+      wanted = min(Self.mostReads, reads * 4)
     } else if received < Self.fewestReads {
       wanted = Self.fewestReads
     } else {

@@ -27,7 +27,9 @@ package enum SocketKind: Sendable {
 /// The sockets of one member or client. A listening socket that ends is opened again on the same port.
 package final class SocketPort: TransportPort, @unchecked Sendable {
   /// The largest number of connections that wait to be accepted. The kernel drops further attempts.
-  package static let backlog: CInt = 512
+  package static let backlog: CInt = 4_096
+  /// The most connections that are accepted in one turn of the event loop. Turns are long during a mass join.
+  private static let acceptsPerTurn: UInt = 128
   private static let firstReopenWait = Nanoseconds.milliseconds(20)
   private static let longestReopenWait = Nanoseconds.seconds(5)
 
@@ -173,6 +175,7 @@ package final class SocketPort: TransportPort, @unchecked Sendable {
   private func openServer(at endpoint: Endpoint) -> EventLoopFuture<any Channel> {
     var bootstrap = ServerBootstrap(group: eventLoop)
       .serverChannelOption(.backlog, value: Self.backlog)
+      .serverChannelOption(.maxMessagesPerRead, value: Self.acceptsPerTurn)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelOption(.autoRead, value: false)
     if let option = SegmentSize.option(for: endpoint) {

@@ -74,7 +74,7 @@ struct Settings {
   /// The number of members that a leaving member tells directly that it leaves. These members tell the others.
   let farewellFanout = 16
   /// The largest number of streams (TCP connections) that this member keeps open. Further inbound ones are closed.
-  let streamLimit = 1_024
+  let streamLimit = 4_096
 
   /// Whether this member votes or follows a quorum, and so keeps and publishes its cluster's UID.
   var keepsClusterUID: Bool { isCoordinating && quorum != .none }

@@ -1,11 +1,11 @@
-/// The open streams of this member. They are about a thousand at most, so a linear search of their IDs is enough.
+/// The open streams of this member. They are a few thousand at most, so a linear search of their IDs is enough.
 struct StreamTable {
   private(set) var entries: [(id: StreamID, role: StreamRole)] = []
   /// The IDs of `entries`, which are searched without touching the roles.
   private var ids: [StreamID] = []
   /// The local and the remote address of each inbound stream, where they are known.
   private var paths: [(id: StreamID, path: StreamPath)] = []
-  /// The streams that carry a member list of several pages.
+  /// The streams of joins and repairs that have advanced.
   private var transfers: [(id: StreamID, hasAdvanced: Bool, extensions: Int)] = []
   private var nextDialled: UInt64 = 1
 
@@ -51,8 +51,8 @@ struct StreamTable {
 
   func path(of id: StreamID) -> StreamPath? { paths.first { $0.id == id }?.path }
 
-  /// Notes that a stream has carried a further page of a member list.
-  mutating func notePage(on id: StreamID) {
+  /// Notes that a join or a repair has advanced, as by a further page of a member list.
+  mutating func noteProgress(on id: StreamID) {
     if let position = transfers.firstIndex(where: { $0.id == id }) {
       transfers[position].hasAdvanced = true
     } else if self[id] != nil {
@@ -63,7 +63,7 @@ struct StreamTable {
   /// How often the transfer of a member list gets more time. After that, its stream is closed.
   private static let extensionLimit = 24
 
-  /// Whether a stream whose time is over gets more time, because it has carried a further page since the last call.
+  /// Whether a stream whose time is over gets more time, because it has advanced since the last call.
   mutating func extend(_ id: StreamID) -> Bool {
     guard let position = transfers.firstIndex(where: { $0.id == id }), transfers[position].hasAdvanced,
       transfers[position].extensions < Self.extensionLimit

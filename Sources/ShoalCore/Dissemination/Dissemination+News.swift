@@ -51,6 +51,10 @@ extension Dissemination {
     let isClaim =
       change.older.map { $0.reign == nil && (context.members.me.reign?.reason ?? .first) != .first } ?? false
     if isClaim { hasClaim = true }
+    // The first coordinator is chosen in the middle of a mass join, where a broadcast tree would miss the latest joiners.
+    if let older = change.older, older.reign != context.members.me.reign, feed.isOpen(in: context) {
+      feed.append(change.index, at: context.now)
+    }
     if let older = change.older, !(isClaim && isBusy(in: &context)) {
       news.append(change.index, from: older, to: context.members.me)
     } else {

@@ -26,7 +26,8 @@ struct Feed {
   private static let lifetime = Nanoseconds.seconds(10)
   /// Members accept further invitations for this time, so that feeds that have begun together are linked.
   private static let raceTime = Nanoseconds.seconds(2)
-  /// How long after the latest records more are expected, so that comparisons of member lists wait.
+  /// How long after the latest records more are expected, so that comparisons of member lists wait. In a
+  /// larger cluster, it is a millisecond for each member, up to `idleTime`.
   private static let quietTime = Nanoseconds.milliseconds(500)
   /// Most links of a member. Further subscribers get no feed.
   private static let linkLimit = 64
@@ -38,8 +39,10 @@ struct Feed {
   private(set) var startedAt: Instant?
   private var invitedAt = Instant.zero
   private var activeAt = Instant.zero
-  /// Whether this member may add records: it has sent the invitation, or has subscribed.
+  /// Whether this member has sent an invitation, so that it may add records without an upstream link.
   private var isOrigin = false
+  /// Whether this member has joined the cluster by this feed.
+  private(set) var hasJoined = false
   private var links: [Link] = []
   /// The members whose records have entered the feed here.
   private var log: [SlotIndex] = []
@@ -54,7 +57,8 @@ struct Feed {
 
   /// The time until which more records are expected.
   func expectedUntil(in context: borrowing Context) -> Instant {
-    min(activeAt + Self.quietTime + context.patience, (startedAt ?? .zero) + Self.lifetime)
+    let quiet = min(Self.idleTime, max(Self.quietTime, .milliseconds(UInt64(context.members.livingCount))))
+    return min(activeAt + quiet + context.patience, (startedAt ?? .zero) + Self.lifetime)
   }
 
   // MARK: Beginning and ending
@@ -98,6 +102,7 @@ struct Feed {
   /// Links a joiner to the source of its member list.
   mutating func link(toSource id: StreamID, at now: Instant) {
     begin(at: now)
+    hasJoined = true
     links.append(Link(id: id, isUpstream: true, sent: log.count))
   }
 

@@ -23,7 +23,7 @@ extension Engine {
 
   /// Admits the applicants that have answered at their addresses, and announces them together.
   mutating func admitCohort() {
-    guard context.phase == .admitted else { return }
+    guard context.phase == .admitted, !admitter.keepsGathering(in: &context) else { return }
     let isFed = feeds(admitter.waiting)
     let room = isFed ? .max : dissemination.announcementRoom(in: &context)
     for applicant in admitter.takeCohort(isFed: isFed, byteLimit: room, in: &context) where context.phase == .admitted {
@@ -36,7 +36,7 @@ extension Engine {
 
   /// Returns whether a cohort is announced by a feed. Opens a feed if the demand makes this a mass join.
   private mutating func feeds(_ cohort: [Applicant]) -> Bool {
-    guard let first = cohort.first, cohort.allSatisfy({ $0.answersChecks && $0.record.takesFeeds }) else {
+    guard let first = cohort.first, cohort.allSatisfy({ $0.isCurrent }) else {
       return false
     }
     let demand = admitter.applicants.count
@@ -73,6 +73,7 @@ extension Engine {
       // may ask again, with a higher incarnation.
       return context.refuse(id, .busy)
     }
+    detector.heard(granted.id, in: &context)
     coordination.chooseFirstVotersAsFounder(in: &context)
     admitter.tell(
       grant.applicant, granted: granted, voters: coordination.vote.seats,

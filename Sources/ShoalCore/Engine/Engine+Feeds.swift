@@ -43,6 +43,10 @@ extension Engine {
   /// Merges the records that have come by a link of a feed. They go on to the other links at the end of the call.
   mutating func takeFeed(_ reader: inout ByteReader, on id: StreamID, from peer: NodeID) throws(WireError) {
     guard dissemination.feed.isLink(id) else { throw .malformed }
+    context.members.reserve(
+      min(
+        context.members.table.slotCount + reader.remaining / context.members.me.updateBytes,
+        context.settings.memberLimit))
     while context.phase != .stopped, let update = try reader.nextReceivedUpdate() {
       _ = try merge(update, from: NewsOrigin(source: .feed, teller: peer))
     }

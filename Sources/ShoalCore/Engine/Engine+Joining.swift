@@ -71,7 +71,7 @@ extension Engine {
     dissemination.feed.received(on: id)
     if followsFeed { awaitFeed() }
     guard next == 0 else {
-      context.streams.notePage(on: id)
+      context.streams.noteProgress(on: id)
       return context.write(.pageRequest(cursor: next), on: id)
     }
     if followsFeed { context.streams[id] = .feeding(peer: peer) }

@@ -145,7 +145,8 @@ extension Engine {
     guard let role = context.streams[id] else { return }
     if case .tunnel(let peer) = role { return context.tunnelDue(id, peer: peer) }
     if case .feeding = role { return dissemination.feed.linkDue(id, in: &context) }
-    if context.streams.extend(id) {
+    // A joiner that wants to leave waits only briefly for its admission.
+    if !isLeavingEarly, context.streams.extend(id) {
       return context.timers.set(.stream, key: id.raw, at: context.now + context.settings.joinTimeout)
     }
     context.counters.streamsFailed += 1
@@ -199,7 +200,7 @@ extension Engine {
     case (.page(let next), .repairing):
       try takeUpdates(&reader, on: id, from: NewsOrigin(source: .repair, teller: role.peer))
       if next != 0 {
-        context.streams.notePage(on: id)
+        context.streams.noteProgress(on: id)
         context.write(.pageRequest(cursor: next), on: id)
       } else {
         antiEntropy.repairPulled(id, in: &context)

@@ -169,6 +169,7 @@ package struct Engine: ~Copyable {
       case .coordination: coordination.coordinationDue(in: &context)
       case .standIn: detector.standIn(for: SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .check: admitter.checkDue(StreamID(timer.key), in: &context)
+      case .checkRound: admitter.beginRoundOfChecks(in: &context)
       case .cohort: admitCohort()
       case .sweep: detector.sweepDue(in: &context)
       case .cut: detector.cutDue(UInt32(truncatingIfNeeded: timer.key), in: &context)
@@ -181,9 +182,10 @@ package struct Engine: ~Copyable {
   /// Does the work that is due once in each probe interval.
   private mutating func probePeriod() {
     guard context.phase == .admitted else { return }
-    // A joiner without the member list would only probe the member that has admitted it.
-    guard !context.isDownloading else {
-      return context.timers.set(.probe, at: context.now + context.settings.probeInterval)
+    // A joiner probes once it has the member list. In a mass join, it also waits until its fellows have the list,
+    // because they cannot answer before.
+    guard !context.isDownloading, !dissemination.feed.hasJoined || context.now >= antiEntropy.heldUntil else {
+      return detector.skipPeriod(in: &context)
     }
     if dissemination.feed.startedAt == nil { admitter.sources.endFeed() }
     if !context.uses(.adaptiveTimeout) { detector.concludePeriodic(in: &context) }
@@ -225,7 +227,7 @@ package struct Engine: ~Copyable {
   /// Timers that wait for answers: when they fire, a request is repeated, given up or started anew. After a stall of
   /// this process they are postponed.
   private static let patientTimers: [TimerKind] = [
-    .probeStep, .pendingPing, .redirect, .redial, .joiner, .check, .stream, .compare,
+    .probeStep, .pendingPing, .redirect, .redial, .joiner, .check, .cohort, .stream, .compare,
   ]
 
   /// Removes the earliest timers if they have no purpose any more, such as the timers of answered pings. Otherwise they
@@ -245,7 +247,7 @@ package struct Engine: ~Copyable {
     case .dialRequest: context.streams[StreamID(timer.key)]?.isReversible != true
     case .cut: detector.cuts[UInt32(truncatingIfNeeded: timer.key)] == nil
     case .probe, .suspicion, .gossip, .seeds, .heal, .reap, .comeback, .farewell, .sweep, .compare, .metadata,
-      .news, .coordination, .standIn, .cohort:
+      .news, .coordination, .standIn, .checkRound, .cohort:
       false
     }
   }

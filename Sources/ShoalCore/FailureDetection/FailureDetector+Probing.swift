@@ -279,7 +279,7 @@ extension FailureDetector {
         accuse(target, after: probe, in: &context)
       }
     case .secondOpinion, .watch: accuse(target, after: probe, in: &context)
-    case .sweep: if probe.stream == .refusedTwice { accuse(target, after: probe, in: &context) }
+    case .sweep: sweepFailed(target, probe, in: &context)
     case .recheck: recheckFailed(target, probe, in: &context)
     case .jury: juryFailed(target, probe, in: &context)
     }

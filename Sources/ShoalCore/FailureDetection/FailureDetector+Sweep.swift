@@ -24,43 +24,67 @@ struct Sweep {
 
   /// The members that were not probed yet, in random order.
   var remaining: [NodeID]
+  /// The members that were probed first.
+  var sample: [NodeID] = []
   var started = 0
-  /// How many members have refused connections, including the first victim.
-  var refusals = 1
+  /// Whether the first victim has refused connections. Otherwise it was silent, and silence counts as a failure too.
+  let isRefusal: Bool
+  /// How many members have failed their probes, including the first victim.
+  var failures = 1
   var survivors = Survivors()
-  /// Whether at least two members, and at least half of the probed ones, have refused connections.
+  /// Whether most of the probed members have failed.
   var isMassFailure = false
   var isOver = false
+
+  /// Whether the failures so far are those of most members: half if they refuse connections, and three quarters if they
+  /// are silent. Silence may be this member's own fault, so it counts only while another member answers.
+  func showsMassFailure(running: Int) -> Bool {
+    let concluded = started - running
+    guard !isRefusal else { return failures >= 2 && 2 * failures > concluded }
+    return !survivors.latest.isEmpty && failures > Self.sampleSize / 2 && 4 * failures > 3 * concluded
+  }
 }
 
 /// Treats a mass failure as one event: a survivor probes all other members at once, instead of one in each period.
 ///
 /// ```
-/// a target refuses connections, and half of the helpers are silent ─▶ probe a sample ─▶ most refuse ─▶ probe the rest
+/// a member is gone, and half of the helpers are silent ─▶ probe a sample ─▶ most fail ─▶ probe the rest
 /// ```
 /// The members that answer serve as witnesses. If none answers, the refusals alone are enough, but only for this
 /// member's own view: a firewall on its own machine would look the same.
 extension FailureDetector {
   /// Counts a failed probe for the sweep, or begins a sweep if the probe points to a mass failure.
   mutating func noteForSweep(_ probe: Probe, in context: inout Context) {
-    guard probe.stream == .refusedTwice, probe.region == nil else { return }
-    if probe.purpose == .sweep { sweep?.refusals += 1 }
-    guard sweep == nil, context.uses([.adaptiveTimeout, .shortWindow]), !probe.helpers.isEmpty,
-      2 * probe.nackCount <= probe.helpers.count
+    guard probe.region == nil else { return }
+    let isRefusal = probe.stream == .refusedTwice
+    if probe.purpose == .sweep, isRefusal || sweep?.isRefusal == false { sweep?.failures += 1 }
+    // Silence may be a short outage, or this process may be overloaded. So it counts only at the end of a suspicion.
+    guard sweep == nil, isRefusal || probe.purpose == .jury && probe.stream.isSilent && context.patience == 0,
+      context.uses([.adaptiveTimeout, .shortWindow]), !probe.helpers.isEmpty, 2 * probe.nackCount <= probe.helpers.count
     else { return }
     var others = context.members.living.filter { $0 != context.members.myIndex && context.farRegion(of: $0) == nil }
       .map { context.members.id($0) }.filter { $0 != probe.target }
     context.random.shuffle(&others)
-    sweep = Sweep(remaining: others)
+    sweep = Sweep(remaining: others, isRefusal: isRefusal)
     for helper in probe.helpers.indices where probe.hasNacked(helper) { sweep?.survivors.note(probe.helpers[helper]) }
     context.timers.set(.sweep, at: context.now)
+  }
+
+  /// Suspects the target of a sweep's failed probe, if the probe is evidence against it.
+  mutating func sweepFailed(_ index: SlotIndex, _ probe: Probe, in context: inout Context) {
+    guard probe.stream == .refusedTwice || sweep?.isRefusal == false && sweep?.isMassFailure == true else { return }
+    accuse(index, after: probe, in: &context)
   }
 
   /// Starts the next probes of the sweep, or ends it.
   mutating func sweepDue(in context: inout Context) {
     guard var current = sweep.take(), !current.isOver, context.phase == .admitted else { return }
     let running = probes.entries.count { $0.purpose == .sweep }
-    if current.refusals >= 2, 2 * current.refusals > current.started - running { current.isMassFailure = true }
+    if !current.isMassFailure, current.showsMassFailure(running: running) {
+      current.isMassFailure = true
+      // The sample was probed without witnesses.
+      if !current.isRefusal { current.remaining += current.sample }
+    }
     var room = current.isMassFailure ? Sweep.probeLimit - running : Sweep.sampleSize - current.started
     var targets: [SlotIndex] = []
     while room > 0, probes.entries.count + targets.count < ProbeTable.limit, let id = current.remaining.popLast() {
@@ -69,12 +93,15 @@ extension FailureDetector {
       room -= 1
     }
     current.started += targets.count
+    if !current.isMassFailure { current.sample += targets.map { context.members.id($0) } }
     current.isOver = running == 0 && targets.isEmpty && (current.remaining.isEmpty || !current.isMassFailure)
     if current.isOver { current.remaining = [] }
     sweep = current
     for target in targets { startProbe(target, for: .sweep, in: &context) }
     if current.isOver, current.isMassFailure, current.survivors.latest.isEmpty { buryRefusing(in: &context) }
-    context.timers.set(.sweep, at: context.now + (current.isOver ? Sweep.memory : Sweep.interval))
+    // The suspicions that the sweep has raised need its survivors as witnesses.
+    let memory = Sweep.memory + (current.isMassFailure && !current.isRefusal ? 3 * context.settings.toleratedFreeze : 0)
+    context.timers.set(.sweep, at: context.now + (current.isOver ? memory : Sweep.interval))
   }
 
   /// Declares the members dead that refuse connections, when no witness is left. Other members do not believe this.

@@ -60,9 +60,8 @@ extension FailureDetector {
   mutating func declareDead(_ index: SlotIndex, in context: inout Context) -> Bool {
     let subject = context.members.id(index)
     guard let suspicion = suspicions[subject] else { return false }
-    // In a mass failure, few members have to declare many deaths. A refusal with a witness is no sick member's mistake.
-    let isProven =
-      sweep?.isMassFailure == true && suspicion.evidence.paths.contains(.refused) && suspicion.confirmations > 0
+    // In a mass failure, few members have to declare many deaths. A witness shows that these are no sick member's errors.
+    let isProven = sweep?.isMassFailure == true && suspicion.confirmations > 0
     if context.uses(.accusationBudget), !isProven, !accusationBudget.take(at: context.now) {
       context.counters.verdictsPostponed += 1
       suspicions[subject]?.nextLook = context.now + context.settings.juryInterval

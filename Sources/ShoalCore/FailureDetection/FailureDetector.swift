@@ -47,6 +47,12 @@ struct FailureDetector {
     context.timers.set(.probe, at: context.now + context.random.jitter(context.settings.probeInterval))
   }
 
+  /// Lets a probe period pass without a probe. Silence in that period does not count as isolation.
+  mutating func skipPeriod(in context: inout Context) {
+    hearing.excuse(context.settings.probeInterval, now: context.now)
+    context.timers.set(.probe, at: context.now + context.settings.probeInterval)
+  }
+
   /// Makes the probe order anew if it is not that of this member's region.
   private mutating func settleRegion(in context: inout Context) {
     let region = context.uses(.regions) ? context.myRegion : nil

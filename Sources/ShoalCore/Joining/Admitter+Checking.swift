@@ -12,7 +12,9 @@
 /// the member connects to the same address. An open port is enough, unless another process answers there. An applicant
 /// that is not reached is refused, and learns which address was tried.
 extension Admitter {
-  func beginCheck(of applicant: Applicant, in context: inout Context) {
+  mutating func beginCheck(on id: StreamID, in context: inout Context) {
+    guard let applicant = applicants[id] else { return }
+    applicants[id]?.step = .checking(AddressCheck(exchange: context.drawSequence(), startedAt: context.now))
     context.timers.set(.check, key: applicant.stream.raw, at: context.now + AddressCheck.firstWait)
     guard applicant.answersChecks else { return }
     context.write(.check, on: applicant.stream) { [me = context.members.me] bytes in
@@ -35,7 +37,7 @@ extension Admitter {
       return refuse(id, .unreachable, in: &context) { $0.writeField(record.endpoint) }
     }
     if check.attempts == AddressCheck.attemptsBeforeDial { context.dialTunnel(to: record.id, at: record.endpoint) }
-    if !applicant.answersChecks || check.attempts >= AddressCheck.attemptsBeforeDial
+    if !applicant.isCurrent || check.attempts >= AddressCheck.attemptsBeforeDial
       || check.repeatsAt.map({ $0 <= context.now }) == true
     {
       ping(applicant, sequence: check.exchange + check.attempts, in: &context)

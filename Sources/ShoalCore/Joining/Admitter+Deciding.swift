@@ -80,7 +80,7 @@ extension Admitter {
   mutating func tell(
     _ applicant: Applicant, granted: Record, voters: SeatList?, feed: Instant?, in context: inout Context
   ) {
-    let isCurrent = applicant.answersChecks && !granted.predatesFeeds
+    let isCurrent = applicant.isCurrent
     let sources = isCurrent ? sources.choose(for: granted, feed: feed, in: &context) : []
     context.counters.joinsAdmitted += 1
     if !sources.isEmpty { context.counters.joinsRedirected += 1 }

@@ -1,6 +1,8 @@
 /// A process that asks this member for admission, and how far its request has come.
 struct Applicant {
   enum Step {
+    /// The applicant waits until its address is checked.
+    case queued
     /// This member checks that the applicant can be reached at its address.
     case checking(AddressCheck)
     /// The applicant waits for the next cohort. `hasAnswered` is false if only an open port was found at its address.
@@ -18,6 +20,9 @@ struct Applicant {
   let version: UInt8
   let answersChecks: Bool
   var step: Step
+
+  /// Whether the applicant runs release 0.5 or later: it repeats its own pings, and takes sources of the member list.
+  var isCurrent: Bool { answersChecks && !record.predatesFeeds }
 }
 
 /// The progress of the check that an applicant can be reached at its address.
@@ -72,7 +77,7 @@ extension Applicant {
     return Applicant(
       stream: id, record: seen.map { wanted.with(endpoint: $0) } ?? wanted, ownEndpoint: wanted.endpoint,
       version: version, answersChecks: fields.answersChecks,
-      step: .checking(AddressCheck(exchange: context.drawSequence(), startedAt: context.now)))
+      step: .queued)
   }
 
   /// The address of an applicant that does not know its own: the one from which it has connected.

@@ -82,6 +82,8 @@ struct Joiner {
     else { throw .malformed }
     (request.checker, request.roundTrip) = (checker, context.now.since(request.askedAt))
     state = .asking(request)
+    // The member has accepted the request, and may be gathering a large cohort.
+    context.streams.noteProgress(on: request.stream)
     pingChecker(in: &context)
   }
 

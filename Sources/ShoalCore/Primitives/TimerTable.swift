@@ -122,6 +122,8 @@ enum TimerKind: UInt8, BitwiseCopyable {
   case standIn
   /// Ping a newcomer's address again, or give it up.
   case check
+  /// Begin the checks of further newcomers' addresses.
+  case checkRound
   /// Admit the newcomers that have answered at their addresses.
   case cohort
   /// Ask a member to dial this node, because it has not accepted a connection in time.

@@ -5,7 +5,9 @@ extension AntiEntropy {
   mutating func answerDigest(
     differingIn set: BucketSet, sequence: UInt32, from index: SlotIndex, in context: inout Context
   ) {
-    guard context.phase == .admitted, let endpoint = context.members.endpoint(index), allowance.take(at: context.now)
+    // Records that are on their way to this member need no repair.
+    guard context.phase == .admitted, !context.isDownloading, context.now >= heldUntil,
+      let endpoint = context.members.endpoint(index), allowance.take(at: context.now)
     else { return }
     context.counters.repairsServed += 1
     let start = context.beginDatagram(.entries, sequence: sequence)

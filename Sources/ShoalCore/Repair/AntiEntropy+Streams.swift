@@ -101,7 +101,7 @@ extension AntiEntropy {
   /// `cursor` is where the page before ended. Returns where this page ends; 0 after the last one.
   @discardableResult
   func writePage(from cursor: UInt32, on id: StreamID, of groups: GroupSet?, in context: inout Context) -> UInt32 {
-    if cursor != 0 { context.streams.notePage(on: id) }
+    if cursor != 0 { context.streams.noteProgress(on: id) }
     let start = context.outbox.bytes.count
     let next = context.members.writePage(from: cursor, of: groups, to: &context.outbox.bytes)
     context.outbox.streamActions.append(.write(id, start..<context.outbox.bytes.count))

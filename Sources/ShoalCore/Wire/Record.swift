@@ -21,12 +21,14 @@
 /// A `Record` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
 package struct Record: Equatable, Sendable {
-  /// The encoded record: NodeID (16 bytes), incarnation (8 bytes) and body. It was validated once, so that later reads
-  /// cannot fail.
+  /// The encoded record: NodeID (16 bytes), incarnation (8 bytes), an index of the body (4 bytes) and the body. It was
+  /// validated once, so that later reads cannot fail.
   private let bytes: [UInt8]
 
   private static let incarnationOffset = 16
-  private static let bodyOffset = 24
+  /// The index has the offset of the role, the offset of the name, and a bit for each field tag below 16 that occurs.
+  private static let indexOffset = 24
+  private static let bodyOffset = 28
 
   /// The longest accepted body, in bytes. An update must fit in a datagram. Longer bodies are malformed.
   package static let bodyLimit = 1_024
@@ -36,7 +38,7 @@ package struct Record: Equatable, Sendable {
     try Self.validate(span, of: id)
     var bytes = Self.begin(id, incarnation: incarnation, capacity: span.byteCount)
     bytes.write(span)
-    self.bytes = bytes
+    self.init(bytes: bytes)
   }
 
   private static func begin(_ id: NodeID, incarnation: UInt64, capacity: Int) -> [UInt8] {
@@ -44,6 +46,7 @@ package struct Record: Equatable, Sendable {
     bytes.reserveCapacity(bodyOffset + capacity)
     bytes.write(id)
     bytes.write(incarnation)
+    bytes.write(UInt32(0))
     return bytes
   }
 
@@ -72,7 +75,23 @@ package struct Record: Equatable, Sendable {
     guard supersedes != id, supersedes != .unknown else { throw .malformed }
   }
 
-  private init(bytes: [UInt8]) { self.bytes = bytes }
+  /// Takes valid bytes, and writes their index. Most values that the engine asks for are absent, and the index tells so
+  /// without a search.
+  private init(bytes: consuming [UInt8]) {
+    var fixed = Self.bodyOffset
+    while bytes[fixed] & 0x80 != 0 { fixed += 1 }
+    fixed += 1
+    let name = fixed + 11 + (bytes[fixed + 11] == Endpoint.Family.v6.rawValue ? 19 : 7)
+    var tags: UInt16 = 0
+    Self.eachField(in: bytes.rawSpan.extracting((name + 1 + Int(bytes[name]))...)) { tag, _ throws(WireError) in
+      tags |= 1 << tag
+    }
+    bytes[Self.indexOffset] = UInt8(fixed)
+    bytes[Self.indexOffset + 1] = UInt8(name)
+    bytes[Self.indexOffset + 2] = UInt8(truncatingIfNeeded: tags >> 8)
+    bytes[Self.indexOffset + 3] = UInt8(truncatingIfNeeded: tags)
+    self.bytes = bytes
+  }
 
   /// Creates a record from its values, as for this member itself or for a joiner that is admitted.
   package init(
@@ -103,7 +122,7 @@ package struct Record: Equatable, Sendable {
     if let metadata { body.writeField(FieldTag.recordMetadata) { metadata.write(to: &$0) } }
     if let reign { body.writeField(FieldTag.recordReign) { reign.write(to: &$0) } }
     if marker != 0 { body.writeField(FieldTag.recordMarker) { $0.writeVarint(marker) } }
-    bytes = body
+    self.init(bytes: body)
   }
 
   /// Whether both records describe the same process with equal bodies. Their incarnations may differ.
@@ -127,8 +146,10 @@ package struct Record: Equatable, Sendable {
   }
 
   package func write(to bytes: inout [UInt8]) {
-    Update.writeClaim(.alive, Update.Claim(id: id, incarnation: incarnation), to: &bytes)
-    bytes.append(contentsOf: body)
+    bytes.write(MemberStatus.alive.rawValue)
+    bytes.write(self.bytes.rawSpan.extracting(..<Self.incarnationOffset))
+    bytes.writeVarint(incarnation)
+    bytes.write(self.bytes.rawSpan.extracting(Self.bodyOffset...))
   }
 
   /// Returns this record with the field that says that its member runs without placement.
@@ -224,7 +245,7 @@ extension Record {
   }
   package var name: String { String(decoding: bytes[nameRange], as: UTF8.self) }
   /// A stable hash of the name, by which the member table finds members.
-  var nameHash: UInt64 { StableHash.hash(of: bytes[nameRange]) }
+  var nameHash: UInt64 { StableHash.hash(of: bytes.rawSpan.extracting(nameRange)) }
 
   package var tags: [String: String] {
     var tags: [String: String] = [:]
@@ -280,7 +301,7 @@ extension Record {
   /// Whether the member can take part in a feed, and serve the member list to others' joiners.
   var takesFeeds: Bool { !predatesFeeds && !lacksStreams }
 
-  /// The length of the record as an update with its field, in bytes; a few bytes too many.
+  /// The length of the record as an update with its field, in bytes; up to eight bytes too many.
   var updateBytes: Int { bytes.count }
 
   /// The UID of the member's cluster; nil if the member has not published one.
@@ -358,6 +379,18 @@ extension Record {
     return found
   }
 
+  /// Calls `body` with the bytes of the member's name and credential, without copying them. False without a credential.
+  package func checkCredential(_ body: (_ name: RawSpan, _ credential: inout ByteReader) throws(WireError) -> Bool)
+    -> Bool
+  {
+    var isValid = false
+    eachField(FieldTag.recordCredential) { field throws(WireError) in
+      isValid = false
+      isValid = try body(bytes.rawSpan.extracting(nameRange), &field)
+    }
+    return isValid
+  }
+
   /// The encoded record without its NodeID and incarnation, as on the wire.
   package var body: ArraySlice<UInt8> { bytes[Self.bodyOffset...] }
 
@@ -376,33 +409,35 @@ extension Record {
 
   /// Where in the record's bytes the role, the versions and the salt begin. They follow the seniority, whose length
   /// varies.
-  private var fixedOffset: Int {
-    var offset = Self.bodyOffset
-    while bytes[offset] & 0x80 != 0 { offset += 1 }
-    return offset + 1
-  }
+  @inline(__always) private var fixedOffset: Int { Int(bytes[Self.indexOffset]) }
 
   private var endpointOffset: Int { fixedOffset + 11 }
   private var isV6: Bool { bytes[endpointOffset] == Endpoint.Family.v6.rawValue }
 
   /// Where in the record's bytes the member's name is. It has at most `RecordLimits.nameBytes` bytes, so its length
   /// takes one byte.
-  private var nameRange: Range<Int> {
-    let offset = endpointOffset + (isV6 ? 19 : 7)
+  @inline(__always) private var nameRange: Range<Int> {
+    let offset = Int(bytes[Self.indexOffset + 1])
     return offset + 1..<offset + 1 + Int(bytes[offset])
   }
 
-  private func integer<Value: FixedWidthInteger & BitwiseCopyable>(at offset: Int) -> Value {
+  @inline(__always) private func integer<Value: FixedWidthInteger & BitwiseCopyable>(at offset: Int) -> Value {
     // Safe: the bounds are checked, and every bit pattern is an integer.
     Value(bigEndian: unsafe bytes.rawSpan.unsafeLoadUnaligned(fromByteOffset: offset, as: Value.self))
   }
 
-  private func eachField(_ tag: UInt8, _ body: (inout ByteReader) throws(WireError) -> Void) {
+  @inline(__always) private func eachField(_ tag: UInt8, _ body: (inout ByteReader) throws(WireError) -> Void) {
+    guard tag >= 16 || (integer(at: Self.indexOffset + 2) as UInt16) & 1 << tag != 0 else { return }
     eachField { found, content throws(WireError) in if found == tag { try body(&content) } }
   }
 
   private func eachField(_ body: (_ tag: UInt8, inout ByteReader) throws(WireError) -> Void) {
-    var reader = ByteReader(bytes.rawSpan.extracting(nameRange.upperBound..<bytes.count))
+    Self.eachField(in: bytes.rawSpan.extracting(nameRange.upperBound..<bytes.count), body)
+  }
+
+  private static func eachField(in fields: RawSpan, _ body: (_ tag: UInt8, inout ByteReader) throws(WireError) -> Void)
+  {
+    var reader = ByteReader(fields)
     do throws(WireError) {
       while let field = try reader.nextField() {
         var content = ByteReader(field.bytes)

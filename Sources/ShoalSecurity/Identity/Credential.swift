@@ -41,12 +41,39 @@ package struct Credential: Sendable, Equatable {
     self = credential
   }
 
+  /// Whether `init(of:clusterID:)` would succeed. Every member asks this about every record, so it allocates nothing.
+  static func belongs(to record: Record) -> Bool {
+    record.checkCredential { name, reader throws(WireError) in
+      _ = try MeshCertificate.readTerms(&reader)
+      _ = try reader.readSpan(SigningKey.publicBytes + SigningKey.signatureBytes)
+      let processKey = try reader.readSpan(KeyPair.keyBytes)
+      _ = try reader.readSpan(SigningKey.signatureBytes)
+      return nodeID(processKey: processKey, role: .member, name: name) == record.id
+    }
+  }
+
   package var nodeID: NodeID {
-    var bytes = processKey
-    certificate.writeName(to: &bytes)
-    let hash = Blake2b.hash(bytes, personal: "shoal node id")
-    func number(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reduce(0) { $0 << 8 | UInt64($1) } }
-    return NodeID(high: number(hash[..<8]) | 1, low: number(hash[8..<16]))
+    let name = Array(certificate.name.utf8)
+    return Self.nodeID(processKey: processKey.rawSpan, role: certificate.role, name: name.rawSpan)
+  }
+
+  /// Hashes the process key, and the role and the name as `MeshCertificate.writeName` writes them.
+  private static func nodeID(processKey: RawSpan, role: MeshCertificate.Role, name: RawSpan) -> NodeID {
+    let nameOffset = processKey.byteCount + 2
+    // Safe: all bytes of the buffer are written before they are read, and it is used only within the closure.
+    return unsafe withUnsafeTemporaryAllocation(byteCount: nameOffset + name.byteCount, alignment: 1) { input in
+      unsafe processKey.withUnsafeBytes { unsafe input.copyMemory(from: $0) }
+      unsafe input[nameOffset - 2] = role == .member ? 1 : 2
+      unsafe input[nameOffset - 1] = UInt8(truncatingIfNeeded: name.byteCount)
+      unsafe name.withUnsafeBytes {
+        unsafe UnsafeMutableRawBufferPointer(rebasing: input[nameOffset...]).copyMemory(from: $0)
+      }
+      return unsafe Blake2b.withHash(of: UnsafeRawBufferPointer(input), personal: "shoal node id") { hash in
+        NodeID(
+          high: UInt64(bigEndian: unsafe hash.loadUnaligned(as: UInt64.self)) | 1,
+          low: UInt64(bigEndian: unsafe hash.loadUnaligned(fromByteOffset: 8, as: UInt64.self)))
+      }
+    }
   }
 
   /// The credential as a member's record holds it: without name, role and cluster.

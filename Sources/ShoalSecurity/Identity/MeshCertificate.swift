@@ -91,13 +91,21 @@ extension MeshCertificate {
 
   /// Reads terms and signature. A member's record holds no more, since the other values are known.
   init(termsIn reader: inout ByteReader, name: String, role: Role, clusterID: String) throws(WireError) {
-    guard try reader.readUInt8() == Self.format else { throw .malformed }
-    let (authority, first, last) = (try reader.readUInt32(), try reader.readVarint(), try reader.readVarint())
-    guard first <= last, last < Self.timeLimit else { throw .malformed }
+    let (authority, validity) = try Self.readTerms(&reader)
     let holder = try reader.readBytes(SigningKey.publicBytes)
     self.init(
-      name: name, role: role, clusterID: clusterID, validity: first...last, holder: holder, authority: authority,
+      name: name, role: role, clusterID: clusterID, validity: validity, holder: holder, authority: authority,
       signature: try reader.readBytes(SigningKey.signatureBytes))
+  }
+
+  /// Reads the terms up to the holder's key.
+  static func readTerms(_ reader: inout ByteReader) throws(WireError) -> (
+    authority: UInt32, validity: ClosedRange<UInt64>
+  ) {
+    guard try reader.readUInt8() == format else { throw .malformed }
+    let (authority, first, last) = (try reader.readUInt32(), try reader.readVarint(), try reader.readVarint())
+    guard first <= last, last < timeLimit else { throw .malformed }
+    return (authority, first...last)
   }
 }
 

@@ -100,7 +100,7 @@ extension PairKeys: MemberProofs {
   package var isRequired: Bool { trust.policy.isRequired }
 
   package func accepts(_ record: Record) -> Bool {
-    !trust.policy.isRequired || Credential(of: record, clusterID: trust.clusterID) != nil
+    !trust.policy.isRequired || Credential.belongs(to: record)
   }
 
   package func seal(relayed datagram: [UInt8], for receiver: Record, now: Now) -> [UInt8]? {

@@ -12,7 +12,7 @@ package enum SizeBounds {
   package static let queuedPerMember = 4
   package static let queuedOfItsOwn = 128
   /// Maximum number of open streams of one node: as many as a mass join through one seed may need.
-  package static let streams = 1_024
+  package static let streams = 4_096
   package static let pendingPings = 256
   /// Maximum number of transfers of members' metadata to a node at one time.
   package static let metadataPulls = 8

@@ -147,7 +147,10 @@ struct Network {
   /// Returns a random time that a segment of a stream takes, its retries included.
   mutating func segmentTrip(from sender: Int32, to receiver: Int32) -> Nanoseconds {
     var total = plainTrip(from: sender, to: receiver)
-    for _ in 0..<Self.segmentRetries where isSegmentLost(from: sender, to: receiver) { total += Self.segmentRetry }
+    for _ in 0..<Self.segmentRetries {
+      guard isSegmentLost(from: sender, to: receiver) else { break }
+      total += Self.segmentRetry
+    }
     return total
   }
 

@@ -60,8 +60,11 @@ struct EngineTests {
     node.deliver(frame, on: stream)
     let malformed = node.engine.counters.rejectedMalformedFrame
     #expect(malformed == 1)
-    let isAdmitted = node.events.contains { if case .admitted = $0 { true } else { false } }
-    #expect(isAdmitted)
+    let phase = node.engine.phase
+    #expect(phase == .joining)
+    node.clear()
+    node.advance(by: .seconds(1))
+    #expect(!node.dialled.isEmpty)
   }
 
   @Test("one alone sends nothing")

@@ -43,6 +43,7 @@ enum WireSamples {
     .metadataRequest(MetadataRequest(owner: alice, version: 0x0102, offset: 0x8000, mayWait: true)),
     .metadataChunk(MetadataChunk(version: 0x0102, length: 0x1_0000, offset: 0x8000)), .metadataAbsent,
     .client(.current), .check, .datagram, .reversed(request: 0x0102_0304), .relay(to: alice), .relayed(from: alice),
+    .subscribe([.list, .feed]), .feed,
   ]
 
   /// A view of Alice alone.

@@ -4,9 +4,11 @@ import TestSupport
 import Testing
 
 @Suite struct MassJoinTests {
-  private static func redirects(_ world: World) -> UInt64 {
-    world.nodes.reduce(0) { $0 + $1.engine.counters.joinsRedirected }
+  private static func sum(_ counter: KeyPath<Counters, UInt64>, in world: World) -> UInt64 {
+    world.nodes.reduce(0) { $0 + $1.engine.counters[keyPath: counter] }
   }
+
+  private static func redirects(_ world: World) -> UInt64 { sum(\.joinsRedirected, in: world) }
 
   @Test(
     "three hundred nodes that join through one seed at once are one view within seconds, at little cost to the seed",
@@ -33,8 +35,8 @@ import Testing
       world.run(for: .seconds(1))
     }
     #expect(world.run(until: { $0.isOneView && $0.admittedCount == 700 }, limit: .seconds(10)) != nil)
-    // It admits sixteen after its rest, and then one in ten seconds.
-    #expect((16...23).contains(world.nodes[0].engine.counters.joinsAdmitted))
+    // It sends sixteen lists after its rest, and then one in ten seconds.
+    #expect((16...23).contains(60 - world.nodes[0].engine.counters.joinsRedirected))
   }
 
   @Test(
@@ -95,22 +97,66 @@ import Testing
     #expect(world.run(until: \.isOneView, limit: .seconds(20)) != nil)
   }
 
-  @Test(
-    "newcomers that one member cannot let in all at once are left together to another one, which announces them together"
-  )
+  @Test("a few newcomers of a larger cluster share one broadcast, and the members open no connections for them")
   func oneAnnouncement() {
-    let world = World(seed: 6, checks: .off)
-    world.start(60)
-    _ = world.run(until: \.isOneView, limit: .seconds(30))
+    let world = World(seed: 6)
+    world.startFormed(60)
     world.run(for: .seconds(3))
-    func admitted() -> [UInt64] { world.nodes.prefix(60).map { $0.engine.counters.joinsAdmitted } }
-    let before = admitted()
+    let (trees, dials) = (Self.sum(\.treesStarted, in: world), world.dialCount)
     for newcomer in 0..<12 { world.join("late-\(newcomer)", through: ["node-0"]) }
-    #expect(world.run(until: { $0.isOneView && $0.admittedCount == 72 }, limit: .seconds(10)) != nil)
-    let numbers = zip(before, admitted()).map { $1 - $0 }.filter { $0 > 0 }
-    // The member that was drawn may have admitted others a moment ago. Then it redirects the newcomers in turn.
-    #expect(numbers.count <= 2)
-    #expect(world.node(named: "node-0").map { $0.engine.counters.joinsAdmitted } == before[0])
+    #expect(world.run(until: { $0.isOneView && $0.admittedCount == 72 }, limit: .milliseconds(200)) != nil)
+    #expect(Self.sum(\.treesStarted, in: world) == trees + 1)
+    #expect(world.dialCount == dials + 12)
+  }
+
+  @Test("a lone joiner needs one connection, and has the list within 40 ms")
+  func lone() {
+    let world = World(seed: 7)
+    world.startFormed(20)
+    world.join("late", through: ["node-0"])
+    #expect(world.run(until: { $0.isOneView && $0.admittedCount == 21 }, limit: .milliseconds(40)) != nil)
+    #expect(world.dialCount == 1)
+  }
+
+  @Test(
+    "each member receives each record about once, by two connections and a few datagrams for each joiner",
+    .enabled(if: isOptimised), arguments: [(members: 1, seeds: 1), (200, 1), (3, 3)])
+  func once(members: Int, seeds: Int) {
+    let world = World(seed: 2, checks: .off)
+    world.startFormed(members)
+    for number in 0..<300 { world.join("late-\(number)", through: ["node-\(number % seeds)"]) }
+    #expect(world.run(until: { $0.isOneView && $0.admittedCount == members + 300 }, limit: .milliseconds(500)) != nil)
+    let needed = UInt64(300 * (members + 299) + members * 300)
+    #expect(Self.sum(\.updatesApplied, in: world) + Self.sum(\.updatesStale, in: world) < needed * 11 / 10)
+    #expect(world.dialCount <= 2 * 300 + members * seeds)
+    #expect(world.traffic.packets < UInt64(5 * (300 + members)))
+    #expect(Self.sum(\.repairsStarted, in: world) == 0)
+  }
+
+  @Test("joiners that keep arriving use the links of the first ones, and all links close afterwards")
+  func waves() {
+    let world = World(seed: 8)
+    world.start(30)
+    for wave in 0..<5 {
+      world.run(for: .milliseconds(400))
+      for number in 0..<6 { world.join("late-\(wave)-\(number)", through: ["node-0"]) }
+    }
+    #expect(world.run(until: { $0.isOneView && $0.admittedCount == 60 }, limit: .milliseconds(100)) != nil)
+    #expect(world.dialCount <= 2 * 59)
+    #expect(Self.sum(\.repairsStarted, in: world) == 0)
+    world.run(for: .seconds(6))
+    #expect(world.nodes.allSatisfy { $0.engine.footprint.streams == 0 })
+    #expect(Self.sum(\.streamsFailed, in: world) == 0)
+  }
+
+  @Test("a lost packet does not cost a joiner the kernel's second", .enabled(if: isOptimised))
+  func lostPackets() {
+    let times = (1...9).compactMap { (seed: UInt64) -> Duration? in
+      let world = World(seed: seed, network: .lossy(percent: 1), checks: .off)
+      world.start(100)
+      return world.run(until: { $0.isOneView && $0.admittedCount == 100 }, limit: .seconds(5))
+    }
+    #expect(times.count == 9 && times.sorted()[4] < .milliseconds(800), "\(times)")
   }
 
   @Test("without redirects and batches the seed admits everybody by itself")

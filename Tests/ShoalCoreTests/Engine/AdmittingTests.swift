@@ -1,0 +1,74 @@
+import ShoalCore
+import Testing
+
+/// What a member tells the processes of a mass join, by their releases.
+@Suite struct AdmittingTests {
+  private static func record(_ number: Int, release: String, seniority: UInt64 = 0) -> Record {
+    Record(
+      id: NodeID(high: UInt64(100 + number), low: 1), incarnation: 1, seniority: seniority, role: .member,
+      versions: .current, salt: 7, endpoint: Endpoint(v4: 0x0A01_0000 + UInt32(number), port: 1), name: "n\(number)",
+      tags: [:], supersedes: nil, release: release)
+  }
+
+  /// Admits twenty joiners of one release, and returns the tags of the fields in each admission.
+  private static func admit(release: String, by node: inout LoneNode) throws -> [[UInt8]] {
+    for number in 0..<20 {
+      let joiner = record(number, release: release)
+      var hello = WireSamples.bytes(of: .hello(.current), carrying: [.alive(joiner)])
+      hello.writeField(FieldTag.answersChecks) { _ in }
+      node.deliver(hello, on: node.openStream(from: joiner.id))
+      node.receive(.ping, carrying: [], from: joiner.id)
+      try node.acknowledge(try #require(node.transmits.last).bytes, from: joiner.id)
+    }
+    node.clear()
+    node.advance(by: .milliseconds(50))
+    var admissions: [[UInt8]] = []
+    for frame in node.frames where frame.first == FrameType.admitted.rawValue {
+      var reader = ByteReader(frame.rawSpan)
+      _ = try FrameHeader(from: &reader)
+      var tags: [UInt8] = []
+      while let field = try reader.nextField() { tags.append(field.tag) }
+      admissions.append(tags)
+    }
+    #expect(admissions.count == 20)
+    return admissions
+  }
+
+  @Test("all joiners but the first download the list from their fellows, and follow the feed")
+  func current() throws {
+    var node = LoneNode(name: "me", seed: 1)
+    let admissions = try Self.admit(release: ShoalVersion.current, by: &node)
+    #expect(admissions.count { $0.contains(FieldTag.target) } == 19)
+    #expect(admissions.allSatisfy { $0.contains(FieldTag.feed) })
+  }
+
+  @Test("joiners of release 0.4 get the member's record, and neither sources nor a feed")
+  func olderJoiners() throws {
+    var node = LoneNode(name: "me", seed: 1)
+    #expect(try Self.admit(release: "0.4.0", by: &node).allSatisfy { $0 == [FieldTag.update, FieldTag.update] })
+  }
+
+  @Test("a member of release 0.4 hears of all joiners by datagrams, and is no source of the list")
+  func olderMember() throws {
+    var node = LoneNode(name: "me", seed: 1)
+    let older = Self.record(99, release: "0.4.0", seniority: 2)
+    node.meet(older)
+    node.advance(by: .milliseconds(200))
+    #expect(try Self.admit(release: ShoalVersion.current, by: &node).allSatisfy { $0 == [FieldTag.update] })
+    node.advance(by: .milliseconds(100))
+    var announced: Set<NodeID> = []
+    for datagram in node.transmits {
+      CarriedNews.forEachClaim(inDatagram: datagram.bytes.rawSpan) { claim, _ in announced.insert(claim.id) }
+    }
+    #expect(announced.isSuperset(of: (0..<20).map { Self.record($0, release: "").id }))
+  }
+
+  @Test("records are taken in bulk only from a link of a feed")
+  func unaskedFeed() {
+    var node = LoneNode(name: "me", seed: 1)
+    let stranger = Self.record(1, release: ShoalVersion.current, seniority: 2)
+    node.receiveFrame(WireSamples.bytes(of: .feed, carrying: [.alive(stranger)]), from: stranger.id)
+    let (living, rejected) = (node.engine.livingCount, node.engine.counters.rejectedMalformedFrame)
+    #expect(living == 1 && rejected == 1)
+  }
+}
