@@ -299,13 +299,7 @@ final class RealCluster: Cluster {
   func sent() throws -> Traffic { try sentByNode().values.reduce(sentByGone, +) }
 
   func work() throws -> Work {
-    if ProcessInfo.processInfo.environment["DBG"] != nil {
-      var sum: [String: UInt64] = [:];
-      for m in meshes.values { for c in m.counters { sum[c.name, default: 0] += UInt64(c.value) } };
-      print(
-        sum.filter { $0.value > 0 }.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: " "))
-    }  // DBG
-    return try running.reduce(into: Work()) { work, name in
+    try running.reduce(into: Work()) { work, name in
       let figures = try figures(of: mesh(name))
       work.dials += figures.dials
       work.repairs += figures.repairs

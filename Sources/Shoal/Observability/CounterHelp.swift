@@ -35,7 +35,7 @@ enum CounterHelp {
     "join_attempts": "Rounds of join requests to the seed nodes.",
     "joins_admitted": "Joins that this member admitted.",
     "joins_refused": "Joins that this member refused.",
-    "joins_redirected": "Joins redirected to another member because this member was busy.",
+    "joins_redirected": "Admitted joiners that were sent to another member for the member list.",
     "evictions": "Members that this member evicted.",
     "metadata_pulls_started": "Attempts to fetch another member's metadata.",
     "metadata_pulls_failed": "Failed metadata fetches. They are retried.",

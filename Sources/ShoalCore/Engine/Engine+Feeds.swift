@@ -6,7 +6,7 @@ extension Engine {
   ) throws(WireError) {
     guard context.isTalking || context.phase == .joining else { return context.drop(id) }
     guard wanted.contains(.list) else {
-      guard context.phase == .admitted, wanted.contains(.feed),
+      guard context.phase == .admitted, wanted.contains(.feed), isLivingPeer(peer),
         dissemination.feed.add(subscriber: id, isDownloading: false, at: context.now)
       else { return context.drop(id) }
       context.streams[id] = .feeding(peer: peer)
@@ -48,6 +48,7 @@ extension Engine {
         context.members.table.slotCount + reader.remaining / context.members.me.updateBytes,
         context.settings.memberLimit))
     while context.phase != .stopped, let update = try reader.nextReceivedUpdate() {
+      guard update.kind.isLiving else { throw .malformed }
       _ = try merge(update, from: NewsOrigin(source: .feed, teller: peer))
     }
     dissemination.feed.received(on: id)

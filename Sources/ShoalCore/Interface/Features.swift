@@ -47,9 +47,9 @@ public struct Features: OptionSet, Hashable, Sendable, BitwiseCopyable {
   /// Anti-entropy by digests: members whose views differ first compare hashes of parts of their member lists. Then they
   /// exchange only the parts that differ, instead of the whole lists.
   public static let digestRepair = Features(rawValue: 1 << 17)
-  /// A busy seed node redirects joiners to recently joined members.
+  /// A busy seed node sends joiners to other members for the member list.
   public static let joinRedirect = Features(rawValue: 1 << 18)
-  /// A member that admits several newcomers at a time announces them in one datagram.
+  /// A member that admits several newcomers at a time announces them together: in one datagram, or in bulk over TCP.
   public static let batchedAnnouncements = Features(rawValue: 1 << 19)
   /// When anti-entropy reports a member as dead, the member is pinged before the report is believed.
   public static let hearsayVerification = Features(rawValue: 1 << 20)

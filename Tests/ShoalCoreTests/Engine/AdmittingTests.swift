@@ -3,7 +3,7 @@ import Testing
 
 /// What a member tells the processes of a mass join, by their releases.
 @Suite struct AdmittingTests {
-  private static func record(_ number: Int, release: String, seniority: UInt64 = 0) -> Record {
+  private static func record(_ number: Int, release: String = ShoalVersion.current, seniority: UInt64 = 0) -> Record {
     Record(
       id: NodeID(high: UInt64(100 + number), low: 1), incarnation: 1, seniority: seniority, role: .member,
       versions: .current, salt: 7, endpoint: Endpoint(v4: 0x0A01_0000 + UInt32(number), port: 1), name: "n\(number)",
@@ -70,5 +70,21 @@ import Testing
     node.receiveFrame(WireSamples.bytes(of: .feed, carrying: [.alive(stranger)]), from: stranger.id)
     let (living, rejected) = (node.engine.livingCount, node.engine.counters.rejectedMalformedFrame)
     #expect(living == 1 && rejected == 1)
+  }
+
+  @Test("only a member can subscribe to a feed, and a feed brings no deaths", arguments: [true, false])
+  func subscriber(isMember: Bool) {
+    var node = LoneNode(name: "me", seed: 1)
+    let (peer, other, third) = (
+      Self.record(1, seniority: 2), Self.record(2, seniority: 3), Self.record(3, seniority: 4)
+    )
+    node.meet(other)
+    if isMember { node.meet(peer) }
+    let stream = node.openStream(from: peer.id)
+    node.deliver(WireSamples.bytes(of: .subscribe(.feed)), on: stream)
+    let death = Update.dead(Update.Claim(id: other.id, incarnation: 1), Evidence(accuser: peer.id, paths: .direct))
+    node.deliver(WireSamples.bytes(of: .feed, carrying: [.alive(third), death]), on: stream)
+    let (accused, announced) = (node.engine.member(other.id)?.status, node.engine.member(third.id))
+    #expect(accused == .alive && (announced != nil) == isMember)
   }
 }

@@ -7,8 +7,8 @@ import Testing
 @Suite struct MassFailureTests {
   private func formed(_ count: Int, seed: UInt64 = 1, configuration: CoreConfiguration = .lan) -> World {
     let world = World(seed: seed, configuration: configuration)
-    world.startFormed(count)
-    world.run(for: .seconds(5))
+    world.start(count)
+    world.run(for: .seconds(15))
     return world
   }
 

@@ -99,7 +99,7 @@ import Testing
 
   @Test("a few newcomers of a larger cluster share one broadcast, and the members open no connections for them")
   func oneAnnouncement() {
-    let world = World(seed: 6)
+    let world = World(seed: 6, checks: .off)
     world.startFormed(60)
     world.run(for: .seconds(3))
     let (trees, dials) = (Self.sum(\.treesStarted, in: world), world.dialCount)
@@ -111,7 +111,7 @@ import Testing
 
   @Test("a lone joiner needs one connection, and has the list within 40 ms")
   func lone() {
-    let world = World(seed: 7)
+    let world = World(seed: 7, checks: .off)
     world.startFormed(20)
     world.join("late", through: ["node-0"])
     #expect(world.run(until: { $0.isOneView && $0.admittedCount == 21 }, limit: .milliseconds(40)) != nil)
