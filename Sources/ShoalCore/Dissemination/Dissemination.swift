@@ -38,7 +38,12 @@ struct Dissemination {
   /// without help; changes that begin at this member need a new tree.
   mutating func follow(_ change: MemberChange, in context: inout Context) {
     let index = change.index
-    if change.origin.source == .feed || change.origin.source == .page { feed.append(index, at: context.now) }
+    if change.kind == .left {
+      // A joiner ignores the goodbye of a member that it does not know yet, and may then find that member in a page.
+      if context.members.table.leaveReason(index) != .superseded { feed.append(index, at: nil) }
+    } else if change.origin.source == .feed || change.origin.source == .page {
+      feed.append(index, at: context.now)
+    }
     guard change.kind != .completed, change.origin.source != .page, change.origin.source != .regionLost else { return }
     guard context.isUsingTrees, change.kind != .repeated else {
       context.queueNews(index, sends: context.isUsingTrees ? DisseminationQueue.followUpSends : 0)

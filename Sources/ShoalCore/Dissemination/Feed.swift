@@ -44,7 +44,7 @@ struct Feed {
   /// Whether this member has joined the cluster by this feed.
   private(set) var hasJoined = false
   private var links: [Link] = []
-  /// The members whose records have entered the feed here.
+  /// The members whose records or goodbyes have entered the feed here.
   private var log: [SlotIndex] = []
   /// The senders of invitations that are being dialled.
   private var dials: [StreamID] = []
@@ -133,10 +133,11 @@ struct Feed {
 
   // MARK: Passing records on
 
-  mutating func append(_ index: SlotIndex, at now: Instant) {
+  /// Adds a member's record or goodbye. `now` is nil for an entry that does not keep the feed open.
+  mutating func append(_ index: SlotIndex, at now: Instant?) {
     guard startedAt != nil else { return }
     log.append(index)
-    activeAt = now
+    activeAt = now ?? activeAt
   }
 
   /// Notes that the latest records have come by a link, which therefore does not get them back.
@@ -168,6 +169,8 @@ struct Feed {
       while context.outbox.bytes.count - start < Members.pageBytes, let index = rest.popFirst() {
         guard link.nextSlot.map({ index.position < $0 }) ?? true else { continue }
         context.members.writeEntry(index, to: &context.outbox.bytes)
+        guard context.members.isOccupied(index), context.members.status(index) == .left else { continue }
+        context.outbox.bytes.writeField(FieldTag.update) { context.members.writeUpdate(about: index, to: &$0) }
       }
       if context.outbox.bytes.count > start + 1 {
         context.outbox.streamActions.append(.write(link.id, start..<context.outbox.bytes.count))

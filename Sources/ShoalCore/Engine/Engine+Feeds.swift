@@ -48,7 +48,7 @@ extension Engine {
         context.members.table.slotCount + reader.remaining / context.members.me.updateBytes,
         context.settings.memberLimit))
     while context.phase != .stopped, let update = try reader.nextReceivedUpdate() {
-      guard update.kind.isLiving else { throw .malformed }
+      guard update.kind != .dead else { throw .malformed }
       _ = try merge(update, from: NewsOrigin(source: .feed, teller: peer))
     }
     dissemination.feed.received(on: id)

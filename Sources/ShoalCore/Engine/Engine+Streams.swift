@@ -88,6 +88,8 @@ extension Engine {
         return
       }
       if case .datagram = header, role.takesDatagrams {
+        // A process whose admission was lost is probed by many members, but answers only the member that checks it.
+        guard context.phase != .joining || joiner.checker?.id == role.peer else { return }
         context.noteTunnelled(on: id, from: role.peer)
         receive(frame.extracting(1...), from: role.peer, by: .stream)
         return
@@ -146,7 +148,10 @@ extension Engine {
     if case .tunnel(let peer) = role { return context.tunnelDue(id, peer: peer) }
     if case .feeding = role { return dissemination.feed.linkDue(id, in: &context) }
     // A joiner that wants to leave waits only briefly for its admission.
-    if !isLeavingEarly, context.streams.extend(id) {
+    if !isLeavingEarly, let end = joiner.deadline(of: id, timeout: context.settings.joinTimeout), context.now < end {
+      return context.timers.set(.stream, key: id.raw, at: end)
+    }
+    if context.streams.extend(id) {
       return context.timers.set(.stream, key: id.raw, at: context.now + context.settings.joinTimeout)
     }
     context.counters.streamsFailed += 1

@@ -82,9 +82,14 @@ struct Joiner {
     else { throw .malformed }
     (request.checker, request.roundTrip) = (checker, context.now.since(request.askedAt))
     state = .asking(request)
-    // The member has accepted the request, and may be gathering a large cohort.
-    context.streams.noteProgress(on: request.stream)
     pingChecker(in: &context)
+  }
+
+  /// When a request times out whose check has begun; nil for other streams. The time counts from the check, because a
+  /// busy member may have taken long for the handshake, and then gathers a large cohort.
+  func deadline(of id: StreamID, timeout: Nanoseconds) -> Instant? {
+    guard case .asking(let request) = state, request.stream == id, request.checker != nil else { return nil }
+    return request.askedAt + request.roundTrip + timeout
   }
 
   private mutating func pingChecker(in context: inout Context) {
@@ -217,7 +222,7 @@ struct Joiner {
     context.timers.set(.joiner, key: Self.giveUpKey, at: context.now + wait)
   }
 
-  /// Ends the join, and closes its connections, except one that goes on as a link of a feed.
+  /// Ends the join, and closes its connections, except the link to a feed.
   mutating func end(keeping kept: StreamID? = nil, in context: inout Context) {
     if case .downloading(var download) = state { close(&download, except: kept, in: &context) }
     state = .idle

@@ -58,8 +58,10 @@ import Testing
     let links = Links.between("node-0", and: .named(names(5..<20)))
     world.begin(.refuseStreams(links))
     world.begin(.sizeLimit(links, bytes: 0))
-    world.run(for: .seconds(30))
-    #expect(world.faults.deaths == 0)
+    for _ in 0..<150 {
+      world.run(for: .milliseconds(100))
+      #expect(world.members(at: "node-0").count == 20)
+    }
   }
 
   @Test("deaths beyond the limit on tombstones are counted until their members return or the tombstones would expire")

@@ -294,9 +294,12 @@ import Testing
     let world = World(seed: 1, network: conditions, checks: .off)
     world.startFormed(300)
     world.run(for: .seconds(5))
+    let before = world.traffic.crossRegionBytes
     world.join("node-300", through: ["node-1"])
     #expect(world.run(until: \.isOneView, limit: .seconds(10)) != nil)
-    let admitting = world.nodes.filter { $0.engine.counters.joinsAdmitted > 0 }.map(\.name)
-    #expect(admitting.count == 1 && world.nodes(in: "region-0").contains(admitting.first ?? ""))
+    // The list has about 25 kB.
+    let sources = world.nodes.filter { $0.traffic.streamBytes > 15_000 }.map(\.name)
+    #expect(sources.count == 1 && world.nodes(in: "region-0").contains(sources.first ?? ""))
+    #expect(world.traffic.crossRegionBytes - before < 15_000)
   }
 }
