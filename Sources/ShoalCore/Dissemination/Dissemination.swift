@@ -43,6 +43,9 @@ struct Dissemination {
       if context.members.table.leaveReason(index) != .superseded { feed.append(index, at: nil) }
     } else if change.origin.source == .feed || change.origin.source == .page {
       feed.append(index, at: context.now)
+    } else if change.origin.source == .repair, change.kind == .joined {
+      // The members behind a broken link have all missed these records, so one repair serves them all.
+      feed.append(index, at: nil)
     }
     guard change.kind != .completed, change.origin.source != .page, change.origin.source != .regionLost else { return }
     guard context.isUsingTrees, change.kind != .repeated else {

@@ -14,6 +14,8 @@ struct Feed {
     let isUpstream: Bool
     /// How many entries of the log the link has been sent.
     var sent: Int
+    /// How many entries of the log the peer gets with the member list. Of these, only the goodbyes are sent.
+    var listed = 0
     /// The first slot that the peer has yet to download in pages; nil when it downloads no pages.
     var nextSlot: UInt32?
   }
@@ -106,13 +108,14 @@ struct Feed {
     links.append(Link(id: id, isUpstream: true, sent: log.count))
   }
 
-  /// Adds a subscriber. A subscriber that downloads the list gets only later records. Returns false when there are too
+  /// Adds a subscriber. A subscriber that downloads the list gets only goodbyes and later records. Returns false when there are too
   /// many subscribers.
   mutating func add(subscriber id: StreamID, isDownloading: Bool, at now: Instant) -> Bool {
     guard links.count < Self.linkLimit else { return false }
     if startedAt == nil { begin(at: now) }
     links.append(
-      Link(id: id, isUpstream: false, sent: isDownloading ? log.count : 0, nextSlot: isDownloading ? 0 : nil))
+      Link(id: id, isUpstream: false, sent: 0, listed: isDownloading ? log.count : 0, nextSlot: isDownloading ? 0 : nil)
+    )
     return true
   }
 
@@ -156,7 +159,7 @@ struct Feed {
     }
     if log.count > Self.logLimit {
       log = []
-      for place in links.indices { links[place].sent = 0 }
+      for place in links.indices { (links[place].sent, links[place].listed) = (0, 0) }
     }
     if links.isEmpty, context.now >= activeAt + Self.idleTime + context.patience { self = Feed() }
   }
@@ -167,10 +170,11 @@ struct Feed {
       let start = context.outbox.bytes.count
       FrameHeader.feed.write(to: &context.outbox.bytes)
       while context.outbox.bytes.count - start < Members.pageBytes, let index = rest.popFirst() {
-        guard link.nextSlot.map({ index.position < $0 }) ?? true else { continue }
-        context.members.writeEntry(index, to: &context.outbox.bytes)
-        guard context.members.isOccupied(index), context.members.status(index) == .left else { continue }
-        context.outbox.bytes.writeField(FieldTag.update) { context.members.writeUpdate(about: index, to: &$0) }
+        if context.members.isOccupied(index), context.members.status(index) == .left {
+          context.outbox.bytes.writeField(FieldTag.update) { context.members.writeUpdate(about: index, to: &$0) }
+        } else if rest.startIndex > link.listed, link.nextSlot.map({ index.position < $0 }) ?? true {
+          context.members.writeEntry(index, to: &context.outbox.bytes)
+        }
       }
       if context.outbox.bytes.count > start + 1 {
         context.outbox.streamActions.append(.write(link.id, start..<context.outbox.bytes.count))

@@ -6,7 +6,7 @@ extension Engine {
   ) throws(WireError) {
     guard context.isTalking || context.phase == .joining else { return context.drop(id) }
     guard wanted.contains(.list) else {
-      guard context.phase == .admitted, wanted.contains(.feed), isLivingPeer(peer),
+      guard context.isTalking, wanted.contains(.feed), isLivingPeer(peer),
         dissemination.feed.add(subscriber: id, isDownloading: false, at: context.now)
       else { return context.drop(id) }
       context.streams[id] = .feeding(peer: peer)

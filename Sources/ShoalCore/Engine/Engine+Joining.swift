@@ -57,6 +57,7 @@ extension Engine {
     joiner.admitted(
       on: id, by: RedirectTarget(id: peer, endpoint: admitter.endpoint), sources: sources, followsFeed: fields.hasFeed,
       in: &context)
+    if fields.hasFeed { dissemination.feed.begin(at: context.now) }
     _ = merge(.alive(admitter), from: NewsOrigin(source: .page))
   }
 

@@ -182,9 +182,10 @@ package struct Engine: ~Copyable {
   /// Does the work that is due once in each probe interval.
   private mutating func probePeriod() {
     guard context.phase == .admitted else { return }
-    // A joiner probes once it has the member list. In a mass join, it also waits until its fellows have the list,
-    // because they cannot answer before.
-    guard !context.isDownloading, !dissemination.feed.hasJoined || context.now >= antiEntropy.heldUntil else {
+    // A joiner probes once it has the member list. In a mass join, it also waits until its fellows have the list, and
+    // then for a period in which anti-entropy brings what a broken link has withheld.
+    let probesFrom = dissemination.feed.hasJoined ? antiEntropy.heldUntil + context.settings.probeInterval : .zero
+    guard !context.isDownloading, context.now >= probesFrom else {
       return detector.skipPeriod(in: &context)
     }
     if dissemination.feed.startedAt == nil { admitter.sources.endFeed() }

@@ -18,15 +18,19 @@ struct ListSources {
   private var feed: Instant?
   /// The joiners of each region in the order of their admission. For look-ups only, never iterated.
   private var trees: [UInt32: [NodeID]] = [:]
+  /// The first joiner of all regions. It keeps their trees together if the admitting member dies.
+  private var first: NodeID?
 
   /// Returns the sources to try in turn. None means that this member sends the list.
   ///
   /// - Parameter feed: the start of the feed that announces the joiner; nil if datagrams announce it.
   mutating func choose(for joiner: Record, feed: Instant?, in context: inout Context) -> [RedirectTarget] {
     guard context.uses(.joinRedirect) else { return [] }
-    if exchange(&self.feed, with: feed) != feed { trees = [:] }
+    if exchange(&self.feed, with: feed) != feed { (trees, first) = ([:], nil) }
     let region = context.hasRegions ? joiner.location.region : context.myRegion
+    let root = first.flatMap { $0 == joiner.id ? nil : context.members.find($0) }
     if feed != nil {
+      first = first ?? joiner.id
       let place = trees[region]?.count ?? 0
       trees[region, default: []].append(joiner.id)
       if place > 0 {
@@ -39,6 +43,7 @@ struct ListSources {
     let members = context.members.livingCount
     allowance.setInterval(.seconds(UInt64(min(60, max(1, members / 64)))))
     let isFar = region != context.myRegion && members >= Self.membersForOwnRegion
+    if !isFar, let root, context.members.status(root) == .alive { return usable([root], context) }
     if !isFar, allowance.take(at: context.now) { return [] }
     var drawn: [SlotIndex?] = []
     for _ in 0..<16 where drawn.count < 2 {
@@ -49,11 +54,11 @@ struct ListSources {
         drawn.append(index)
       }
     }
-    return usable(drawn, context)
+    return usable(drawn + [root], context)
   }
 
   /// Frees the memory of a mass join that is over.
-  mutating func endFeed() { if feed.take() != nil { trees = [:] } }
+  mutating func endFeed() { if feed.take() != nil { (trees, first) = ([:], nil) } }
 
   private func usable(_ candidates: [SlotIndex?], _ context: borrowing Context) -> [RedirectTarget] {
     var sources: [RedirectTarget] = []
