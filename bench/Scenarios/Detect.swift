@@ -20,7 +20,7 @@ struct Detect: BenchScenario {
   @Option(help: "Number of members that crash together. The times then hold for the last of them.")
   var victims = 1
 
-  func checkOptions() throws { try check("--victims", victims, in: 1...1_000_000, " members") }
+  func checkOptions() throws { try check("--victims", victims, in: 1...max(1, nodes - 1), " members") }
 
   var question: Question {
     guard victims == 1 else {
@@ -30,9 +30,6 @@ struct Detect: BenchScenario {
   }
 
   func measure(in cluster: any Cluster) throws -> Samples {
-    guard victims < cluster.plan.nodes else {
-      throw StepFailure("--victims \(victims) leaves no survivor among \(cluster.plan.nodes) members: raise --nodes")
-    }
     try cluster.form()
     let picked = cluster.pick(victims)
     try cluster.beginMeasuring()

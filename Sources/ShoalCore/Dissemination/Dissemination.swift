@@ -38,6 +38,7 @@ struct Dissemination {
   /// without help; changes that begin at this member need a new tree.
   mutating func follow(_ change: MemberChange, in context: inout Context) {
     let index = change.index
+    if change.kind == .joined, change.origin.source == .admission || change.origin.source == .tree { feed.close() }
     if change.kind == .left {
       // A joiner ignores the goodbye of a member that it does not know yet, and may then find that member in a page.
       if context.members.table.leaveReason(index) != .superseded { feed.append(index, at: nil) }

@@ -31,7 +31,7 @@ struct Feed {
   /// How long after the latest records more are expected, so that comparisons of member lists wait. In a
   /// larger cluster, it is a millisecond for each member, up to `idleTime`.
   private static let quietTime = Nanoseconds.milliseconds(500)
-  /// Most links of a member. Further subscribers get no feed.
+  /// Most links of a member. Further subscribers are disconnected, and joiners then turn to their next source.
   private static let linkLimit = 64
   private static let upstreamLimit = 4
   /// Capacity of the log. A full log is emptied, and later subscribers get its records by anti-entropy.
@@ -39,7 +39,8 @@ struct Feed {
 
   /// When this member began to take part in the feed; nil while there is none.
   private(set) var startedAt: Instant?
-  private var invitedAt = Instant.zero
+  /// Until when this member may add records.
+  private var openUntil = Instant.zero
   private var activeAt = Instant.zero
   /// Whether this member has sent an invitation, so that it may add records without an upstream link.
   private var isOrigin = false
@@ -54,7 +55,7 @@ struct Feed {
   /// Whether records that this member adds now reach the others.
   func isOpen(in context: borrowing Context) -> Bool {
     startedAt != nil && context.now < activeAt + Self.freshTime + context.patience
-      && context.now < invitedAt + Self.lifetime && (isOrigin || links.contains { $0.isUpstream })
+      && context.now < openUntil && (isOrigin || links.contains { $0.isUpstream })
   }
 
   /// The time until which more records are expected.
@@ -66,15 +67,18 @@ struct Feed {
   // MARK: Beginning and ending
 
   mutating func begin(at now: Instant) {
-    if startedAt == nil { (startedAt, invitedAt) = (now, now) }
+    if startedAt == nil { (startedAt, openUntil) = (now, now + Self.lifetime) }
     activeAt = now
   }
 
   /// Notes that this member has invited all others.
   mutating func originate(at now: Instant) {
     begin(at: now)
-    (invitedAt, isOrigin) = (now, true)
+    (openUntil, isOrigin) = (now + Self.lifetime, true)
   }
+
+  /// Adds no further records until the next invitation, because a member has joined without a link.
+  mutating func close() { openUntil = .zero }
 
   /// Subscribes at the member that has passed an invitation on, unless this member is linked already.
   mutating func invited(by sender: SlotIndex, in context: inout Context) {
@@ -82,7 +86,7 @@ struct Feed {
     let upstream = links.filter(\.isUpstream).map(\.id) + dials
     let isRace = context.now < (startedAt ?? context.now) + Self.raceTime && !context.isDownloading
     begin(at: context.now)
-    invitedAt = context.now
+    openUntil = context.now + Self.lifetime
     guard upstream.count < (isRace ? Self.upstreamLimit : 1), context.streams.count < context.settings.streamLimit,
       !(links.map(\.id) + dials).contains(where: { context.streams[$0]?.peer == peer })
     else { return }
@@ -111,7 +115,8 @@ struct Feed {
   /// Adds a subscriber. A subscriber that downloads the list gets only goodbyes and later records. Returns false when there are too
   /// many subscribers.
   mutating func add(subscriber id: StreamID, isDownloading: Bool, at now: Instant) -> Bool {
-    guard links.count < Self.linkLimit else { return false }
+    // The admitting member is the last source of its joiners, so only the limit on streams applies to it.
+    guard links.count < Self.linkLimit || isOrigin && isDownloading else { return false }
     if startedAt == nil { begin(at: now) }
     links.append(
       Link(id: id, isUpstream: false, sent: 0, listed: isDownloading ? log.count : 0, nextSlot: isDownloading ? 0 : nil)

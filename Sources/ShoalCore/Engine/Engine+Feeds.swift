@@ -27,7 +27,9 @@ extension Engine {
     guard case .awaitingList(let joiner, let followsFeed) = context.streams[id] else { return }
     guard !context.refusesForeign(joiner.cluster, at: joiner.endpoint, on: id) else { return }
     context.streams[id] = .serving(peer: joiner.id)
-    if followsFeed { _ = dissemination.feed.add(subscriber: id, isDownloading: true, at: context.now) }
+    if followsFeed, !dissemination.feed.add(subscriber: id, isDownloading: true, at: context.now) {
+      return context.drop(id)
+    }
     // If the admitting member has died before it announced the joiner, the others learn of the joiner from here.
     if context.members.find(joiner.id) == nil {
       _ = merge(.alive(joiner), from: NewsOrigin(source: followsFeed ? .feed : .piggyback, teller: joiner.id))
@@ -43,10 +45,8 @@ extension Engine {
   /// Merges the records that have come by a link of a feed. They go on to the other links at the end of the call.
   mutating func takeFeed(_ reader: inout ByteReader, on id: StreamID, from peer: NodeID) throws(WireError) {
     guard dissemination.feed.isLink(id) else { throw .malformed }
-    context.members.reserve(
-      min(
-        context.members.table.slotCount + reader.remaining / context.members.me.updateBytes,
-        context.settings.memberLimit))
+    let records = reader.remaining / max(Self.shortRecordBytes, context.members.me.updateBytes)
+    context.members.reserve(min(context.members.table.slotCount + records, context.settings.memberLimit))
     while context.phase != .stopped, let update = try reader.nextReceivedUpdate() {
       guard update.kind != .dead else { throw .malformed }
       _ = try merge(update, from: NewsOrigin(source: .feed, teller: peer))

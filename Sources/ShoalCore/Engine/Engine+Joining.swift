@@ -67,6 +67,7 @@ extension Engine {
     let followsFeed = joiner.followsFeed
     if followsFeed, !dissemination.feed.isLink(id) { dissemination.feed.link(toSource: id, at: context.now) }
     try makeRoom(forPagesAfter: reader)
+    context.outbox.events.reserveCapacity(context.outbox.events.count + reader.remaining / Self.shortRecordBytes)
     try takeUpdates(&reader, on: id, from: NewsOrigin(source: .page))
     guard context.phase != .stopped else { return }
     dissemination.feed.received(on: id)
@@ -78,6 +79,9 @@ extension Engine {
     if followsFeed { context.streams[id] = .feeding(peer: peer) }
     joinEnded(keeping: followsFeed ? id : nil)
   }
+
+  /// The length of a short record in a page or a feed, to estimate the number of records in a frame.
+  static let shortRecordBytes = 56
 
   /// Makes room for the whole member list, if this page tells its length. Growing step by step would rebuild the
   /// look-ups twenty times.

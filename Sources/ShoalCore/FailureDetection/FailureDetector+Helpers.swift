@@ -12,7 +12,9 @@ extension FailureDetector {
     }
     guard wanted > 0 else { return }
     // After a mass failure, most random helpers would be dead.
-    if probes[position].region == nil, let survivors = sweep?.survivors.latest, !survivors.isEmpty {
+    if probes[position].region == nil || sweep?.isRefusal == true, let survivors = sweep?.survivors.latest,
+      !survivors.isEmpty
+    {
       let start = context.random.below(survivors.count)
       for step in survivors.indices where probes[position].helpers.count < max(1, wanted - 1) {
         guard let helper = context.members.find(survivors[(start + step) % survivors.count]) else { continue }

@@ -263,7 +263,9 @@ extension FailureDetector {
     noteForSweep(probe, in: &context)
     guard let target = context.members.find(probe.target), context.members.status(target).isLiving else { return }
     if probe.purpose == .periodic { context.counters.probesFailed += 1 }
-    if let region = probe.region, probe.bypass != nil || !blamesTarget(probe, in: context) {
+    // In a mass failure, a refusal counts against the target, although no member of its region is left as a witness.
+    let isSwept = probe.stream == .refusedTwice && sweep?.isRefusal == true && sweep?.isMassFailure == true
+    if let region = probe.region, probe.bypass != nil || !isSwept && !blamesTarget(probe, in: context) {
       return regionSilent(region, after: probe, in: &context)
     }
     switch probe.purpose {

@@ -22,7 +22,7 @@ struct Sweep {
   /// How long a sweep is remembered after its last probe. No other sweep begins meanwhile.
   static let memory = Nanoseconds.seconds(2)
 
-  /// The members that were not probed yet, in random order.
+  /// The members that were not probed yet, in random order. Those in the first victim's region are probed first.
   var remaining: [NodeID]
   /// The members that were probed first.
   var sample: [NodeID] = []
@@ -55,16 +55,24 @@ struct Sweep {
 extension FailureDetector {
   /// Counts a failed probe for the sweep, or begins a sweep if the probe points to a mass failure.
   mutating func noteForSweep(_ probe: Probe, in context: inout Context) {
-    guard probe.region == nil else { return }
     let isRefusal = probe.stream == .refusedTwice
+    guard isRefusal || probe.region == nil else { return }
     if probe.purpose == .sweep, isRefusal || sweep?.isRefusal == false { sweep?.failures += 1 }
+    // A firewall between regions may refuse connections too, and a cut gets `crossRegionTimeout`.
+    guard probe.region == nil || context.homeCount == 1 else { return }
     // Silence may be a short outage, or this process may be overloaded. So it counts only at the end of a suspicion.
     guard sweep == nil, isRefusal || probe.purpose == .jury && probe.stream.isSilent && context.patience == 0,
       context.uses([.adaptiveTimeout, .shortWindow]), !probe.helpers.isEmpty, 2 * probe.nackCount <= probe.helpers.count
     else { return }
-    var others = context.members.living.filter { $0 != context.members.myIndex && context.farRegion(of: $0) == nil }
-      .map { context.members.id($0) }.filter { $0 != probe.target }
-    context.random.shuffle(&others)
+    var (near, far) = ([NodeID](), [NodeID]())
+    for index in context.members.living where index != context.members.myIndex {
+      let id = context.members.id(index)
+      guard id != probe.target else { continue }
+      if context.farRegion(of: index) == probe.region { near.append(id) } else if isRefusal { far.append(id) }
+    }
+    context.random.shuffle(&near)
+    context.random.shuffle(&far)
+    let others = far + near
     sweep = Sweep(remaining: others, isRefusal: isRefusal)
     for helper in probe.helpers.indices where probe.hasNacked(helper) { sweep?.survivors.note(probe.helpers[helper]) }
     context.timers.set(.sweep, at: context.now)
@@ -82,9 +90,11 @@ extension FailureDetector {
     let running = probes.entries.count { $0.purpose == .sweep }
     if !current.isMassFailure, current.showsMassFailure(running: running) {
       current.isMassFailure = true
-      // The sample was probed without witnesses.
-      if !current.isRefusal { current.remaining += current.sample }
+      // Only refusals in this member's region have counted as evidence so far.
+      current.remaining += current.sample.filter { !current.isRefusal || context.farRegion(of: $0) != nil }
     }
+    // The failure may end at the border of a region.
+    if current.isMassFailure, current.started - running > 4 * current.failures { current.remaining = [] }
     var room = current.isMassFailure ? Sweep.probeLimit - running : Sweep.sampleSize - current.started
     var targets: [SlotIndex] = []
     while room > 0, probes.entries.count + targets.count < ProbeTable.limit, let id = current.remaining.popLast() {

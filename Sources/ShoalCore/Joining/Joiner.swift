@@ -37,6 +37,8 @@ struct Joiner {
     var stream: StreamID?
     let followsFeed: Bool
     let roundTrip: Nanoseconds
+    /// The time from the request to the admission. It is long when the machines are overloaded.
+    let admissionTime: Nanoseconds
   }
 
   /// Most pings to the checker. Where all are lost, the checker connects over TCP.
@@ -45,6 +47,7 @@ struct Joiner {
   /// members that others have announced at the same time. Later ones are announced to the joiner as well.
   private static let listDelay = Nanoseconds.milliseconds(30)
   /// How long a source that has accepted the connection may take for the handshake, before the next source is dialled.
+  /// Twice the time that the admission took is added.
   private static let handshakePatience = Nanoseconds.seconds(1)
   /// Key of the timer that ends the download of a joiner that wants to leave.
   private static let giveUpKey = UInt64.max
@@ -125,9 +128,11 @@ struct Joiner {
     on id: StreamID, by admitter: RedirectTarget, sources: [RedirectTarget], followsFeed: Bool,
     in context: inout Context
   ) {
-    let roundTrip = if case .asking(let request) = state { request.roundTrip } else { Nanoseconds(0) }
+    guard case .asking(let request) = state else { return }
     state = .downloading(
-      Download(sources: sources, spare: id, admitter: admitter, followsFeed: followsFeed, roundTrip: roundTrip))
+      Download(
+        sources: sources, spare: id, admitter: admitter, followsFeed: followsFeed, roundTrip: request.roundTrip,
+        admissionTime: context.now.since(request.askedAt)))
     context.streams[id] = .pulling(peer: admitter.id)
     context.isDownloading = true
     if followsFeed || !context.uses(.batchedAnnouncements) {
@@ -152,7 +157,8 @@ struct Joiner {
       guard last.isConnected else { return tryNextSource(in: &context) }
       download.dials[download.dials.count - 1].isConnected = false
       state = .downloading(download)
-      context.timers.set(.joiner, key: key, at: context.now + Self.handshakePatience + context.patience)
+      let wait = Self.handshakePatience + 2 * download.admissionTime + context.patience
+      context.timers.set(.joiner, key: key, at: context.now + wait)
       return false
     }
   }
@@ -172,7 +178,7 @@ struct Joiner {
     let source = download.sources.removeFirst()
     let id = context.dial(
       source.id, at: source.endpoint, for: .dialingSource(peer: source.id),
-      patience: context.settings.joinTimeout + context.patience)
+      patience: context.settings.joinTimeout + 2 * download.admissionTime + context.patience)
     download.dials.append((id, false))
     let wait = max(SeedSearch.redialWait, 2 * download.roundTrip) + context.patience
     context.timers.set(.joiner, key: id.raw, at: context.now + wait)

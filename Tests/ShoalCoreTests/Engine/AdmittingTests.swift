@@ -10,9 +10,10 @@ import Testing
       tags: [:], supersedes: nil, release: release)
   }
 
-  /// Admits twenty joiners of one release, and returns the tags of the fields in each admission.
-  private static func admit(release: String, by node: inout LoneNode) throws -> [[UInt8]] {
-    for number in 0..<20 {
+  /// Admits joiners of one release, and returns the tags of the fields in each admission.
+  private static func admit(release: String, numbers: Range<Int> = 0..<20, by node: inout LoneNode) throws -> [[UInt8]]
+  {
+    for number in numbers {
       let joiner = record(number, release: release)
       var hello = WireSamples.bytes(of: .hello(.current), carrying: [.alive(joiner)])
       hello.writeField(FieldTag.answersChecks) { _ in }
@@ -30,7 +31,7 @@ import Testing
       while let field = try reader.nextField() { tags.append(field.tag) }
       admissions.append(tags)
     }
-    #expect(admissions.count == 20)
+    #expect(admissions.count == numbers.count)
     return admissions
   }
 
@@ -61,6 +62,15 @@ import Testing
       CarriedNews.forEachClaim(inDatagram: datagram.bytes.rawSpan) { claim, _ in announced.insert(claim.id) }
     }
     #expect(announced.isSuperset(of: (0..<20).map { Self.record($0, release: "").id }))
+  }
+
+  @Test("after a joiner of release 0.4, an open feed takes no more joiners, because that one would miss them")
+  func olderJoinerInFeed() throws {
+    var node = LoneNode(name: "me", seed: 1)
+    _ = try Self.admit(release: ShoalVersion.current, by: &node)
+    _ = try Self.admit(release: "0.4.0", numbers: 20..<21, by: &node)
+    node.advance(by: .milliseconds(300))
+    #expect(try !Self.admit(release: ShoalVersion.current, numbers: 21..<22, by: &node)[0].contains(FieldTag.feed))
   }
 
   @Test("records are taken in bulk only from a link of a feed")

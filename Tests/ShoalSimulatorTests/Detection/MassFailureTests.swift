@@ -26,6 +26,32 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
+  @Test("killed members of other regions are found as well", arguments: [1, 2, 5], 1...3)
+  func regions(survivors: Int, seed: UInt64) {
+    var conditions = NetworkConditions.lan
+    conditions.topology = Topology(regions: 3, latency: .milliseconds(40))
+    let world = World(seed: seed, network: conditions)
+    world.start(36)
+    world.run(for: .seconds(15))
+    for name in names(survivors..<36) { world.crash(name) }
+    #expect(world.run(until: \.isOneView, limit: .seconds(8)) != nil)
+    #expect(world.members(at: "node-0").count == survivors)
+    #expect(world.verify().isEmpty, "\(world.violations)")
+  }
+
+  @Test("a firewall that rejects the packets between two regions for a few seconds costs no member")
+  func rejectingUplink() {
+    var conditions = NetworkConditions.lan
+    conditions.topology = Topology(regions: 2, latency: .milliseconds(40))
+    let world = World(seed: 1, network: conditions)
+    world.start(20)
+    world.run(for: .seconds(15))
+    let links = Links.between(.named(world.nodes(in: "region-0")), and: .named(world.nodes(in: "region-1")))
+    world.schedule([.refuseStreams(links), .sizeLimit(links, bytes: 0)].map { .from(world.now, for: .seconds(6), $0) })
+    world.run(for: .seconds(20))
+    #expect(world.faults.deaths == 0)
+  }
+
   @Test("one killed member is no reason to probe all others")
   func single() {
     let world = formed(40)
