@@ -228,7 +228,7 @@ package struct Engine: ~Copyable {
   /// Timers that wait for answers: when they fire, a request is repeated, given up or started anew. After a stall of
   /// this process they are postponed.
   private static let patientTimers: [TimerKind] = [
-    .probeStep, .pendingPing, .redirect, .redial, .joiner, .check, .cohort, .stream, .compare,
+    .probeStep, .pendingPing, .redirect, .redial, .joiner, .check, .stream, .compare,
   ]
 
   /// Removes the earliest timers if they have no purpose any more, such as the timers of answered pings. Otherwise they

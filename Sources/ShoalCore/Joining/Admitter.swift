@@ -16,7 +16,7 @@ struct Admitter {
   /// How long the first applicant of a cohort waits for others.
   private static let gatherTime = Nanoseconds.milliseconds(3)
   /// In a mass join, a cohort waits this long for each of its applicants, again and again while it keeps growing.
-  private static let growthTimePerApplicant = Nanoseconds.milliseconds(1) / 4
+  private static let growthTimePerApplicant = Nanoseconds.milliseconds(1) / 10
   /// A cohort stops growing after this time or at this size, before its streams time out or reach their limit.
   private static let longestGrowth = Nanoseconds.seconds(3)
   private static let largestGrowingCohort = 4_000
@@ -101,13 +101,13 @@ struct Admitter {
   }
 
   /// Returns whether the cohort that is due waits for more applicants, and then sets its timer again. It waits while it
-  /// has grown by an eighth since the last look, or as many are being checked. Every member pays for each cohort, so a
+  /// has grown by a sixteenth since the last look, or as many are being checked. Every member pays for each cohort, so a
   /// mass join should need few of them.
   mutating func keepsGathering(in context: inout Context) -> Bool {
     let (size, last) = (checked.count, growth ?? (since: context.now, size: 0))
     let arrivals = size - last.size + max(0, applicants.count - size)
     guard context.uses(.batchedAnnouncements), applicants.count >= Newcomers.burst, size < Self.largestGrowingCohort,
-      context.now < last.since + Self.longestGrowth, 8 * arrivals >= size
+      context.now < last.since + Self.longestGrowth, 16 * arrivals >= size
     else {
       growth = nil
       return false
