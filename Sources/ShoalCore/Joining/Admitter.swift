@@ -65,7 +65,7 @@ struct Admitter {
 
   /// Begins further checks, after the answers to the previous ones have had time to arrive.
   mutating func beginRoundOfChecks(in context: inout Context) {
-    checksLeft = unchecked.isEmpty ? nil : Self.checksPerRound
+    checksLeft = unchecked.isEmpty ? nil : context.uses(.batchedAnnouncements) ? Self.checksPerRound : .max
     guard checksLeft != nil else { return unchecked = Fifo() }
     context.timers.set(.checkRound, at: context.now + Self.checkRoundTime)
     beginChecks(in: &context)

@@ -170,6 +170,13 @@ import Testing
     #expect(world.node(named: "node-0")?.engine.counters.joinsAdmitted == 29)
   }
 
+  @Test("plain SWIM admits all joiners at once, so that comparisons do not make it look slower than it is")
+  func classicAtOnce() {
+    let world = World(seed: 5, configuration: .classic, checks: .off)
+    world.start(150)
+    #expect(world.run(until: { $0.isOneView && $0.admittedCount == 150 }, limit: .milliseconds(20)) != nil)
+  }
+
   @Test("plain SWIM sends no trees, no digests and nobody on")
   func classic() {
     let world = World(seed: 5, configuration: .classic, checks: .off)
