@@ -31,7 +31,10 @@ import Testing
     }
     world.run(for: .seconds(7))
     world.healEverything()
-    for name in seeds where !world.admitted.contains(name) { world.restart(name) }
+    for name in seeds where !world.admitted.contains(name) {
+      // `restart` refuses a process that has crashed while it was leaving.
+      if !world.restart(name) { world.join(name, through: seeds) }
+    }
 
     func isDone(_ world: World) -> Bool {
       world.isOneView && world.admittedCount == world.nodes.count { $0.state == .running }
