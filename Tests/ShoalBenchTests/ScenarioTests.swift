@@ -80,6 +80,20 @@ import Testing
     let figures = try self.figures("converge --nodes 20 --runs 2")
     #expect(try #require(figures(.timeToOneView).max) > 0)
     #expect(try #require(figures(.seedBytes).mean) < #require(figures(.totalBytes).mean))
+    // The first joiner gets the list from the seed, and each other one dials a fellow as well.
+    #expect(abs(try #require(figures(.connectionsPerJoiner).max) - 37.0 / 19) < 0.01)
+    #expect((3..<4).contains(try #require(figures(.datagramsPerJoiner).max)))
+    #expect((1..<1.2).contains(try #require(figures(.copiesPerRecord).max)))
+    #expect(figures(.repairsPerJoiner).max == 0)
+  }
+
+  @Test("many members may crash at once, but one must survive")
+  func victims() throws {
+    let figures = try self.figures("detect --nodes 20 --victims 18 --crash killed --runs 2")
+    let (first, everywhere) = (try #require(figures(.firstDead).max), try #require(figures(.deadEverywhere).max))
+    #expect(0 < first && first <= everywhere)
+    #expect(figures(.falseDeaths).max == 0)
+    #expect(throws: (any Error).self) { try self.figures("detect --nodes 20 --victims 20") }
   }
 
   @Test("nodes may start over a while, and the time counts from the last one's start")

@@ -19,7 +19,7 @@ import Testing
   /// The parts of an engine, each with the folder that alone may write its state.
   private static let owners = [
     "detector": "FailureDetection", "dissemination": "Dissemination", "antiEntropy": "Repair", "metadata": "Metadata",
-    "coordination": "Coordination", "seeds": "Joining", "desk": "Joining",
+    "coordination": "Coordination", "seeds": "Joining", "joiner": "Joining", "admitter": "Joining",
   ]
 
   @Test("no folder uses a type of a later one", arguments: folders.keys.sorted())

@@ -38,6 +38,12 @@ struct HealthTests {
     #expect(degraded.level == .degraded && degraded.summary.contains("One more, and nobody coordinates."))
   }
 
+  @Test("dead members whose tombstones were dropped are counted too")
+  func forgottenDead() {
+    let health = Self.health { ($0.dead, $0.massFailure.forgotten) = (["a", "b", "c", "d", "e", "f"], 20_000) }
+    #expect(health.findings.contains { $0.cause == "a, b, c, d, e and 20001 more died." })
+  }
+
   @Test("a member that the others hold for dead says so, and nothing about the others")
   func heldDead() {
     let health = Self.health {
