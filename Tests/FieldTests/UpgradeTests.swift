@@ -47,6 +47,35 @@ extension OutageFieldTests {
     }
 
     @Test(
+      "agents of both releases join at once through a seed node of either, and two survivors report the others' deaths",
+      arguments: [false, true])
+    func massJoin(isSeedFormer: Bool) async throws {
+      let former = try #require(BuiltPrograms.lastRelease)
+      try await FieldNetwork.run { network in
+        let names = (1...24).map { "n\($0)" }
+        for (number, name) in names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
+        try network.startAgent(on: "n1", program: isSeedFormer ? former : BuiltPrograms.shoal, preset: "lan")
+        try await network.until("the seed node runs") { network.living(at: "n1") == 1 }
+        // The seed node finds all requests waiting when it continues.
+        network.signal("n1", SIGSTOP)
+        for (number, name) in names.enumerated().dropFirst() {
+          let program = number % 4 == 3 ? former : BuiltPrograms.shoal
+          try network.startAgent(on: name, ["--seed", FieldNetwork.seed], program: program, preset: "lan")
+        }
+        try await network.until("all joiners wait") {
+          network.succeeds("test $(grep -c ':1F0A .* 0[18] ' /proc/net/tcp) -ge 23", on: "n1")
+        }
+        network.signal("n1", SIGCONT)
+        try await network.until("all see all") { names.allSatisfy { network.living(at: $0) == names.count } }
+
+        for name in names where name != "n2" && name != "n3" { network.signal(name, SIGKILL) }
+        try await network.until("the status counts the deaths") {
+          try ["n2", "n3"].allSatisfy { try network.shoal($0, "status").text.contains("and 17 more died") }
+        }
+      }
+    }
+
+    @Test(
       "five agents are updated one after the other, and taken back: all the time one of them coordinates, and no message and no entry is lost",
       arguments: [["--expected-size", "3"], ["--voter", "n3", "--voter", "n4", "--voter", "n5"]])
     func rolling(quorum: [String]) async throws {

@@ -59,7 +59,10 @@ public final class Mesh: MessageSender {
   /// its suspicions of other members to itself.
   public var isIsolated: Bool { driver.read { $0.isIsolated } }
   /// This member's current lifecycle phase, such as joining or admitted.
-  public var phase: NodePhase { publisher.read { $0.isStopped } ? .stopped : driver.read { $0.phase } }
+  public var phase: NodePhase {
+    guard !publisher.read({ $0.isStopped }) else { return .stopped }
+    return driver.read { $0.phase == .admitted && $0.isFetchingMembers ? .joining : $0.phase }
+  }
   /// Why the latest attempt to join failed, in a sentence; nil once this process is a member, and before the first
   /// failure.
   public var joinFailure: String? { publisher.read { $0.joinFailure } }

@@ -4,10 +4,11 @@ extension Context {
   /// Sends one datagram to a known member, and fills it up with membership updates.
   ///
   /// If this member suspects the receiver or considers it dead, the datagram says so first, so that the receiver can
-  /// refute it in its answer.
+  /// refute it in its answer. The state of the member `subject` follows.
   mutating func send(
     _ type: DatagramType, sequence: UInt32, to index: SlotIndex,
-    target: NodeID = .unknown, introducingMyself: Bool = false, by way: DatagramWay = .any
+    target: NodeID = .unknown, introducingMyself: Bool = false, tellingOf subject: SlotIndex? = nil,
+    by way: DatagramWay = .any
   ) {
     guard let endpoint = members.endpoint(index) else { return }
     let start = beginDatagram(type, sequence: sequence, target: target)
@@ -15,6 +16,7 @@ extension Context {
       outbox.bytes.writeField(FieldTag.update) { members.writeUpdate(about: index, to: &$0) }
       counters.updatesSent += 1
     }
+    if let subject { outbox.bytes.writeField(FieldTag.update) { members.writeUpdate(about: subject, to: &$0) } }
     if introducingMyself { members.writeMyself(to: &outbox.bytes) }
     counters.updatesSent += UInt64(
       queue.fill(

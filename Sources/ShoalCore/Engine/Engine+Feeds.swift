@@ -15,16 +15,18 @@ extension Engine {
     guard case .alive(let joiner)? = try reader.nextUpdate(), joiner.id == peer else { throw .malformed }
     context.streams[id] = .awaitingList(joiner: joiner, followsFeed: wanted.contains(.feed))
     // A joiner may be faster than the admission of its source.
-    if context.phase != .joining, !context.isDownloading { serveList(on: id) }
+    if context.phase != .joining, !context.isDownloading || self.joiner.isWaitingForList { serveList(on: id) }
   }
 
-  /// Sends the first page of the member list to the joiners that have waited for it.
+  /// Sends the first page of the member list to the joiners that have waited for it. If this member has no list, they
+  /// are disconnected, and turn to their next source.
   mutating func serveWaitingJoiners() {
     for entry in context.streams.entries { if case .awaitingList = entry.role { serveList(on: entry.id) } }
   }
 
   private mutating func serveList(on id: StreamID) {
     guard case .awaitingList(let joiner, let followsFeed) = context.streams[id] else { return }
+    guard !self.joiner.isWaitingForList else { return context.drop(id) }
     guard !context.refusesForeign(joiner.cluster, at: joiner.endpoint, on: id) else { return }
     context.streams[id] = .serving(peer: joiner.id)
     if followsFeed, !dissemination.feed.add(subscriber: id, isDownloading: true, at: context.now) {

@@ -32,7 +32,7 @@ extension Engine {
   /// Whether all seeds that this process has asked for admission have failed or refused, and it now waits before it
   /// asks them again.
   package var isBetweenJoinRounds: Bool {
-    context.phase == .joining && !seeds.isInRound(context)
+    context.phase == .joining && !seeds.isInRound(context) || joiner.isWaitingForList
   }
 
   package var myself: Member {

@@ -92,8 +92,19 @@ extension Engine {
     context.members.reserve(min(Int(clamping: try content.readVarint()), context.settings.memberLimit))
   }
 
-  /// Completes this process's join when all pages of the member list have arrived, or all sources have failed. A
-  /// comparison of member lists then brings the missing members.
+  /// Handles a download that has ended without the whole member list. A joiner that went on alone would elect itself,
+  /// so it looks for its seed nodes instead, for as long as a process without admission would.
+  mutating func downloadFailed() {
+    if let farewell { joiner.sayGoodbye(for: farewell, in: &context) }
+    guard farewell == nil, !joiner.isWaitingForList, !seeds.found.isEmpty else { return joinEnded() }
+    joiner.awaitList(in: &context)
+    if let patience = context.settings.foundsAloneAfter { joiner.giveUp(after: patience, in: &context) }
+    serveWaitingJoiners()
+    seeds.watch.hurry(for: SeedWatch.departureTime, now: context.now)
+    endRoundIfOver()
+  }
+
+  /// Completes this process's join when it has the member list, or no longer waits for it.
   mutating func joinEnded(keeping link: StreamID? = nil) {
     joiner.end(keeping: link, in: &context)
     context.outbox.events.append(.admitted(myself, founded: false))

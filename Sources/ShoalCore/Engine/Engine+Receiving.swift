@@ -135,6 +135,7 @@ extension Engine {
     switch header.type {
     case .ping:
       context.send(.ack, sequence: header.sequence, to: index, introducingMyself: hasRefuted, by: way)
+      if joiner.isWaitingForList { antiEntropy.startStreamRepair(with: index, in: &context) }
     case .pingRequest:
       relay(header, requester: index)
       return

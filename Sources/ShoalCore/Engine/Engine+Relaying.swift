@@ -8,6 +8,10 @@ extension Engine {
       context.send(.nack, sequence: header.sequence, to: requester)
       return
     }
+    // The asking member has missed a goodbye, and would take a plain nack as evidence of a death.
+    guard context.members.status(target) != .left else {
+      return context.send(.nack, sequence: header.sequence, to: requester, tellingOf: target)
+    }
     let purpose = PendingPing.Purpose.relay(requester: context.members.id(requester), sequence: header.sequence)
     guard
       !context.pings.isRelaying(

@@ -40,9 +40,8 @@ extension Engine {
     case .dialingFeed: dissemination.feed.subscribe(on: id, peer: peer, in: &context)
     case .dialingRepair(let expected):
       // The process at a seed's address may turn out to be a known living member. Then the two member lists need no
-      // comparison.
-      let isFound =
-        expected == .unknown && context.members.find(peer).map { context.members.status($0).isLiving } == true
+      // comparison, unless this member has no list yet.
+      let isFound = expected == .unknown && context.members.isLiving(peer) && !joiner.isWaitingForList
       guard expected == .unknown || expected == peer, peer != context.members.me.id, !isFound else {
         seeds.dialEnded(id, hasAnswered: true)
         context.drop(id)
@@ -209,9 +208,11 @@ extension Engine {
         context.write(.pageRequest(cursor: next), on: id)
       } else {
         antiEntropy.repairPulled(id, in: &context)
+        if joiner.isWaitingForList { joinEnded() }
       }
     case (.updates, .pulling), (.updates, .repairing), (.updates, .serving), (.updates, .feeding):
       try takeUpdates(&reader, on: id, from: NewsOrigin(source: .repair, teller: role.peer))
+    case (.updates, .awaitingList): context.drop(id)
     case (.metadataRequest(let request), .accepted), (.metadataRequest(let request), .servingMetadata):
       metadata.serveMetadata(request, to: role.peer, on: id, in: &context)
     case (.metadataChunk(let head), .pullingMetadata(let owner, let peer)):
@@ -262,7 +263,7 @@ extension Engine {
     switch role {
     case .dialing(let seed), .standby(let seed, _), .asking(let seed, _):
       seedFailed(seed, failure: failure)
-    case .pulling, .dialingSource: if joiner.failed(id, in: &context) { joinEnded() }
+    case .pulling, .dialingSource: if joiner.failed(id, in: &context) { downloadFailed() }
     case .applying: admitter.remove(id)
     case .dialingRepair, .comparing, .repairing:
       seeds.dialEnded(id, hasAnswered: false)

@@ -161,7 +161,7 @@ package struct Engine: ~Copyable {
       case .farewell: stop(.left(farewell ?? .left))
       case .redial: seeds.redial(StreamID(timer.key), in: &context)
       case .redirect: targetSilent(StreamID(timer.key))
-      case .joiner: if joiner.timerDue(key: timer.key, in: &context) { joinEnded() }
+      case .joiner: if joiner.timerDue(key: timer.key, in: &context) { downloadFailed() }
       case .compare: antiEntropy.compareAgain(in: &context)
       case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .news: dissemination.newsGathered(in: &context)
@@ -186,6 +186,7 @@ package struct Engine: ~Copyable {
     // then for a period in which anti-entropy brings what a broken link has withheld.
     let probesFrom = dissemination.feed.hasJoined ? antiEntropy.heldUntil + context.settings.probeInterval : .zero
     guard !context.isDownloading, context.now >= probesFrom else {
+      if joiner.isWaitingForList { _ = seeds.searchIfDue(in: &context) }
       return detector.skipPeriod(in: &context)
     }
     if dissemination.feed.startedAt == nil { admitter.sources.endFeed() }

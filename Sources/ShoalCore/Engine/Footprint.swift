@@ -41,5 +41,8 @@ extension Engine {
       metadataPulls: metadata.pulls.count, activeMetadataPulls: metadata.pulls.activeCount)
   }
 
+  /// Whether this member takes part in a feed, by which many records spread over TCP.
+  package var isInFeed: Bool { dissemination.feed.startedAt != nil }
+
   package var ownIncarnation: UInt64 { context.members.me.incarnation }
 }

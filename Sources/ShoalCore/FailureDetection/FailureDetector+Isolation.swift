@@ -19,6 +19,8 @@ extension FailureDetector {
   /// Checks once in each probe period whether this member has heard any other one lately. If not, it considers itself
   /// cut off.
   mutating func watchIsolation(in context: inout Context) {
+    // A member that is alone has no one to hear. This silence must not count against the members that it meets later.
+    if context.members.livingCount == 1 { hearing.restart(at: context.now) }
     guard context.uses(.isolation), context.members.livingCount >= 3 else {
       if context.isIsolated, context.members.livingCount < 3 {
         context.isIsolated = false

@@ -107,6 +107,8 @@ extension FailureDetector {
     let instant = context.now
     guard instant >= suspicion.scheduledAt else { return }
     if !suspicion.isPublic {
+      // The accusation budget may have postponed this death.
+      if buryIfProven(index, in: &context) { return }
       let isRipe = instant >= publication(of: suspicion, in: context)
       if isRipe, mayPublish(suspicion, in: context) {
         suspicions[suspicion.subject]?.isPublic = true

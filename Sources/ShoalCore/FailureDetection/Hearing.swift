@@ -38,6 +38,9 @@ struct Hearing {
 
   func silence(at now: Instant) -> Nanoseconds { now.since(last) }
 
+  /// Lets the silence begin anew.
+  mutating func restart(at now: Instant) { last = now }
+
   /// Makes up for a stall of this process: the other members were not silent meanwhile, but this process did not
   /// listen.
   mutating func excuse(_ stall: Nanoseconds, now: Instant) {

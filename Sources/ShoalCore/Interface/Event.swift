@@ -49,6 +49,8 @@ package struct JoinFailure: Sendable, Equatable {
     case stream(StreamFailure)
     case refused(Refusal)
     case unresolvable
+    /// The seed has admitted this node, but neither the seed nor the members that it named have sent the member list.
+    case noMemberList
     /// The seed does not reach this node at this address, neither by datagram nor by connection.
     case notReached(Endpoint)
     /// The seed has another election strategy than this node. Nil stands for the built-in rule.

@@ -4,6 +4,8 @@ extension JoinFailure {
     switch cause {
     case .unresolvable:
       "seed \(seed) has no address: its name does not resolve, or its source names none (the log says why)"
+    case .noMemberList:
+      "seed \(seed) admitted this node, but no member has sent the member list; check that a seed node runs and accepts TCP connections"
     case .notReached(let endpoint):
       "seed \(seed) does not reach this node at \(endpoint), neither over UDP nor over TCP; open that port, or set the address where others reach "
         + "this node with --advertise"

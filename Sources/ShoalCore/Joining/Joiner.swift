@@ -2,15 +2,18 @@
 ///
 /// ```
 /// idle ── hello ─▶ asking ── check ─▶ checked ── admitted ─▶ downloading ── last page ─▶ idle
+///                    │                                           ╰─ all sources fail ─▶ waiting ── repair ─▶ idle
 ///                    ╰─── refused, or the connection ends: `SeedSearch` finds the next member
 /// ```
 /// The admitting member names the sources of the member list. The joiner dials the first source, and the next one when
-/// that fails or is slow. The admitting member itself is the last source.
+/// that fails or is slow. The admitting member itself is the last source. After that, the joiner waits until it can
+/// exchange member lists with a seed node, or with a member that pings it.
 struct Joiner {
   private enum State {
     case idle
     case asking(Request)
     case downloading(Download)
+    case waiting
   }
 
   private struct Request {
@@ -59,6 +62,9 @@ struct Joiner {
 
   /// The member that checks whether this process is reachable.
   var checker: Record? { if case .asking(let request) = state { request.checker } else { nil } }
+
+  /// Whether this process is admitted, but all of its sources of the member list have failed.
+  var isWaitingForList: Bool { if case .waiting = state { true } else { false } }
 
   // MARK: Asking for admission
 
@@ -146,6 +152,7 @@ struct Joiner {
   mutating func timerDue(key: UInt64, in context: inout Context) -> Bool {
     switch state {
     case .idle: return false
+    case .waiting: return key == Self.giveUpKey
     case .asking(let request):
       if request.stream.raw == key, context.streams[request.stream] != nil { pingChecker(in: &context) }
       return false
@@ -221,6 +228,22 @@ struct Joiner {
     if download.stream == id { download.stream = nil }
     state = .downloading(download)
     return wasCurrent && tryNextSource(in: &context)
+  }
+
+  /// Reports that all sources have failed, and waits for the list.
+  mutating func awaitList(in context: inout Context) {
+    guard case .downloading(var download) = state else { return }
+    close(&download, except: nil, in: &context)
+    state = .waiting
+    context.outbox.events.append(
+      .joinFailed(JoinFailure(seed: download.admitter.endpoint.description, cause: .noMemberList)))
+  }
+
+  /// Tells the source that this process leaves, because the source may still announce this process to others.
+  func sayGoodbye(for reason: LeaveReason, in context: inout Context) {
+    guard case .downloading(let download) = state, let id = download.stream else { return }
+    let claim = Update.Claim(id: context.members.me.id, incarnation: context.members.me.incarnation)
+    context.write(.updates, on: id) { $0.writeField(FieldTag.update) { Update.left(claim, reason).write(to: &$0) } }
   }
 
   /// Ends the download after `wait` at the latest.

@@ -42,6 +42,8 @@ struct SeedWatch {
 
   /// Whether a living member has an address. O(members), unless the same member had it before.
   mutating func isHeld(_ endpoint: Endpoint, in context: borrowing Context) -> Bool {
+    // A joiner without the member list probes no member, so it cannot tell which members live.
+    guard !context.isDownloading else { return false }
     if let holder = holders[endpoint], let index = context.members.find(holder),
       context.members.status(index).isLiving, context.members.endpoint(index) == endpoint, !replaced.contains(holder)
     {

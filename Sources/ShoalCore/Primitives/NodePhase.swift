@@ -5,7 +5,7 @@
 public enum NodePhase: String, Sendable, Hashable, CaseIterable {
   /// Started, but not told to join a cluster yet.
   case idle
-  /// Searching for a seed node that admits this process.
+  /// Searching for a seed node that admits this process, or waiting for the member list.
   case joining
   /// Admitted: a member of the cluster.
   case admitted

@@ -172,7 +172,8 @@ extension AntiEntropy {
     return context.outbox.bytes.cut(to: end, beyond: limit)
   }
 
-  private mutating func startStreamRepair(with index: SlotIndex, in context: inout Context) {
+  /// Exchanges member lists over a stream, unless this member has begun such a repair already.
+  mutating func startStreamRepair(with index: SlotIndex, in context: inout Context) {
     guard activeRepair == nil, let endpoint = context.members.endpoint(index),
       context.streams.count < context.settings.streamLimit
     else { return }

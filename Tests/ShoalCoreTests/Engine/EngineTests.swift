@@ -67,6 +67,42 @@ struct EngineTests {
     #expect(!node.dialled.isEmpty)
   }
 
+  @Test("a helper that knows that the target has left tells the prober so, and is no witness of a death")
+  func helperTellsOfGoodbye() {
+    var helper = LoneNode(name: "helper", seed: 1)
+    var prober = LoneNode(name: "prober", seed: 2)
+    for record in [alice, carol] { helper.meet(record) }
+    helper.receive(.gossip, carrying: [.left(claim(carol.id, 1), .left)], from: carol.id)
+    // These pings use up the repeats of the goodbye.
+    for _ in 0..<20 { helper.receive(.ping, carrying: [], from: alice.id) }
+    helper.clear()
+    var request: [UInt8] = []
+    DatagramHeader(
+      type: .pingRequest, sequence: 8, age: 0, fingerprint: 0, coordinationFingerprint: 0, target: carol.id
+    ).write(to: &request)
+    helper.receive(request, from: alice.id)
+    helper.advance(by: .milliseconds(500))
+
+    for record in [alice, carol] { prober.meet(record) }
+    for answer in helper.transmits where answer.receiver == alice.id { prober.receive(answer.bytes, from: alice.id) }
+    #expect(prober.events.contains { if case .left(let member) = $0 { member.name == "carol" } else { false } })
+  }
+
+  @Test("a member that was alone for long does not declare the members dead that it then learns of over a stream")
+  func longAlone() {
+    var node = LoneNode(name: "first", seed: 1)
+    node.advance(by: .seconds(200))
+    let stream = node.openStream(from: alice.id)
+    var (request, page) = ([UInt8](), [UInt8]())
+    FrameHeader.repair.write(to: &request)
+    FrameHeader.page(next: 0).write(to: &page)
+    for record in [alice, carol] { page.writeField(FieldTag.update) { Update.alive(record).write(to: &$0) } }
+    for frame in [request, page] { node.deliver(frame, on: stream) }
+    node.advance(by: .seconds(2))
+    let living = node.engine.livingCount
+    #expect(living == 3)
+  }
+
   @Test("one alone sends nothing")
   func aloneIsSilent() {
     var node = LoneNode(name: "first", seed: 1)

@@ -45,6 +45,9 @@ import Testing
     #expect(world.verify().map(\.description) == [], command)
   }
 
+  @Test("members that leave behind a dead relay are not reported as dead", arguments: [2_673, 7_701_751, 7_701_943])
+  func leavers(seed: UInt64) { campaign(seed: seed) }
+
   private static func drawFault(in world: World, seeds: [String], joiners: [String], random: inout PRNG) -> Fault {
     // The earliest joiners are at the top of the tree.
     let admitted = world.members(at: seeds[0]).filter { joiners.contains($0.name) }.sorted {

@@ -26,6 +26,13 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
+  @Test("deaths over the accusation budget follow as soon as a mass failure is evident", arguments: 6...14)
+  func overBudget(seed: UInt64) {
+    let world = formed(20, seed: seed)
+    for name in names(2..<20) { world.crash(name) }
+    #expect(world.run(until: \.isOneView, limit: .seconds(2)) != nil)
+  }
+
   @Test("killed members of other regions are found as well", arguments: [1, 2, 5], 1...3)
   func regions(survivors: Int, seed: UInt64) {
     var conditions = NetworkConditions.lan

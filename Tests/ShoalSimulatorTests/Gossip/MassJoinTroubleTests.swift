@@ -1,0 +1,111 @@
+import ShoalCore
+import ShoalSimulator
+import TestSupport
+import Testing
+
+/// Mass joins that lose their seed node or are overloaded, and mass returns after an outage.
+@Suite struct MassJoinTroubleTests {
+  /// Starts 60 joiners, and kills the seed node and its first joiners before any member has sent the member list.
+  private func orphanedCohort(_ kind: World.CrashKind, seed: UInt64, configuration: CoreConfiguration = .lan) -> World {
+    let world = World(seed: seed, configuration: configuration)
+    world.start(1)
+    world.run(for: .seconds(1))
+    for number in 0..<60 { world.join("late-\(number)", through: ["node-0"]) }
+    _ = world.run(until: { $0.admittedCount == 61 }, limit: .seconds(1))
+    for member in world.members(at: "node-0") where member.seniority <= 4 { world.crash(member.name, kind) }
+    return world
+  }
+
+  @Test(
+    "joiners that get no member list say so, elect no coordinator, and join when the seed node returns",
+    arguments: [World.CrashKind.process, .power], 1...2)
+  func orphans(kind: World.CrashKind, seed: UInt64) {
+    let world = orphanedCohort(kind, seed: seed)
+    var (joined, complaining) = (Set<String>(), Set<String>())
+    world.onEvent = { _, name, event in
+      if case .admitted = event { joined.insert(name) }
+      if case .joinFailed(let reason) = event, reason.contains("member list") { complaining.insert(name) }
+    }
+    world.run(for: .seconds(60))
+    #expect(joined.isEmpty && complaining.count == 57 && world.coordinators.isEmpty)
+    world.restart("node-0", .fresh)
+    #expect(
+      world.run(until: { $0.isOneView && joined.count == 58 && $0.hasOneCoordinator }, limit: .seconds(40)) != nil)
+    #expect(world.verify().isEmpty, "\(world.violations.prefix(3))")
+  }
+
+  @Test("joiners that get no member list go on alone after foundsAloneAfter, and can leave meanwhile")
+  func impatientOrphans() throws {
+    var configuration = CoreConfiguration.lan
+    configuration.membership.foundsAloneAfter = .seconds(20)
+    let world = orphanedCohort(.process, seed: 1, configuration: configuration)
+    world.run(for: .seconds(10))
+    #expect(world.coordinators.isEmpty)
+    let leaver = try #require(world.admitted.last)
+    world.leave(leaver)
+    #expect(world.run(until: { $0.node(named: leaver)?.state != .running }, limit: .seconds(4)) != nil)
+    #expect(world.run(until: { !$0.coordinators.isEmpty }, limit: .seconds(40)) != nil)
+  }
+
+  @Test("seed nodes that list each other form the cluster also when its founder dies before it sends the member list")
+  func orphanedSeeds() throws {
+    let world = World(seed: 1)
+    world.start(3, seeds: 3)
+    _ = world.run(until: { $0.admittedCount == 3 }, limit: .seconds(10))
+    let founder = try #require(world.members(at: "node-0").first { $0.seniority == 1 })
+    try #require(world.nodes.count { $0.engine.isFetchingMembers } == 2)
+    world.crash(founder.name)
+    #expect(world.run(until: { $0.isOneView && $0.hasOneCoordinator }, limit: .seconds(15)) != nil)
+  }
+
+  @Test(
+    "an overloaded seed node with a slow link admits all joiners, and no member is declared dead",
+    .enabled(if: isOptimised), arguments: 1...3)
+  func overloadedSeed(seed: UInt64) {
+    let world = World(seed: seed, checks: .off)
+    world.start(1)
+    world.run(for: .seconds(1))
+    world.limitBandwidth(of: "node-0", toBytesPerSecond: 50_000)
+    world.setReceiveBuffer(of: "node-0", to: 20_000)
+    // The seed node's process gets a fifth of the time.
+    let pause = Fault.pause(.named(["node-0"]))
+    world.schedule((0..<100).map { .from(world.now + .milliseconds(500 * $0), for: .milliseconds(400), pause) })
+    for number in 0..<400 { world.join("late-\(number)", through: ["node-0"]) }
+    let time = world.run(until: { $0.isOneView && $0.admittedCount == 401 }, limit: .seconds(45))
+    #expect(time != nil && world.faults.deaths == 0)
+  }
+
+  /// Runs until all members have one view. Returns the number of members that have taken part in a feed meanwhile.
+  private func fedMembers(untilOneViewOf count: Int, in world: World, limit: Duration) throws -> Int {
+    var fed = Set<String>()
+    let end = world.now + limit
+    while !world.isOneView || world.admittedCount < count {
+      try #require(world.now < end)
+      world.run(for: .milliseconds(100))
+      fed.formUnion(world.nodes.filter { $0.engine.isInFeed }.map(\.name))
+    }
+    print("Z fed", fed.count, limit - (end - world.now), world.dialCount)
+    return fed.count
+  }
+
+  @Test("after a network partition, the records of the other side come by a feed", .enabled(if: isOptimised))
+  func healing() throws {
+    let world = World(seed: 1, checks: .off)
+    world.startFormed(600)
+    world.split((0..<300).map { "node-\($0)" })
+    world.run(for: .seconds(60))
+    try #require(world.members(at: "node-0").count == 300)
+    world.heal()
+    #expect(try fedMembers(untilOneViewOf: 600, in: world, limit: .seconds(15)) > 540)
+  }
+
+  @Test("a whole cluster that restarts from its state files forms by a feed", .enabled(if: isOptimised))
+  func restarting() throws {
+    let world = World(seed: 1, checks: .off)
+    let names = world.start(300)
+    world.run(for: .seconds(20))
+    for name in names { world.crash(name, .power) }
+    for name in names { world.restart(name) }
+    #expect(try fedMembers(untilOneViewOf: 300, in: world, limit: .seconds(3)) > 270)
+  }
+}
