@@ -37,14 +37,15 @@ SOURCES := Package.swift Sources Tests bench Examples
 NODES ?=
 SEED ?= 7
 SEEDS ?= 100
-STORIES ?= 300
+# STORIES is the former name of this variable.
+LONG_SEEDS ?= $(or $(STORIES),300)
 # The first seed of a campaign: another one each time, unless it is given.
 ifeq ($(FIRST),)
 override FIRST := $(shell date +%s)000
 endif
 # Arguments of your own: make bench ARGS="detect --nodes 50", make goals ARGS=--quick
 ARGS ?=
-# A module, or the name of a suite or test: make quick ONLY=ShoalStore, make test ONLY=StoreStoryTests
+# A module, or the name of a suite or test: make quick ONLY=ShoalStore, make test ONLY=StoreScenarioTests
 ONLY ?=
 
 .DEFAULT_GOAL := help
@@ -144,13 +145,13 @@ ifdef NODES
 	.build/release/shoal-bench detect --nodes $(NODES) --seed $(SEED) --runs 1
 endif
 
-campaign: test-build ## Run every campaign with new random seeds, or with those from FIRST on: make campaign SEEDS=100 STORIES=300
-	@.ci/campaigns $(FIRST) $(SEEDS) $(STORIES) $(TEST)
+campaign: test-build ## Run every campaign with new random seeds, or with those from FIRST on: make campaign SEEDS=100 LONG_SEEDS=300
+	@.ci/campaigns $(FIRST) $(SEEDS) $(LONG_SEEDS) $(TEST)
 
-scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, STORIES with stores on disk, and STORIES with permanent faults.
+scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_SEEDS with stores on disk, and LONG_SEEDS with permanent faults.
 	.build/release/shoal-bench campaign --seeds $(SEEDS) --seed $(FIRST)
-	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --ticks 1500 --stores
-	.build/release/shoal-bench campaign --seeds $(STORIES) --seed $(FIRST) --lasting
+	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
+	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
 planted-bugs: ## Check that the campaigns with complete members find bugs planted in leave, recipes, an actor, each CRDT and durable topics; takes minutes.
 	@.ci/install
@@ -202,7 +203,7 @@ check: ## Run the CI checks, and print the time of each step: lint, demos, all t
 
 # Uses the time in which the real tests wait. It must not build in .build/release, whose programs are running.
 check-scenarios:
-	@.ci/step "meanwhile: scenarios" $(MAKE) -o shoal-bench sim scenarios SEEDS=10 STORIES=3 FIRST=1
+	@.ci/step "meanwhile: scenarios" $(MAKE) -o shoal-bench sim scenarios SEEDS=10 LONG_SEEDS=3 FIRST=1
 
 # Uses the core that the main build leaves idle. SwiftPM locks its folder, so this build needs a copy of the project.
 check-demo-build:

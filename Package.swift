@@ -32,7 +32,7 @@ let protobuf = TargetDependencyCondition.when(traits: ["GRPC"])
 
 /// The files of the agent's live page.
 let pageFiles = [
-  "page.html", "page.css", "tools.js", "words.js", "data.js", "stories.js", "verdict.js", "attention.js", "facts.js",
+  "page.html", "page.css", "tools.js", "words.js", "data.js", "timeline.js", "verdict.js", "attention.js", "facts.js",
   "regions.js", "members.js", "table.js", "keys.js", "details.js", "actions.js", "day.js", "link.js",
 ]
 
@@ -369,7 +369,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ShoalSimulatorTests", dependencies: ["TestSupport", "ShoalSimulator", "ShoalCore", "ShoalStore"],
-      exclude: ["Baseline/stories", "Baseline/traces.txt", "Baseline/thousand.txt"],
+      exclude: ["Baseline/timelines", "Baseline/traces.txt", "Baseline/thousand.txt"],
       swiftSettings: testSettings
     ),
     .testTarget(

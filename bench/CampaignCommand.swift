@@ -68,7 +68,7 @@ struct CampaignCommand: ParsableCommand {
 
   private func describe(_ seed: UInt64) {
     let text =
-      lasting ? "\(LastingScenario(seed: seed))" : "\(Scenario(seed: seed, ticks: ticks, storesOnDisk: stores))"
+      lasting ? "\(PermanentFaultScenario(seed: seed))" : "\(Scenario(seed: seed, ticks: ticks, storesOnDisk: stores))"
     print("Scenario \(seed): \(text)\n")
   }
 

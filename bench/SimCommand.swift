@@ -29,7 +29,7 @@ struct SimCommand: ParsableCommand {
 
   func validate() throws {
     try files.checkApart(from: [])
-    guard !files.paths.contains("-") else { throw ValidationError("sim prints its story; name a file instead of -") }
+    guard !files.paths.contains("-") else { throw ValidationError("sim prints its timeline; name a file instead of -") }
     if let nodes { try check("--nodes", nodes, in: 2...500) }
     try check("--ticks", ticks, in: 10...100_000)
   }
@@ -41,15 +41,15 @@ struct SimCommand: ParsableCommand {
     for line in scenario.options { print("  \(line)") }
     print("\nWhat happened:")
     var world: World?
-    let (outcome, story) = scenario.tell { prepared in
+    let (outcome, timeline) = scenario.tell { prepared in
       if !files.paths.isEmpty { prepared.beginRecording() }
       world = prepared
     }
-    for line in story { print(line) }
+    for line in timeline { print(line) }
     print("\n\(outcome.eventsHandled) events in \(outcome.virtualTime.components.seconds) s of virtual time")
     print("Command: \(command)")
     if let run = world.flatMap({ RecordedRun($0, viewsAwaitedSince: .zero) }) {
-      try write(run, of: scenario, outcome, story: story)
+      try write(run, of: scenario, outcome, timeline: timeline)
     }
     guard outcome.violations.isEmpty else {
       print("\n\(FailureText.text(outcome))")
@@ -62,7 +62,7 @@ struct SimCommand: ParsableCommand {
     "shoal-bench sim --seed \(seed)\(nodes.map { " --nodes \($0)" } ?? "") --ticks \(ticks)"
   }
 
-  private func write(_ run: RecordedRun, of scenario: Scenario, _ outcome: ScenarioOutcome, story: [String]) throws {
+  private func write(_ run: RecordedRun, of scenario: Scenario, _ outcome: ScenarioOutcome, timeline: [String]) throws {
     let pictures = run.pictures
     let points = pictures.matrix?.frames.map { Line.Point(x: $0.time, percent: $0.correct * 100) } ?? []
     let chart = Chart(
@@ -84,7 +84,7 @@ struct SimCommand: ParsableCommand {
           findings: findings, chart: chart,
           command: command)
         page.pictures = pictures
-        let events = story.compactMap { $0.wholeMatch(of: /\s*(\S+ s) +(.*)/) }.map { [String($0.1), String($0.2)] }
+        let events = timeline.compactMap { $0.wholeMatch(of: /\s*(\S+ s) +(.*)/) }.map { [String($0.1), String($0.2)] }
         page.details =
           run.slowestLearners + [
             Page.Table("What happened", rows: [["time", "event"]] + events),

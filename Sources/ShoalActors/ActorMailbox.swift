@@ -9,7 +9,7 @@ final class ActorMailbox: Sendable {
 
   private let limit: Int
   private let state = Mutex<(count: Int, cost: Int)>((0, 0))
-  private let turns = Turns()
+  private let turns = AsyncMutex()
 
   init(limit: Int) { self.limit = max(1, limit) }
 

@@ -36,13 +36,13 @@ final class FormerOwners: Sendable {
       let (members, now) = (mesh.members, mesh.clock.now)
       let living = Set(members.map(\.id)).subtracting([mesh.id])
       // Before its first map, any member with partitions may have owned those of this member.
-      let strangers =
+      let others =
         state.map != nil ? [] : members.filter { map.names[$0.id] != nil || $0.flags.contains(.leaving) }.map(\.id)
       for (partition, place) in map.partitions.enumerated() {
         let before =
           state.map?.partitions.indices.contains(partition) == true ? state.map?.partitions[partition].owner : nil
         guard before != place.owner else { continue }
-        let lost = before.map { [$0] } ?? (place.owner == mesh.id ? strangers : [])
+        let lost = before.map { [$0] } ?? (place.owner == mesh.id ? others : [])
         let earlier = state.owners[partition]?.filter { !lost.contains($0.id) } ?? []
         state.owners[partition] = (earlier + lost.map { Owner(id: $0, since: now) }).filter { living.contains($0.id) }
       }

@@ -47,7 +47,7 @@ public final class MeshActorSystem: DistributedActorSystem {
 
   /// The NodeID of the process in which this actor system runs.
   let id: NodeID
-  let reach: Reach
+  let reach: ActorTransport
   /// The owners of keys, as this member knows them; nil in a client.
   let placement: Placement?
   let clock: MeshClock
@@ -69,13 +69,14 @@ public final class MeshActorSystem: DistributedActorSystem {
   private let hosted = Mutex<[String: HostedType]>([:])
 
   /// The member or client through which an actor system reaches actors in other processes.
-  enum Reach: Sendable {
+  enum ActorTransport: Sendable {
     case member(Mesh)
     case client(MeshClient)
   }
 
   private init(
-    _ reach: Reach, tracer: (any Tracer)? = nil, metrics: (any MetricsFactory)? = nil, isStandalone: Bool = false
+    _ reach: ActorTransport, tracer: (any Tracer)? = nil, metrics: (any MetricsFactory)? = nil,
+    isStandalone: Bool = false
   ) {
     (self.reach, self.isStandalone) = (reach, isStandalone)
     let messaging: MessagingConfiguration

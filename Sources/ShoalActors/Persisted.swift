@@ -45,7 +45,7 @@ public final class Persisted<Value: Codable & Sendable>: Sendable {
   private let name: String
   private let initial: Value
   private let state: Mutex<State>
-  private let turns = Turns()
+  private let turns = AsyncMutex()
   /// The instance of the actor that keeps the value; nil in an actor without a key.
   private let instance = ActorInstance.starting
 

@@ -43,7 +43,7 @@ final class Receptionist: Sendable {
   private static let topic = Topic("shoal.actors", order: .latest)
 
   /// The actors that one member has checked in, by the names under which other members find them.
-  private struct Desk: Codable, Equatable {
+  private struct Registrations: Codable, Equatable {
     /// Rises with each change of `actors`. It shows which list is the latest, since an older one may arrive after a
     /// newer one.
     var revision = 0
@@ -57,7 +57,7 @@ final class Receptionist: Sendable {
   }
 
   private struct State {
-    var desks: [NodeID: Desk] = [:]
+    var registrations: [NodeID: Registrations] = [:]
     var living: Set<NodeID>
     /// Checked-in actors of this process. These references keep them alive.
     var kept: [ActorIdentity: any DistributedActor] = [:]
@@ -70,7 +70,7 @@ final class Receptionist: Sendable {
     /// Sends each reader the list of actors that are checked in under its name, if this list has changed.
     mutating func tell() {
       for (number, reader) in readers.sorted(by: { $0.key < $1.key }) {
-        let list = desks.filter { living.contains($0.key) }.flatMap { $0.value.actors[reader.name] ?? [] }
+        let list = registrations.filter { living.contains($0.key) }.flatMap { $0.value.actors[reader.name] ?? [] }
           .sorted { $0.description < $1.description }
         guard list != reader.last else { continue }
         readers[number]?.last = list
@@ -92,9 +92,9 @@ final class Receptionist: Sendable {
   func checkIn(_ actor: any DistributedActor, _ identity: ActorIdentity, as name: String) {
     change { state in
       state.kept[identity] = actor
-      var list = state.desks[id]?.actors[name] ?? []
+      var list = state.registrations[id]?.actors[name] ?? []
       if !list.contains(identity) { list.append(identity) }
-      state.desks[id, default: Desk()].actors[name] = list
+      state.registrations[id, default: Registrations()].actors[name] = list
     }
   }
 
@@ -102,9 +102,9 @@ final class Receptionist: Sendable {
     var former: (any DistributedActor)?
     change { state in
       former = state.kept.removeValue(forKey: identity)
-      for name in Array((state.desks[id]?.actors ?? [:]).keys) {
-        state.desks[id]?.actors[name]?.removeAll { $0 == identity }
-        if state.desks[id]?.actors[name]?.isEmpty == true { state.desks[id]?.actors[name] = nil }
+      for name in Array((state.registrations[id]?.actors ?? [:]).keys) {
+        state.registrations[id]?.actors[name]?.removeAll { $0 == identity }
+        if state.registrations[id]?.actors[name]?.isEmpty == true { state.registrations[id]?.actors[name] = nil }
       }
     }
     // The actor may be deinitialised here. That must happen outside of the lock, because its deinitialiser calls this
@@ -115,7 +115,7 @@ final class Receptionist: Sendable {
   private func change(_ body: (inout State) -> Void) {
     let mesh = state.withLock { state in
       body(&state)
-      state.desks[id, default: Desk()].revision += 1
+      state.registrations[id, default: Registrations()].revision += 1
       state.tell()
       defer { state.isPublishing = state.mesh != nil }
       return state.isPublishing ? nil : state.mesh
@@ -127,9 +127,9 @@ final class Receptionist: Sendable {
   /// meanwhile.
   private func publish(through mesh: Mesh) async {
     var published = 0
-    while mesh.phase != .stopped, let desk = next(after: published) {
-      if (try? await mesh.publish(desk, to: Self.topic)) != nil {
-        published = desk.revision
+    while mesh.phase != .stopped, let listed = next(after: published) {
+      if (try? await mesh.publish(listed, to: Self.topic)) != nil {
+        published = listed.revision
       } else {
         // The queue for publications is full, or the cluster has not admitted this member yet, so publish again later.
         try? await mesh.clock.sleep(for: .seconds(1))
@@ -139,11 +139,11 @@ final class Receptionist: Sendable {
 
   /// Returns the list of this member's checked-in actors; nil when the latest list is published already. The next
   /// change of the list then begins a new publication.
-  private func next(after published: Int) -> Desk? {
+  private func next(after published: Int) -> Registrations? {
     state.withLock { state in
-      let desk = state.desks[id].flatMap { $0.revision == published ? nil : $0 }
-      state.isPublishing = desk != nil
-      return desk
+      let listed = state.registrations[id].flatMap { $0.revision == published ? nil : $0 }
+      state.isPublishing = listed != nil
+      return listed
     }
   }
 
@@ -166,10 +166,10 @@ final class Receptionist: Sendable {
   /// Begins to exchange lists of checked-in actors with other members.
   func join(_ mesh: Mesh) {
     state.withLock { $0.mesh = mesh }
-    mesh.handlers.onTopic(Self.topic, of: Desk.self) { [self] desk, message in
+    mesh.handlers.onTopic(Self.topic, of: Registrations.self) { [self] listed, message in
       state.withLock { state in
-        guard desk.revision > state.desks[message.publisher]?.revision ?? 0 else { return }
-        state.desks[message.publisher] = desk
+        guard listed.revision > state.registrations[message.publisher]?.revision ?? 0 else { return }
+        state.registrations[message.publisher] = listed
         state.tell()
       }
     }
@@ -190,10 +190,10 @@ final class Receptionist: Sendable {
     let absent = state.withLock { state -> [NodeID] in
       let isNews =
         status?.isLiving == true ? state.living.insert(member).inserted : state.living.remove(member) != nil
-      if isNews, state.desks[member] != nil { state.tell() }
-      return status == nil ? state.desks.keys.filter { $0 != id && !state.living.contains($0) } : []
+      if isNews, state.registrations[member] != nil { state.tell() }
+      return status == nil ? state.registrations.keys.filter { $0 != id && !state.living.contains($0) } : []
     }
-    for forgotten in absent where mesh.member(forgotten) == nil { state.withLock { $0.desks[forgotten] = nil } }
+    for forgotten in absent where mesh.member(forgotten) == nil { state.withLock { $0.registrations[forgotten] = nil } }
   }
 
   /// Ends all streams of actor lists, and releases this member's checked-in actors, because the member has stopped.

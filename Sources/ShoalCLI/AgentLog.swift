@@ -92,7 +92,7 @@ struct AgentLogHandler: PromptLogHandler {
     let leading = leadingKeys.filter { metadata[$0] != nil }
     let rest = metadata.keys.filter { !leadingKeys.contains($0) }.sorted()
     let pairs = (leading + rest).map { "\($0)=\(quoted(metadata[$0].map { "\($0)" } ?? ""))" }
-    return ShownText.line(([time, level.rawValue, message] + pairs).joined(separator: " "))
+    return TerminalText.line(([time, level.rawValue, message] + pairs).joined(separator: " "))
   }
 
   /// Quotes a value that is not a single word, so that a value never begins a new line.

@@ -5,7 +5,7 @@ import ShoalCore
 /// Names of members in columns of equal width, in order down the first column and then down the next one.
 struct MemberGrid {
   let rows: Int
-  private let members: [ClusterPicture.Process]
+  private let members: [MonitorModel.Process]
   private let names: [String]
   /// The width of a column: a sign, a space, the widest name, and two spaces up to the next column.
   private let cell: Int
@@ -13,10 +13,10 @@ struct MemberGrid {
   /// Arranges members in as many columns as fit a line.
   ///
   /// - Parameter width: the number of cells of a line.
-  init(_ members: [ClusterPicture.Process], width: Int) {
+  init(_ members: [MonitorModel.Process], width: Int) {
     self.members = members
-    names = members.map { ShownText.line($0.member.name) }
-    let widest = names.map { ShownText.width(of: $0) }.max() ?? 0
+    names = members.map { TerminalText.line($0.member.name) }
+    let widest = names.map { TerminalText.width(of: $0) }.max() ?? 0
     cell = 2 + max(1, min(widest, width - 2)) + 2
     // The last column needs no space behind it.
     let columns = max(1, (width + 2) / cell)
@@ -28,23 +28,23 @@ struct MemberGrid {
   /// - Parameters:
   ///   - chosen: the place of the chosen member; it may lie outside of the grid.
   ///   - coordinator: the name of the coordinator, which gets a star.
-  func lines(_ paint: Paint, chosen: Int, coordinator: String?) -> [String] {
+  func lines(_ paint: TerminalColours, chosen: Int, coordinator: String?) -> [String] {
     guard !members.isEmpty else { return [] }
     return (0..<rows).map { row in
       stride(from: row, to: members.count, by: rows).map { place in
-        let name = ShownText.shortened(names[place], width: cell - 4)
+        let name = TerminalText.shortened(names[place], width: cell - 4)
         let isCoordinator = members[place].member.name == coordinator
         let text = paint(
           "\(isCoordinator ? "★" : " ") \(name)", isCoordinator ? .green : .plain, isChosen: place == chosen)
         let isLast = place + rows >= members.count
-        return text + String(repeating: " ", count: isLast ? 0 : cell - 2 - ShownText.width(of: name))
+        return text + String(repeating: " ", count: isLast ? 0 : cell - 2 - TerminalText.width(of: name))
       }.joined()
     }
   }
 }
 
 /// Adds colours to texts for a terminal.
-struct Paint {
+struct TerminalColours {
   /// A colour, as the number that terminals know it by.
   enum Tint: String {
     case plain = ""

@@ -83,11 +83,11 @@ enum MemberTable {
 
   /// Escapes control characters, and pads every column to its widest cell on a terminal. Lines do not end with spaces.
   static func aligned(_ rows: [[String]]) -> String {
-    let rows = rows.map { $0.map { ShownText.line($0) } }
+    let rows = rows.map { $0.map { TerminalText.line($0) } }
     let columns = rows.map(\.count).max() ?? 0
-    let widths = (0..<columns).map { column in rows.map { ShownText.width(of: $0[column]) }.max() ?? 0 }
+    let widths = (0..<columns).map { column in rows.map { TerminalText.width(of: $0[column]) }.max() ?? 0 }
     return rows.map { row in
-      var line = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - ShownText.width(of: $0)) }.joined(
+      var line = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - TerminalText.width(of: $0)) }.joined(
         separator: "  ")
       while line.last == " " { line.removeLast() }
       return line

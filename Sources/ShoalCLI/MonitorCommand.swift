@@ -34,7 +34,7 @@ struct MonitorCommand: AsyncParsableCommand {
         if json {
           try StandardOutput.say(jsonLine(event))
         } else if let line = EventLine.text(event) {
-          try StandardOutput.say(ShownText.line(line))
+          try StandardOutput.say(TerminalText.line(line))
         }
       }
     }
@@ -91,7 +91,7 @@ private struct Monitor {
   private let agent: AdminOptions
   private let inputs: AsyncStream<Input>
   private let sender: AsyncStream<Input>.Continuation
-  private var picture: ClusterPicture
+  private var picture: MonitorModel
   private var screen = Screen()
   private var hasTerminal = false
   private var isDrawingPlanned = false
@@ -100,7 +100,7 @@ private struct Monitor {
   init(agent: AdminOptions) {
     self.agent = agent
     (inputs, sender) = AsyncStream.makeStream()
-    picture = ClusterPicture(hasColours: (ProcessInfo.processInfo.environment["NO_COLOR"] ?? "").isEmpty)
+    picture = MonitorModel(hasColours: (ProcessInfo.processInfo.environment["NO_COLOR"] ?? "").isEmpty)
   }
 
   mutating func run(until signals: SignalWatch) async throws {
@@ -207,7 +207,7 @@ private struct Monitor {
   // MARK: Requests to the agent
 
   /// Carries out what a key asks for. Returns false to quit.
-  private func perform(_ request: ClusterPicture.Request) -> Bool {
+  private func perform(_ request: MonitorModel.Request) -> Bool {
     switch request {
     case .quit: return false
     case .explain(let member):

@@ -52,7 +52,8 @@ struct PlacementCommand: AsyncParsableCommand {
     let table = MemberTable.aligned([["NAME", "ID", "OWNS", "HAS", "GETS"]] + rows)
     let homes = (report.homes ?? []).map { home in
       let place = home.bound ? "bound to \(home.region)" : "with owners in \(home.region)"
-      return "\n" + ShownText.line("\(home.partitions.count) more \(place), for \(home.stores.joined(separator: ", "))")
+      return "\n"
+        + TerminalText.line("\(home.partitions.count) more \(place), for \(home.stores.joined(separator: ", "))")
     }
     try StandardOutput.say(
       "\(table)\n\n\(report.partitions.count) partitions, version \(report.version)\(homes.joined())\(rest)")

@@ -48,7 +48,7 @@ struct TraceCommand: AsyncParsableCommand {
     let report = try await agent.ask("to trace gossip", timeout: .seconds(timeout + 10) + Mesh.traceGrace) {
       try await $0.trace(sample: sample, timeout: timeout)
     }
-    let picture = TracePicture(report)
+    let picture = TraceRenderer(report)
     try StandardOutput.say(report, asJSON: json, or: picture.text)
     if let html {
       do {
@@ -67,7 +67,7 @@ struct TraceCommand: AsyncParsableCommand {
 }
 
 /// Shows a trace to people, as text or as a page.
-private struct TracePicture {
+private struct TraceRenderer {
   /// Number of members in the table of the slowest ones, and of those without a time.
   private static let slowestShown = 5
   private static let missingShown = 20
@@ -84,7 +84,7 @@ private struct TracePicture {
     able = report.members.count { $0.gap != .olderRelease && $0.gap != .left }
   }
 
-  private var origin: String { ShownText.line(report.origin) }
+  private var origin: String { TerminalText.line(report.origin) }
   private var title: String { "A marker spreads from \(origin)" }
 
   private var setting: String {
@@ -118,7 +118,7 @@ private struct TracePicture {
     case .noAnswer: "does not answer"
     case .left: "has left"
     case .olderRelease: "runs a release before 0.4"
-    case nil: ShownText.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown way")")
+    case nil: TerminalText.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown way")")
     }
   }
 
@@ -126,12 +126,12 @@ private struct TracePicture {
     let missing = report.members.filter { $0.gap == .notReached || $0.gap == .noAnswer }.prefix(Self.missingShown)
     return [["slowest members", "after", "how"]]
       + (Array(missing) + reached.suffix(Self.slowestShown).reversed()).map { member in
-        [ShownText.line(member.name), member.seconds.map { Text.figure($0, unit: "s") } ?? "-", way(to: member)]
+        [TerminalText.line(member.name), member.seconds.map { Text.figure($0, unit: "s") } ?? "-", way(to: member)]
       }
   }
 
   var text: String {
-    let pictures = able > 0 ? [chart.text, Text.table(slowest, leftAligned: [2], width: ShownText.width)] : []
+    let pictures = able > 0 ? [chart.text, Text.table(slowest, leftAligned: [2], width: TerminalText.width)] : []
     return (["\(title): \(setting)"] + pictures + [finding]).joined(separator: "\n\n")
   }
 
@@ -140,7 +140,7 @@ private struct TracePicture {
     let places = Dictionary(([report.origin] + reached.map(\.name)).enumerated().map { ($1, $0) }) { first, _ in first }
     let members = reached.map { member in
       Pictures.Tree.Member(
-        name: ShownText.line(member.name), time: member.seconds ?? 0, teller: member.from.flatMap { places[$0] },
+        name: TerminalText.line(member.name), time: member.seconds ?? 0, teller: member.from.flatMap { places[$0] },
         way: way(to: member))
     }
     page.pictures.tree = Pictures.Tree(

@@ -26,7 +26,7 @@ struct WaitQueue: Hashable, Sendable {
   private static let turns = Mutex<[WaitQueue: [Turn]]>([:])
   private static let count = Atomic<UInt64>(0)
 
-  /// The member of a lock, or the desk of a list. Not the NodeID, which is equal in tests that run side by side with the same seed.
+  /// The member of a lock, or the dispatcher of a list. Not the NodeID, which is equal in tests that run side by side with the same seed.
   private let owner: ObjectIdentifier
   private let name: [UInt8]
 

@@ -206,7 +206,7 @@ struct SenderTable {
   private mutating func sweep(now: Instant, known: (UInt64) -> Peer?) {
     if let sweptAt, now.since(sweptAt) < Self.sweepInterval { return }
     sweptAt = now
-    let strangers = senders.filter { known($0.id.handle)?.id != $0.id }
-    for stranger in strangers { forget(stranger.id) }
+    let unknown = senders.filter { known($0.id.handle)?.id != $0.id }
+    for sender in unknown { forget(sender.id) }
   }
 }

@@ -192,7 +192,7 @@ struct Scenario {
       proof: ({ $0.updatesApplied }, 1)
     ) { subject, batch in
       subject.script = .answer
-      subject.story = subject.crowd.members[40..<90].map { member in
+      subject.prepared = subject.crowd.members[40..<90].map { member in
         (member.id, subject.datagram(.gossip, carrying: [.alive(member.with(incarnation: UInt64(1_000 + batch)))]))
       }
     } step: { subject, step in
@@ -209,7 +209,7 @@ struct Scenario {
     ) { subject, batch in
       subject.script = .answer
       let accuser = subject.crowd.members[1].id
-      subject.story = subject.crowd.members.suffix(30).prefix(20).flatMap { member in
+      subject.prepared = subject.crowd.members.suffix(30).prefix(20).flatMap { member in
         let claim = Update.Claim(id: member.id, incarnation: UInt64(2_000 + 2 * batch))
         let death = Update.dead(claim, Evidence(accuser: accuser, paths: .direct))
         let comeback = Update.alive(member.with(incarnation: claim.incarnation + 1))

@@ -98,10 +98,10 @@ package final class Subject {
   }
 
   /// Datagrams that a scenario has written in advance, each with its sender.
-  package var story: [(sender: NodeID, bytes: [UInt8])] = []
+  package var prepared: [(sender: NodeID, bytes: [UInt8])] = []
 
-  /// Delivers the datagram at this place in `story`.
-  package func tell(_ place: Int) { receive(story[place].bytes, from: story[place].sender) }
+  /// Delivers the datagram at this place in `prepared`.
+  package func tell(_ place: Int) { receive(prepared[place].bytes, from: prepared[place].sender) }
 
   /// Delivers a datagram, and lets members answer what the engine sends.
   package func receive(_ bytes: [UInt8], from sender: NodeID) {

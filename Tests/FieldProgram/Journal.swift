@@ -1,6 +1,6 @@
 import ShoalActors
 
-/// An actor that keeps a list of the calls that have reached it, for stories in which members fail.
+/// An actor that keeps a list of the calls that have reached it, for scenarios in which members fail.
 distributed actor Journal {
   typealias ActorSystem = MeshActorSystem
 

@@ -6,8 +6,8 @@ import ShoalActors
 /// A member with journals, which also writes into all journals of the cluster at a steady rate.
 ///
 /// ```
-/// story ── SIGUSR1 ──▶ process    ends its calls, and writes what all journals contain to a file
-/// story ── SIGTERM ──▶ process    ends its calls, and leaves the cluster
+/// test ──  SIGUSR1 ──▶ process    ends its calls, and writes what all journals contain to a file
+/// test ──  SIGTERM ──▶ process    ends its calls, and leaves the cluster
 /// ```
 package enum JournalProcess {
   struct Settings: Codable {

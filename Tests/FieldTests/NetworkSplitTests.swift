@@ -70,9 +70,9 @@ extension OutageFieldTests {
 
     /// Waits until all these agents follow one reign, and one of them coordinates.
     private func oneReign(
-      in network: SplitNetwork, at hosts: [Int], where isWanted: (ReignReport) -> Bool = { _ in true }
-    ) async throws -> ReignReport {
-      var reign: ReignReport?
+      in network: SplitNetwork, at hosts: [Int], where isWanted: (TermReport) -> Bool = { _ in true }
+    ) async throws -> TermReport {
+      var reign: TermReport?
       try await until {
         let reports = try await reports(in: network, at: hosts)
         reign = reports.first?.coordinator
@@ -88,7 +88,7 @@ extension OutageFieldTests {
     }
 
     /// Checks that epochs only rise at each host, and that each epoch has one coordinator.
-    private func epochsAreUnique(in network: SplitNetwork, with seen: [ReignReport]) async throws {
+    private func epochsAreUnique(in network: SplitNetwork, with seen: [TermReport]) async throws {
       var coordinators: [UInt64: Set<String>] = [:]
       for reign in seen { coordinators[reign.epoch, default: []].insert(reign.id) }
       for host in Self.everybody {

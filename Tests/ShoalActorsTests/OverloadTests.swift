@@ -15,7 +15,7 @@ import Testing
     var most = 0
   }
 
-  distributed actor Desk {
+  distributed actor SlowCounter {
     typealias ActorSystem = MeshActorSystem
     private let count = Persisted("count", default: 0)
     private let clock: MeshClock
@@ -47,24 +47,24 @@ import Testing
     /// Waits, changes another actor, and changes this one.
     distributed func work(with other: String) async throws {
       try await wait(seconds: 2)
-      try await actorSystem.actor(Desk.self, other).add()
+      try await actorSystem.actor(SlowCounter.self, other).add()
       try await add()
     }
 
     /// Changes this actor, and then another one.
     distributed func add(alsoAt other: String) async throws {
       try await add()
-      try await actorSystem.actor(Desk.self, other).add()
+      try await actorSystem.actor(SlowCounter.self, other).add()
     }
 
     distributed func pass(_ document: String, along keys: [String]) async throws {
       guard let next = keys.first else { return }
       try await clock.sleep(for: .milliseconds(500))
-      try await actorSystem.actor(Desk.self, next).pass("", along: Array(keys.dropFirst()))
+      try await actorSystem.actor(SlowCounter.self, next).pass("", along: Array(keys.dropFirst()))
     }
 
     distributed func wait(at other: String, seconds: Double) async throws {
-      try await actorSystem.actor(Desk.self, other).wait(seconds: seconds)
+      try await actorSystem.actor(SlowCounter.self, other).wait(seconds: seconds)
     }
 
     distributed func poll() async throws {
@@ -83,7 +83,9 @@ import Testing
     try await withActors(3) { cluster, systems in
       let tally = Shared(Tally())
       for (mesh, system) in zip(cluster.members, systems) {
-        system.host(Desk.self, options: options) { _, actors in Desk(mesh.clock, tally, actorSystem: actors) }
+        system.host(SlowCounter.self, options: options) { _, actors in
+          SlowCounter(mesh.clock, tally, actorSystem: actors)
+        }
       }
       try await test(cluster, systems[0], tally)
     }
@@ -105,10 +107,10 @@ import Testing
   @Test("a method runs to its end when its caller times out or is cancelled", arguments: [0, 1], [false, true])
   func begun(place: Int, isCancelled: Bool) async throws {
     try await run { cluster, actors, tally in
-      let desk = try actors.actor(Desk.self, try cluster.key(at: place))
+      let target = try actors.actor(SlowCounter.self, try cluster.key(at: place))
       let call = cluster.task {
-        if isCancelled { return try await desk.work(with: "other") }
-        try await actors.withCalls(timeout: .seconds(1)) { try await desk.work(with: "other") }
+        if isCancelled { return try await target.work(with: "other") }
+        try await actors.withCalls(timeout: .seconds(1)) { try await target.work(with: "other") }
       }
       try await cluster.run(for: .seconds(1.1))
       call.cancel()
@@ -116,17 +118,17 @@ import Testing
       #expect(error?.code == (isCancelled ? .cancelled : .timedOut) && error?.mayHaveRun == true)
       #expect(tally.value.ended == 0)
       try await cluster.run(for: .seconds(2))
-      #expect(try await [desk.value, actors.actor(Desk.self, "other").value] == [1, 1])
+      #expect(try await [target.value, actors.actor(SlowCounter.self, "other").value] == [1, 1])
     }
   }
 
   @Test("a method can ask to be cancelled with its caller, and is cancelled when its member stops", arguments: [0, 1])
   func cancellation(place: Int) async throws {
     try await run { cluster, actors, tally in
-      let desk = try actors.actor(Desk.self, try cluster.key(at: place))
-      try? await actors.withCalls(timeout: .seconds(1)) { try await desk.poll() }
+      let target = try actors.actor(SlowCounter.self, try cluster.key(at: place))
+      try? await actors.withCalls(timeout: .seconds(1)) { try await target.poll() }
       try await cluster.wait(within: .milliseconds(100)) { tally.value.cancelled == 1 }
-      try? await actors.withCalls(timeout: .seconds(1)) { try await desk.wait(seconds: 500) }
+      try? await actors.withCalls(timeout: .seconds(1)) { try await target.wait(seconds: 500) }
       await cluster.crash(place)
       try await cluster.wait(within: .milliseconds(100)) { tally.value.cancelled == 2 }
     }
@@ -135,27 +137,27 @@ import Testing
   @Test("calls that were given up while they waited for an update are dropped", arguments: [0, 1])
   func backlog(place: Int) async throws {
     try await run { cluster, actors, _ in
-      let desk = try actors.actor(Desk.self, try cluster.key(at: place))
+      let target = try actors.actor(SlowCounter.self, try cluster.key(at: place))
       for other in 0..<3 where other != place { cluster.setLink(from: place, to: other, delay: .milliseconds(20)) }
-      let errors = await errors(of: 500) { try await actors.withCalls(timeout: .seconds(2)) { try await desk.add() } }
+      let errors = await errors(of: 500) { try await actors.withCalls(timeout: .seconds(2)) { try await target.add() } }
       try #require(errors.count > 300)
       let start = cluster.clock.now
-      try await desk.add()
+      try await target.add()
       #expect(cluster.clock.now - start < .milliseconds(200))
-      #expect((1...4).contains(try await desk.value - (500 - errors.count)))
+      #expect((1...4).contains(try await target.value - (500 - errors.count)))
     }
   }
 
   @Test("a full mailbox refuses calls at once, and none of them runs", arguments: [0, 1])
   func fullMailbox(place: Int) async throws {
     try await run(options: ActorOptions(mailboxLimit: 10)) { cluster, actors, tally in
-      let desk = try actors.actor(Desk.self, try cluster.key(at: place))
+      let target = try actors.actor(SlowCounter.self, try cluster.key(at: place))
       let start = cluster.clock.now
-      let errors = await errors(of: 100) { try await desk.wait(seconds: 1) }
+      let errors = await errors(of: 100) { try await target.wait(seconds: 1) }
       #expect(errors.count == 90 && tally.value.begun == 10)
       #expect(errors.allSatisfy { $0.code == .unavailable && $0.isOverloaded && !$0.mayHaveRun })
       #expect(cluster.clock.now - start < .seconds(1.2))
-      try await desk.add()
+      try await target.add()
     }
   }
 
@@ -163,12 +165,14 @@ import Testing
   func halfway() async throws {
     try await run(options: ActorOptions(mailboxLimit: 2)) { cluster, actors, tally in
       let key = try cluster.key(at: 1)
-      for number in 0..<4 { cluster.task { try await actors.actor(Desk.self, "\(number)").wait(at: key, seconds: 2) } }
+      for number in 0..<4 {
+        cluster.task { try await actors.actor(SlowCounter.self, "\(number)").wait(at: key, seconds: 2) }
+      }
       try await cluster.wait { tally.value.begun == 4 }
       let start = cluster.clock.now
-      try await actors.actor(Desk.self, "first").add(alsoAt: key)
+      try await actors.actor(SlowCounter.self, "first").add(alsoAt: key)
       #expect(cluster.clock.now - start > .seconds(1.9))
-      #expect(try await actors.actor(Desk.self, key).value == 1)
+      #expect(try await actors.actor(SlowCounter.self, key).value == 1)
     }
   }
 
@@ -178,7 +182,7 @@ import Testing
       let (here, there) = (try cluster.key(at: 0), try cluster.key(at: 1))
       let document = String(repeating: "x", count: 100_000)
       let errors = await errors(of: 40) {
-        try await actors.actor(Desk.self, there).pass(document, along: [here, there])
+        try await actors.actor(SlowCounter.self, there).pass(document, along: [here, there])
       }
       #expect(errors.isEmpty)
     }
@@ -194,7 +198,8 @@ import Testing
       let refusals = Shared(0)
       for _ in 0..<50 {
         cluster.task {
-          do { try await actors.actor(Desk.self, keys[0]).wait(seconds: 5, document) } catch let error as ActorCallError
+          do { try await actors.actor(SlowCounter.self, keys[0]).wait(seconds: 5, document) } catch let error
+            as ActorCallError
           {
             if error.isOverloaded { refusals.change { $0 += 1 } }
           }
@@ -202,7 +207,7 @@ import Testing
         try await cluster.run(for: .milliseconds(50))
       }
       #expect(tally.value.most == 32 && refusals.value == 18)
-      try await actors.actor(Desk.self, keys[1]).add(document)
+      try await actors.actor(SlowCounter.self, keys[1]).add(document)
     }
   }
 
@@ -210,7 +215,7 @@ import Testing
   func tenfold() async throws {
     try await run(options: ActorOptions(mailboxLimit: 100)) { cluster, actors, tally in
       let keys = (0..<100).map { "\($0)" }.filter(cluster[1].placement.isOwner)
-      let (hot, other) = (try actors.actor(Desk.self, keys[0]), try actors.actor(Desk.self, keys[1]))
+      let (hot, other) = (try actors.actor(SlowCounter.self, keys[0]), try actors.actor(SlowCounter.self, keys[1]))
       for peer in [0, 2] { cluster.setLink(from: 1, to: peer, delay: .milliseconds(10)) }
       func slowestCall() async throws -> Duration {
         var times: [Duration] = []

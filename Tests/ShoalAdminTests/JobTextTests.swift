@@ -42,10 +42,10 @@ struct JobTextTests {
   func kept(interval: Duration?) async throws {
     try await TestCluster.run(members: 1) { cluster in
       let jobs = JobScheduler("list", on: cluster[0], of: JobText.self)
-      let desk = JobDesk(jobs)
+      let dispatcher = JobDispatcher(jobs)
       for text in Self.valid {
         try await jobs.schedule("one", try JobText(Array(text.utf8)), every: interval)
-        let taken = try #require(try await desk.take(for: .seconds(60), waiting: .seconds(60)))
+        let taken = try #require(try await dispatcher.take(for: .seconds(60), waiting: .seconds(60)))
         #expect(taken.job.bytes == Array(text.utf8))
         // Planning a repeated job again changes nothing, so its worker keeps it.
         if interval != nil { try await jobs.schedule("one", taken.job, every: interval) }
@@ -60,10 +60,10 @@ struct JobTextTests {
       let typed = JobScheduler("list", on: cluster[0], of: [String: Int].self)
       let raw = JobScheduler("list", on: cluster[0], of: JobText.self)
       try await typed.schedule("one", ["a": 1], every: .seconds(5))
-      let first = try #require(try await JobDesk(raw).take(for: .seconds(60), waiting: .seconds(60)))
+      let first = try #require(try await JobDispatcher(raw).take(for: .seconds(60), waiting: .seconds(60)))
       #expect(first.job.bytes == Array(#"{"a":1}"#.utf8))
       #expect(try await raw.finish("one", first.token))
-      #expect(try await JobDesk(typed).take(for: .seconds(60), waiting: .seconds(60))?.job == ["a": 1])
+      #expect(try await JobDispatcher(typed).take(for: .seconds(60), waiting: .seconds(60))?.job == ["a": 1])
     }
   }
 }

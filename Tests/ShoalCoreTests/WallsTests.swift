@@ -10,7 +10,7 @@ import Testing
       "Primitives", "Wire", "Membership", "Interface", "Context", "FailureDetection", "Dissemination", "Repair",
       "Metadata", "Coordination", "Joining", "Relaying", "Engine", "Messaging", "Client", "Node",
     ],
-    "ShoalStore": ["Map", "Messages", "Charter", "Partition", "Stores", "Placement"],
+    "ShoalStore": ["Map", "Messages", "Register", "Partition", "Stores", "Placement"],
     "Shoal": [
       "Primitives", "Runtime", "Observability", "Disk", "Transport", "Links", "Discovery", "Messaging", "Configuration",
       "Driver", "Stores", "Backup", "Mesh", "Client",
@@ -57,10 +57,10 @@ import Testing
     let count = try #require(ownership.types["Engine"]).properties.count
     print("Engine: \(count) stored properties")
     #expect((1...15).contains(count))
-    let strangers = ownership.outsideWrites.filter { write in
+    let others = ownership.outsideWrites.filter { write in
       write.file.hasPrefix("Engine/") && Self.owners[write.property].map { !write.file.hasPrefix($0) } ?? false
     }
-    #expect(strangers.map(\.line) == [])
+    #expect(others.map(\.line) == [])
   }
 
   @Test("a write from another type's file is seen, and a write by several files of one type")

@@ -114,9 +114,9 @@ struct OutsideLock: Election {
       if $0.name == "node-3" { $0.seeds = [] } else { Self.raft(&$0) }
     }
     try await TestCluster.run(members: 3, configure: configure) { cluster in
-      let stranger = try await cluster.addMember()
-      await #expect(throws: MeshError.self) { try await stranger.join("\(cluster[0].endpoint)") }
-      #expect(stranger.members.count == 1 && cluster[0].members.count == 3)
+      let outsider = try await cluster.addMember()
+      await #expect(throws: MeshError.self) { try await outsider.join("\(cluster[0].endpoint)") }
+      #expect(outsider.members.count == 1 && cluster[0].members.count == 3)
       #expect(cluster.timeline.contains { $0.contains("another election strategy") })
     }
   }

@@ -76,8 +76,8 @@ struct IdentityHandshakeTests {
       }
       #expect(shake(other, bob).dialler.result?.isBanned == (identity.certificate.name == "eve"))
     }
-    let stranger = try ca.process(try ca.identity("other", clusterID: "other"))
-    #expect(shake(stranger, bob).listener.refusal.contains("not valid in this cluster"))
+    let outsider = try ca.process(try ca.identity("other", clusterID: "other"))
+    #expect(shake(outsider, bob).listener.refusal.contains("not valid in this cluster"))
     #expect(shake(nil, bob).dialler.refusal.contains("requires identities"))
     #expect(shake(bob, nil).dialler.refusal.contains("--identities accept"))
     #expect(shake(try ca.process(try ca.identity("soon", validity: 1_500_300...2_000_000)), bob).listener.isOpen)

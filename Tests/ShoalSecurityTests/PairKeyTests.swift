@@ -92,7 +92,7 @@ struct PairKeyTests {
 
     let client = try Member(ca.process(ca.identity("app", role: .client)))
     let forger = try Member(eve.pairs.trust, as: Identities.carol)
-    for stranger in [client, forger] { #expect(bob.open(stranger.sealed.introduction(for: bob.id)) == .rejected) }
+    for outsider in [client, forger] { #expect(bob.open(outsider.sealed.introduction(for: bob.id)) == .rejected) }
   }
 
   @Test("a known sender is refused from the moment of its ban, and of its expiry")

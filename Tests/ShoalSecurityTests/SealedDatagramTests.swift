@@ -118,7 +118,7 @@ struct SealedDatagramTests {
     #expect(tooLate == .rejected)
   }
 
-  @Test("a stranger earns one challenge no longer than its datagram; its echo lets it in")
+  @Test("an outsider earns one challenge no longer than its datagram; its echo lets it in")
   func challenge() throws {
     var alice = Sealer(Identities.alice, key: try Identities.key())
     var bob = Sealer(Identities.bob, key: try Identities.key(), salt: 2)
@@ -193,8 +193,8 @@ struct SealedDatagramTests {
   func rateLimit() throws {
     var bob = Sealer(Identities.bob, key: try Identities.key(), salt: 2)
     var challenges = 0
-    for stranger in 1...500 as ClosedRange<UInt64> {
-      var sender = Sealer(NodeID(high: stranger, low: 1), key: try Identities.key())
+    for outsider in 1...500 as ClosedRange<UInt64> {
+      var sender = Sealer(NodeID(high: outsider, low: 1), key: try Identities.key())
       if case .answered = bob.open(sender.seal(Self.hello + Self.hello, for: Identities.bob)) { challenges += 1 }
     }
     #expect(challenges == Int(SealedDatagram.challengesPerSecond))

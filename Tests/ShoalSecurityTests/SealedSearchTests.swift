@@ -20,7 +20,7 @@ struct SealedSearchTests {
   }
 
   @Test("a question from another cluster, under another key, changed or cut off is not answered")
-  func strangers() throws {
+  func outsiders() throws {
     let key = try ClusterKey.generate()
     let question = SealedSearch(SealedSearch.Cluster(id: "shoal", keyring: Keyring(key))).question
     #expect(SealedSearch.answer(address, to: question, in: cluster) == nil)

@@ -185,7 +185,7 @@ struct SecureStreamTests {
     #expect(received.last == .frame([UInt8(truncatingIfNeeded: count - 1)]))
   }
 
-  @Test("a stranger that speaks something else is cut off at its first words")
+  @Test("an outsider that speaks something else is cut off at its first words")
   func otherProtocol() throws {
     var responder = SecureStream(responder: Identities.bob, keyring: try Keyring(Identities.key()), clusterID: "test")
     var output: [UInt8] = []

@@ -129,12 +129,12 @@ struct TrustPolicyTests {
       id: Identities.alice, incarnation: 1, seniority: 1 << 40, role: .member, versions: .current, salt: 1,
       endpoint: try #require(Endpoint("[2001:db8::1]:1")), name: name, tags: tags, supersedes: Identities.bob,
       flags: .draining, metadata: MetadataStamp(version: 1 << 32, of: Array(repeating: 0, count: 65_536)),
-      reign: ReignClaim(epoch: 1 << 45, reason: .forced), rules: 1, release: "10.10.10", marker: .max
+      reign: TermClaim(epoch: 1 << 45, reason: .forced), rules: 1, release: "10.10.10", marker: .max
     ).with(credential: trust.own.recordField)
-    let seats = SeatList(
-      change: SeatList.changeLimit - 1, epoch: 1 << 45, size: Quorum.seatLimit,
+    let seats = VoterSet(
+      change: VoterSet.changeLimit - 1, epoch: 1 << 45, size: Quorum.seatLimit,
       names: (1...Quorum.seatLimit).map(UInt64.init), cluster: ClusterUID(1))
-    let longest = record.with(reign: ReignClaim(epoch: 1 << 45, reason: .forced, seats: seats)).with(origin: 1)
+    let longest = record.with(reign: TermClaim(epoch: 1 << 45, reason: .forced, seats: seats)).with(origin: 1)
       .with(cluster: ClusterUID(1)).with(partitions: PartitionSummary(.hasStores, firstEpoch: 1 << 45)).shortened()
     #expect(longest.body.count <= Record.bodyLimit && longest.reign != nil && longest.credential != nil)
   }

@@ -6,7 +6,7 @@ import Testing
 struct DiskFormatTests {
   private static let id = NodeID(high: 1, low: 2)
   /// Epoch 5; a map of version 5.1.3 with one partition in one copy, at the member called "a".
-  private static let charter: [UInt8] =
+  private static let mapRecord: [UInt8] =
     [5, 5, 1, 3, 1, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2, 1, 0x61, 1, 1, 1, 0, 0]
   private static let mark = Array("SHOAL".utf8)
 
@@ -18,31 +18,31 @@ struct DiskFormatTests {
   }
 
   @Test("a map on disk keeps its bytes, and is read with its version and without, as Shoal 0.2 wrote it")
-  func charter() throws {
-    let record = try CharterRecord(Self.charter)
+  func mapRecord() throws {
+    let record = try PartitionMapRecord(Self.mapRecord)
     #expect(record.epoch == 5 && record.map.partitions[0].holders == [Self.id] && record.map.names[Self.id] == "a")
-    #expect(record.bytes == Self.charter + Self.mark + [1])
-    #expect(try CharterRecord(record.bytes).map == record.map)
+    #expect(record.bytes == Self.mapRecord + Self.mark + [1])
+    #expect(try PartitionMapRecord(record.bytes).map == record.map)
   }
 
   @Test("a map with homes of stores keeps its bytes, under a version that Shoal 0.3 refuses")
   func homes() throws {
     var configuration = PlacementConfiguration()
     (configuration.partitions, configuration.storeHomes) = (1, ["o*": .bound(to: "eu")])
-    let bytes = CharterRecord(epoch: 5, map: PlacementMap(configuration)).bytes
+    let bytes = PartitionMapRecord(epoch: 5, map: PlacementMap(configuration)).bytes
     let homes: [UInt8] = [2, 1, 1, 2, 0x65, 0x75, 1, 1, 2, 0x6F, 0x2A]
     #expect(bytes == [5, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0] + homes + Self.mark + [2])
-    let map = try CharterRecord(bytes).map
+    let map = try PartitionMapRecord(bytes).map
     #expect(map.partition(of: "7", inStore: "orders") == 1 && map.partition(of: "7", inStore: "carts") == 0)
     // The home would have all partitions.
-    #expect(throws: UnreadableDisk.damaged) { try CharterRecord([5, 0, 0, 0, 0, 0, 1, 0, 0, 0] + homes) }
+    #expect(throws: UnreadableDisk.damaged) { try PartitionMapRecord([5, 0, 0, 0, 0, 0, 1, 0, 0, 0] + homes) }
   }
 
   @Test("a map of a later version and a damaged map are never taken for an empty one")
-  func unreadableCharter() {
-    #expect(throws: UnreadableDisk.laterVersion) { try CharterRecord([9, 9, 9] + Self.mark + [3]) }
-    for bytes in [[], [1], Array(Self.charter.dropLast()), [7] + Self.charter] as [[UInt8]] {
-      #expect(throws: UnreadableDisk.damaged) { try CharterRecord(bytes) }
+  func unreadableMap() {
+    #expect(throws: UnreadableDisk.laterVersion) { try PartitionMapRecord([9, 9, 9] + Self.mark + [3]) }
+    for bytes in [[], [1], Array(Self.mapRecord.dropLast()), [7] + Self.mapRecord] as [[UInt8]] {
+      #expect(throws: UnreadableDisk.damaged) { try PartitionMapRecord(bytes) }
     }
   }
 

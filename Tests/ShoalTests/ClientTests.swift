@@ -28,10 +28,10 @@ struct ClientTests {
       for node in cluster.members { #expect(node.members.count == 3) }
       #expect(nodes[0].counter("clients") == 1)
       #expect(nodes[1].counter("clients") == 0)
-      let stranger = await #expect(throws: MessageError.self) {
+      let outsider = await #expect(throws: MessageError.self) {
         try await client.send([1], to: NodeID(high: 7, low: 7))
       }
-      #expect(stranger?.code == .notMember)
+      #expect(outsider?.code == .notMember)
       await client.close()
       // The client has said goodbye.
       for node in cluster.members { try await cluster.wait { node.counter("clients") == 0 } }

@@ -28,7 +28,7 @@ import Testing
 
   @Test("trouble is told at once, and then once a minute with how often it came")
   func complaints() {
-    var complaints = Complaints()
+    var complaints = LogRateLimiter()
     let start = Instant(nanoseconds: 1)
     #expect(complaints.admit("a", at: start) == 0)
     #expect(complaints.admit("b", at: start) == 0)

@@ -7,7 +7,7 @@ import Testing
 /// The contract of `Mesh.events`, and the lists of available members.
 @Suite(.timeLimit(.minutes(20))) struct EventTests {
   /// Returns what the next events say about one name, up to a moment after `action`.
-  private func story(
+  private func history(
     of name: String, pace: Duration = .zero, in cluster: TestCluster, _ action: () async throws -> Void
   ) async throws -> [String] {
     let (seen, events) = (SeenTexts(), cluster[0].events.makeAsyncIterator())
@@ -30,7 +30,7 @@ import Testing
   @Test("a restarted member ends once, and then joins", arguments: [Duration.zero, .seconds(30)], [false, true])
   func restart(pace: Duration, isDeadFirst: Bool) async throws {
     try await withCluster(3) { cluster in
-      let events = try await story(of: "node-2", pace: pace, in: cluster) {
+      let events = try await history(of: "node-2", pace: pace, in: cluster) {
         await cluster.powerOff(2)
         if isDeadFirst { try await cluster.wait { cluster[0].members.count == 2 } }
         try await cluster.restart(2)
@@ -60,7 +60,7 @@ import Testing
   @Test("an eviction is told after a death")
   func eviction() async throws {
     try await withCluster(3) { cluster in
-      let events = try await story(of: "node-2", in: cluster) {
+      let events = try await history(of: "node-2", in: cluster) {
         await cluster.crash(2)
         try await cluster.wait { cluster[0].members.count == 2 }
         try await cluster[0].evict(cluster[2].id)

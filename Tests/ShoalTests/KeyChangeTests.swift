@@ -141,11 +141,11 @@ struct KeyChangeTests {
       $0.key = key
     } test: { cluster in
       let node = cluster[0]
-      let stranger = try ClusterKey.generate()
+      let outsider = try ClusterKey.generate()
       let removal = await #expect(throws: MeshError.self) { try await node.removeKey(key.id) }
-      let use = await #expect(throws: MeshError.self) { try await node.useKey(stranger.id) }
+      let use = await #expect(throws: MeshError.self) { try await node.useKey(outsider.id) }
       #expect(removal?.code == .operationRefused && use?.code == .operationRefused)
-      #expect(try await node.removeKey(stranger.id).accepted == [key.id])
+      #expect(try await node.removeKey(outsider.id).accepted == [key.id])
       await cluster.crash(node)
       let late = await #expect(throws: MeshError.self) { try await node.checkKeys() }
       #expect(late?.code == .stopped)

@@ -61,16 +61,16 @@ struct PingTests {
     }
   }
 
-  @Test("nobody waits in vain: not for strangers, not for the dead, not on a node that has stopped")
+  @Test("nobody waits in vain: not for outsiders, not for the dead, not on a node that has stopped")
   func errors() async throws {
     try await withCluster(2) { cluster in
       let (asker, answerer) = (cluster[0], cluster[1])
       let id = answerer.myself.id
       for path in PingPath.allCases {
-        let stranger = await #expect(throws: MessageError.self) {
+        let outsider = await #expect(throws: MessageError.self) {
           _ = try await asker.ping(NodeID(high: 1, low: 1), over: path)
         }
-        #expect(stranger?.code == .notMember)
+        #expect(outsider?.code == .notMember)
         let itself = await #expect(throws: MessageError.self) { _ = try await asker.ping(asker.myself.id, over: path) }
         #expect(itself?.code == .notMember)
       }

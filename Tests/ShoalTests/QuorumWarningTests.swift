@@ -14,12 +14,12 @@ import Testing
       $0.coordination.quorum = quorum
     } test: { cluster in
       // Member 0 works in Swift, member 1 for outside programs, and member 2 only plans jobs.
-      let desk = JobDesk(JobScheduler("mails", on: cluster[1], of: Int.self))
+      let dispatcher = JobDispatcher(JobScheduler("mails", on: cluster[1], of: Int.self))
       for name in ["a", "b"] {
         try await ClusterLock(name, on: cluster[0]).withLock { _ in }
         cluster.task(on: 0) { await JobScheduler(name, on: $0, of: Int.self).run { _, _ in } }
         _ = try await LeasedLock(name, on: cluster[1]).take(for: .seconds(1), waiting: .zero)
-        _ = try await desk.take(for: .seconds(1), waiting: .zero)
+        _ = try await dispatcher.take(for: .seconds(1), waiting: .zero)
         try await JobScheduler(name, on: cluster[2], of: Int.self).schedule("1", 1)
         try await cluster.run(for: .seconds(61))
       }

@@ -202,14 +202,14 @@ final class NodeObserver: DriverObserver {
   func sends(datagram: RawSpan) {
     guard recorder.countsCopies else { return }
     var claims: [Update.Claim] = []
-    CarriedNews.forEachClaim(inDatagram: datagram) { claim, _ in claims.append(claim) }
+    CarriedUpdates.forEachClaim(inDatagram: datagram) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 
   func sends(frame: RawSpan) {
     guard recorder.countsCopies else { return }
     var claims: [Update.Claim] = []
-    CarriedNews.forEachClaim(inFrame: frame) { claim, _ in claims.append(claim) }
+    CarriedUpdates.forEachClaim(inFrame: frame) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 }

@@ -122,7 +122,7 @@ struct PlacementCommand: ParsableCommand {
 
   /// Looks keys up as services do. Returns how many nanoseconds one look-up takes.
   private func lookUp(in map: PlacementMap) -> Int {
-    let board = PlacementBoard(PlacementConfiguration()) { .zero }
+    let board = PlacementView(PlacementConfiguration()) { .zero }
     _ = board.publish(map, moves: [], at: .unknown)
     let keys = (0..<1_000).map { "customer:\($0)" }
     var found = 0

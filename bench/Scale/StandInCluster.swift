@@ -36,7 +36,7 @@ final class StandInCluster {
     let identity = standIns.identity("seed", number: 1)
     let start = Self.now(at: clock)
     seed = TimedNode(identity, members: members, randomSeed: randomSeed, now: start)
-    let view = FormedView([seed.node.engine.myself.record.with(seniority: 1)] + standIns.records, now: start)
+    let view = PrebuiltMemberList([seed.node.engine.myself.record.with(seniority: 1)] + standIns.records, now: start)
     step(seed) { node, now, outbox in node.engine.adopt(view, seeds: [], now: now, into: &outbox) }
     // The seed becomes the coordinator meanwhile.
     run(for: .seconds(5))

@@ -78,9 +78,9 @@ struct StoreCommand: ParsableCommand {
 
   func validate() throws {
     try check("--rounds", rounds, in: 1...100)
-    let stories = [load, faults != nil, !backup.isEmpty].count { $0 }
-    if stories > 1 { throw ValidationError("--backup, --load and --faults are different stories; give one.") }
-    if confirmation != .all, stories > 0 {
+    let scenarios = [load, faults != nil, !backup.isEmpty].count { $0 }
+    if scenarios > 1 { throw ValidationError("--backup, --load and --faults are different scenarios; give one.") }
+    if confirmation != .all, scenarios > 0 {
       throw ValidationError("--backup, --load and --faults always wait for all replicas; leave out --confirmation.")
     }
     for count in backup { try check("--backup", count, in: 1...2_000_000) }
@@ -93,12 +93,12 @@ struct StoreCommand: ParsableCommand {
   func run() throws {
     try file.begin()
     if let faults {
-      let story = FaultStory(seconds: faults, onDisk: beside.contains(.disk))
-      let (samples, text) = try Self.inFolder { try await story.play(in: $0) }
-      try finish("--faults \(Text.plain(faults))\(story.onDisk ? " --beside disk" : "")", nodes: 5, samples, text)
-      if samples.figures(of: FaultStory.wrong).max != 0 { throw ExitCode.failure }
+      let scenario = FaultScenario(seconds: faults, onDisk: beside.contains(.disk))
+      let (samples, text) = try Self.inFolder { try await scenario.play(in: $0) }
+      try finish("--faults \(Text.plain(faults))\(scenario.onDisk ? " --beside disk" : "")", nodes: 5, samples, text)
+      if samples.figures(of: FaultScenario.wrong).max != 0 { throw ExitCode.failure }
     } else if load {
-      let (samples, text) = try Self.inFolder { try await LoadStory().play(in: $0) }
+      let (samples, text) = try Self.inFolder { try await LoadScenario().play(in: $0) }
       try finish("--load", samples, text)
     } else if !backup.isEmpty {
       try measureBackups()
@@ -164,12 +164,12 @@ struct StoreCommand: ParsableCommand {
 
   private func measureBackups() throws {
     let results = try backup.map { [bytes] count in
-      try Self.inFolder { try await BackupStory(entryCount: count, bytes: bytes).play(in: $0) }
+      try Self.inFolder { try await BackupScenario(entryCount: count, bytes: bytes).play(in: $0) }
     }
     var samples = Samples()
     let rows = zip(backup, results).map { count, values in
       [Text.grouped(count)]
-        + zip(BackupStory.columns, values).map { column, value in
+        + zip(BackupScenario.columns, values).map { column, value in
           samples.add(Metric("\(column.name)_\(count)", column.unit), value)
           return Text.figure(value, unit: column.unit)
         }
@@ -177,7 +177,7 @@ struct StoreCommand: ParsableCommand {
     try finish(
       backup.map { "--backup \($0) " }.joined() + "--bytes \(bytes)", nodes: 5, samples,
       "Five agents are backed up and three restored, with three replicas and values of \(bytes) B.\n\n"
-        + Text.markdown([["entries"] + BackupStory.columns.map(\.title)] + rows))
+        + Text.markdown([["entries"] + BackupScenario.columns.map(\.title)] + rows))
     if results.contains(where: { $0.last != 0 }) { throw ExitCode.failure }
   }
 

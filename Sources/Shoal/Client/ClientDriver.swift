@@ -13,13 +13,13 @@ final class ClientDriver: @unchecked Sendable {
   let failedCalls: FailedCalls
   let follower: TopicFollower
   /// The partitions of the key space with their owners, as members have told them last.
-  let placements: PlacementBoard
-  let partitionNews: PartitionNews
+  let placements: PlacementView
+  let partitionNews: PartitionMapAge
   let directOwners = DirectOwners()
   let unreadableEntries = UnreadableEntries()
   let publisher: Publisher
 
-  private var rosterEvents = RosterEvents()
+  private var listDiffer = MemberListDiffer()
   private var knownHome: NodeID?
   /// The task that waits in `start`. It gets nil once a member has accepted the client, or the reasons why none did.
   private var starter: CheckedContinuation<[JoinFailure]?, Never>?
@@ -49,8 +49,8 @@ final class ClientDriver: @unchecked Sendable {
     publisher = Publisher(startedAt: runtime.now.wallMilliseconds)
     failedCalls = FailedCalls(runtime)
     follower = TopicFollower(clock: runtime.clock)
-    placements = PlacementBoard(PlacementConfiguration()) { runtime.monotonic }
-    partitionNews = PartitionNews(clock: runtime.clock)
+    placements = PlacementView(PlacementConfiguration()) { runtime.monotonic }
+    partitionNews = PartitionMapAge(clock: runtime.clock)
   }
 
   var nodeID: NodeID { messages.nodeID }
@@ -195,7 +195,7 @@ extension ClientDriver: NodeLoopOwner {
 
   func didStep() {
     let (members, revision) = read { ($0.members, $0.membersRevision) }
-    let events = rosterEvents.follow(members, revision: revision) { publisher.hasReaders }
+    let events = listDiffer.follow(members, revision: revision) { publisher.hasReaders }
     if !events.isEmpty { publisher.publish(events) { _ in } }
     noteHome()
     askHome()

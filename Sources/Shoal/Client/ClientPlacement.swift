@@ -73,7 +73,7 @@ extension ClientDriver {
     _ = partitionNews.begin(for: configuration.client.refreshInterval) { await self.askForPlacement() }
   }
 
-  private func askForPlacement() async -> PartitionNews.Outcome {
+  private func askForPlacement() async -> PartitionMapAge.Outcome {
     let known = placements.map.version
     do throws(MessageError) {
       let answer = try await ask(
@@ -94,7 +94,7 @@ extension ClientDriver {
 }
 
 /// Remembers when a client last learned the map of partitions, so that one question to a member serves many look-ups.
-final class PartitionNews: Sendable {
+final class PartitionMapAge: Sendable {
   /// Whether the cluster has stores, or why no member has answered.
   typealias Outcome = Result<Bool, MeshError>
 

@@ -123,7 +123,7 @@ public final class MeshClient: MessageSender, ClockedSender {
   /// - Parameter tags: tags that the member must have.
   /// - Returns: the chosen member; nil when no member matches.
   public func pick(_ rule: PickRule = .roundRobin, tagged tags: [String: String] = [:]) -> Member? {
-    let dice = outlet.dice { [self] in home.map { Nearness(origin: $0.location) } }
+    let dice = outlet.dice { [self] in home.map { Proximity(origin: $0.location) } }
     return driver.publisher.pools.pick(
       rule, among: .init(tags: tags, excluded: nil), avoiding: driver.failedCalls.avoided, with: dice,
       living: { driver.members }, member: { id in driver.read { $0.member(id) } })

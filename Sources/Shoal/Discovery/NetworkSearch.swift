@@ -77,7 +77,7 @@ struct NetworkSearch {
       .channelOption(.socketOption(.so_reuseaddr), value: 1)
       .channelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandler(QuestionReader(presence))
+          try channel.pipeline.syncOperations.addHandler(DiscoveryResponder(presence))
         }
       }
       .bind(to: group.socketAddress)
@@ -110,7 +110,7 @@ private final class AnswerReader: ChannelInboundHandler, @unchecked Sendable {
 }
 
 /// Answers processes that look for members. Confined to the member's event loop.
-private final class QuestionReader: ChannelInboundHandler {
+private final class DiscoveryResponder: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
   typealias OutboundOut = AddressedEnvelope<ByteBuffer>
 

@@ -71,7 +71,7 @@ package final class StateFile: Sendable {
     let words = String(decoding: (try? disk.read(path + uidEnding, limit: 128)) ?? [], as: UTF8.self)
       .split(whereSeparator: \.isWhitespace).map(String.init)
     guard words.count == 2, memory.hasQuorum, memory.seats != nil,
-      memory.history.first?.reign.coordinator.description == words[1] || memory.history.count >= ReignHistory.limit
+      memory.history.first?.reign.coordinator.description == words[1] || memory.history.count >= CoordinatorLog.limit
     else { return nil }
     return ClusterUID(words[0])
   }

@@ -92,10 +92,10 @@ struct StoredCoordination: Codable {
     }
     if let seats {
       guard seats.names.count <= Quorum.seatLimit, Set(seats.names).count == seats.names.count,
-        seats.change < SeatList.changeLimit,
+        seats.change < VoterSet.changeLimit,
         (seats.names.count...Quorum.seatLimit).contains(seats.size ?? seats.names.count)
       else { return nil }
-      memory.seats = SeatList(
+      memory.seats = VoterSet(
         change: seats.change, epoch: seats.epoch, size: seats.size, names: seats.names,
         cluster: seats.clusterUID.flatMap { ClusterUID($0) })
     }

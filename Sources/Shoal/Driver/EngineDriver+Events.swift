@@ -94,6 +94,6 @@ extension EngineDriver: MemberServices {
 
   var isFetchingMembers: Bool { engine.isFetchingMembers }
   func knows(_ id: NodeID) -> Bool { engine.knows(id) }
-  func rosterPage(for query: RosterQuery) -> [UInt8]? { engine.rosterPage(for: query) }
+  func memberListPage(for query: MemberListQuery) -> [UInt8]? { engine.memberListPage(for: query) }
   func serve(_ request: MessageReceiver.Item) -> Bool { attachment?.serve(request) ?? false }
 }

@@ -24,8 +24,8 @@ final class EngineDriver: @unchecked Sendable {
   let configuration: MeshConfiguration
   let executor: LoopExecutor
   /// The tasks that wait for answers to pings over UDP.
-  let pings = PingDesk()
-  let tokens = TokenDesk()
+  let pings = PingWaiters()
+  let tokens = FencingTokenIssuer()
   let responsiveness = Responsiveness()
   /// Watches this member for measurements; nil in production.
   let observer: (any DriverObserver)?

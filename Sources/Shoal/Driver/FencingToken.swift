@@ -21,7 +21,7 @@ public struct FencingToken: Sendable, Hashable, Comparable, Codable {
 }
 
 /// Numbers the fencing tokens that this member draws as coordinator, and counts the tasks that run under a token.
-final class TokenDesk: Sendable {
+final class FencingTokenIssuer: Sendable {
   private struct State {
     var epoch: UInt64 = 0
     var counter: UInt64 = 0

@@ -31,7 +31,7 @@ protocol MemberServices: AnyObject {
   /// Whether this member has just been admitted, and still fetches the list of members.
   var isFetchingMembers: Bool { get }
   /// Returns the answer to a query for members; nil for a malformed query.
-  func rosterPage(for query: RosterQuery) -> [UInt8]?
+  func memberListPage(for query: MemberListQuery) -> [UInt8]?
   /// Carries out a request of a client that is meant for this member itself, and replies later. Returns false for
   /// requests to the application.
   func serve(_ request: MessageReceiver.Item) -> Bool
@@ -323,7 +323,7 @@ final class MessageDriver: @unchecked Sendable {
     var reader = ByteReader(question.rawSpan)
     // A malformed query for the list of members gets no answer. Neither does any query to a process that does not know
     // the members.
-    guard let query = try? RosterQuery(from: &reader), let page = member?.rosterPage(for: query) else { return }
+    guard let query = try? MemberListQuery(from: &reader), let page = member?.memberListPage(for: query) else { return }
     answer(request, with: page, to: asker)
   }
 

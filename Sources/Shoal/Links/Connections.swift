@@ -47,7 +47,7 @@ final class Connections: @unchecked Sendable {
   /// Connections that the engine no longer uses, until their transport has closed them.
   private var closing: [ObjectIdentifier: StreamConnection] = [:]
   /// Inbound connections that have not authenticated yet.
-  private var strangers = Strangers()
+  private var handshakes = PendingHandshakes()
   private var nextInbound: UInt64 = 2
   private var allClosed: EventLoopPromise<Void>?
 
@@ -89,7 +89,8 @@ final class Connections: @unchecked Sendable {
     let id = StreamID(nextInbound)
     nextInbound &+= 2
     reporter.count { $0.streamsAccepted += 1 }
-    if strangers.isFull, let displaced = strangers.displace(draw: { Int(reporter.runtime.randomNumber() % UInt64($0)) })
+    if handshakes.isFull,
+      let displaced = handshakes.displace(draw: { Int(reporter.runtime.randomNumber() % UInt64($0)) })
     {
       release(displaced)?.abort()
       reporter.count { $0.streamsDisplaced += 1 }
@@ -97,7 +98,7 @@ final class Connections: @unchecked Sendable {
     let secure = SecureStream(responder: nodeID, keyring: keys.current, clusterID: clusterID, trust: trust)
     let connection = StreamConnection(id: id, dialling: nil, secure: secure, among: self)
     streams[id] = connection
-    strangers.add(id, from: stream.remoteEndpoint)
+    handshakes.add(id, from: stream.remoteEndpoint)
     connection.begin(on: stream)
     return connection
   }
@@ -179,7 +180,7 @@ final class Connections: @unchecked Sendable {
   // MARK: Events of connections
 
   func opened(_ connection: StreamConnection, peer: NodeID) {
-    strangers.remove(connection.id)
+    handshakes.remove(connection.id)
     owner?.streamOpened(connection, peer: peer)
   }
 
@@ -211,7 +212,7 @@ final class Connections: @unchecked Sendable {
   }
 
   private func release(_ id: StreamID) -> StreamConnection? {
-    strangers.remove(id)
+    handshakes.remove(id)
     guard let connection = streams.removeValue(forKey: id) else { return nil }
     closing[ObjectIdentifier(connection)] = connection
     return connection

@@ -10,7 +10,7 @@ final class NodeKeys: Sendable {
   private let keyring: Mutex<Keyring>
   /// The keys that the next start would use, the encrypting one first.
   private let kept: Mutex<[ClusterKey.ID]>
-  private let complaints = Mutex(Complaints())
+  private let complaints = Mutex(LogRateLimiter())
   private let store: (@Sendable ([ClusterKey]) throws -> Void)?
   private let reporter: Reporter
 

@@ -7,7 +7,7 @@ import ShoalCore
 struct SaltGuard {
   private static let tolerance = ProcessActivity.tolerance
 
-  private var process = Fork.number
+  private var process = ForkDetector.number
   private var offset: Int64
   /// The overdue deadline that has already led to a new salt. One stall needs only one new salt.
   private var excusedDeadline: Instant?
@@ -20,7 +20,7 @@ struct SaltGuard {
   mutating func demandsNewSalt(now: Now, deadline: Instant?, activity: ProcessActivity) -> Bool {
     let overdue = activity.overdue(since: deadline, at: now.monotonic)
     let lateness = deadline == excusedDeadline ? 0 : overdue
-    let current = (process: Fork.number, offset: Self.offset(now))
+    let current = (process: ForkDetector.number, offset: Self.offset(now))
     defer { (process, offset) = current }
     let isSuspect =
       current.process != process || lateness > Self.tolerance

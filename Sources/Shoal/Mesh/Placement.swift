@@ -19,7 +19,7 @@ public import ShoalStore
 /// that must not happen, compare `map.version` as a fencing token. Set `MeshConfiguration.placement` on all members;
 /// without it no key has an owner.
 public struct Placement: Sendable {
-  let board: PlacementBoard
+  let board: PlacementView
   let driver: EngineDriver
   let files: SetAsideFiles?
 

@@ -22,7 +22,7 @@ struct Candidates {
     /// Returns the number of unanswered requests from this process to a member.
     let load: (NodeID) -> Int
     /// Returns nil if all members are equally near.
-    let nearness: () -> Nearness?
+    let nearness: () -> Proximity?
   }
 
   /// How many members the rule `hash` compares: those that follow the string on a ring of NodeIDs.

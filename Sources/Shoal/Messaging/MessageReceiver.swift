@@ -117,7 +117,7 @@ final class MessageReceiver: Sendable {
     /// The member that handlers can send from; nil for a client, and after the stop.
     var node: (any ReceivingNode)?
     var isLeaving = false
-    var complaints = Complaints()
+    var complaints = LogRateLimiter()
     /// Flows (ordered queues) with messages from before this member began to leave, and how many more batches each flow
     /// takes to handle them.
     var unfinished: [Flow: Int] = [:]

@@ -95,7 +95,7 @@ package final class PickPools: Sendable {
   /// Chooses among the members with some tags, without failed requests or regions. For benchmarks and tests.
   package func pick(_ rule: PickRule, tagged tags: [String: String], among living: [Member], turn: Int) -> Member? {
     let dice = Candidates.Dice(runtime: Self.runtime, turn: { turn }, load: { _ in 0 }) {
-      living.first.map { Nearness(origin: $0.location) }
+      living.first.map { Proximity(origin: $0.location) }
     }
     return pick(rule, among: Query(tags: tags, excluded: nil), avoiding: [], with: dice, living: { living }) { _ in nil
     }
@@ -106,13 +106,13 @@ package final class PickPools: Sendable {
 
 extension MessageOutlet {
   /// The sources of a choice for this process.
-  func dice(nearness: @escaping () -> Nearness? = { nil }) -> Candidates.Dice {
+  func dice(nearness: @escaping () -> Proximity? = { nil }) -> Candidates.Dice {
     failedCalls.dice(by: gate, nearness: nearness)
   }
 }
 
 extension FailedCalls {
-  func dice(by gate: MessageGate, nearness: @escaping () -> Nearness? = { nil }) -> Candidates.Dice {
+  func dice(by gate: MessageGate, nearness: @escaping () -> Proximity? = { nil }) -> Candidates.Dice {
     Candidates.Dice(runtime: gate.runtime, turn: nextTurn, load: gate.requestCount, nearness: nearness)
   }
 

@@ -9,7 +9,7 @@ final class MemberLog {
   private let ownName: String
   private let ownLowercasedName: String
   private var spans: MembershipSpans
-  private var memberNews = MemberNews()
+  private var memberNews = MemberLogSummary()
   /// Whether a log line that sums up events about many members is scheduled.
   private var isSummingUp = false
   private var logger: Logger { reporter.logger }

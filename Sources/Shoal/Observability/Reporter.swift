@@ -9,7 +9,7 @@ final class Reporter: @unchecked Sendable {
   let logger: Logger
   let debug: DebugLog
   private(set) var counters = TransportCounters()
-  private var complaints = Complaints()
+  private var complaints = LogRateLimiter()
 
   /// - Parameter metadata: added to each log line.
   init(_ logger: Logger, metadata: Logger.Metadata = [:], runtime: any Runtime, on eventLoop: any EventLoop) {

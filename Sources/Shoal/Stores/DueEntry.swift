@@ -77,7 +77,7 @@ extension Store {
       return bytes.driver.reporter.logger.error(
         "due entries are handled by members; a client owns no keys", metadata: ["store": "\(bytes.name)"])
     }
-    let desk = DueWork()
+    let work = DueWork()
     let (due, source) = AsyncStream.makeStream(of: StoredDueEntry.self, bufferingPolicy: .bufferingNewest(1_024))
     takeOffers(at: stores.member, into: source)
     let woken = stores.placements.wokenEntries(of: bytes.name)
@@ -86,11 +86,11 @@ extension Store {
       var running = 0
       for await entry in due.endingAtGracefulShutdown {
         guard !Task.isCancelled, !Task.isShuttingDownGracefully else { break }
-        guard desk.begin(entry.key) else { continue }
+        guard work.begin(entry.key) else { continue }
         if running >= max(1, limit) { await group.next() } else { running += 1 }
         group.addTask {
-          await handle(entry, desk, body)
-          desk.end(entry.key)
+          await handle(entry, work, body)
+          work.end(entry.key)
         }
       }
       if !Task.isShuttingDownGracefully { group.cancelAll() }
@@ -100,7 +100,7 @@ extension Store {
   /// The member that works on due entries; nil in a client.
   private var stores: StoreDriver? { bytes.driver as? StoreDriver }
 
-  private func pass(_ woken: AsyncStream<WokenEntry>, to source: AsyncStream<StoredDueEntry>.Continuation) async {
+  private func pass(_ woken: AsyncStream<FiredEntry>, to source: AsyncStream<StoredDueEntry>.Continuation) async {
     for await entry in woken { source.yield(StoredDueEntry(entry)) }
     source.finish()
   }
@@ -124,12 +124,12 @@ extension Store {
   }
 
   private func handle(
-    _ due: StoredDueEntry, _ desk: DueWork, _ body: @Sendable @escaping (DueEntry<Value>) async throws -> Duration?
+    _ due: StoredDueEntry, _ work: DueWork, _ body: @Sendable @escaping (DueEntry<Value>) async throws -> Duration?
   ) async {
     let value: Value
     do { value = try read(due.value, of: due.key).value } catch {
       bytes.noteUnreadable(due.key, "\(error)")
-      return await offer(due, again: desk.noteFailure(of: due.key))
+      return await offer(due, again: work.noteFailure(of: due.key))
     }
     var (token, asked) = (due.version, bytes.clock.now)
     // After a late answer the lease is nearly over, so it begins anew, at most twice.
@@ -169,12 +169,12 @@ extension Store {
           (isDone, next) = (true, span)
           group.cancelAll()
         case .failed:
-          next = desk.noteFailure(of: due.key)
+          next = work.noteFailure(of: due.key)
           group.cancelAll()
         }
       }
     }
-    if isDone { desk.noteSuccess(of: due.key) }
+    if isDone { work.noteSuccess(of: due.key) }
     // An entry that was set anew or removed meanwhile has another version, and stays as it is.
     if let next {
       _ = try? await claim(due, for: next, last)
@@ -247,7 +247,7 @@ private struct StoredDueEntry {
 }
 
 extension StoredDueEntry {
-  init(_ woken: WokenEntry) {
+  init(_ woken: FiredEntry) {
     self.init(key: woken.key, value: woken.entry.value ?? [], version: woken.entry.version)
   }
 }

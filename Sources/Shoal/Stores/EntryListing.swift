@@ -55,7 +55,7 @@ package struct EntryListing<Digest: Sendable>: Sendable {
     try await store.driver.learnPartitions()
     let partitions = store.driver.placements.map.partitions(ofStore: store.name)
     let start = try token.map { token throws(StoreError) in try Cursor(token, partitions: partitions) }
-    let room = Room(count: size ?? .max, bytes: byteLimit)
+    let room = PageBudget(count: size ?? .max, bytes: byteLimit)
     guard let first = start.map(\.partition) ?? (size == nil ? nil : partitions.lowerBound) else {
       var page = try await smallest(in: partitions, after: start?.key, within: room)
       page.nextToken = page.nextToken.map { Cursor(partition: nil, key: $0).token }
@@ -65,7 +65,9 @@ package struct EntryListing<Digest: Sendable>: Sendable {
   }
 
   /// Fills a page with the entries of some partitions, one partition after the other.
-  private func page(of partitions: Range<Int>, after key: String?, within room: Room) async throws(StoreError) -> Page {
+  private func page(of partitions: Range<Int>, after key: String?, within room: PageBudget) async throws(StoreError)
+    -> Page
+  {
     var (page, room, rest, lanes) = (Page(), room, partitions, 1)
     var last: Cursor?
     while !rest.isEmpty {
@@ -92,7 +94,7 @@ package struct EntryListing<Digest: Sendable>: Sendable {
 
   /// The entries with the smallest keys after a key, sorted. `nextToken` is their last key if there are further ones.
   private func smallest(
-    in partitions: Range<Int>, after key: String?, within room: Room
+    in partitions: Range<Int>, after key: String?, within room: PageBudget
   ) async throws(StoreError) -> Page {
     let found = Smallest(room: room)
     let lanes = min(Self.laneLimit, partitions.count)
@@ -125,10 +127,10 @@ package struct EntryListing<Digest: Sendable>: Sendable {
       var ceiling: String?
     }
 
-    private let room: Room
+    private let room: PageBudget
     private let state = Mutex(State())
 
-    init(room: Room) { self.room = room.fresh }
+    init(room: PageBudget) { self.room = room.fresh }
 
     func add(_ items: [Item]) {
       state.withLock { state in
@@ -172,7 +174,7 @@ package struct EntryListing<Digest: Sendable>: Sendable {
 }
 
 /// How many more entries and bytes a page takes.
-private struct Room {
+private struct PageBudget {
   private(set) var count: Int
   private(set) var bytes: Int
   private var isEmpty = true
@@ -183,7 +185,7 @@ private struct Room {
   }
 
   /// A copy of this room for a new list, whose first entry always fits.
-  var fresh: Room { Room(count: count, bytes: bytes) }
+  var fresh: PageBudget { PageBudget(count: count, bytes: bytes) }
 
   /// Takes the room for an entry, or returns false. The first entry always fits, so that every page makes progress.
   mutating func take(_ size: Int) -> Bool {

@@ -7,7 +7,7 @@ import ShoalStore
 final class StoreDriver: StoreNode, DriverAttachment {
   /// What the member's driver needs for placement and stores, before it exists.
   struct Parts {
-    let board: PlacementBoard
+    let board: PlacementView
     /// Empty without placement.
     let components: [any Component]
     let files: StoreFiles
@@ -15,7 +15,7 @@ final class StoreDriver: StoreNode, DriverAttachment {
     init(_ configuration: MeshConfiguration) {
       let (runtime, placement) = (configuration.runtime, configuration.placement)
       var settings = placement ?? PlacementConfiguration()
-      board = PlacementBoard(settings) { runtime.monotonic }
+      board = PlacementView(settings) { runtime.monotonic }
       settings.isOnDisk = configuration.entryStorage != nil
       components = placement == nil ? [] : [PlacementComponent(settings, observer: board)]
       let stateFile = settings.hasStores ? configuration.stateFile.map(runtime.disk.target) : nil
@@ -25,7 +25,7 @@ final class StoreDriver: StoreNode, DriverAttachment {
   }
 
   let member: EngineDriver
-  let placements: PlacementBoard
+  let placements: PlacementView
   /// The files with entries that stores have set aside; nil without a state file or without stores.
   let setAsideFiles: SetAsideFiles?
   let unreadableEntries = UnreadableEntries()

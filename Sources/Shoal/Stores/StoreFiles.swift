@@ -43,7 +43,7 @@ struct StoreFiles: RecordFiles {
   /// Throws when the stored map of which member has which keys cannot be read. Without it, other members would treat
   /// this member's entries as worthless.
   private static func check(_ state: [UInt8], in path: String) throws(MeshError) {
-    do throws(UnreadableDisk) { _ = try CharterRecord(state) } catch {
+    do throws(UnreadableDisk) { _ = try PartitionMapRecord(state) } catch {
       let reason =
         switch error {
         case .laterVersion: "was written by a later version of Shoal; start that version"

@@ -7,7 +7,7 @@ protocol StoreNode: AnyObject, Sendable {
   /// Longest message, in bytes.
   var messageLimit: Int { get }
   /// The partitions of the key space with their owners, and the calls to stores that wait for their outcomes.
-  var placements: PlacementBoard { get }
+  var placements: PlacementView { get }
   /// The entries that were logged as unreadable.
   var unreadableEntries: UnreadableEntries { get }
   /// How many partitions are listed at once.

@@ -20,7 +20,7 @@ package final class CallBudgets: Sendable {
   /// Shortest time between two warnings about refused calls.
   private static let warningInterval = Duration.seconds(60)
 
-  private let crowds: [Kind: Crowd]
+  private let crowds: [Kind: ConcurrencyLimiter]
   private let logger: Logger
   private let lastWarning = Mutex<ContinuousClock.Instant?>(nil)
 
@@ -29,8 +29,8 @@ package final class CallBudgets: Sendable {
   ///   - connections: maximum number of open connections. Waits may take five eighths of them.
   package init(ordinary: Int, connections: Int, logger: Logger) {
     crowds = [
-      .ordinary: Crowd(limit: ordinary), .waiting: Crowd(limit: connections / 2),
-      .watching: Crowd(limit: connections / 8),
+      .ordinary: ConcurrencyLimiter(limit: ordinary), .waiting: ConcurrencyLimiter(limit: connections / 2),
+      .watching: ConcurrencyLimiter(limit: connections / 8),
     ]
     self.logger = logger
   }
@@ -38,7 +38,7 @@ package final class CallBudgets: Sendable {
   /// Counts a call until the returned place is deallocated. Returns nil for an operation without a budget.
   ///
   /// - Throws: `AdminFailure` when the budget is used up.
-  package func admit(_ operation: ClientOperation) throws(AdminFailure) -> Crowd.Place? {
+  package func admit(_ operation: ClientOperation) throws(AdminFailure) -> ConcurrencyLimiter.Place? {
     guard let kind = operation.rule.budget, let crowd = crowds[kind] else { return nil }
     if let place = crowd.enter() { return place }
     let isDue = lastWarning.withLock { last in

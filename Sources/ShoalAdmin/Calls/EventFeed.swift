@@ -140,7 +140,7 @@ package final class EventFeed: Sendable {
       report.fingerprint = Hexadecimal.digits(mesh.fingerprint)
       report.converged = mesh.isConverged
       report.isolated = mesh.isIsolated
-      report.coordinator = mesh.coordinator.map { ReignReport($0) }
+      report.coordinator = mesh.coordinator.map { TermReport($0) }
       // Judges the cluster's health only while there are readers, because that takes a look at all members and
       // partitions.
       if state.withLock({ !$0.readers.isEmpty }) { report.judge(mesh) }
@@ -189,7 +189,7 @@ package final class EventFeed: Sendable {
       return report
     case .coordinatorChanged(let reign):
       var report = EventReport("coordinator")
-      report.coordinator = reign.map { ReignReport($0) }
+      report.coordinator = reign.map { TermReport($0) }
       return report
     }
   }

@@ -15,17 +15,17 @@ package final class JobCalls: Sendable {
   private static let memory = Duration.seconds(60)
   /// Maximum number of lists from which clients take jobs through this agent at a time. Calls for further lists are
   /// refused.
-  private static let deskLimit = 16
+  private static let dispatcherLimit = 16
 
-  private struct Desk: Sendable {
-    weak var desk: JobDesk<JobText>?
-    /// Keeps `desk` in memory for a while after its last use.
+  private struct Cached: Sendable {
+    weak var dispatcher: JobDispatcher<JobText>?
+    /// Keeps `dispatcher` in memory for a while after its last use.
     let keeper: Task<Void, Never>
   }
 
   private let mesh: Mesh
-  /// The desks, by the bytes of their list's name.
-  private let desks = Mutex<[[UInt8]: Desk]>([:])
+  /// The dispatchers, by the bytes of their list's name.
+  private let dispatchers = Mutex<[[UInt8]: Cached]>([:])
 
   init(mesh: Mesh) { self.mesh = mesh }
 
@@ -52,7 +52,7 @@ package final class JobCalls: Sendable {
   /// - Throws: `AdminFailure` when clients take jobs from too many lists through this agent; `StoreError`;
   ///   `CancellationError`.
   package func take(of list: String, for lease: Duration?, waiting wait: Duration) async throws -> JobReport? {
-    let taken = try await desk(of: list).take(for: lease ?? Self.standardLease, waiting: wait)
+    let taken = try await dispatcher(of: list).take(for: lease ?? Self.standardLease, waiting: wait)
     return taken.map { JobReport(id: $0.name, job: $0.job, token: $0.token) }
   }
 
@@ -73,29 +73,30 @@ package final class JobCalls: Sendable {
     return JobScheduler(list, on: mesh, of: JobText.self)
   }
 
-  /// Returns the desk, which hands out the due jobs of a list. Makes a desk for a list from which no client has taken
+  /// Returns the dispatcher, which hands out the due jobs of a list. Makes a dispatcher for a list from which no client has taken
   /// jobs lately.
-  private func desk(of list: String) async throws -> JobDesk<JobText> {
+  private func dispatcher(of list: String) async throws -> JobDispatcher<JobText> {
     let scheduler = try scheduler(list)
     // Changes nothing. Throws if the cluster has no stores, or if the list's name is invalid.
     _ = try await scheduler.finish("", 0)
     let key = Array(list.utf8)
-    return try desks.withLock { desks in
-      desks = desks.filter { $1.desk != nil }
-      guard desks[key] != nil || desks.count < Self.deskLimit else {
+    return try dispatchers.withLock { dispatchers in
+      dispatchers = dispatchers.filter { $1.dispatcher != nil }
+      guard dispatchers[key] != nil || dispatchers.count < Self.dispatcherLimit else {
         throw AdminFailure(
           .tooMany,
-          "Jobs of \(Self.deskLimit) lists were taken here in the last two minutes; ask another agent for \(list).")
+          "Jobs of \(Self.dispatcherLimit) lists were taken here in the last two minutes; ask another agent for \(list)."
+        )
       }
-      let former = desks[key]
-      let desk = former?.desk ?? JobDesk(scheduler)
+      let former = dispatchers[key]
+      let dispatcher = former?.dispatcher ?? JobDispatcher(scheduler)
       former?.keeper.cancel()
       let keeper = Task {
         try? await Task.sleep(for: Self.memory + .seconds(ClientCalls.longestWait))
-        withExtendedLifetime(desk) {}
+        withExtendedLifetime(dispatcher) {}
       }
-      desks[key] = Desk(desk: desk, keeper: keeper)
-      return desk
+      dispatchers[key] = Cached(dispatcher: dispatcher, keeper: keeper)
+      return dispatcher
     }
   }
 }

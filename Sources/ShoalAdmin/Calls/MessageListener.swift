@@ -7,7 +7,7 @@ import Synchronization
 package typealias MessageListener = ListenerQueue<HeardReport>
 
 /// A message in the form in which it waits for a client that listens.
-package protocol ListenedMessage: Sendable, Equatable {
+package protocol QueuedMessage: Sendable, Equatable {
   /// Maximum size of the messages that wait for one client, in bytes. Beyond it, the oldest messages are dropped, but
   /// never the latest one.
   static var byteLimit: Int { get }
@@ -23,11 +23,11 @@ package protocol ListenedMessage: Sendable, Equatable {
   /// How many messages were dropped before this one, because the client read too slowly or they were too long.
   var lost: UInt64 { get set }
 
-  init(_ message: HeardMessage)
+  init(_ message: InboundMessage)
 }
 
 /// The queue of messages for one client that listens. A slow client loses the oldest messages, and is told how many.
-package final class ListenerQueue<Message: ListenedMessage>: Sendable {
+package final class ListenerQueue<Message: QueuedMessage>: Sendable {
   package enum Item: Sendable, Equatable {
     case message(Message)
     /// A heartbeat for the client, sent when no message has come for a while.

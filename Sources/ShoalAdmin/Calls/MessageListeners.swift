@@ -67,7 +67,7 @@ package final class MessageListeners: Sendable {
   ///
   /// - Parameter hearsLocal: whether it also gets what clients of this member broadcast or publish.
   /// - Throws: `AdminFailure` when there are too many listeners or names, or when the server is about to end.
-  package func add<Message: ListenedMessage>(
+  package func add<Message: QueuedMessage>(
     _ type: Message.Type, for interests: Set<Interest>, hearsLocal: Bool = false
   ) throws(AdminFailure) -> ListenerQueue<Message> {
     try state.withLock { state throws(AdminFailure) in
@@ -110,16 +110,16 @@ package final class MessageListeners: Sendable {
     switch interest {
     case .topic(let topic):
       mesh.observers.onTopic(topic) { [weak self] message in
-        self?.put(interest, of: message.topic, isEcho: message.isEcho) { HeardMessage(message, in: $0) }
+        self?.put(interest, of: message.topic, isEcho: message.isEcho) { InboundMessage(message, in: $0) }
       }
     case .messages(let name):
       mesh.observers.onMessage(named: name) { [weak self] message in
-        self?.put(interest, isEcho: message.isEcho) { HeardMessage(message, in: $0) }
+        self?.put(interest, isEcho: message.isEcho) { InboundMessage(message, in: $0) }
       }
     }
   }
 
-  private func put(_ interest: Interest, of topic: Topic? = nil, isEcho: Bool, _ message: (Mesh) -> HeardMessage) {
+  private func put(_ interest: Interest, of topic: Topic? = nil, isEcho: Bool, _ message: (Mesh) -> InboundMessage) {
     let listeners = state.withLock { state in
       let present = state.present(interest, for: topic)
       if present.isEmpty { prune(&state) }
@@ -154,12 +154,12 @@ extension Set<MessageListeners.Interest> {
 
 /// A queue of any kind of messages.
 private protocol MessageQueue: AnyObject, Sendable {
-  func hear(_ message: HeardMessage)
+  func hear(_ message: InboundMessage)
   func noteOrderBroken(_ position: TopicPosition)
   func finish()
 }
 
 extension ListenerQueue: MessageQueue {
-  fileprivate func hear(_ message: HeardMessage) { put(Message(message)) }
+  fileprivate func hear(_ message: InboundMessage) { put(Message(message)) }
 }
 #endif

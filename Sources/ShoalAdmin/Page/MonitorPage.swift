@@ -15,7 +15,7 @@ enum MonitorPage {
     "tools": PackageResources.tools_js,
     "words": PackageResources.words_js,
     "data": PackageResources.data_js,
-    "stories": PackageResources.stories_js,
+    "timeline": PackageResources.timeline_js,
     "verdict": PackageResources.verdict_js,
     "attention": PackageResources.attention_js,
     "facts": PackageResources.facts_js,

@@ -70,7 +70,7 @@ function drawAttention() {
   $('more-cards').hidden = cards.length <= cardLimit;
   setText($('more-cards'), showsAllCards ? 'Show fewer' : `Show ${cards.length - cardLimit} more`);
   setText($('attention-title'), number ? `Needs attention: ${number}` : 'Nothing needs attention');
-  const last = number ? null : stories.findLast(story => !story.isHidden && story.name);
+  const last = number ? null : timelineItems.findLast(timelineItem => !timelineItem.isHidden && timelineItem.name);
   const news = last && visible(`${last.name} ${last.text.split(':')[0]}`);
   setText($('quiet'), last ? `Nothing since ${clock(last.time)}, when ${news}.` : '');
 }

@@ -110,10 +110,10 @@ function takeChange(event) {
   events.push(event);
   // Keeps about a day of events; the oldest are dropped first.
   if (events.length > 6000) events.splice(0, 1000);
-  const story = tell(event);
+  const timelineItem = tell(event);
   if (!entries.has(event.member?.name)) heardOf.delete(event.member?.name);
-  const isTrouble = story?.lane === 'deaths' || [signs.suspect, signs.silent, '!'].includes(story?.sign);
-  if (isTrouble) announce(`${visible(story.name)} ${story.text}.`);
+  const isTrouble = timelineItem?.lane === 'deaths' || [signs.suspect, signs.silent, '!'].includes(timelineItem?.sign);
+  if (isTrouble) announce(`${visible(timelineItem.name)} ${timelineItem.text}.`);
   refresh();
 }
 

@@ -11,21 +11,21 @@ let picked = null;
 let eventLimit = 12;
 let drawnDay = '';
 // A number that rises when the shown events may have changed. The timeline is drawn again only then.
-let storyNumber = 0;
+let timelineRevision = 0;
 
 for (const lane of lanes) {
   const box = make('input', { type: 'checkbox', checked: true });
   box.onchange = () => {
     if (box.checked) hiddenLanes.delete(lane);
     else hiddenLanes.add(lane);
-    storyNumber++;
+    timelineRevision++;
     refresh();
   };
   $('lanes').append(make('label', {}, box, lane));
 }
 
 function drawDay() {
-  const state = JSON.stringify([storyNumber, stripStart(), picked, eventLimit, knownSince]);
+  const state = JSON.stringify([timelineRevision, stripStart(), picked, eventLimit, knownSince]);
   if (state === drawnDay) return;
   drawnDay = state;
   drawMarks();
@@ -36,10 +36,10 @@ function drawDay() {
 
 function drawMarks() {
   const start = stripStart();
-  const shown = stories.filter(story => !story.isHidden && !hiddenLanes.has(story.lane) && story.time >= start);
-  const marks = groupBy(shown, story => story.lane);
+  const shown = timelineItems.filter(timelineItem => !timelineItem.isHidden && !hiddenLanes.has(timelineItem.lane) && timelineItem.time >= start);
+  const marks = groupBy(shown, timelineItem => timelineItem.lane);
   lanes.forEach((lane, row) => {
-    const shapes = [...groupBy(marks.get(lane) ?? [], story => Math.floor((story.time - start) / blockLength))];
+    const shapes = [...groupBy(marks.get(lane) ?? [], timelineItem => Math.floor((timelineItem.time - start) / blockLength))];
     $('plot').querySelector(`.${lane}`).setAttribute('d', shapes.map(([block, { length }]) =>
       // Draws a mark that is higher the more events it stands for: one event takes a third of the lane, eight fill
       // it.
@@ -79,8 +79,8 @@ function drawPicked() {
 }
 
 function drawEvents() {
-  const shown = stories.filter(story => !story.isHidden && !hiddenLanes.has(story.lane)
-    && (!picked || story.time >= picked.from && story.time < picked.to)).reverse();
+  const shown = timelineItems.filter(timelineItem => !timelineItem.isHidden && !hiddenLanes.has(timelineItem.lane)
+    && (!picked || timelineItem.time >= picked.from && timelineItem.time < picked.to)).reverse();
   const runs = foldRuns(shown);
   arrange($('events'), runs.slice(0, eventLimit).map(drawRun));
   $('no-events').hidden = shown.length > 0;
@@ -91,31 +91,31 @@ function drawEvents() {
 // line, if each came less than a minute after the one before.
 const verbs = { [signs.dead]: 'died', '↻': 'restarted', '+': 'joined' };
 
-function foldRuns(stories) {
+function foldRuns(timelineItems) {
   const runs = [];
-  for (const story of stories) {
+  for (const timelineItem of timelineItems) {
     const last = runs.at(-1)?.at(-1);
-    if (verbs[story.sign] && last?.sign === story.sign && last.time - story.time < minute) runs.at(-1).push(story);
-    else runs.push([story]);
+    if (verbs[timelineItem.sign] && last?.sign === timelineItem.sign && last.time - timelineItem.time < minute) runs.at(-1).push(timelineItem);
+    else runs.push([timelineItem]);
   }
-  return runs.flatMap(run => run.length > 3 ? [run] : run.map(story => [story]));
+  return runs.flatMap(run => run.length > 3 ? [run] : run.map(timelineItem => [timelineItem]));
 }
 
 function drawRun(run) {
   const first = run.at(-1);
-  if (run.length === 1) return first.item ??= makeStory(first, true);
+  if (run.length === 1) return first.item ??= makeLine(first, true);
   if (!first.run) {
-    first.run = makeStory({ ...first, text: '', why: '' }, false);
+    first.run = makeLine({ ...first, text: '', why: '' }, false);
     first.run.lastChild.append(make('details', {}, make('summary'), make('ol')));
   }
   const [summary, list] = first.run.querySelector('details').children;
-  const names = count(new Set(run.map(story => story.name)).size, 'member');
+  const names = count(new Set(run.map(timelineItem => timelineItem.name)).size, 'member');
   setText(summary, `${names} ${verbs[first.sign]} within ${span(run[0].time - first.time)}`);
-  arrange(list, run.map(story => story.item ??= makeStory(story, true)));
+  arrange(list, run.map(timelineItem => timelineItem.item ??= makeLine(timelineItem, true)));
   return first.run;
 }
 
-function makeStory({ time, lane, sign, name, text, why }, hasName) {
+function makeLine({ time, lane, sign, name, text, why }, hasName) {
   return make('li', {},
     make('time', { dateTime: new Date(time).toISOString(), title: new Date(time).toISOString() }, stamp(time)),
     make('span', { className: `sign ${lane}` }, sign),

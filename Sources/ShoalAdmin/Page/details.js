@@ -66,8 +66,8 @@ function drawDetails() {
   setText($('risk'), risk ? `Do not restart it now: ${visible(risk)}` : '');
   renew($('offers'), [name, standing, role, isChief(entry), lacksQuorum()], () => allOffersFor(entry));
   drawProperties(process);
-  const life = stories.filter(story => story.name === name && !story.isHidden).slice(-30).reverse();
-  arrange($('life'), life.map(story => story.lifeItem ??= makeStory(story, false)));
+  const life = timelineItems.filter(timelineItem => timelineItem.name === name && !timelineItem.isHidden).slice(-30).reverse();
+  arrange($('life'), life.map(timelineItem => timelineItem.lifeItem ??= makeLine(timelineItem, false)));
 }
 
 function drawProperties(process) {

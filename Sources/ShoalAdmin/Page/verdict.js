@@ -84,12 +84,12 @@ const longestPause = 3 * minute;
 function drawRestarts() {
   const names = new Set();
   let first = now(), last = null;
-  for (let index = stories.length - 1; index >= 0 && stories[index].time > first - longestPause; index--) {
-    const story = stories[index];
-    if (story.sign !== '↻') continue;
-    names.add(story.name);
-    last ??= story;
-    first = story.time;
+  for (let index = timelineItems.length - 1; index >= 0 && timelineItems[index].time > first - longestPause; index--) {
+    const timelineItem = timelineItems[index];
+    if (timelineItem.sign !== '↻') continue;
+    names.add(timelineItem.name);
+    last ??= timelineItem;
+    first = timelineItem.time;
   }
   const line = $('restarts');
   line.hidden = names.size < 2;

@@ -4,7 +4,7 @@ package import Shoal
 /// `GET /v1/coordinator`: the coordinator that the reporting member follows, and the member's own part in coordination.
 package struct CoordinatorReport: Codable, Sendable, Hashable {
   /// Nil while the reporting member knows of no coordinator; JSON has null then.
-  package var coordinator: ReignReport?
+  package var coordinator: TermReport?
   /// Whether the reporting member coordinates. `self` in JSON.
   package var isSelf: Bool
   /// The member's part in coordination: inactive, isolated, noneEligible, noQuorum, following, settling, confirming or
@@ -23,7 +23,7 @@ package struct CoordinatorReport: Codable, Sendable, Hashable {
   }
 
   package init(_ mesh: Mesh) {
-    coordinator = mesh.coordinator.map { ReignReport($0) }
+    coordinator = mesh.coordinator.map { TermReport($0) }
     isSelf = mesh.isCoordinator
     state = mesh.coordinationState.rawValue
     policy = mesh.coordinatorPolicy.name
@@ -80,7 +80,7 @@ package struct QuorumReport: Codable, Sendable, Hashable {
 }
 
 /// One coordinator term (reign), as the HTTP API shows it.
-package struct ReignReport: Codable, Sendable, Hashable {
+package struct TermReport: Codable, Sendable, Hashable {
   package var epoch: UInt64
   /// The coordinator's NodeID: 32 hexadecimal digits.
   package var id: String
@@ -102,7 +102,7 @@ package struct CoordinatorHistoryReport: Codable, Sendable, Hashable {
   /// A coordinator's term as the reporting member has seen it. Times are milliseconds since 1970 by that member's
   /// clock.
   package struct Entry: Codable, Sendable, Hashable {
-    package var reign: ReignReport
+    package var reign: TermReport
     package var from: UInt64
     /// When the coordinator's term ended; nil while it lasts.
     package var until: UInt64?
@@ -114,7 +114,7 @@ package struct CoordinatorHistoryReport: Codable, Sendable, Hashable {
 
   package init(_ mesh: Mesh) {
     reigns = mesh.reignHistory.map { past in
-      Entry(reign: ReignReport(past.reign), from: past.from, until: past.until, end: past.end?.name)
+      Entry(reign: TermReport(past.reign), from: past.from, until: past.until, end: past.end?.name)
     }
   }
 }

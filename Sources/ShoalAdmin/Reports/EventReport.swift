@@ -15,7 +15,7 @@ package struct EventReport: Codable, Sendable, Hashable {
   /// The evidence for a suspicion or a death, why an attempt to join has failed, how many partitions move and why, or
   /// the new level of health with its summary.
   package var why: String?
-  package var coordinator: ReignReport?
+  package var coordinator: TermReport?
   package var rebalancing: RebalancingReport?
 
   /// All known members. Comes with the event `members`, together with the latest events in `history`.

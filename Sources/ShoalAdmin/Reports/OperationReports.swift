@@ -80,12 +80,12 @@ package struct HandoverReport: Codable, Sendable, Hashable {
 package struct AbdicationReport: Codable, Sendable, Hashable {
   package var name: String
   /// The next coordinator; nil when there was none in time.
-  package var coordinator: ReignReport?
+  package var coordinator: TermReport?
 }
 
 /// Answer to `POST /v1/elect`, once the reporting member follows the new coordinator.
 package struct ElectionReport: Codable, Sendable, Hashable {
-  package var reign: ReignReport
+  package var reign: TermReport
 }
 
 /// Answer to `POST /v1/members/{name}/evict`, which removes a member for good.

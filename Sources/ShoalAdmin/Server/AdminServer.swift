@@ -112,12 +112,12 @@ public final class AdminServer: Service {
 
   /// The tokens and the certificate of this server. They also hold for gRPC.
   package let access: AdminAccess
-  private let desk: Desk
+  private let dispatcher: Dispatcher
   private let server: Server<AdminChannel>
   private let running: Task<Void, Never>
 
   /// Answers requests about a mesh. Until the mesh has started, the answer is 503.
-  private final class Desk: Sendable {
+  private final class Dispatcher: Sendable {
     struct Served: Sendable {
       let responder: RouterResponder<BasicRequestContext>
       let calls: ClientCalls
@@ -218,13 +218,13 @@ public final class AdminServer: Service {
     configuration.address = AdminAddress(
       host: ListeningHost.found(for: configuration.address.host), port: configuration.address.port)
     let access = try AdminAccess(configuration)
-    let desk = Desk(
+    let dispatcher = Dispatcher(
       tls: access.tls, logger: configuration.logger, makeGuard: access.makeGuard(at: configuration.address))
     var logger = configuration.logger
     logger.logLevel = max(logger.logLevel, .warning)
 
     let (bound, continuation) = AsyncThrowingStream<UInt16, any Error>.makeStream()
-    let server = Self.makeServer(configuration, desk: desk, tls: access.tls, logger: logger) { port in
+    let server = Self.makeServer(configuration, dispatcher: dispatcher, tls: access.tls, logger: logger) { port in
       continuation.yield(port)
     }
     let running = Task { [logger, files = configuration.tls, served = access.tls] in
@@ -249,7 +249,8 @@ public final class AdminServer: Service {
       let file = access.drawn == nil ? nil : configuration.tokenPath(port)
       if let file { try access.drawn?.write(to: file) }
       return AdminServer(
-        address: address, writtenTokenFile: file, access: access, desk: desk, server: server, running: running)
+        address: address, writtenTokenFile: file, access: access, dispatcher: dispatcher, server: server,
+        running: running)
     } catch {
       running.cancel()
       await running.value
@@ -258,26 +259,27 @@ public final class AdminServer: Service {
   }
 
   private init(
-    address: AdminAddress, writtenTokenFile: String?, access: AdminAccess, desk: Desk, server: Server<AdminChannel>,
+    address: AdminAddress, writtenTokenFile: String?, access: AdminAccess, dispatcher: Dispatcher,
+    server: Server<AdminChannel>,
     running: Task<Void, Never>
   ) {
     self.address = address
     self.writtenTokenFile = writtenTokenFile
     self.access = access
-    self.desk = desk
+    self.dispatcher = dispatcher
     self.server = server
     self.running = running
   }
 
   /// The mesh that is served; nil until it has started.
-  package var mesh: Mesh? { desk.present?.calls.mesh }
+  package var mesh: Mesh? { dispatcher.present?.calls.mesh }
 
   /// What clients may ask of the mesh.
   ///
   /// - Throws: `AdminFailure` until the mesh has joined its cluster.
   package var calls: ClientCalls {
     get throws(AdminFailure) {
-      guard let calls = desk.present?.calls else { throw .notJoined }
+      guard let calls = dispatcher.present?.calls else { throw .notJoined }
       try calls.mesh.requireJoined()
       return calls
     }
@@ -287,7 +289,7 @@ public final class AdminServer: Service {
   ///
   /// - Parameter reload: reads the member's settings again; nil when there are none to read.
   package func serve(_ mesh: Mesh, reload: (@Sendable () async throws -> ReloadReport)? = nil) {
-    desk.open(for: mesh, reload: reload)
+    dispatcher.open(for: mesh, reload: reload)
   }
 
   /// Serves until graceful shutdown or cancellation, then ends as `shutdown()` does.
@@ -303,9 +305,9 @@ public final class AdminServer: Service {
   /// The last answers are held back until the port is closed. After an answer, a client thus cannot send a request that
   /// is never answered.
   public func shutdown() async {
-    desk.present?.calls.close()
-    desk.present?.telling.cancel()
-    desk.close()
+    dispatcher.present?.calls.close()
+    dispatcher.present?.telling.cancel()
+    dispatcher.close()
     // Waits in a new task: the present one may be cancelled, and a cancelled task cannot wait.
     await Task { try? await Task.sleep(for: Self.arrivalTime) }.value
     Task { [server] in try? await server.shutdownGracefully() }
@@ -332,16 +334,16 @@ public final class AdminServer: Service {
   package static func check(_ configuration: Configuration) throws(AdminError) { _ = try AdminAccess(configuration) }
 
   private static func makeServer(
-    _ configuration: Configuration, desk: Desk, tls: WatchedFiles<AdminTLS.Served>?, logger: Logger,
+    _ configuration: Configuration, dispatcher: Dispatcher, tls: WatchedFiles<AdminTLS.Served>?, logger: Logger,
     onBound: @escaping @Sendable (UInt16) -> Void
   ) -> Server<AdminChannel> {
     let http = HTTP1Channel(
       responder: { request, writer, channel in
         let context = BasicRequestContext(source: ApplicationRequestContextSource(channel: channel, logger: logger))
         let response = try await CrossOrigin.respond(to: request, allowing: configuration.origins) {
-          try await desk.respond(to: request, context: context)
+          try await dispatcher.respond(to: request, context: context)
         }
-        if desk.isClosing { try? await channel.parent?.closeFuture.get() }
+        if dispatcher.isClosing { try? await channel.parent?.closeFuture.get() }
         try await writer.write(response: response.head, body: response.body)
         if response.headers[.connection] == "close" { channel.close(mode: .output, promise: nil) }
       },
@@ -353,8 +355,8 @@ public final class AdminServer: Service {
       childChannelSetup: AdminChannel(http: http, tls: tls),
       configuration: ServerConfiguration(
         address: .hostname(configuration.address.host, port: Int(configuration.address.port)),
-        backlog: desk.connectionLimit,
-        availableConnectionsDelegate: .maximum(desk.connectionLimit, logger: logger)),
+        backlog: dispatcher.connectionLimit,
+        availableConnectionsDelegate: .maximum(dispatcher.connectionLimit, logger: logger)),
       onServerRunning: { onBound(UInt16(clamping: $0.localAddress?.port ?? 0)) },
       eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
       logger: logger)

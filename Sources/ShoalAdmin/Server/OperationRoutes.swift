@@ -57,7 +57,7 @@ struct OperationRoutes: Sendable {
     router.post("v1/elect") { request, _ in
       try QueryParameters(of: request)
       let reign = try await orRefuse { () async throws(MeshError) in try await mesh.elect(timeout: Self.patience) }
-      return try AdminRoutes.answer(ElectionReport(reign: ReignReport(reign)))
+      return try AdminRoutes.answer(ElectionReport(reign: TermReport(reign)))
     }
     router.post("v1/trace") { request, _ in
       let query = try QueryParameters(of: request, texts: ["sample", "timeout"])
@@ -147,7 +147,7 @@ struct OperationRoutes: Sendable {
     let events = mesh.engineEvents.makeAsyncIterator()
     try await orRefuse { () async throws(MeshError) in try await mesh.abdicate() }
     let next = await mesh.reign(above: before, timeout: Self.patience, in: events)
-    return AbdicationReport(name: mesh.myself.name, coordinator: next.map { ReignReport($0) })
+    return AbdicationReport(name: mesh.myself.name, coordinator: next.map { TermReport($0) })
   }
 
   /// Reads the query parameter `timeout=` of a request, in seconds.

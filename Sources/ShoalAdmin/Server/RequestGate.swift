@@ -23,7 +23,7 @@ struct RequestGate: RouterMiddleware {
       forwardedHost: HTTPField.Name("X-Forwarded-Host").flatMap { request.headers[$0] },
       authorization: request.headers[.authorization])
     if let refusal = makeGuard().refusal(for: facts) { throw AdminFailure(refusal) }
-    let place: Crowd.Place?
+    let place: ConcurrencyLimiter.Place?
     do { place = try budgets.admit(operation) } catch {
       // Refused clients give their connections back, so that these are free for renewals and for operators.
       var refusal = try AdminErrors.answer(error)

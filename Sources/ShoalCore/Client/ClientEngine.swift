@@ -55,7 +55,7 @@ package struct ClientEngine {
   package private(set) var failures: [JoinFailure] = []
   /// Whether the last search for a member has failed, and the next has yet to begin.
   package private(set) var isBetweenSearches = false
-  private var roster = Roster()
+  private var roster = ClientMemberList()
   private var seeds: [SeedAddress] = []
   private var resolving: [(id: ResolveID, seed: String)] = []
   private var queue = DialQueue()
@@ -73,8 +73,8 @@ package struct ClientEngine {
   private var homelessSince: Instant?
   private var backoff: Nanoseconds
   /// Request for the list of members that is not answered yet.
-  private var query: RosterQuery?
-  private var pendingQuery: RosterQuery?
+  private var query: MemberListQuery?
+  private var pendingQuery: MemberListQuery?
   /// Whether to bring the list of members up to date again, once the pending request is answered.
   private var isStale = false
 
@@ -116,7 +116,7 @@ package struct ClientEngine {
 
   /// Returns the request for the list of members that the driver must send now, and the member that gets it. Nil when
   /// there is none. Afterwards, the driver reports the answer with `answered`, or its absence with `unanswered`.
-  package mutating func takeQuery() -> (query: RosterQuery, home: NodeID, patience: Nanoseconds)? {
+  package mutating func takeQuery() -> (query: MemberListQuery, home: NodeID, patience: Nanoseconds)? {
     guard let home, let pending = pendingQuery else { return nil }
     pendingQuery = nil
     return (pending, home, answerTimeout)
@@ -145,7 +145,11 @@ package struct ClientEngine {
   /// Brings the list of members up to date, including suspicions. That is done when `isRefreshing` is false.
   package mutating func refresh() {
     guard home != nil else { return }
-    if query == nil { ask(RosterQuery(cursor: 0, fingerprint: 0, position: roster.position)) } else { isStale = true }
+    if query == nil {
+      ask(MemberListQuery(cursor: 0, fingerprint: 0, position: roster.position))
+    } else {
+      isStale = true
+    }
   }
 
   package mutating func stop(into outbox: inout Outbox) {
@@ -297,7 +301,7 @@ package struct ClientEngine {
     for other in streams {
       if case .home = other.purpose { drop(other.id, into: &outbox) }
     }
-    ask(RosterQuery(cursor: 0, fingerprint: 0))
+    ask(MemberListQuery(cursor: 0, fingerprint: 0))
   }
 
   /// Handles the end of a connection, or a failed dial.
@@ -336,7 +340,7 @@ package struct ClientEngine {
 
   // MARK: Fetching the list of members
 
-  private mutating func ask(_ next: RosterQuery) {
+  private mutating func ask(_ next: MemberListQuery) {
     query = next
     pendingQuery = next
   }
@@ -347,7 +351,7 @@ package struct ClientEngine {
     guard phase != .stopped, peer == home, let query else { return }
     do throws(WireError) {
       switch try roster.take(answer, to: query, from: peer) {
-      case .more(let cursor): ask(RosterQuery(cursor: cursor, fingerprint: 0))
+      case .more(let cursor): ask(MemberListQuery(cursor: cursor, fingerprint: 0))
       case .taken(let gone, let isLeaving, let isBehind):
         isStale = isStale || isBehind
         for id in gone where id != home { outbox.handovers.append(.gone(id)) }
@@ -368,7 +372,7 @@ package struct ClientEngine {
     backoff = retryInterval
     if isStale {
       isStale = false
-      ask(RosterQuery(cursor: 0, fingerprint: 0, position: roster.position))
+      ask(MemberListQuery(cursor: 0, fingerprint: 0, position: roster.position))
       return
     }
     nextRefresh = now + refreshInterval
@@ -406,7 +410,7 @@ package struct ClientEngine {
       case .batch: if queue.due == timer.deadline { dialBatch(now: now, into: &outbox) }
       case .refresh:
         guard home != nil, query == nil, nextRefresh == timer.deadline else { continue }
-        ask(RosterQuery(cursor: 0, fingerprint: roster.fingerprint, position: roster.position))
+        ask(MemberListQuery(cursor: 0, fingerprint: roster.fingerprint, position: roster.position))
       case .homeless:
         guard let since = homelessSince, since + clientTimeout <= now else { continue }
         for id in roster.removeAll() { outbox.handovers.append(.gone(id)) }

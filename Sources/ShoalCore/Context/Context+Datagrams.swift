@@ -32,7 +32,7 @@ extension Context {
 
   /// Queues an update about a member, to be sent along with other datagrams. The update counts as sent `sends` times
   /// already. With a higher number, it is repeated less often.
-  mutating func queueNews(_ index: SlotIndex, sends: Int = 0) { queue.enqueue(index, sends: sends, in: &members) }
+  mutating func queueUpdate(_ index: SlotIndex, sends: Int = 0) { queue.enqueue(index, sends: sends, in: &members) }
 
   private func sendLimit(members: Int) -> Int {
     isUsingTrees
@@ -41,10 +41,10 @@ extension Context {
   }
 
   /// Pings a process that is not in the member list.
-  mutating func pingStranger(_ stranger: Record, sequence: UInt32) {
+  mutating func pingNonMember(_ record: Record, sequence: UInt32) {
     let start = beginDatagram(.ping, sequence: sequence)
     members.writeMyself(to: &outbox.bytes)
-    endDatagram(from: start, receiver: stranger.id, endpoint: stranger.endpoint)
+    endDatagram(from: start, receiver: record.id, endpoint: record.endpoint)
   }
 
   /// Writes the header of a datagram, and returns where it starts. The caller writes the rest, then calls

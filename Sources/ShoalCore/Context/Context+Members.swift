@@ -1,14 +1,14 @@
 /// Changes the member list. Each change is published as an event, and queued for the other parts of the engine.
 extension Context {
   /// Adds an unknown process as a living member.
-  mutating func insert(_ record: Record, from origin: NewsOrigin) {
+  mutating func insert(_ record: Record, from origin: UpdateOrigin) {
     let index = members.insert(record, now: time)
-    if !origin.source.bringsOldNews { members.noteNewcomer(index, delay: arrivalDelay, now: now) }
+    if !origin.source.bringsOldUpdates { members.noteNewcomer(index, delay: arrivalDelay, now: now) }
     enter(MemberChange(kind: .joined, index: index, before: nil, origin: origin))
   }
 
   /// Stores a newer record of a known process, which is alive from then on.
-  mutating func adopt(_ record: Record, at index: SlotIndex, from origin: NewsOrigin) {
+  mutating func adopt(_ record: Record, at index: SlotIndex, from origin: UpdateOrigin) {
     let before = members.status(index)
     let hasMoved = members.region(index) != record.location.region
     markers.note(record, after: members.record(index), from: origin, at: now)
@@ -19,7 +19,7 @@ extension Context {
 
   /// Stores a newer record of a suspected member. The accusation has named the incarnation of this record already, so
   /// the record does not refute it, and the member stays suspected.
-  mutating func complete(_ record: Record, at index: SlotIndex, from origin: NewsOrigin) {
+  mutating func complete(_ record: Record, at index: SlotIndex, from origin: UpdateOrigin) {
     let hasMoved = members.region(index) != record.location.region
     markers.note(record, after: members.record(index), from: origin, at: now)
     members.complete(record, at: index, now: time)
@@ -27,7 +27,7 @@ extension Context {
       MemberChange(kind: .completed, index: index, before: members.status(index), origin: origin, hasMoved: hasMoved))
   }
 
-  mutating func suspect(_ index: SlotIndex, incarnation: UInt64, evidence: Evidence, from origin: NewsOrigin) {
+  mutating func suspect(_ index: SlotIndex, incarnation: UInt64, evidence: Evidence, from origin: UpdateOrigin) {
     let before = members.status(index)
     let altersView = members.suspect(index, incarnation: incarnation, evidence: evidence, now: time)
     enter(MemberChange(kind: .suspected, index: index, before: before, origin: origin, altersView: altersView))
@@ -35,21 +35,21 @@ extension Context {
 
   /// - Parameter isDecidedHere: whether this member's failure detector declared the death.
   mutating func die(
-    _ index: SlotIndex, incarnation: UInt64, evidence: Evidence, isDecidedHere: Bool, from origin: NewsOrigin
+    _ index: SlotIndex, incarnation: UInt64, evidence: Evidence, isDecidedHere: Bool, from origin: UpdateOrigin
   ) {
     let before = members.status(index)
     members.die(index, incarnation: incarnation, evidence: evidence, isDecidedHere: isDecidedHere, now: time)
     enter(MemberChange(kind: .died, index: index, before: before, origin: origin))
   }
 
-  mutating func leave(_ index: SlotIndex, for reason: LeaveReason, from origin: NewsOrigin) {
+  mutating func leave(_ index: SlotIndex, for reason: LeaveReason, from origin: UpdateOrigin) {
     let before = members.status(index)
     members.leave(index, for: reason, now: time)
     enter(MemberChange(kind: .left, index: index, before: before, origin: origin))
   }
 
   /// Retires a process whose name a successor has just taken. Its event comes before the event about the successor.
-  mutating func supersede(_ index: SlotIndex, by successor: NodeID, from origin: NewsOrigin) {
+  mutating func supersede(_ index: SlotIndex, by successor: NodeID, from origin: UpdateOrigin) {
     leave(index, for: .superseded, from: origin)
     let arrival = outbox.newEvents.lastIndex { MeshEvent($0).member?.id == successor }
     if let arrival { outbox.events.insert(outbox.events.removeLast(), at: arrival) }

@@ -43,7 +43,7 @@ struct Context: ~Copyable {
   /// The estimated round trip time of pings within this member's region.
   var homeRoundTrip = RoundTripEstimate()
   var farRegions = FarRegions()
-  var lateness = Lateness()
+  var lateness = StallMeter()
   private var nextSequence: UInt32
 
   /// Membership updates to piggyback on datagrams.

@@ -73,7 +73,7 @@ struct PendingPings {
   /// Returns the record of an unknown process that was pinged, which is needed to decrypt its answer.
   func hearsayRecord(handle: UInt64) -> Record? {
     for entry in entries where entry.target.handle == handle {
-      if case .hearsay(let stranger) = entry.purpose { return stranger }
+      if case .hearsay(let record) = entry.purpose { return record }
     }
     return nil
   }

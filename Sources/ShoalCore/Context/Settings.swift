@@ -62,9 +62,9 @@ struct Settings {
   let firstRecheck = Nanoseconds.milliseconds(250)
   let longestRecheck = Nanoseconds.seconds(1)
   /// Wait before a suspect is probed again, when its final probe did not decide whether it is dead.
-  let juryInterval = Nanoseconds.milliseconds(200)
+  let finalProbeInterval = Nanoseconds.milliseconds(200)
   /// Delay between the final probes of a suspect by different members, so that they do not all probe it at once.
-  let juryStagger = Nanoseconds.milliseconds(60)
+  let finalProbeStagger = Nanoseconds.milliseconds(60)
   /// Extra wait before a member that has not probed a suspect itself declares it dead; up to a third more at random.
   /// The members that have probed the suspect decide first.
   let bystanderPatience = Nanoseconds.milliseconds(1_500)
@@ -113,7 +113,7 @@ struct Settings {
     ranking = CoordinatorRanking(configuration.coordination.policy)
     coordinationSettleTime = Nanoseconds(configuration.coordination.settleTime)
     quorum = configuration.coordination.quorum
-    if case .voters(let names) = quorum { voters = SeatList.hashes(of: names) } else { voters = nil }
+    if case .voters(let names) = quorum { voters = VoterSet.hashes(of: names) } else { voters = nil }
     leaseTime = Nanoseconds(configuration.coordination.leaseTime)
     voterTimeout = Nanoseconds(configuration.coordination.voterTimeout)
     firstCoordinationRules =

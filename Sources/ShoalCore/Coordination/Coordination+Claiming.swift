@@ -158,7 +158,7 @@ extension Coordination {
     let reason = reasonToClaim(in: context)
     query = nil
     if context.settings.quorum == .none {
-      claimToRemember = ReignClaim(epoch: nextEpoch(in: context), reason: reason)
+      claimToRemember = TermClaim(epoch: nextEpoch(in: context), reason: reason)
       remember(in: &context)
     } else {
       seekLease(epoch: nextEpoch(in: context), reason: reason, in: &context)
@@ -185,7 +185,7 @@ extension Coordination {
     beginReign(claim, in: &context)
   }
 
-  mutating func beginReign(_ claim: ReignClaim, in context: inout Context) {
+  mutating func beginReign(_ claim: TermClaim, in context: inout Context) {
     isSuspended = false
     (missingHolders, seatsLookedAt) = ([:], nil)
     operators.forcedUntil = nil
@@ -210,7 +210,7 @@ extension Coordination {
 
   /// Publishes in this member's record that it coordinates, or no longer does. Only the change is sent, as a
   /// `RecordChange`.
-  mutating func publishReign(_ claim: ReignClaim?, in context: inout Context) {
+  mutating func publishReign(_ claim: TermClaim?, in context: inout Context) {
     let me = context.members.me
     context.publish(me.with(incarnation: me.incarnation + 1, reign: .some(claim)), asChange: true)
   }

@@ -30,7 +30,7 @@ extension Coordination {
     guard context.cluster.uid == nil, context.settings.keepsClusterUID, context.members.isOccupied(change.index),
       let uid = context.members.record(change.index).cluster,
       // Otherwise one stray member would give its UID to a running cluster of an earlier release.
-      !knowsReigns || vote.seats?.change ?? .max >= SeatList.changesForUID
+      !knowsReigns || vote.seats?.change ?? .max >= VoterSet.changesForUID
     else { return }
     let isFresh = !knowsReigns
     adopt(uid, in: &context)
@@ -41,7 +41,7 @@ extension Coordination {
   /// the cluster's.
   mutating func adopt(_ uid: ClusterUID, in context: inout Context) {
     context.cluster.uid = uid
-    if let seats = vote.seats, seats.change < SeatList.changesForUID || context.cluster.isForeign(seats.cluster) {
+    if let seats = vote.seats, seats.change < VoterSet.changesForUID || context.cluster.isForeign(seats.cluster) {
       releaseLease(in: &context)
       vote.adopt(nil)
     }

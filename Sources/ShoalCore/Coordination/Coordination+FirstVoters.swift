@@ -38,7 +38,7 @@ extension Coordination {
   }
 
   /// Takes the voters that the admitting member knows.
-  mutating func admitted(with seats: SeatList?, in context: inout Context) {
+  mutating func admitted(with seats: VoterSet?, in context: inout Context) {
     guard context.settings.keepsClusterUID else { return }
     if context.cluster.uid == nil, let uid = context.members.me.cluster { adopt(uid, in: &context) }
     // A cluster that this process has not found yet needs time to find it, before a first election.
@@ -48,20 +48,20 @@ extension Coordination {
     remember(in: &context)
   }
 
-  private mutating func adoptFirst(_ seats: SeatList, in context: inout Context) {
+  private mutating func adoptFirst(_ seats: VoterSet, in context: inout Context) {
     vote.adopt(seats)
     remember(in: &context)
     armCoordination(at: context.now, in: &context)
   }
 
   /// The most senior living members; nil while there are too few.
-  private func firstVoters(in context: borrowing Context) -> SeatList? {
+  private func firstVoters(in context: borrowing Context) -> VoterSet? {
     let size = context.settings.quorum.seatCount
     guard context.members.livingCount >= size else { return nil }
     let senior = context.members.living.map { context.members.record($0) }.filter { $0.role == .member }
       .sorted { ($0.seniority, $0.id) < ($1.seniority, $1.id) }
     let names = Set(senior.prefix(size).map(\.nameHash))
-    return names.count == size ? SeatList(names: Array(names)) : nil
+    return names.count == size ? VoterSet(names: Array(names)) : nil
   }
 
   /// The most senior other member that would choose the first voters, and may still run; nil if this member is more

@@ -147,7 +147,7 @@ extension Coordination {
   /// coordinators have equal epochs only if both sides of a split have claimed in the same millisecond.
   private mutating func followReign(in context: inout Context) {
     let before = reign
-    var followed: (index: SlotIndex, claim: ReignClaim)?
+    var followed: (index: SlotIndex, claim: TermClaim)?
     for index in context.members.table.coordination.claimants {
       let record = context.members.record(index)
       guard let claim = record.reign, index != context.members.myIndex || !isSuspended else { continue }
@@ -194,7 +194,7 @@ extension Coordination {
   /// Whether one claim to coordinate beats another. With a quorum, the higher epoch wins, because a majority of the
   /// voters has granted it last. Without a quorum, the policy decides.
   private func comesFirst(
-    _ record: Record, _ claim: ReignClaim, before other: (index: SlotIndex, claim: ReignClaim),
+    _ record: Record, _ claim: TermClaim, before other: (index: SlotIndex, claim: TermClaim),
     in context: borrowing Context
   ) -> Bool {
     if context.settings.hasUniqueEpochs { return claim.epoch > other.claim.epoch }
@@ -224,7 +224,7 @@ extension Coordination {
 
   /// Returns the coordinator and epoch for a member's claim to coordinate. If `known` has the same coordinator and
   /// epoch, returns `known`, so that the member's name is not decoded again.
-  private func reign(of index: SlotIndex, claim: ReignClaim, unless known: Reign?, in context: borrowing Context)
+  private func reign(of index: SlotIndex, claim: TermClaim, unless known: Reign?, in context: borrowing Context)
     -> Reign
   {
     let id = context.members.id(index)

@@ -22,9 +22,9 @@ extension Coordination {
 
   /// The voters as this member knows them, by the hashes of their names. Before the first coordinator, these are the
   /// configured voters, or nil.
-  func seats(in context: borrowing Context) -> SeatList? {
+  func seats(in context: borrowing Context) -> VoterSet? {
     guard context.settings.quorum != .none else { return nil }
-    return vote.seats ?? context.settings.voters.map { SeatList(names: $0) }
+    return vote.seats ?? context.settings.voters.map { VoterSet(names: $0) }
   }
 
   // MARK: Attempts to get a lease
@@ -38,15 +38,15 @@ extension Coordination {
     return livingCount(of: list, in: context) >= list.majority
   }
 
-  func livingCount(of seats: SeatList, in context: borrowing Context) -> Int {
+  func livingCount(of seats: VoterSet, in context: borrowing Context) -> Int {
     seats.names.count { $0 == context.members.me.nameHash || context.members.table.livingHolder(ofName: $0) != nil }
   }
 
   /// Returns the list of voters that this member would ask for a lease, and whether it is the first list that the
   /// cluster has ever had. The list is nil while none can be made.
-  private func seatsToClaim(in context: borrowing Context) -> (SeatList?, isFirst: Bool) {
+  private func seatsToClaim(in context: borrowing Context) -> (VoterSet?, isFirst: Bool) {
     if let seats = vote.seats { return (seats, seats.change == 0 && !knowsReigns) }
-    return knowsReigns ? (nil, false) : (context.settings.voters.map { SeatList(names: $0) }, true)
+    return knowsReigns ? (nil, false) : (context.settings.voters.map { VoterSet(names: $0) }, true)
   }
 
   /// Asks the voters for a lease under a new epoch. This member's own vote, if it has one, comes first.
@@ -136,7 +136,7 @@ extension Coordination {
   }
 
   /// Adopts a later list of voters from a voter's answer, and gives up the present attempt to get a lease.
-  private mutating func adopt(_ seats: SeatList, insteadOf lease: Lease, in context: inout Context) {
+  private mutating func adopt(_ seats: VoterSet, insteadOf lease: Lease, in context: inout Context) {
     guard isPossible(seats, in: context), seats != lease.seats,
       lease.isFirst || seats.replaces(lease.seats, isHeld: false)
     else {
@@ -185,14 +185,14 @@ extension Coordination {
     beginReign(claim(of: lease), in: &context)
   }
 
-  private func claim(of lease: Lease) -> ReignClaim {
-    ReignClaim(epoch: lease.epoch, reason: lease.reason, seats: lease.seats)
+  private func claim(of lease: Lease) -> TermClaim {
+    TermClaim(epoch: lease.epoch, reason: lease.reason, seats: lease.seats)
   }
 
   /// Whether a received list of voters can be used: a quorum is configured here, and the list is this cluster's.
-  func isPossible(_ seats: SeatList, in context: borrowing Context) -> Bool {
+  func isPossible(_ seats: VoterSet, in context: borrowing Context) -> Bool {
     // A member that has only heard the UID must not go back to voters that it has known before.
-    let isOutdated = context.cluster.uid != nil && highestFollowed == 0 && seats.change < SeatList.changesForUID
+    let isOutdated = context.cluster.uid != nil && highestFollowed == 0 && seats.change < VoterSet.changesForUID
     return context.settings.quorum != .none && !seats.names.isEmpty && !isOutdated
       && !context.cluster.isForeign(seats.cluster)
   }
@@ -221,12 +221,12 @@ extension Coordination {
   func seatsQuestion(in context: borrowing Context) -> LeaseRequest {
     LeaseRequest(
       epoch: max(context.members.highestEpoch, 1), isFirst: false, isHeld: false, leaseTime: context.settings.leaseTime,
-      seats: SeatList(names: []))
+      seats: VoterSet(names: []))
   }
 
   /// Adopts the list of voters that another member has sent on request. The list may be outdated. Then the voters that
   /// it names will send a later one.
-  private mutating func learnSeats(_ seats: SeatList?, sequence: UInt32, in context: inout Context) {
+  private mutating func learnSeats(_ seats: VoterSet?, sequence: UInt32, in context: inout Context) {
     guard let seats, seatsQuery?.sequence == sequence, isPossible(seats, in: context),
       // A member without a stored list of voters accepts any list, even if its configuration names voters. The
       // configured list may be outdated after the first coordinator.
@@ -239,7 +239,7 @@ extension Coordination {
   }
 
   /// Adopts the list of voters that the coordinator has published in its record.
-  mutating func learnSeats(from claim: ReignClaim, in context: inout Context) {
+  mutating func learnSeats(from claim: TermClaim, in context: inout Context) {
     guard let seats = claim.seats, isPossible(seats, in: context), seats != vote.seats,
       vote.seats.map({ seats.replaces($0, isHeld: true) }) ?? true
     else { return }

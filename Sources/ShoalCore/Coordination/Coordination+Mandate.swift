@@ -57,7 +57,7 @@ extension Coordination {
     guard mayCoordinate(in: context) else { return isSuspended = published != nil }
     if let epoch, epoch != published {
       elected.claimed = epoch
-      beginReign(ReignClaim(epoch: epoch, reason: reasonToClaim(in: context)), in: &context)
+      beginReign(TermClaim(epoch: epoch, reason: reasonToClaim(in: context)), in: &context)
     } else if epoch != published {
       publishReign(nil, in: &context)
     }

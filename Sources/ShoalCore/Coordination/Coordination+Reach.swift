@@ -48,7 +48,7 @@ extension Coordination {
   }
 
   /// Adopts the voters of a cluster that has had a coordinator.
-  mutating func learnPast(_ seats: SeatList, in context: inout Context) {
+  mutating func learnPast(_ seats: VoterSet, in context: inout Context) {
     guard vote.seats == nil || !knowsReigns && vote.seats?.change == 0 && vote.seats != seats,
       isPossible(seats, in: context)
     else { return }

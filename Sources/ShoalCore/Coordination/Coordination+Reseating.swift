@@ -24,11 +24,11 @@ extension Coordination {
   }
 
   /// Plans the next look for better voters. A look passes over all members, so there is at most one a second.
-  private mutating func planImprovement(of seats: SeatList, in context: borrowing Context) {
+  private mutating func planImprovement(of seats: VoterSet, in context: borrowing Context) {
     guard case .expectedSize = context.settings.quorum else { return }
     if context.now >= nextImprovement {
       nextImprovement = context.now + .seconds(1)
-      guard SeatZones(seats, in: context).awaitsStableMember(in: context) else { return }
+      guard VoterZones(seats, in: context).awaitsStableMember(in: context) else { return }
     }
     seatsDue = .earlier(seatsDue, nextImprovement)
   }
@@ -48,8 +48,8 @@ extension Coordination {
     let living = seats.names.filter { $0 == own || context.members.table.livingHolder(ofName: $0) != nil }
     releaseLease(in: &context)
     vote.adopt(
-      SeatList(
-        change: min(seats.change + Self.forcedLead, SeatList.changeLimit - 1), epoch: context.members.highestEpoch,
+      VoterSet(
+        change: min(seats.change + Self.forcedLead, VoterSet.changeLimit - 1), epoch: context.members.highestEpoch,
         names: living.isEmpty ? [own] : living, cluster: context.cluster.uid ?? seats.cluster))
     remember(in: &context)
     armCoordination(at: context.now, in: &context)
@@ -67,7 +67,7 @@ extension Coordination {
     missingHolders = missing
     seatsDue = missing.values.min().map { max($0 + context.settings.voterTimeout, context.now + Self.seatsInterval) }
     let hasLeft = departuresSince != nil && context.members.table.departedName(among: lease.seats.names) != nil
-    let isAnyLeaving = hasLeft || SeatZones(lease.seats, in: context).isAnyLeaving
+    let isAnyLeaving = hasLeft || VoterZones(lease.seats, in: context).isAnyLeaving
     departuresSince = isAnyLeaving ? departuresSince ?? context.now : nil
     if let end = departuresSince.map({ $0 + Self.departurePatience }), context.now < end {
       seatsDue = .earlier(seatsDue, end)
@@ -75,14 +75,14 @@ extension Coordination {
   }
 
   /// Returns a voter that has been missing for `voterTimeout`.
-  private func lateHolder(of seats: SeatList, in context: borrowing Context) -> UInt64? {
+  private func lateHolder(of seats: VoterSet, in context: borrowing Context) -> UInt64? {
     seats.names.first { name in missingHolders[name].map { context.now >= $0 + context.settings.voterTimeout } ?? false
     }
   }
 
   /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
   /// possible now.
-  private func nextSeats(after seats: SeatList, in context: borrowing Context) -> (names: [UInt64], size: Int)? {
+  private func nextSeats(after seats: VoterSet, in context: borrowing Context) -> (names: [UInt64], size: Int)? {
     switch context.settings.quorum {
     case .none: return nil
     case .voters: return nextSeats(after: seats, towards: context.settings.voters ?? [], in: context)
@@ -92,7 +92,7 @@ extension Coordination {
 
   /// Moves the list of voters towards the configured voters. Adds a configured voter that is missing, with an
   /// additional vote. Removes a name that is no longer configured, with its vote.
-  private func nextSeats(after seats: SeatList, towards voters: [UInt64], in context: borrowing Context) -> (
+  private func nextSeats(after seats: VoterSet, towards voters: [UInt64], in context: borrowing Context) -> (
     names: [UInt64], size: Int
   )? {
     func holds(_ name: UInt64) -> Bool {
@@ -115,13 +115,13 @@ extension Coordination {
   /// Moves the list of voters towards the members that were admitted first. The next member gets a free vote, or
   /// replaces a voter that drains, leaves, has left, has been missing for `voterTimeout`, is less fit, or is in a
   /// crowded zone. Only one name changes at a time, and only if a member can take the vote.
-  private func nextSeats(after seats: SeatList, towards size: Int, in context: borrowing Context) -> (
+  private func nextSeats(after seats: VoterSet, towards size: Int, in context: borrowing Context) -> (
     names: [UInt64], size: Int
   )? {
     if seats.size < size {
       if livingCount(of: seats, in: context) > (seats.size + 1) / 2 { return (seats.names, seats.size + 1) }
       // With one more free vote the living voters would be no majority, so a member must take a vote first.
-      guard let next = SeatZones(seats, in: context).next(in: context), !next.isLeaving else { return nil }
+      guard let next = VoterZones(seats, in: context).next(in: context), !next.isLeaving else { return nil }
       return (seats.names + [next.name], max(seats.size, seats.names.count + 1))
     }
     if seats.size > size, seats.names.count < seats.size { return (seats.names, seats.size - 1) }
@@ -131,7 +131,7 @@ extension Coordination {
       guard let given = missing ?? seats.names.first(where: { $0 != context.members.me.nameHash }) else { return nil }
       return (seats.names.filter { $0 != given }, seats.size)
     }
-    let zones = SeatZones(seats, in: context)
+    let zones = VoterZones(seats, in: context)
     if seats.names.count < size { return zones.next(in: context).map { (seats.names + [$0.name], seats.size) } }
     let departed = missingHolders.isEmpty ? nil : context.members.table.departedName(among: seats.names)
     let (late, retiring) = (lateHolder(of: seats, in: context), zones.retiring)

@@ -10,7 +10,7 @@ extension Coordination {
     {
       return false
     }
-    return SeatZones(seats, in: context).next(in: context)?.isRetiring == false
+    return VoterZones(seats, in: context).next(in: context)?.isRetiring == false
   }
 
   /// The quorum's voters with their names, sorted. After them come voters whose names are unknown, and then the free

@@ -10,7 +10,7 @@ struct Coordination {
   var vacantPeriods = 0
   /// The highest epoch under which this member has followed a coordinator. It follows no older epoch.
   var highestFollowed: UInt64 = 0
-  var history: ReignHistory
+  var history: CoordinatorLog
   /// The last coordinator that was followed, if this member may follow it again under its old epoch. It may do so after
   /// a restart. It may also do so with a quorum, because no other coordinator can have that epoch.
   var followedBefore: Reign?
@@ -52,7 +52,7 @@ struct Coordination {
   var memoryVersion: UInt64 = 0
   var keptVersion: UInt64 = 0
   var grantToRemember: PendingGrant?
-  var claimToRemember: ReignClaim?
+  var claimToRemember: TermClaim?
   var isLeaseToRemember = false
 
   /// The number of fencing tokens that this member has issued as coordinator and not got back.
@@ -91,7 +91,7 @@ struct Coordination {
     partitions = PartitionWatch(storesEpoch: hasQuorum ? memory?.storesEpoch : nil)
     knowsReigns = memory.map { $0.hasQuorum && hasQuorum && ($0.followedEpoch > 0 || $0.cluster != nil) } ?? false
     followedBefore = memory?.history.last?.reign
-    history = ReignHistory(memory?.history ?? [])
+    history = CoordinatorLog(memory?.history ?? [])
     history.end(for: .other, wallMilliseconds: wallMilliseconds)
     highestFollowed = memory?.followedEpoch ?? 0
   }
@@ -157,7 +157,7 @@ struct CoordinationQuery: BitwiseCopyable {
   static let longestWait = Nanoseconds.seconds(1)
 
   let sequence: UInt32
-  private(set) var asked = NodeIDList<RoomForSixteen>()
+  private(set) var asked = NodeIDList<SixteenNodeIDs>()
   private var confirmations: UInt16 = 0
   var attempts = 0
   /// When the members that have not yet confirmed to have the same view of the cluster are asked again.

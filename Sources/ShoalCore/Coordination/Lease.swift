@@ -7,9 +7,9 @@ struct Lease {
   let epoch: UInt64
   let reason: ReignReason
   /// The voters that are asked for the lease. During a change of the voters, this is the new list.
-  private(set) var seats: SeatList
+  private(set) var seats: VoterSet
   /// The previous list of voters, until a majority has stored the new list, `seats`.
-  private(set) var before: SeatList?
+  private(set) var before: VoterSet?
   /// Whether `seats` is the first list of voters that the cluster has ever had. It names the configured voters, or the
   /// members that were admitted first.
   let isFirst: Bool
@@ -58,7 +58,7 @@ struct Lease {
   static func retry(_ leaseTime: Nanoseconds) -> Nanoseconds { renewal(leaseTime) / UInt64(retriesPerRenewal) }
 
   init(
-    epoch: UInt64, reason: ReignReason, seats: SeatList, isFirst: Bool, leaseTime: Nanoseconds, now: Instant
+    epoch: UInt64, reason: ReignReason, seats: VoterSet, isFirst: Bool, leaseTime: Nanoseconds, now: Instant
   ) {
     self.epoch = epoch
     self.reason = reason
@@ -117,7 +117,7 @@ struct Lease {
   /// Changes one name in the list of voters, changes the number of votes by one, or adds the cluster's UID.
   mutating func reseat(_ names: [UInt64], size: Int, adding cluster: ClusterUID? = nil) {
     before = seats
-    seats = SeatList(
+    seats = VoterSet(
       change: seats.change + 1, epoch: epoch, size: size, names: names, cluster: seats.cluster ?? cluster)
     grants.removeAll { grant in !names.contains(grant.name) && before?.contains(grant.name) != true }
     for place in grants.indices { grants[place].holdsSeats = false }
@@ -126,7 +126,7 @@ struct Lease {
 
   /// Returns when the present lease began. That is the latest moment for which a majority of the list has granted
   /// requests sent at that moment or later. Zero without a majority.
-  private func majorityAsked(of list: SeatList) -> Instant {
+  private func majorityAsked(of list: VoterSet) -> Instant {
     var latest = Instant.zero
     for grant in grants {
       guard let asked = grant.askedAt, asked > latest else { continue }

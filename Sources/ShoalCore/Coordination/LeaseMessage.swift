@@ -5,7 +5,7 @@
 /// | 8 | epoch, at least 1 |
 /// | 1 | flags: 1 the list was made for this claim · 2 a majority has stored it |
 /// | 4 | length of the lease in milliseconds, 1 to 60,000 |
-/// | 14 + 8 each | voters, a `SeatList`; an empty one asks for the present voters |
+/// | 14 + 8 each | voters, a `VoterSet`; an empty one asks for the present voters |
 ///
 /// Members that run Shoal 0.1 leave out the length of the lease, which is then the same on all members.
 package struct LeaseRequest: Hashable, Sendable {
@@ -13,14 +13,14 @@ package struct LeaseRequest: Hashable, Sendable {
   package var isFirst: Bool
   package var isHeld: Bool
   package var leaseTime: Nanoseconds
-  package var seats: SeatList
+  package var seats: VoterSet
 
   /// The longest lease that a request or a configuration may have, in milliseconds. A longer request is malformed.
   private static let longestLease: UInt32 = 60_000
   private static let firstFlag: UInt8 = 1
   private static let heldFlag: UInt8 = 2
 
-  package init(epoch: UInt64, isFirst: Bool, isHeld: Bool, leaseTime: Nanoseconds, seats: SeatList) {
+  package init(epoch: UInt64, isFirst: Bool, isHeld: Bool, leaseTime: Nanoseconds, seats: VoterSet) {
     self.epoch = epoch
     self.isFirst = isFirst
     self.isHeld = isHeld
@@ -35,14 +35,14 @@ package struct LeaseRequest: Hashable, Sendable {
     let flags = try reader.readUInt8()
     isFirst = flags & Self.firstFlag != 0
     isHeld = flags & Self.heldFlag != 0
-    if reader.remaining % 8 == SeatList.firstHeadBytes % 8 {
+    if reader.remaining % 8 == VoterSet.firstHeadBytes % 8 {
       leaseTime = commonLease
     } else {
       let milliseconds = try reader.readUInt32()
       guard (1...Self.longestLease).contains(milliseconds) else { throw .malformed }
       leaseTime = .milliseconds(UInt64(milliseconds))
     }
-    seats = try SeatList(from: &reader)
+    seats = try VoterSet(from: &reader)
   }
 
   package func write(to bytes: inout [UInt8]) {
@@ -68,18 +68,18 @@ package struct LeaseRequest: Hashable, Sendable {
 struct LeaseAnswer: Hashable, Sendable {
   var verdict: LeaseVerdict
   var epoch: UInt64
-  var seats: SeatList?
+  var seats: VoterSet?
 
-  init(_ verdict: LeaseVerdict, epoch: UInt64, seats: SeatList? = nil) {
+  init(_ verdict: LeaseVerdict, epoch: UInt64, seats: VoterSet? = nil) {
     self.verdict = verdict
     self.epoch = epoch
-    self.seats = verdict == .otherSeats ? seats ?? SeatList(names: []) : nil
+    self.seats = verdict == .otherSeats ? seats ?? VoterSet(names: []) : nil
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
     verdict = LeaseVerdict(rawValue: try reader.readUInt8()) ?? .abstains
     epoch = try reader.readUInt64()
-    seats = verdict == .otherSeats ? try SeatList(from: &reader) : nil
+    seats = verdict == .otherSeats ? try VoterSet(from: &reader) : nil
   }
 
   func write(to bytes: inout [UInt8]) {

@@ -14,7 +14,7 @@ struct Vote {
   /// The earliest time at which another member may get this vote.
   private(set) var until = Instant.zero
   /// The latest list of voters that this member knows; nil while it knows none.
-  private(set) var seats: SeatList?
+  private(set) var seats: VoterSet?
   /// The length of the lease that this member granted with its last vote.
   private(set) var leaseTime: Nanoseconds
   /// The earliest time at which this member may vote after its start. The votes that it gave before a restart must run
@@ -71,7 +71,7 @@ struct Vote {
     return hasChanged
   }
 
-  mutating func adopt(_ seats: SeatList?) { self.seats = seats }
+  mutating func adopt(_ seats: VoterSet?) { self.seats = seats }
 
   mutating func abstain(until end: Instant) { abstainsUntil = max(abstainsUntil, end) }
 

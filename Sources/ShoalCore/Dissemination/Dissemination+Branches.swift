@@ -11,7 +11,7 @@ extension Dissemination {
   private static let branchLimit = 4
 
   /// Sends updates to the head of each branch. That member forwards the updates to the others in its branch.
-  mutating func forward(_ parcel: ParcelID, to range: RingRange, of scope: TreeScope?, in context: inout Context) {
+  mutating func forward(_ parcel: BufferID, to range: RingRange, of scope: TreeScope?, in context: inout Context) {
     // A member that has missed the cluster's first tags knows no zones.
     guard let scope, !context.members.locations.zones.isEmpty else {
       return forward(parcel, to: range, ofZone: nil, in: &context)
@@ -33,7 +33,7 @@ extension Dissemination {
   }
 
   /// Sends updates to one member of each region, or of each zone, among the zones at these places in `Locations`.
-  private mutating func branch(_ parcel: ParcelID, to zones: Range<Int>, byRegion: Bool, in context: inout Context) {
+  private mutating func branch(_ parcel: BufferID, to zones: Range<Int>, byRegion: Bool, in context: inout Context) {
     let locations = context.members.locations
     func scope(at place: Int) -> TreeScope {
       let location = locations.zones[place].location
@@ -62,7 +62,7 @@ extension Dissemination {
   /// Cuts a range of a hash ring into parts, and sends updates to one member of each.
   ///
   /// - Parameter zone: the place in `Locations` of the zone whose ring is meant; nil for the ring of all members.
-  private mutating func forward(_ parcel: ParcelID, to range: RingRange, ofZone zone: Int?, in context: inout Context) {
+  private mutating func forward(_ parcel: BufferID, to range: RingRange, ofZone zone: Int?, in context: inout Context) {
     let ring = context.members.settledRing(ofZone: zone)
     let scope = zone.map { TreeScope(zone: context.members.locations.zones[$0].location) }
     let stretch = ring.stretch(range, in: context.members.table)

@@ -3,7 +3,7 @@
 extension Dissemination {
   /// Queues an update about a member for gossip, and sets the gossip timer.
   mutating func gossipPlainly(_ index: SlotIndex, in context: inout Context) {
-    context.queueNews(index)
+    context.queueUpdate(index)
     armGossip(in: &context)
   }
 
@@ -27,7 +27,7 @@ extension Dissemination {
   /// Tells as many members as possible that this one leaves, without waiting for the gossip interval.
   mutating func sayFarewell(in context: inout Context) {
     if context.isUsingTrees {
-      newsGathered(in: &context)
+      flushBatch(in: &context)
     } else {
       gossipNow(fanout: context.settings.farewellFanout, in: &context)
     }
@@ -61,7 +61,7 @@ extension Dissemination {
       news.append(change.index, from: context.members.table)
     }
     let isRoot = !hasClaim && isBusy(in: &context) && currentRoot(in: &context) == context.members.myIndex
-    armNews(isRoot: isRoot, in: &context)
+    armBatch(isRoot: isRoot, in: &context)
   }
 
   /// Puts an update into the next batch for all members, because another member has handed it over for this purpose.
@@ -70,21 +70,21 @@ extension Dissemination {
   mutating func gather(_ field: borrowing ReceivedField, about subject: NodeID, in context: inout Context) {
     guard !news.isFull else { return }
     news.append(field, about: context.members.find(subject))
-    armNews(isRoot: true, in: &context)
+    armBatch(isRoot: true, in: &context)
   }
 
-  private mutating func armNews(isRoot: Bool, in context: inout Context) {
-    let due = context.now + (isRoot ? EpochRoot.gatherTime : RangeTree.gatherTime)
-    if let newsDue, newsDue <= due { return }
-    newsDue = due
+  private mutating func armBatch(isRoot: Bool, in context: inout Context) {
+    let due = context.now + (isRoot ? UpdateAggregator.gatherTime : RangeTree.gatherTime)
+    if let batchDue, batchDue <= due { return }
+    batchDue = due
     context.timers.set(.news, at: due)
   }
 
   /// Sends the gathered updates: down a broadcast tree, or in a busy cluster to the member that gathers them for all.
-  mutating func newsGathered(in context: inout Context) {
+  mutating func flushBatch(in context: inout Context) {
     guard context.phase == .admitted || context.phase == .leaving else { return }
-    if context.phase == .admitted, let newsDue, newsDue > context.now { return }
-    newsDue = nil
+    if context.phase == .admitted, let batchDue, batchDue > context.now { return }
+    batchDue = nil
     let mayWait = !exchange(&hasClaim, with: false) && context.phase == .admitted
     let root = isBusy(in: &context) && mayWait ? currentRoot(in: &context) : nil
     if root != nil, root == context.members.myIndex { feedGatheredRecords(in: &context) }
@@ -121,7 +121,7 @@ extension Dissemination {
     for piece in announcements.take(pieceBytes: pieceBytes(in: context)) { sendToAll(piece, in: &context) }
   }
 
-  private mutating func sendToAll(_ piece: NewsBatch.Piece, in context: inout Context) {
+  private mutating func sendToAll(_ piece: UpdateBatch.Piece, in context: inout Context) {
     if treeAllowance.take(at: context.now) {
       startTree(piece.news.rawSpan, in: &context)
     } else {
@@ -138,13 +138,13 @@ extension Dissemination {
 
   /// Whether updates are so frequent in the cluster that one member should gather them and send them in batches.
   mutating func isBusy(in context: inout Context) -> Bool {
-    context.members.livingCount >= EpochRoot.membersFrom && updateRate.isBusy(at: context.now)
+    context.members.livingCount >= UpdateAggregator.membersFrom && updateRate.isBusy(at: context.now)
   }
 
   /// The member that gathers updates for a busy cluster at present, one in each region. Searches all members once in
   /// ten seconds.
   private mutating func currentRoot(in context: inout Context) -> SlotIndex? {
-    let epoch = EpochRoot.epoch(at: context.time)
+    let epoch = UpdateAggregator.epoch(at: context.time)
     if let root, root.epoch == epoch, context.members.find(root.id) == root.index,
       context.members.status(root.index) == .alive
     {
@@ -153,10 +153,10 @@ extension Dissemination {
     var best: (weight: UInt64, index: SlotIndex)?
     for index in context.members.living
     where context.members.status(index) == .alive && context.farRegion(of: index) == nil {
-      let weight = EpochRoot.weight(of: context.members.id(index), epoch: epoch)
+      let weight = UpdateAggregator.weight(of: context.members.id(index), epoch: epoch)
       if best.map({ weight > $0.weight }) ?? true { best = (weight, index) }
     }
-    root = best.map { EpochRoot(epoch: epoch, index: $0.index, id: context.members.id($0.index)) }
+    root = best.map { UpdateAggregator(epoch: epoch, index: $0.index, id: context.members.id($0.index)) }
     return best?.index
   }
 }

@@ -96,7 +96,7 @@ extension Dissemination {
   /// ring. If this process is delayed, it resends them only to the first member, as long as that one is alive.
   mutating func forwardExpired(_ sequence: UInt32, in context: inout Context) {
     guard context.phase == .admitted || context.phase == .leaving, var forward = tree[sequence] else { return }
-    if forward.range.isWhole, forward.sends >= EpochRoot.handoverLimit {
+    if forward.range.isWhole, forward.sends >= UpdateAggregator.handoverLimit {
       guard treeAllowance.take(at: context.now) else {
         context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + RangeTree.treeInterval)
         return

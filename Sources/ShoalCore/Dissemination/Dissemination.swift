@@ -10,12 +10,12 @@
 struct Dissemination {
   var tree = TreeTable()
   /// Membership updates that wait until this member starts its next broadcast tree.
-  var news = NewsBatch()
-  var newsDue: Instant?
+  var news = UpdateBatch()
+  var batchDue: Instant?
   /// Whether `news` has the claim of a coordinator's successor, which never waits at the member that gathers updates.
   var hasClaim = false
   /// Newcomers that this member has admitted, and will announce to the cluster together.
-  var announcements = NewsBatch()
+  var announcements = UpdateBatch()
   var feed = Feed()
   var isGossipArmed = false
 
@@ -24,7 +24,7 @@ struct Dissemination {
   /// Limits how many broadcast trees this member starts.
   var treeAllowance = TokenBucket(perSecond: RangeTree.treesPerSecond, burst: RangeTree.treeBurst)
   /// The member that gathers all updates of a busy cluster at present.
-  var root: EpochRoot?
+  var root: UpdateAggregator?
   /// The usual time until updates of broadcast trees are acknowledged. Acknowledgements that arrive after the updates
   /// were sent again count as well.
   var forwardRoundTrip = RoundTripEstimate()
@@ -50,17 +50,17 @@ struct Dissemination {
     }
     guard change.kind != .completed, change.origin.source != .page, change.origin.source != .regionLost else { return }
     guard context.isUsingTrees, change.kind != .repeated else {
-      context.queueNews(index, sends: context.isUsingTrees ? DisseminationQueue.followUpSends : 0)
+      context.queueUpdate(index, sends: context.isUsingTrees ? DisseminationQueue.followUpSends : 0)
       armGossip(in: &context)
       return
     }
     updateRate.note(at: context.now)
     switch change.origin.source {
     case .here where isVerdictOfOthers(index, in: context), .piggyback, .repair:
-      context.queueNews(index, sends: DisseminationQueue.followUpSends)
+      context.queueUpdate(index, sends: DisseminationQueue.followUpSends)
     case .here:
       originate(change, in: &context)
-      if index == context.members.myIndex { context.queueNews(index, sends: DisseminationQueue.followUpSends) }
+      if index == context.members.myIndex { context.queueUpdate(index, sends: DisseminationQueue.followUpSends) }
     case .admission: announcements.append(index, from: context.members.table)
     case .gossip: gossipPlainly(index, in: &context)
     case .tree, .handover, .page, .feed, .regionLost: break

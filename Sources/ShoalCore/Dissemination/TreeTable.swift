@@ -7,12 +7,12 @@ struct TreeForward: BitwiseCopyable {
   /// The number of known members in the range of the ring that gets these updates.
   let members: Int
   /// Identifies the encoded updates that travel along this tree.
-  let parcel: ParcelID
+  let parcel: BufferID
   private(set) var sends = 0
   private var firstSentAt = Instant.zero
   private var lastSentAt = Instant.zero
 
-  init(head: NodeID, range: RingRange, scope: TreeScope? = nil, members: Int, parcel: ParcelID) {
+  init(head: NodeID, range: RingRange, scope: TreeScope? = nil, members: Int, parcel: BufferID) {
     self.scope = scope
     self.head = head
     self.range = range
@@ -57,7 +57,7 @@ struct TreeTable {
 
   // Never iterated: the order of a dictionary differs from run to run, but simulated runs must be repeatable.
   private var forwards: [UInt32: TreeForward] = [:]
-  private(set) var parcels = ParcelTable()
+  private(set) var parcels = BufferPool()
   private var seen: [UInt64] = []
   private var nextSeen = 0
   private var news: [(mark: UInt64, at: Instant)] = []
@@ -71,8 +71,8 @@ struct TreeTable {
   // MARK: Updates that are not acknowledged yet
 
   /// Stores encoded updates until each of their users has released them. Every `hold` needs a `release`.
-  mutating func hold(_ news: RawSpan) -> ParcelID { parcels.add(news) }
-  mutating func release(_ parcel: ParcelID) { parcels.release(parcel) }
+  mutating func hold(_ news: RawSpan) -> BufferID { parcels.add(news) }
+  mutating func release(_ parcel: BufferID) { parcels.release(parcel) }
 
   mutating func add(_ forward: TreeForward, sequence: UInt32) {
     guard !isFull else { return }
@@ -94,7 +94,7 @@ struct TreeTable {
 
   mutating func removeAll() {
     forwards.removeAll()
-    parcels = ParcelTable()
+    parcels = BufferPool()
   }
 
   // MARK: Recognizing repeated updates
@@ -126,35 +126,35 @@ struct TreeTable {
   }
 }
 
-/// Identifies encoded updates in a `ParcelTable`.
-struct ParcelID: BitwiseCopyable, Hashable {
+/// Identifies encoded updates in a `BufferPool`.
+struct BufferID: BitwiseCopyable, Hashable {
   fileprivate let place: Int
 }
 
 /// Encoded updates that are being forwarded, each buffer with the number of its users. Buffers are reused, so that
 /// forwarding allocates nothing once there are enough of them.
-struct ParcelTable {
+struct BufferPool {
   private var parcels: [(bytes: [UInt8], users: Int)] = []
   private var free: [Int] = []
 
   /// How many unused buffers keep their memory; further ones, left by a burst, are freed.
   private static let keptBuffers = 8
 
-  subscript(id: ParcelID) -> [UInt8] { parcels[id.place].bytes }
+  subscript(id: BufferID) -> [UInt8] { parcels[id.place].bytes }
 
   var count: Int { parcels.count - free.count }
 
-  mutating func add(_ news: RawSpan) -> ParcelID {
+  mutating func add(_ news: RawSpan) -> BufferID {
     let place = free.popLast() ?? parcels.count
     if place == parcels.count { parcels.append((bytes: [], users: 0)) }
     parcels[place].bytes.write(news)
     parcels[place].users = 1
-    return ParcelID(place: place)
+    return BufferID(place: place)
   }
 
-  mutating func retain(_ id: ParcelID) { parcels[id.place].users += 1 }
+  mutating func retain(_ id: BufferID) { parcels[id.place].users += 1 }
 
-  mutating func release(_ id: ParcelID) {
+  mutating func release(_ id: BufferID) {
     parcels[id.place].users -= 1
     guard parcels[id.place].users == 0 else { return }
     parcels[id.place].bytes.removeAll(keepingCapacity: id.place < Self.keptBuffers)

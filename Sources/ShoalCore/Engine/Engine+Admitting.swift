@@ -65,7 +65,7 @@ extension Engine {
     let granted = wanted.with(
       seniority: context.members.table.highestSeniority + 1, supersedes: .some(grant.supersedes)
     ).with(cluster: takesUID ? context.cluster.uid : nil)
-    _ = merge(.alive(granted), from: NewsOrigin(source: isFed ? .feed : .admission, teller: granted.id))
+    _ = merge(.alive(granted), from: UpdateOrigin(source: isFed ? .feed : .admission, teller: granted.id))
     guard let index = context.members.find(granted.id), context.members.incarnation(index) == granted.incarnation,
       context.members.status(index).isLiving
     else {

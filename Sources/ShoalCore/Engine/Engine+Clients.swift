@@ -68,7 +68,7 @@ extension Engine {
 
   /// Answers a client's query: with the changes since its copy of the list, or else with one page of the living
   /// members. The answer is the fingerprint of the list alone if the copy is up to date.
-  package func rosterPage(for query: RosterQuery) -> [UInt8] {
+  package func memberListPage(for query: MemberListQuery) -> [UInt8] {
     var bytes: [UInt8] = []
     bytes.write(context.members.fingerprint)
     if query.cursor == 0 {
@@ -81,7 +81,7 @@ extension Engine {
       }
     }
     _ = context.members.writePage(from: query.cursor, of: nil, to: &bytes)
-    if query.cursor == 0 { ClientDesk.write(position: clients.position, left: 0, to: &bytes) }
+    if query.cursor == 0 { ClientRegistry.write(position: clients.position, left: 0, to: &bytes) }
     return bytes
   }
 }

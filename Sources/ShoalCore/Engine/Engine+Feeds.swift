@@ -34,7 +34,7 @@ extension Engine {
     }
     // If the admitting member has died before it announced the joiner, the others learn of the joiner from here.
     if context.members.find(joiner.id) == nil {
-      _ = merge(.alive(joiner), from: NewsOrigin(source: followsFeed ? .feed : .piggyback, teller: joiner.id))
+      _ = merge(.alive(joiner), from: UpdateOrigin(source: followsFeed ? .feed : .piggyback, teller: joiner.id))
     }
     if context.phase != .stopped { servePage(from: 0, on: id) }
   }
@@ -51,7 +51,7 @@ extension Engine {
     context.members.reserve(min(context.members.table.slotCount + records, context.settings.memberLimit))
     while context.phase != .stopped, let update = try reader.nextReceivedUpdate() {
       guard update.kind != .dead else { throw .malformed }
-      _ = try merge(update, from: NewsOrigin(source: .feed, teller: peer))
+      _ = try merge(update, from: UpdateOrigin(source: .feed, teller: peer))
     }
     dissemination.feed.received(on: id)
     if context.members.isLiving(peer) { detector.heard(peer, in: &context) }

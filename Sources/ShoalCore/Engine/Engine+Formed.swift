@@ -1,6 +1,6 @@
 /// The member list of a large cluster, made at once instead of by joins, for simulations. Engines that adopt it share
 /// its memory until each changes its own copy.
-package struct FormedView: ~Copyable {
+package struct PrebuiltMemberList: ~Copyable {
   let table: MemberTable
   /// The order of probes for each region.
   let rings: [ProbeRing]
@@ -41,7 +41,7 @@ extension Engine {
   package mutating func add(_ records: [Record], now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
-    for record in records { _ = merge(.alive(record), from: NewsOrigin(source: .page)) }
+    for record in records { _ = merge(.alive(record), from: UpdateOrigin(source: .page)) }
   }
 
   /// Enters a cluster that has formed already, as if this member had joined and heard of all others. For simulations of
@@ -52,7 +52,7 @@ extension Engine {
   ///
   /// - Parameter addresses: the seeds that are searched for when they are no longer members.
   package mutating func adopt(
-    _ view: borrowing FormedView, seeds addresses: [SeedAddress], now: Now, into outbox: inout Outbox
+    _ view: borrowing PrebuiltMemberList, seeds addresses: [SeedAddress], now: Now, into outbox: inout Outbox
   ) {
     guard context.phase == .idle, let index = view.table.find(context.members.me.id) else { return }
     begin(at: now, &outbox)

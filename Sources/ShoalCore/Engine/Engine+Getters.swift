@@ -266,7 +266,7 @@ extension Engine {
 
   /// The quorum's voters as this member knows them, by hashes of their names. Before the first coordinator, these are
   /// the configured voters, or nil.
-  package var seats: SeatList? { coordination.seats(in: context) }
+  package var seats: VoterSet? { coordination.seats(in: context) }
 
   /// The UID of this member's cluster; nil without a quorum, and before the first election.
   package var clusterUID: ClusterUID? { context.cluster.uid }

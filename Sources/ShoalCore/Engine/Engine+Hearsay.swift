@@ -6,12 +6,12 @@
 extension Engine {
   /// Pings an unknown process that others report, up to three times. One ping may not be enough: if both sides have
   /// forgotten each other, the protection against replays drops the first ping and the first ack.
-  mutating func verify(_ stranger: Record) {
-    guard !context.pings.isFull, !context.pings.isVerifying(stranger.id),
+  mutating func verify(_ record: Record) {
+    guard !context.pings.isFull, !context.pings.isVerifying(record.id),
       let sequence = context.expectAck(
-        stranger.id, for: .hearsay(stranger), timeout: context.settings.probeTimeout, retries: 2)
+        record.id, for: .hearsay(record), timeout: context.settings.probeTimeout, retries: 2)
     else { return }
-    context.pingStranger(stranger, sequence: sequence)
+    context.pingNonMember(record, sequence: sequence)
   }
 
   /// Pings a member that is reported dead, and tells it of the report. If it lives, its ack refutes the death. If it
@@ -43,6 +43,6 @@ extension Engine {
 
   /// Accepts a reported death, because the accused member has not answered this member's pings.
   mutating func accusedSilent(_ claim: Update.Claim, evidence: Evidence) {
-    _ = merge(.dead(claim, evidence), from: NewsOrigin(source: .piggyback))
+    _ = merge(.dead(claim, evidence), from: UpdateOrigin(source: .piggyback))
   }
 }

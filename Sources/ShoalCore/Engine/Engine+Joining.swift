@@ -31,7 +31,7 @@ extension Engine {
   {
     guard case .alive(let granted)? = try reader.nextUpdate(), granted.id == context.members.me.id,
       granted.incarnation == context.members.me.incarnation, granted.seniority > 0,
-      Jump.isAcceptable(from: 0, to: granted.seniority), granted.name == context.members.me.name
+      IncrementLimit.isAcceptable(from: 0, to: granted.seniority), granted.name == context.members.me.name
     else { throw .malformed }
     guard context.phase == .joining else { return context.drop(id) }
     guard !context.cluster.isForeign(granted.cluster) else { throw .malformed }
@@ -58,7 +58,7 @@ extension Engine {
       on: id, by: RedirectTarget(id: peer, endpoint: admitter.endpoint), sources: sources, followsFeed: fields.hasFeed,
       in: &context)
     if fields.hasFeed { dissemination.feed.begin(at: context.now) }
-    _ = merge(.alive(admitter), from: NewsOrigin(source: .page))
+    _ = merge(.alive(admitter), from: UpdateOrigin(source: .page))
   }
 
   /// Merges a page of the member list, and asks for the next one or completes the join.
@@ -68,7 +68,7 @@ extension Engine {
     if followsFeed, !dissemination.feed.isLink(id) { dissemination.feed.link(toSource: id, at: context.now) }
     try makeRoom(forPagesAfter: reader)
     context.outbox.events.reserveCapacity(context.outbox.events.count + reader.remaining / Self.shortRecordBytes)
-    try takeUpdates(&reader, on: id, from: NewsOrigin(source: .page))
+    try takeUpdates(&reader, on: id, from: UpdateOrigin(source: .page))
     guard context.phase != .stopped else { return }
     dissemination.feed.received(on: id)
     if followsFeed { awaitFeed() }

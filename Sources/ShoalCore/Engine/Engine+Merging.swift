@@ -11,7 +11,7 @@ extension Engine {
   ///
   /// - Returns: true when the update reports a member as alive that this one knows as dead or left, so that the sender
   ///   should be told.
-  mutating func merge(_ received: borrowing ReceivedUpdate, from origin: NewsOrigin) throws(WireError) -> Bool {
+  mutating func merge(_ received: borrowing ReceivedUpdate, from origin: UpdateOrigin) throws(WireError) -> Bool {
     if received.claim.id == context.members.me.id {
       if received.kind != .left, context.plantedBug != .believesItIsDead || received.kind != .dead {
         try mergeOwn(received)
@@ -37,7 +37,7 @@ extension Engine {
 
   /// Merges a newer version of a record, sent as its differences from the older one. If this member does not know the
   /// older version, the update is skipped.
-  mutating func merge(_ change: borrowing RecordChange, from origin: NewsOrigin) throws(WireError) {
+  mutating func merge(_ change: borrowing RecordChange, from origin: UpdateOrigin) throws(WireError) {
     guard change.claim.id != context.members.me.id, let index = context.members.find(change.claim.id) else { return }
     let older = context.members.record(index)
     guard change.claim.incarnation > older.incarnation else {
@@ -58,7 +58,7 @@ extension Engine {
   }
 
   /// Merges one update into the member list, and passes the change to all parts of the engine.
-  mutating func merge(_ update: Update, from origin: NewsOrigin) -> Bool {
+  mutating func merge(_ update: Update, from origin: UpdateOrigin) -> Bool {
     defer { followChanges() }
     switch update {
     case .alive(let offered): return mergeRecord(offered, from: origin)
@@ -111,12 +111,13 @@ extension Engine {
 
   // MARK: Records of living members
 
-  private mutating func mergeRecord(_ offered: Record, from origin: NewsOrigin) -> Bool {
+  private mutating func mergeRecord(_ offered: Record, from origin: UpdateOrigin) -> Bool {
     guard offered.id != context.members.me.id else {
       if offered.incarnation > context.members.me.incarnation { refute(accused: offered.incarnation) }
       return false
     }
-    guard Jump.isAcceptable(from: context.members.table.highestSeniority, to: offered.seniority), offered.seniority > 0
+    guard IncrementLimit.isAcceptable(from: context.members.table.highestSeniority, to: offered.seniority),
+      offered.seniority > 0
     else {
       context.counters.rejectedJump += 1
       return false
@@ -134,7 +135,7 @@ extension Engine {
       mergeNewcomer(offered, from: origin)
       return false
     }
-    guard Jump.isAcceptable(from: context.members.incarnation(index), to: offered.incarnation) else {
+    guard IncrementLimit.isAcceptable(from: context.members.incarnation(index), to: offered.incarnation) else {
       context.counters.rejectedJump += 1
       return false
     }
@@ -166,7 +167,7 @@ extension Engine {
   /// Handles a record that does not change its member's status, because its incarnation is too low. The record may
   /// still be new here, if this member knew its incarnation only from an accusation. A record that contradicts the
   /// stored one is counted.
-  private mutating func mergeOlderRecord(_ offered: Record, at index: SlotIndex, from origin: NewsOrigin) {
+  private mutating func mergeOlderRecord(_ offered: Record, at index: SlotIndex, from origin: UpdateOrigin) {
     let known = context.members.record(index)
     if offered.incarnation > known.incarnation, offered.incarnation == context.members.incarnation(index),
       context.members.status(index).isLiving
@@ -177,9 +178,9 @@ extension Engine {
     }
   }
 
-  private mutating func mergeNewcomer(_ offered: Record, from origin: NewsOrigin) {
+  private mutating func mergeNewcomer(_ offered: Record, from origin: UpdateOrigin) {
     guard context.sharesElection(with: offered) else { return }
-    guard Jump.isAcceptable(from: 0, to: offered.incarnation) else {
+    guard IncrementLimit.isAcceptable(from: 0, to: offered.incarnation) else {
       context.counters.rejectedJump += 1
       return
     }
@@ -202,11 +203,11 @@ extension Engine {
   // MARK: Accusations, deaths and departures
 
   private mutating func mergeAccusation(
-    _ claim: Update.Claim, status: MemberStatus, evidence: Evidence, from origin: NewsOrigin
+    _ claim: Update.Claim, status: MemberStatus, evidence: Evidence, from origin: UpdateOrigin
   ) {
     guard let index = context.members.find(claim.id) else { return }
     let known = context.members.incarnation(index)
-    guard Jump.isAcceptable(from: known, to: claim.incarnation) else {
+    guard IncrementLimit.isAcceptable(from: known, to: claim.incarnation) else {
       context.counters.rejectedJump += 1
       return
     }
@@ -235,7 +236,7 @@ extension Engine {
     }
   }
 
-  private mutating func mergeEnd(_ claim: Update.Claim, _ reason: LeaveReason, from origin: NewsOrigin) {
+  private mutating func mergeEnd(_ claim: Update.Claim, _ reason: LeaveReason, from origin: UpdateOrigin) {
     guard let index = context.members.find(claim.id), context.members.status(index) != .left else {
       context.counters.updatesStale += 1
       return
@@ -255,7 +256,7 @@ extension Engine {
   private mutating func isStale(_ received: borrowing ReceivedUpdate, at index: SlotIndex) -> Bool {
     let incarnation = received.claim.incarnation
     let known = context.members.incarnation(index)
-    guard Jump.isAcceptable(from: known, to: incarnation),
+    guard IncrementLimit.isAcceptable(from: known, to: incarnation),
       Precedence(status: received.kind, incarnation: incarnation) <= context.members.table.precedence(index)
     else { return false }
     switch received.kind {

@@ -60,7 +60,7 @@ extension Engine {
   mutating func yieldName() {
     guard let myIndex = context.members.myIndex, context.phase == .admitted else { return }
     context.leave(myIndex, for: .nameConflict, from: .here)
-    context.queueNews(myIndex)
+    context.queueUpdate(myIndex)
     dissemination.gossipNow(fanout: context.settings.farewellFanout, in: &context)
     stop(.left(.nameConflict))
   }

@@ -21,17 +21,17 @@ extension Engine {
     let header: DatagramHeader
     let fieldBytes: Int
     let differing: BucketSet?
-    var isStranger: Bool
+    var isUnknownSender: Bool
     let wasDead = context.members.find(sender).map { context.members.status($0) == .dead } ?? false
     let incarnation = context.members.me.incarnation
-    let origin: NewsOrigin
+    let origin: UpdateOrigin
     do throws(WireError) {
       header = try DatagramHeader(from: &reader)
       fieldBytes = reader.remaining
       // While this member downloads the member list, it knows few others. So it accepts datagrams from every
       // authenticated process.
-      isStranger = context.members.find(sender) == nil && !context.isDownloading
-      if isStranger, isOverheard(header, from: sender) { return }
+      isUnknownSender = context.members.find(sender) == nil && !context.isDownloading
+      if isUnknownSender, isOverheard(header, from: sender) { return }
       if header.type == .dialRequest {
         if let index = context.members.find(sender) { dialRequested(header.sequence, by: index) }
         return
@@ -46,21 +46,21 @@ extension Engine {
         if !dissemination.isFresh(header, from: sender, in: &context) { return }
       }
       if header.type == .entries {
-        let head = try EntriesHead(from: &reader)
+        let head = try RepairHeader(from: &reader)
         if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
         _ = observe(header)
         try takeEntries(head, &reader, sequence: header.sequence, from: sender)
         return
       }
       differing = header.type == .digest ? try context.members.table.digest.differences(from: &reader) : nil
-      origin = NewsOrigin(source: NewsSource(header), teller: sender)
+      origin = UpdateOrigin(source: UpdateSource(header), teller: sender)
       while let field = try reader.nextField() {
         // From an unknown sender, accept only its own record. Skip all other fields until that record has made the
         // sender a member.
-        if isStranger, try !field.isRecord(of: sender) { continue }
+        if isUnknownSender, try !field.isRecord(of: sender) { continue }
         try take(field, from: origin)
         if context.phase == .stopped { return }
-        if isStranger { isStranger = context.members.find(sender) == nil }
+        if isUnknownSender { isUnknownSender = context.members.find(sender) == nil }
       }
     } catch {
       if error == .unknownType {
@@ -108,7 +108,7 @@ extension Engine {
   /// Applies one field of a datagram, such as an update about a member. Skips unknown fields, which come from later
   /// versions.
   private mutating func take(
-    _ field: borrowing ReceivedField, from origin: NewsOrigin
+    _ field: borrowing ReceivedField, from origin: UpdateOrigin
   ) throws(WireError) {
     let claim: Update.Claim
     switch field.tag {
@@ -165,12 +165,12 @@ extension Engine {
   /// Merges the members that a peer has sent because its member list differs from this one's. Then sends what the peer
   /// lacks.
   private mutating func takeEntries(
-    _ head: EntriesHead, _ reader: inout ByteReader, sequence: UInt32, from sender: NodeID
+    _ head: RepairHeader, _ reader: inout ByteReader, sequence: UInt32, from sender: NodeID
   ) throws(WireError) {
     var offered: [Update.Claim] = []
     var contradicted: [SlotIndex] = []
     while let update = try reader.nextReceivedUpdate() {
-      let isContradicted = try merge(update, from: NewsOrigin(source: .repair, teller: sender))
+      let isContradicted = try merge(update, from: UpdateOrigin(source: .repair, teller: sender))
       guard context.phase != .stopped else { return }
       guard update.kind == .alive else { continue }
       offered.append(update.claim)
@@ -201,8 +201,8 @@ extension Engine {
     case .relay(let requester, let theirs):
       if let index = context.members.find(requester) { context.send(.ack, sequence: theirs, to: index) }
     case .nameHolder(let stream): admitter.nameHolderAnswered(stream, in: &context)
-    case .hearsay(let stranger):
-      _ = merge(.alive(stranger), from: NewsOrigin(source: .here, teller: sender))
+    case .hearsay(let record):
+      _ = merge(.alive(record), from: UpdateOrigin(source: .here, teller: sender))
     case .rival:
       if sender == rival { yieldName() }
     case .measurement(let token, let sentAt):

@@ -34,7 +34,7 @@ extension Engine {
       context.timers.set(.pendingPing, key: UInt64(sequence), at: context.now + again.timeout)
       let attempt = sequence + again.attempt
       switch again.purpose {
-      case .hearsay(let stranger): context.pingStranger(stranger, sequence: attempt)
+      case .hearsay(let record): context.pingNonMember(record, sequence: attempt)
       case .accused(let claim, let evidence):
         guard let index = context.members.find(again.target) else { return }
         tellAccused(index, claim: claim, evidence: evidence, sequence: attempt)

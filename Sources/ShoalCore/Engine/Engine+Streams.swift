@@ -202,7 +202,7 @@ extension Engine {
       let groups = reader.isAtEnd ? GroupSet(set) : try GroupSet(from: &reader)
       antiEntropy.repairGroups(groups, on: id, peer: peer, in: &context)
     case (.page(let next), .repairing):
-      try takeUpdates(&reader, on: id, from: NewsOrigin(source: .repair, teller: role.peer))
+      try takeUpdates(&reader, on: id, from: UpdateOrigin(source: .repair, teller: role.peer))
       if next != 0 {
         context.streams.noteProgress(on: id)
         context.write(.pageRequest(cursor: next), on: id)
@@ -211,7 +211,7 @@ extension Engine {
         if joiner.isWaitingForList { joinEnded() }
       }
     case (.updates, .pulling), (.updates, .repairing), (.updates, .serving), (.updates, .feeding):
-      try takeUpdates(&reader, on: id, from: NewsOrigin(source: .repair, teller: role.peer))
+      try takeUpdates(&reader, on: id, from: UpdateOrigin(source: .repair, teller: role.peer))
     case (.updates, .awaitingList): context.drop(id)
     case (.metadataRequest(let request), .accepted), (.metadataRequest(let request), .servingMetadata):
       metadata.serveMetadata(request, to: role.peer, on: id, in: &context)
@@ -230,7 +230,7 @@ extension Engine {
   /// Applies the updates of a received frame. If the peer reports members as alive that this member knows as dead or
   /// left, tells the peer so.
   mutating func takeUpdates(
-    _ reader: inout ByteReader, on id: StreamID, from origin: NewsOrigin
+    _ reader: inout ByteReader, on id: StreamID, from origin: UpdateOrigin
   ) throws(WireError) {
     var contradicted: [SlotIndex] = []
     var evicted: [Update.Claim] = []

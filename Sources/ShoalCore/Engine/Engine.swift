@@ -24,7 +24,7 @@ package struct Engine: ~Copyable {
   var joiner = Joiner()
   var admitter = Admitter()
   var channelRelay = ChannelRelay()
-  var clients = ClientDesk()
+  var clients = ClientRegistry()
 
   /// The reason why this member is leaving, or will leave once it has the member list. Nil while it does not want to
   /// leave.
@@ -33,7 +33,7 @@ package struct Engine: ~Copyable {
   var rival: NodeID?
 
   /// Members to which this member cannot connect, and which connect to it on request instead.
-  var reversals = Detours()
+  var reversals = IndirectRoutes()
   /// Limits on what other processes can make this member do.
   var allowances = (
     evictionAnswers: TokenBucket(perSecond: Engine.evictionAnswersPerSecond, burst: Engine.evictionAnswerBurst),
@@ -164,7 +164,7 @@ package struct Engine: ~Copyable {
       case .joiner: if joiner.timerDue(key: timer.key, in: &context) { downloadFailed() }
       case .compare: antiEntropy.compareAgain(in: &context)
       case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
-      case .news: dissemination.newsGathered(in: &context)
+      case .news: dissemination.flushBatch(in: &context)
       case .treeForward: dissemination.forwardExpired(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .coordination: coordination.coordinationDue(in: &context)
       case .standIn: detector.standIn(for: SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)

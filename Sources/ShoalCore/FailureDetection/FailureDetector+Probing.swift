@@ -283,7 +283,7 @@ extension FailureDetector {
     case .secondOpinion, .watch: accuse(target, after: probe, in: &context)
     case .sweep: sweepFailed(target, probe, in: &context)
     case .recheck: recheckFailed(target, probe, in: &context)
-    case .jury: juryFailed(target, probe, in: &context)
+    case .final: finalProbeFailed(target, probe, in: &context)
     }
   }
 }

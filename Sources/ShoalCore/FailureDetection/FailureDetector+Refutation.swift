@@ -15,7 +15,7 @@ extension FailureDetector {
       if asDead { context.outbox.notices.append(.returnedFromDeath) }
       return
     }
-    guard Jump.isAcceptable(from: context.members.me.incarnation, to: incarnation) else {
+    guard IncrementLimit.isAcceptable(from: context.members.me.incarnation, to: incarnation) else {
       context.counters.rejectedJump += 1
       return
     }
@@ -37,7 +37,7 @@ extension FailureDetector {
     context.counters.refutationsSent += 1
     health.apply(1)
     let raise: UInt64 = context.plantedBug == .refutesInVain ? 0 : 1
-    let reign: ReignClaim?? = endsReign ? .some(nil) : nil
+    let reign: TermClaim?? = endsReign ? .some(nil) : nil
     let me = context.members.me
     context.publish(me.with(incarnation: max(me.incarnation, incarnation) + raise, reign: reign))
   }

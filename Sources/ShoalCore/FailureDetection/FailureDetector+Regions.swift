@@ -205,7 +205,7 @@ extension FailureDetector {
       endProbes(of: context.members.id(index), in: &context)
       context.die(
         index, incarnation: context.members.incarnation(index), evidence: evidence, isDecidedHere: true,
-        from: NewsOrigin(source: .regionLost))
+        from: UpdateOrigin(source: .regionLost))
     }
   }
 

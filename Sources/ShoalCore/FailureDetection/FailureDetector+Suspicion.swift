@@ -124,8 +124,8 @@ extension FailureDetector {
         declareDead(index, in: &context)
         return
       }
-    } else if instant >= juryStart(of: suspicion, in: context), instant >= suspicion.nextLook {
-      callJury(index, in: &context)
+    } else if instant >= finalProbeStart(of: suspicion, in: context), instant >= suspicion.nextLook {
+      startFinalProbe(index, in: &context)
     }
     scheduleSuspicion(index, in: &context)
   }
@@ -138,7 +138,7 @@ extension FailureDetector {
     if !suspicion.isPublic {
       next = min(max(publication(of: suspicion, in: context), suspicion.blockedUntil), suspicion.nextLook)
     } else if context.uses(.jury) {
-      next = max(juryStart(of: suspicion, in: context), suspicion.nextLook)
+      next = max(finalProbeStart(of: suspicion, in: context), suspicion.nextLook)
     } else {
       next = max(suspicion.deadline, suspicion.nextLook)
     }

@@ -61,7 +61,7 @@ extension FailureDetector {
     // A firewall between regions may refuse connections too, and a cut gets `crossRegionTimeout`.
     guard probe.region == nil || context.homeCount == 1 else { return }
     // Silence may be a short outage, or this process may be overloaded. So it counts only at the end of a suspicion.
-    guard sweep == nil, isRefusal || probe.purpose == .jury && probe.stream.isSilent && context.patience == 0,
+    guard sweep == nil, isRefusal || probe.purpose == .final && probe.stream.isSilent && context.patience == 0,
       context.uses([.adaptiveTimeout, .shortWindow]), !probe.helpers.isEmpty, 2 * probe.nackCount <= probe.helpers.count
     else { return }
     var (near, far) = ([NodeID](), [NodeID]())

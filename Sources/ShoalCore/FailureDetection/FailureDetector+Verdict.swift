@@ -2,42 +2,42 @@
 extension FailureDetector {
   /// Returns when the final probe of a suspect begins, so that it ends at the deadline. Members that confirm the
   /// suspicion probe one after the other. A delayed process begins earlier, because its probe takes longer.
-  func juryStart(of suspicion: Suspicion, in context: borrowing Context) -> Instant {
+  func finalProbeStart(of suspicion: Suspicion, in context: borrowing Context) -> Instant {
     let deadline = suspicion.deadline
     let lead = min(
       5 * context.roundTripTimeout(to: nil) + context.probePatience,
       suspicion.timeout / 2)
     let start = Instant(nanoseconds: deadline.nanoseconds - min(lead, deadline.nanoseconds))
     guard case .witness(let rank) = suspicion.role else { return start }
-    return start + UInt64(rank) * context.settings.juryStagger
+    return start + UInt64(rank) * context.settings.finalProbeStagger
   }
 
   /// Probes a suspect for the last time before it is declared dead.
-  mutating func callJury(_ index: SlotIndex, in context: inout Context) {
+  mutating func startFinalProbe(_ index: SlotIndex, in context: inout Context) {
     let subject = context.members.id(index)
-    suspicions[subject]?.nextLook = context.now + context.settings.juryInterval
-    guard !probes.entries.contains(where: { $0.target == subject && $0.purpose == .jury }),
-      probes.entries.count(where: { $0.purpose == .jury }) < Jury.limit
+    suspicions[subject]?.nextLook = context.now + context.settings.finalProbeInterval
+    guard !probes.entries.contains(where: { $0.target == subject && $0.purpose == .final }),
+      probes.entries.count(where: { $0.purpose == .final }) < DeathConfirmation.limit
     else { return }
-    startProbe(index, for: .jury, in: &context)
+    startProbe(index, for: .final, in: &context)
   }
 
-  mutating func juryFailed(_ index: SlotIndex, _ probe: Probe, in context: inout Context) {
+  mutating func finalProbeFailed(_ index: SlotIndex, _ probe: Probe, in context: inout Context) {
     let subject = context.members.id(index)
     guard var suspicion = suspicions[subject], suspicion.isPublic else { return }
     // Without the feature `.isolation`, ignore how long other members have been silent. Otherwise a member that hears
     // no other one could never end this suspicion.
     let silence = context.uses(.isolation) ? hearing.silence(at: context.now) : 0
     if probe.nackCount == 0 { suspicion.inconclusiveTries += 1 }
-    if silence > 2 * Jury.hearing { suspicion.inconclusiveTries = 0 }
+    if silence > 2 * DeathConfirmation.hearing { suspicion.inconclusiveTries = 0 }
     if context.uses(.nackWitnesses) { suspicion.evidence.add(nacksOf: probe) }
-    suspicion.nextLook = context.now + context.settings.juryInterval
+    suspicion.nextLook = context.now + context.settings.finalProbeInterval
     suspicions[subject] = suspicion
-    let findings = Jury.Findings(
+    let findings = DeathConfirmation.Findings(
       nacks: probe.nackCount, possibleWitnesses: max(0, context.members.livingCount - 2),
       inconclusiveTries: suspicion.inconclusiveTries,
       silence: silence)
-    if Jury.judge(findings) == .dead, context.now >= suspicion.deadline || suspicion.role != .bystander {
+    if DeathConfirmation.judge(findings) == .dead, context.now >= suspicion.deadline || suspicion.role != .bystander {
       declareDead(index, in: &context)
     } else {
       scheduleSuspicion(index, in: &context)
@@ -64,7 +64,7 @@ extension FailureDetector {
     let isProven = sweep?.isMassFailure == true && suspicion.confirmations > 0
     if context.uses(.accusationBudget), !isProven, !accusationBudget.take(at: context.now) {
       context.counters.verdictsPostponed += 1
-      suspicions[subject]?.nextLook = context.now + context.settings.juryInterval
+      suspicions[subject]?.nextLook = context.now + context.settings.finalProbeInterval
       scheduleSuspicion(index, in: &context)
       return false
     }

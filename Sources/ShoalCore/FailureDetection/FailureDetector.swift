@@ -18,9 +18,9 @@ struct FailureDetector {
   var suspicions = SuspicionTable()
   var health: LocalHealth
   var accusationBudget: TokenBucket
-  var hearing: Hearing
+  var hearing: RecentContacts
   var damping: FlapDamping
-  var detours = Detours()
+  var detours = IndirectRoutes()
   var cuts = RegionCuts()
   var loss = LossWatch()
   var streams = StreamWatch()
@@ -35,13 +35,13 @@ struct FailureDetector {
     ring = ProbeRing(region: region)
     health = LocalHealth(limit: healthLimit)
     accusationBudget = AccusationBudget.bucket(interval: probeInterval, now: now)
-    hearing = Hearing(now: now)
+    hearing = RecentContacts(now: now)
     damping = FlapDamping(now: now)
   }
 
   /// Begins to probe other members, once this process is a member itself.
   mutating func begin(in context: inout Context) {
-    hearing = Hearing(now: context.now)
+    hearing = RecentContacts(now: context.now)
     damping = FlapDamping(now: context.now)
     settleRegion(in: &context)
     context.timers.set(.probe, at: context.now + context.random.jitter(context.settings.probeInterval))

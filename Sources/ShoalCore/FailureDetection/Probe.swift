@@ -18,7 +18,7 @@ struct Probe {
     /// Another probe of a suspected member, before the cluster is told of the suspicion.
     case recheck
     /// The final probe of a suspected member, before it is declared dead.
-    case jury
+    case final
     /// A probe that tests whether the target's region answers.
     case watch
     /// A probe in search of further victims of a mass failure.
@@ -88,7 +88,7 @@ struct Probe {
   }
 }
 
-typealias HelperList = NodeIDList<RoomForSixteen>
+typealias HelperList = NodeIDList<SixteenNodeIDs>
 
 extension Evidence {
   /// Adds witnesses to the evidence: the helpers of a probe that got no answer from the target either.

@@ -1,13 +1,13 @@
 /// This member's own suspicion of another one, apart from the status that is gossiped.
 ///
 /// ```
-/// accuser      ├─ private: probes again and again ──────┤ public ──── jury ┤ dead
+/// accuser      ├─ private: probes again and again ──────┤ public ─── probe ┤ dead
 ///              0                                  W(c) − 1 s           W(c)
-/// witnesses                                             ├──────────── jury ┤ dead
-/// all others                                            ├──────────────────┼── 1.5 s ── jury ┤ dead
+/// witnesses                                             ├─────────── probe ┤ dead
+/// all others                                            ├──────────────────┼── 1.5 s ─ probe ┤ dead
 /// ```
 ///
-/// W(c) is the length of the `SuspicionWindow`, and the jury is the final probe. A private suspicion is not announced
+/// W(c) is the length of the `SuspicionWindow`, which ends with a final probe. A private suspicion is not announced
 /// yet, and ends with an ack. A public one must be refuted by its subject. Without a private phase, a suspicion is
 /// public from the start.
 struct Suspicion {

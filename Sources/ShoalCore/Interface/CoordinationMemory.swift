@@ -12,7 +12,7 @@ package struct CoordinationMemory: Sendable, Equatable {
   /// Whether a quorum was configured when this state was written.
   package var hasQuorum = false
   /// The quorum's voters as this member last knew them; nil if it never knew them.
-  package var seats: SeatList?
+  package var seats: VoterSet?
   /// The UID of this member's cluster; nil while it has none.
   package var cluster: ClusterUID?
   /// The `Record.origin` of all processes that have used this state.

@@ -16,7 +16,7 @@ package final class Message: Sendable {
   /// The name of requests that a node answers by itself, with an empty reply, so that the sender measures the round
   /// trip.
   package static let pingName = "shoal/ping"
-  /// The name of requests for a member's list of members: a `RosterQuery`, answered with a `RosterPage`.
+  /// The name of requests for a member's list of members: a `MemberListQuery`, answered with a `MemberListPage`.
   package static let membersName = "shoal/members"
   /// The name of requests that distribute the cluster's keys. The reply holds the keys that the receiver has kept.
   package static let keysName = "shoal/keys"

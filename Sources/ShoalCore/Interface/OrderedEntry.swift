@@ -48,8 +48,8 @@ extension OrderedEntry {
 }
 
 /// Place in total order of a publication for the application, and the coordinator's term in which it arrived.
-package struct OrderPlace: Equatable, Sendable, BitwiseCopyable {
-  package let reign: OrderReign
+package struct OrderPosition: Equatable, Sendable, BitwiseCopyable {
+  package let reign: SequencerTerm
   package let number: UInt64
 }
 

@@ -34,7 +34,7 @@ package struct Publication: Sendable, Equatable {
   /// Place in total order, as the coordinator sends it with the publication. Nil in topics without total order.
   var stamp: OrderStamp?
   /// Place in total order, set when the publication is handed to the application. Nil in topics without total order.
-  package var place: OrderPlace?
+  package var place: OrderPosition?
   package let payload: [UInt8]
 
   /// Position in total order; nil in topics without total order.
@@ -42,7 +42,7 @@ package struct Publication: Sendable, Equatable {
 }
 
 /// Member that a publication is to reach.
-struct SpreadTarget: Equatable, Sendable, BitwiseCopyable {
+struct BroadcastTarget: Equatable, Sendable, BitwiseCopyable {
   let id: NodeID
   /// Number of the first publication that the publisher sends to this member. The publisher did not know the member
   /// before.
@@ -65,14 +65,14 @@ struct SpreadTarget: Equatable, Sendable, BitwiseCopyable {
 struct PublicationEnvelope {
   var publication: Publication
   var first: UInt64
-  var targets: [SpreadTarget]
+  var targets: [BroadcastTarget]
 
   /// Limit for an envelope without its payload, in bytes. A larger one is malformed.
   static let limit = 262_144
-  /// Smallest size of an encoded `Dependency` or `SpreadTarget`, in bytes.
+  /// Smallest size of an encoded `Dependency` or `BroadcastTarget`, in bytes.
   private static let entryBytes = 17
 
-  init(_ publication: Publication, first: UInt64, targets: [SpreadTarget]) {
+  init(_ publication: Publication, first: UInt64, targets: [BroadcastTarget]) {
     self.publication = publication
     self.first = first
     self.targets = targets
@@ -123,7 +123,7 @@ struct PublicationEnvelope {
     let stamp = order == .total ? try OrderStamp(from: &reader) : nil
     targets = []
     for _ in 0..<(try Self.readCount(&reader)) {
-      targets.append(SpreadTarget(id: try reader.readNodeID(), first: try Self.readFirst(&reader, number)))
+      targets.append(BroadcastTarget(id: try reader.readNodeID(), first: try Self.readFirst(&reader, number)))
     }
     // Refuse an envelope that names a member twice, because that member would get the publication twice.
     guard envelope.count - reader.remaining <= Self.limit, Set(targets.map(\.id)).count == targets.count else {
@@ -153,7 +153,7 @@ struct PublicationEnvelope {
 
 /// Outcome of a publication at the members that a relay serves. The relay sends it to the member from which it got the
 /// publication.
-struct SpreadReport: Equatable {
+struct RelayReport: Equatable {
   var key: Publication.Key
   /// Members whose processes have the publication.
   var acknowledged: [NodeID] = []

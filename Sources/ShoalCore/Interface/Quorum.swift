@@ -18,7 +18,7 @@ public enum Quorum: Sendable, Hashable {
   case expectedSize(Int)
 
   /// Maximum number of voters (seats) in a quorum: 31.
-  public static let seatLimit = SeatList.sizeLimit
+  public static let seatLimit = VoterSet.sizeLimit
 
   /// Number of voters (seats) in the quorum; 0 without a quorum.
   public var seatCount: Int {
@@ -55,7 +55,7 @@ public enum Quorum: Sendable, Hashable {
     switch self {
     case .none: 0
     case .voters(let names):
-      SeatList.hashes(of: names).reduce(1) { StableHash.combine($0, $1) }
+      VoterSet.hashes(of: names).reduce(1) { StableHash.combine($0, $1) }
     case .expectedSize(let size): StableHash.combine(2, UInt64(size))
     }
   }

@@ -49,7 +49,7 @@ extension Admitter {
   }
 
   private func ping(_ applicant: Applicant, sequence: UInt32, in context: inout Context) {
-    guard applicant.answersChecks else { return context.pingStranger(applicant.record, sequence: sequence) }
+    guard applicant.answersChecks else { return context.pingNonMember(applicant.record, sequence: sequence) }
     let start = context.beginDatagram(.ping, sequence: sequence)
     context.endDatagram(from: start, receiver: applicant.record.id, endpoint: applicant.record.endpoint)
   }

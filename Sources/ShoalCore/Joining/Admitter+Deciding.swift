@@ -78,7 +78,7 @@ extension Admitter {
   ///
   /// - Parameter feed: the start of the feed that announces the applicant; nil if datagrams announce it.
   mutating func tell(
-    _ applicant: Applicant, granted: Record, voters: SeatList?, feed: Instant?, in context: inout Context
+    _ applicant: Applicant, granted: Record, voters: VoterSet?, feed: Instant?, in context: inout Context
   ) {
     let isCurrent = applicant.isCurrent
     let sources = isCurrent ? sources.choose(for: granted, feed: feed, in: &context) : []

@@ -58,7 +58,7 @@ extension Applicant {
     }
     guard case .alive(let wanted)? = try reader.nextUpdate(), wanted.id == peer,
       context.proofs?.accepts(wanted) != false,
-      Jump.isAcceptable(
+      IncrementLimit.isAcceptable(
         from: context.members.find(peer).map { context.members.incarnation($0) } ?? 0, to: wanted.incarnation)
     else {
       context.refuse(id, .invalidRecord)

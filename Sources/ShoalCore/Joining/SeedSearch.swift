@@ -5,7 +5,7 @@ struct SeedSearch {
   private(set) var formerPeers: [Endpoint] = []
   /// Whether former peers may found the cluster among themselves, as seeds do. A quorum makes that safe.
   private var doPeersFound = false
-  var balancers = Balancers()
+  var balancers = LoadBalancerAddresses()
   var queue = DialQueue()
   var watch = SeedWatch()
   /// Whether this process names its own guess of its address, because it was not reached at the address that a seed
@@ -30,9 +30,9 @@ struct SeedSearch {
 
   /// The seeds of this round that are unreachable, or not in a cluster themselves. For look-ups only, never iterated:
   /// the order of a dictionary differs from run to run.
-  private var standings: [Endpoint: Standing] = [:]
+  private var seedStates: [Endpoint: SeedState] = [:]
 
-  private enum Standing {
+  private enum SeedState {
     case unreachable
     /// The seed is searching for a cluster as well. `defers`: it leaves the founding of a cluster to this process,
     /// because the process with the lowest NodeID founds it.
@@ -107,7 +107,7 @@ struct SeedSearch {
     resolving.removeAll()
     found.removeAll(keepingCapacity: found.count <= DialQueue.batch)
     selves = 0
-    standings.removeAll()
+    seedStates.removeAll()
     wasAsked = false
     hasMet = false
     targets.removeAll()
@@ -176,7 +176,7 @@ struct SeedSearch {
     if failure == .unknownKey || failure == .noCommonVersion { noteRefusal() }
     if case .identity = failure { noteRefusal() }
     // A seed that has asked this process for admission in the meantime is reachable.
-    if founders.contains(endpoint), standings[endpoint] == nil { standings[endpoint] = .unreachable }
+    if founders.contains(endpoint), seedStates[endpoint] == nil { seedStates[endpoint] = .unreachable }
     guard !isFormerPeer(endpoint) else { return }
     switch failure {
     case .timedOut: isSilentRound = true
@@ -201,7 +201,7 @@ struct SeedSearch {
   /// Whether each other seed is unreachable, or searches with a higher NodeID than this process.
   private func isNobodyAhead(among seeds: [Endpoint]) -> Bool {
     seeds.allSatisfy {
-      switch standings[$0] {
+      switch seedStates[$0] {
       case .unreachable, .searching(defers: true): true
       case .searching(defers: false), nil: false
       }
@@ -218,7 +218,7 @@ struct SeedSearch {
   /// Notes that a seed is in no cluster yet, but is searching for a cluster like this process.
   mutating func isSearching(_ endpoint: Endpoint, defers: Bool) {
     guard founders.contains(endpoint) else { return }
-    standings[endpoint] = .searching(defers: defers)
+    seedStates[endpoint] = .searching(defers: defers)
     hasMet = true
   }
 

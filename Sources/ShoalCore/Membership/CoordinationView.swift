@@ -49,7 +49,9 @@ struct CoordinationView {
   mutating func remember(epoch: UInt64) { highestEpoch = max(highestEpoch, epoch) }
 
   /// Whether a coordinator's epoch is plausible. A number far above all known epochs must be a mistake.
-  func accepts(epoch: UInt64) -> Bool { Jump.isAcceptable(from: max(highestEpoch, Self.clockLimit), to: epoch) }
+  func accepts(epoch: UInt64) -> Bool {
+    IncrementLimit.isAcceptable(from: max(highestEpoch, Self.clockLimit), to: epoch)
+  }
 
   /// Records a coordinator's epoch that another member knows. An implausible one is refused and counted.
   mutating func note(epoch: UInt64) {
@@ -144,7 +146,7 @@ struct CoordinationView {
   }
 
   /// Adds a member that says that it coordinates. Ignores it if its epoch is implausible.
-  private mutating func take(_ claim: ReignClaim, at index: SlotIndex) {
+  private mutating func take(_ claim: TermClaim, at index: SlotIndex) {
     note(epoch: claim.epoch)
     guard claim.epoch <= highestEpoch else { return }
     claimants.append(index)

@@ -68,21 +68,21 @@ struct HashRing {
 
   /// Returns which members lie in a range of the ring: the index of the first one in the sorted list, and their count.
   /// `settle` must be called first, to merge new members.
-  func stretch(_ range: RingRange, in table: borrowing MemberTable) -> RingStretch {
+  func stretch(_ range: RingRange, in table: borrowing MemberTable) -> RingSlice {
     let start = place(ofPosition: range.from, in: table)
     let end = place(ofPosition: range.to, in: table)
     let length = range.from < range.to ? end - start : sorted.count - start + end
-    return RingStretch(start: start, count: length)
+    return RingSlice(start: start, count: length)
   }
 
   /// The member at an offset into `stretch`, a range of consecutive members of the ring.
-  func member(_ offset: Int, of stretch: RingStretch) -> SlotIndex {
+  func member(_ offset: Int, of stretch: RingSlice) -> SlotIndex {
     let place = stretch.start + offset
     return sorted[place < sorted.count ? place : place - sorted.count]
   }
 
   /// Returns the offset of a member in a stretch; nil when the stretch does not contain it.
-  func offset(of id: NodeID, in stretch: RingStretch, of table: borrowing MemberTable) -> Int? {
+  func offset(of id: NodeID, in stretch: RingSlice, of table: borrowing MemberTable) -> Int? {
     let place = place(of: id, in: table)
     guard place < sorted.count, table.id(sorted[place]) == id else { return nil }
     let offset = place >= stretch.start ? place - stretch.start : place + sorted.count - stretch.start
@@ -110,7 +110,7 @@ struct HashRing {
 
 /// Consecutive members of the hash ring, by place and number. After the last place of the ring, they continue at the
 /// first.
-struct RingStretch: BitwiseCopyable {
+struct RingSlice: BitwiseCopyable {
   let start: Int
   let count: Int
 }

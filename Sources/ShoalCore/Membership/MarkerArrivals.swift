@@ -7,7 +7,7 @@ package struct MarkerArrival: Sendable {
   package let time: Instant
   /// The member that passed the marker on to this one; `.unknown` when it came with the member list at a join.
   package let teller: NodeID
-  package let source: NewsSource
+  package let source: UpdateSource
 }
 
 /// The markers that reached this member last.
@@ -18,7 +18,7 @@ struct MarkerArrivals {
   private var arrivals: [MarkerArrival] = []
 
   /// Records an arrival if the newer version of a record has a new marker.
-  mutating func note(_ newer: Record, after older: Record, from origin: NewsOrigin, at now: Instant) {
+  mutating func note(_ newer: Record, after older: Record, from origin: UpdateOrigin, at now: Instant) {
     let marker = newer.marker
     guard marker > 0, marker > older.marker else { return }
     if arrivals.count == Self.limit { arrivals.removeFirst() }

@@ -21,7 +21,7 @@ struct MemberChange {
   let index: SlotIndex
   /// The member's status before the change; nil for a process that was unknown.
   let before: MemberStatus?
-  let origin: NewsOrigin
+  let origin: UpdateOrigin
   /// Whether the set of living members, or the version of one of their records, changes. Members that have not heard of
   /// the change then have a different view.
   var altersView = true
@@ -35,11 +35,11 @@ struct MemberChange {
 }
 
 /// The way by which news reached this member, and its sender.
-struct NewsOrigin {
-  let source: NewsSource
+struct UpdateOrigin {
+  let source: UpdateSource
   /// The member that sent the news; `.unknown` when there is none.
   var teller = NodeID.unknown
 
   /// News that begins at this member.
-  static var here: NewsOrigin { NewsOrigin(source: .here) }
+  static var here: UpdateOrigin { UpdateOrigin(source: .here) }
 }

@@ -18,10 +18,10 @@
 /// | entry in the look-up by name | at most 6.7 |
 /// | **sum** | **at most 38.5** |
 ///
-/// `MemberTrouble` has the values that only accused, dead and left members need.
+/// `FailureRecord` has the values that only accused, dead and left members need.
 struct MemberTable: ~Copyable {
   private var records: [Record?] = []
-  private var standings: [Standing] = []
+  private var standings: [PackedStatus] = []
   /// The position of each member in `living`; -1 if the member is not living.
   private var livingPositions: [Int32] = []
   /// The living members, in an arbitrary but reproducible order. The first `probedCount` of them were already probed in
@@ -35,7 +35,7 @@ struct MemberTable: ~Copyable {
   /// Finds members by the hash of the name. Members that have left are not listed, because their names are free again.
   private var names = SlotLookup()
   // For look-ups only, never iterated: the order of a dictionary differs from run to run.
-  private var troubles: [SlotIndex: MemberTrouble] = [:]
+  private var troubles: [SlotIndex: FailureRecord] = [:]
   private var superseded: Set<NodeID> = []
   private var evicted = EvictedIDs()
 
@@ -86,9 +86,9 @@ struct MemberTable: ~Copyable {
   /// The number of slots, occupied or not. Loops over the table end here.
   var slotCount: Int { records.count }
 
-  /// The memory of the arrays and look-ups, in bytes. Records and `MemberTrouble` are not counted.
+  /// The memory of the arrays and look-ups, in bytes. Records and `FailureRecord` are not counted.
   var byteCount: Int {
-    records.capacity * MemoryLayout<Record?>.stride + standings.capacity * MemoryLayout<Standing>.stride
+    records.capacity * MemoryLayout<Record?>.stride + standings.capacity * MemoryLayout<PackedStatus>.stride
       + livingPositions.capacity * MemoryLayout<Int32>.stride
       + (living.capacity + free.capacity) * MemoryLayout<SlotIndex>.stride + handles.byteCount + names.byteCount
   }
@@ -333,9 +333,9 @@ struct MemberTable: ~Copyable {
 
   // MARK: Helpers
 
-  private mutating func amend(_ index: SlotIndex, _ change: (inout MemberTrouble) -> Void) {
+  private mutating func amend(_ index: SlotIndex, _ change: (inout FailureRecord) -> Void) {
     // Take the value out and put it back: a dictionary whose values are changed in place allocates for each change.
-    var trouble = troubles[index] ?? MemberTrouble(incarnation: record(index).incarnation)
+    var trouble = troubles[index] ?? FailureRecord(incarnation: record(index).incarnation)
     change(&trouble)
     troubles[index] = trouble
     revision += 1

@@ -14,7 +14,7 @@ struct Members: ~Copyable {
   /// The region and the zone of this member.
   private(set) var myLocation: Location
   /// The dead and left members, in the order in which they died or left.
-  private(set) var burials = Fifo<Burial>()
+  private(set) var burials = Fifo<Tombstone>()
   var forgottenDead = ForgottenDead()
   /// The members that were admitted a moment ago.
   private(set) var newcomers = Newcomers()
@@ -151,7 +151,7 @@ struct Members: ~Copyable {
   /// Adds a member that has just died or left to the tombstones.
   mutating func bury(_ index: SlotIndex, now: Instant) {
     table.setBuriedAt(now, at: index)
-    burials.append(Burial(index: index, buriedAt: now))
+    burials.append(Tombstone(index: index, buriedAt: now))
   }
 
   /// Removes the oldest tombstone, and returns its member. Returns nil if the member has come back since, or has died
@@ -162,13 +162,13 @@ struct Members: ~Copyable {
   }
 
   /// Draws a tombstone at random, and returns it if its member is still dead.
-  func randomDead(_ random: inout PRNG) -> Burial? {
+  func randomDead(_ random: inout PRNG) -> Tombstone? {
     guard !burials.isEmpty else { return nil }
     let burial = burials[random.below(burials.count)]
     return isBuried(burial) && status(burial.index) == .dead ? burial : nil
   }
 
-  private func isBuried(_ burial: Burial) -> Bool {
+  private func isBuried(_ burial: Tombstone) -> Bool {
     isOccupied(burial.index) && !status(burial.index).isLiving && table.buriedAt(burial.index) == burial.buriedAt
   }
 
@@ -220,7 +220,7 @@ struct Members: ~Copyable {
 }
 
 /// The tombstone of a member that is dead or has left, until the member is forgotten.
-struct Burial: BitwiseCopyable {
+struct Tombstone: BitwiseCopyable {
   let index: SlotIndex
   let buriedAt: Instant
 }

@@ -135,7 +135,7 @@ extension Messenger {
       guard hello.isAnswer else { throw .malformed }
     } catch { throw ChannelFault(error) }
     guard hello.generation >= sessions[slot]?.generation ?? 0,
-      Jump.isAcceptable(from: sessions[slot]?.connections ?? 0, to: hello.connection)
+      IncrementLimit.isAcceptable(from: sessions[slot]?.connections ?? 0, to: hello.connection)
     else { throw .contradiction }
     let connection = sessions[slot]?.connection
     // Take the new connection out of the session for now: `agree` may end the old session, which closes the connection
@@ -158,8 +158,8 @@ extension Messenger {
     on hello: ChannelHello, slot: Int, now: Instant, into outbox: inout Outbox
   ) throws(ChannelFault) {
     guard let session = sessions[slot] else { return }
-    guard Jump.isAcceptable(from: session.generation, to: hello.generation),
-      Jump.isAcceptable(from: session.connections, to: hello.connection)
+    guard IncrementLimit.isAcceptable(from: session.generation, to: hello.generation),
+      IncrementLimit.isAcceptable(from: session.connections, to: hello.connection)
     else { throw .contradiction }
     if hello.generation > session.generation {
       // A session that never had a connection has exchanged nothing, so it need not end.

@@ -61,7 +61,7 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   /// Whether an epoch (number of a coordinator's term) is plausible. An epoch far above the known one must be a
   /// mistake.
   package func accepts(epoch: UInt64) -> Bool {
-    Jump.isAcceptable(from: max(coordinator?.epoch ?? 0, CoordinationView.clockLimit), to: epoch)
+    IncrementLimit.isAcceptable(from: max(coordinator?.epoch ?? 0, CoordinationView.clockLimit), to: epoch)
   }
 
   /// Sends bytes to the component of the same name on another member.

@@ -132,7 +132,7 @@ struct ComponentHost {
     for index in residents.indices {
       guard var component = residents[index].component as? Kind else { continue }
       // The component is taken out of the list during the call. Otherwise, each change would copy it.
-      residents[index].component = Vacancy()
+      residents[index].component = ComponentPlaceholder()
       residents[index].context.time = now
       residents[index].context.isCoordinating = isCoordinating
       residents[index].isInStep = !residents[index].keepsRecords
@@ -148,7 +148,7 @@ struct ComponentHost {
     for index in residents.indices where residents[index].hasStep || index == election?.index && isNew(candidacy) {
       residents[index].call(now: now, isCoordinating: isCoordinating) { $0.finishStep(in: &$1) }
       if index == election?.index, let candidacy, var strategy = residents[index].component as? any Election {
-        residents[index].component = Vacancy()
+        residents[index].component = ComponentPlaceholder()
         let mandate = strategy.mandate(for: candidacy, in: &residents[index].context)
         residents[index].component = strategy
         if mandate != election?.mandate { requests.append(.coordinate(mandate)) }
@@ -218,7 +218,7 @@ struct ComponentHost {
 }
 
 /// Takes a component's place in the list while the component itself is being called.
-private struct Vacancy: Component {
+private struct ComponentPlaceholder: Component {
   static let name = ""
 
   mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {}

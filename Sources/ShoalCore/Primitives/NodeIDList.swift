@@ -1,5 +1,5 @@
 /// A few NodeIDs in the order in which they were added, stored without an allocation.
-package struct NodeIDList<Room: NodeIDRoom>: Sendable, BitwiseCopyable, RandomAccessCollection {
+package struct NodeIDList<Room: NodeIDStorage>: Sendable, BitwiseCopyable, RandomAccessCollection {
   /// Capacity. When the list is full, further NodeIDs are not added.
   package static var limit: Int { MemoryLayout<Room>.size / MemoryLayout<NodeID>.stride }
 
@@ -45,19 +45,19 @@ extension NodeIDList: Hashable {
 }
 
 /// The storage of a `NodeIDList`: a row of NodeIDs, and nothing else.
-package protocol NodeIDRoom: Sendable, BitwiseCopyable {
+package protocol NodeIDStorage: Sendable, BitwiseCopyable {
   /// Makes storage that holds `.unknown` everywhere.
   init()
 }
 
 /// Storage for five NodeIDs, such as the witnesses that support a suspicion.
-package struct RoomForFive: NodeIDRoom {
+package struct FiveNodeIDs: NodeIDStorage {
   private var ids = (NodeID.unknown, NodeID.unknown, NodeID.unknown, NodeID.unknown, NodeID.unknown)
   package init() {}
 }
 
 /// Storage for 16 NodeIDs, such as the helpers of a probe.
-package struct RoomForSixteen: NodeIDRoom {
+package struct SixteenNodeIDs: NodeIDStorage {
   private typealias Four = (NodeID, NodeID, NodeID, NodeID)
   private static var four: Four { (.unknown, .unknown, .unknown, .unknown) }
 

@@ -58,7 +58,9 @@ extension AntiEntropy {
   mutating func follow(_ change: MemberChange, in context: inout Context) {
     guard change.altersView else { return }
     consecutiveMatches = 0
-    if change.kind == .joined, !change.origin.source.bringsOldNews, context.members.newcomers.inRow == Newcomers.burst {
+    if change.kind == .joined, !change.origin.source.bringsOldUpdates,
+      context.members.newcomers.inRow == Newcomers.burst
+    {
       compareSoon(in: &context)
     }
     if change.kind == .recovered, !change.wasLiving { lastReturned = context.members.id(change.index) }

@@ -14,9 +14,9 @@ extension AntiEntropy {
     if set.isEmpty {
       // No bucket (group of members) differs, so no entries are needed. The fingerprint in the header tells whether the
       // member lists really agree.
-      EntriesHead.rest.write(to: &context.outbox.bytes)
+      RepairHeader.rest.write(to: &context.outbox.bytes)
     } else {
-      EntriesHead.buckets(set).write(to: &context.outbox.bytes)
+      RepairHeader.buckets(set).write(to: &context.outbox.bytes)
       if !writeAllEntries(in: set, limit: start + context.settings.datagramBytes, in: &context) {
         context.outbox.bytes.removeSubrange((start + DatagramHeader.byteCount)...)
         outline(set, in: &context).write(to: &context.outbox.bytes)
@@ -27,9 +27,9 @@ extension AntiEntropy {
 
   /// Returns a hash of each member in some buckets (groups by NodeID), or a request for a stream when the hashes do not
   /// fit in a datagram. While many members join, covers as many buckets as fit.
-  private mutating func outline(_ set: BucketSet, in context: inout Context) -> EntriesHead {
-    let headBytes = DatagramHeader.byteCount + 1 + BucketSet.byteCount + Outlines.headBytes
-    let limit = (context.settings.datagramBytes - headBytes) / Outlines.bytesPerMember
+  private mutating func outline(_ set: BucketSet, in context: inout Context) -> RepairHeader {
+    let headBytes = DatagramHeader.byteCount + 1 + BucketSet.byteCount + MemberHashes.headBytes
+    let limit = (context.settings.datagramBytes - headBytes) / MemberHashes.bytesPerMember
     let salt = UInt32(truncatingIfNeeded: context.random.next())
     // Begin at a random bucket (group of members), so that each gets its turn when not all fit in a datagram.
     let first = context.random.below(Digest.bucketCount)
@@ -43,8 +43,8 @@ extension AntiEntropy {
       if hashes.count > limit { hashes.removeSubrange(end...) } else { told.insert(bucket) }
     }
     // Newcomers explain small differences alone. If much more differs than fits in a datagram, a stream is needed.
-    let isEnough = told == set || isMassJoin(in: context) && told.count * Outlines.smallestShare >= set.count
-    return isEnough ? .outlines(told, Outlines(salt: salt, of: hashes)) : .byStream
+    let isEnough = told == set || isMassJoin(in: context) && told.count * MemberHashes.smallestShare >= set.count
+    return isEnough ? .outlines(told, MemberHashes(salt: salt, of: hashes)) : .byStream
   }
 
   /// Whether many newcomers arrive at a large cluster. All member lists differ then, and a stream for each difference
@@ -57,16 +57,17 @@ extension AntiEntropy {
 
   private mutating func appendHashes(in bucket: Int, salt: UInt32, to hashes: inout [UInt32], in context: inout Context)
   {
-    context.forEachMember(inBucket: bucket) { hashes.append(Outlines.hash(of: $1.members.record($0), salt: salt)) }
+    context.forEachMember(inBucket: bucket) { hashes.append(MemberHashes.hash(of: $1.members.record($0), salt: salt)) }
   }
 
   /// Returns the hashes in a peer's answer that stand for members unknown here.
-  private mutating func unknown(of outlines: Outlines, in set: BucketSet, in context: inout Context) -> Outlines {
+  private mutating func unknown(of outlines: MemberHashes, in set: BucketSet, in context: inout Context) -> MemberHashes
+  {
     var hashes: [UInt32] = []
     for bucket in 0..<Digest.bucketCount where set.contains(bucket) {
       appendHashes(in: bucket, salt: outlines.salt, to: &hashes, in: &context)
     }
-    return outlines.subtracting(Outlines(salt: outlines.salt, of: hashes))
+    return outlines.subtracting(MemberHashes(salt: outlines.salt, of: hashes))
   }
 
   /// Answers a peer's list of members with the members that the peer lacks.
@@ -75,7 +76,7 @@ extension AntiEntropy {
   ///   - offered: the members that the peer reports as living.
   ///   - contradicted: the offered members that are dead here, or have left.
   mutating func answerEntries(
-    _ head: EntriesHead, offered: [Update.Claim], contradicted: [SlotIndex], sequence: UInt32, from sender: NodeID,
+    _ head: RepairHeader, offered: [Update.Claim], contradicted: [SlotIndex], sequence: UInt32, from sender: NodeID,
     in context: inout Context
   ) {
     guard let index = context.members.find(sender) else { return }
@@ -95,7 +96,7 @@ extension AntiEntropy {
         return
       }
       reply(
-        unknown.hashes.isEmpty ? .rest : .wanted(set, unknown.prefix(Outlines.wantedLimit)), to: index,
+        unknown.hashes.isEmpty ? .rest : .wanted(set, unknown.prefix(MemberHashes.wantedLimit)), to: index,
         about: contradicted, .notAmong(outlines, in: set), sequence: sequence, in: &context)
     case .wanted(let set, let wanted):
       guard allowance.take(at: context.now) else { return }
@@ -108,8 +109,8 @@ extension AntiEntropy {
   /// fewer fit in the answer. This member's own record stands for the others.
   private static func wantedLimit(in context: borrowing Context) -> Int {
     let length = context.members.me.body.count
-    guard length >= longRecordBytes else { return Outlines.wantedLimit }
-    return min(Outlines.wantedLimit, context.settings.datagramBytes / (length + 24))
+    guard length >= longRecordBytes else { return MemberHashes.wantedLimit }
+    return min(MemberHashes.wantedLimit, context.settings.datagramBytes / (length + 24))
   }
 
   /// Length from which a record counts as long, in bytes. A coordinator's record with a few voters is shorter.
@@ -118,7 +119,7 @@ extension AntiEntropy {
   /// Sends the members that the peer lacks, if any, in one datagram. If they do not fit, and this member began the
   /// comparison of lists, it opens a stream for them. Otherwise the rest waits for another comparison.
   private mutating func reply(
-    _ head: EntriesHead, to peer: SlotIndex, about contradicted: [SlotIndex], _ choice: EntryChoice?,
+    _ head: RepairHeader, to peer: SlotIndex, about contradicted: [SlotIndex], _ choice: EntryChoice?,
     sequence: UInt32, in context: inout Context
   ) {
     guard let endpoint = context.members.endpoint(peer) else { return }
@@ -185,8 +186,8 @@ extension AntiEntropy {
 private enum EntryChoice {
   /// All members except those that the peer has listed with an equal or newer incarnation.
   case besides([Update.Claim], in: BucketSet)
-  case among(Outlines, in: BucketSet)
-  case notAmong(Outlines, in: BucketSet)
+  case among(MemberHashes, in: BucketSet)
+  case notAmong(MemberHashes, in: BucketSet)
 
   var set: BucketSet {
     switch self {

@@ -95,7 +95,7 @@ package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
 /// skip fields whose tags they do not know.
 ///
 /// Some types have more between the header and the fields: a `pingRequest` has the target's NodeID (16 bytes), a
-/// `digest` has a `CompactDigest` (516), and `entries` has an `EntriesHead`.
+/// `digest` has a `CompactDigest` (516), and `entries` has an `RepairHeader`.
 ///
 /// A `tree` and a `treeAck` have only the first 5 bytes. A `tree` continues with the start (4) and the end (4) of a
 /// range of the ring, and the number of members that the sender knows there (varint). Equal ends ask the receiver to

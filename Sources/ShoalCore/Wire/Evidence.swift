@@ -24,14 +24,14 @@ public struct Evidence: Hashable, Sendable {
 
   /// The number of witnesses (members that confirm the suspicion) that are kept and gossiped. Further ones are left
   /// out.
-  package static var witnessLimit: Int { NodeIDList<RoomForFive>.limit }
+  package static var witnessLimit: Int { NodeIDList<FiveNodeIDs>.limit }
 
   /// The member that raised the suspicion.
   public var accuser: NodeID
   /// The ways in which the suspect was probed without an answer.
   public var paths: Paths
   /// The members that got no answer from the suspect either (witnesses), stored without an array.
-  private(set) var witnessList = NodeIDList<RoomForFive>()
+  private(set) var witnessList = NodeIDList<FiveNodeIDs>()
 
   /// Other members that got no answer from the suspect either; at most five.
   public var witnesses: [NodeID] { Array(witnessList) }

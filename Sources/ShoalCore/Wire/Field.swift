@@ -19,7 +19,7 @@ package enum FieldTag {
   package static let answersChecks: UInt8 = 7
   /// Field of a refusal or a `repair`: the address at which the joiner was not reached, or else the sender's address.
   package static let endpoint: UInt8 = 6
-  /// Field of an answer to a `RosterQuery`: up to which of the member's changes the answer goes, counted from the
+  /// Field of an answer to a `MemberListQuery`: up to which of the member's changes the answer goes, counted from the
   /// member's start, and how many are left to fetch. Both are varints.
   package static let position: UInt8 = 12
   /// First field of the first page of a long member list: the number (varint) of members in all pages.
@@ -29,7 +29,7 @@ package enum FieldTag {
   /// Field of a `repair`, of a `client`, and of the answers to these and to a hello: the sender's `ClusterUID` (8
   /// bytes). It is empty in the admission of a client while the cluster's UID is not decided yet.
   package static let cluster: UInt8 = 15
-  /// Field of a joiner's admission: the quorum's voters, a `SeatList`.
+  /// Field of a joiner's admission: the quorum's voters, a `VoterSet`.
   package static let voters: UInt8 = 16
   /// Field of a refusal: the `Record.origin` (8 bytes) of the member that has the joiner's name.
   package static let holder: UInt8 = 17
@@ -45,7 +45,7 @@ package enum FieldTag {
   /// Field of a member's record: the version, length and hash of its metadata, a `MetadataStamp`; absent if it never
   /// had any.
   package static let recordMetadata: UInt8 = 3
-  /// Field of a member's record: its claim to be the coordinator, a `ReignClaim`; absent while it does not coordinate.
+  /// Field of a member's record: its claim to be the coordinator, a `TermClaim`; absent while it does not coordinate.
   package static let recordReign: UInt8 = 4
   /// Field of a member's record: its `MemberFlags`, in one byte; absent while none is set.
   package static let recordFlags: UInt8 = 5

@@ -6,7 +6,7 @@ struct FrameFields {
   private(set) var namesCluster = false
   /// The name of an election strategy; empty for the built-in rule.
   private(set) var election: String?
-  private(set) var voters: SeatList?
+  private(set) var voters: VoterSet?
   /// The `Record.origin` of the member that has a joiner's name.
   private(set) var holderOrigin: UInt64?
   private(set) var hasFeed = false
@@ -19,7 +19,7 @@ struct FrameFields {
       switch field.tag {
       case FieldTag.endpoint: endpoint = try Endpoint(from: &content)
       case FieldTag.election: election = try content.readString(limit: RecordLimits.nameBytes)
-      case FieldTag.voters: voters = try SeatList(from: &content)
+      case FieldTag.voters: voters = try VoterSet(from: &content)
       case FieldTag.holder: holderOrigin = try content.readUInt64()
       case FieldTag.feed: hasFeed = true
       case FieldTag.cluster:
@@ -36,7 +36,7 @@ extension [UInt8] {
     writeField(FieldTag.cluster) { if let cluster { $0.write(cluster.raw) } }
   }
   mutating func writeField(_ endpoint: Endpoint) { writeField(FieldTag.endpoint) { endpoint.write(to: &$0) } }
-  mutating func writeField(voters: SeatList?) {
+  mutating func writeField(voters: VoterSet?) {
     if let voters { writeField(FieldTag.voters) { voters.write(to: &$0) } }
   }
 }

@@ -13,7 +13,7 @@
 /// | varint + n | name, UTF-8 |
 /// | rest | fields |
 ///
-/// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`ReignClaim`) · 5
+/// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`TermClaim`) · 5
 /// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty) ·
 /// 10 credential · 11 election (text) · 12 cluster (8) · 13 no streams (empty) · 14 partitions (`PartitionSummary`) ·
 /// 15 origin (8). A malformed field 1 or 2 makes the record malformed. Other fields that cannot be read count as absent.
@@ -97,7 +97,7 @@ package struct Record: Equatable, Sendable {
   package init(
     id: NodeID, incarnation: UInt64, seniority: UInt64, role: MemberRole, versions: WireVersionRange, salt: UInt64,
     endpoint: Endpoint, name: String, tags: [String: String], supersedes: NodeID?, flags: MemberFlags = [],
-    metadata: MetadataStamp? = nil, reign: ReignClaim? = nil, rules: UInt64 = 0,
+    metadata: MetadataStamp? = nil, reign: TermClaim? = nil, rules: UInt64 = 0,
     release: String? = nil, marker: UInt64 = 0
   ) {
     var body = Self.begin(id, incarnation: incarnation, capacity: 32 + name.utf8.count)
@@ -207,7 +207,7 @@ package struct Record: Equatable, Sendable {
   package func with(
     incarnation: UInt64? = nil, seniority: UInt64? = nil, salt: UInt64? = nil, endpoint: Endpoint? = nil,
     tags: [String: String]? = nil,
-    supersedes: NodeID?? = nil, flags: MemberFlags? = nil, metadata: MetadataStamp? = nil, reign: ReignClaim?? = nil,
+    supersedes: NodeID?? = nil, flags: MemberFlags? = nil, metadata: MetadataStamp? = nil, reign: TermClaim?? = nil,
     marker: UInt64? = nil
   ) -> Record {
     let known = Record(
@@ -340,9 +340,9 @@ extension Record {
   }
 
   /// The claim of the member that this record describes to be the coordinator; nil while it does not coordinate.
-  package var reign: ReignClaim? {
-    var found: ReignClaim?
-    eachField(FieldTag.recordReign) { field throws(WireError) in found = try ReignClaim(from: &field) }
+  package var reign: TermClaim? {
+    var found: TermClaim?
+    eachField(FieldTag.recordReign) { field throws(WireError) in found = try TermClaim(from: &field) }
     return found
   }
 

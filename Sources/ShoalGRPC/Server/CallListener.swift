@@ -15,7 +15,7 @@ struct CallListener: HTTP2ServerTransport.ListenerFactory {
   /// Returns a context with the present certificate; nil without TLS.
   let makeContext: (@Sendable () -> NIOSSLContext)?
   /// Counts open connections. Those beyond its limit are closed at once.
-  let connections: Crowd
+  let connections: ConcurrencyLimiter
 
   var eventLoopGroup: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
 

@@ -11,8 +11,8 @@ extension ContractService {
 
   /// The bytes of a message. Throws if a client with default settings could not receive them.
   private func payload(_ data: Data) throws(AdminFailure) -> [UInt8] {
-    guard data.count <= HeardMessage.payloadLimit else {
-      throw AdminFailure(.tooLong, "The payload has \(data.count) bytes, but may have \(HeardMessage.payloadLimit).")
+    guard data.count <= InboundMessage.payloadLimit else {
+      throw AdminFailure(.tooLong, "The payload has \(data.count) bytes, but may have \(InboundMessage.payloadLimit).")
     }
     return Array(data)
   }
@@ -70,9 +70,9 @@ extension ContractService {
 
   /// Streams to a client the messages that arrive from now on.
   private func hear<Element: Sendable>(
-    _ interests: Set<MessageListeners.Interest>, local: Bool, _ element: @escaping @Sendable (HeardMessage) -> Element
+    _ interests: Set<MessageListeners.Interest>, local: Bool, _ element: @escaping @Sendable (InboundMessage) -> Element
   ) throws -> StreamingServerResponse<Element> {
-    let listener = try admin.calls.listeners.add(HeardMessage.self, for: interests, hearsLocal: local)
+    let listener = try admin.calls.listeners.add(InboundMessage.self, for: interests, hearsLocal: local)
     return stream { writer in
       while case .message(let message)? = await listener.next() { try await writer.write(element(message)) }
     }
@@ -105,7 +105,7 @@ extension ContractService {
     }
     return StreamingServerResponse { writer in
       try await obeyingClient {
-        let respondent = Respondent()
+        let respondent = ResponderClient()
         defer { questions.remove(respondent) }
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask {
@@ -151,7 +151,7 @@ extension TopicOrder {
 }
 
 extension Shoal_V1_Message {
-  fileprivate init(_ message: HeardMessage) {
+  fileprivate init(_ message: InboundMessage) {
     self.init()
     (payload, name) = (Data(message.bytes), message.name)
     (sender, senderName) = (message.sender.id, message.sender.name ?? "")
@@ -160,7 +160,7 @@ extension Shoal_V1_Message {
 }
 
 extension Shoal_V1_Publication {
-  fileprivate init(_ message: HeardMessage) {
+  fileprivate init(_ message: InboundMessage) {
     self.init()
     (topic, payload) = (message.topic ?? "", Data(message.bytes))
     (publisher, publisherName) = (message.sender.id, message.sender.name ?? "")
@@ -171,7 +171,7 @@ extension Shoal_V1_Publication {
 }
 
 extension Shoal_V1_Question {
-  fileprivate init(_ question: Respondent.Question, askedBy member: Member?) {
+  fileprivate init(_ question: ResponderClient.Question, askedBy member: Member?) {
     self.init()
     let message = question.message
     (id, payload, name) = (question.number, Data(message.bytes), message.name)

@@ -10,11 +10,11 @@ struct ContractService: Shoal_V1_Shoal.ServiceProtocol {
 
   let admin: AdminServer
   /// Passes requests of other members to clients that answer them; nil where this program answers them itself.
-  let questions: QuestionDesk?
+  let questions: RequestRouter?
 
   init(admin: AdminServer, answersRequests: Bool) {
     self.admin = admin
-    questions = answersRequests ? QuestionDesk() : nil
+    questions = answersRequests ? RequestRouter() : nil
   }
 
   func listMembers(

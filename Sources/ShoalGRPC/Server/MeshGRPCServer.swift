@@ -46,7 +46,7 @@ public final class MeshGRPCServer: Service {
   ) async throws(AdminError) -> MeshGRPCServer {
     let address = AdminAddress(host: ListeningHost.found(for: address.host), port: address.port)
     try admin.access.configuration.requireTokens(for: "gRPC", at: address)
-    let connections = Crowd(limit: CallBudgets.connectionLimit)
+    let connections = ConcurrencyLimiter(limit: CallBudgets.connectionLimit)
     let transport = HTTP2ServerTransport.Custom(
       listenerFactory: CallListener(
         address: address, makeContext: try admin.access.makeContexts(for: ["h2"]), connections: connections),

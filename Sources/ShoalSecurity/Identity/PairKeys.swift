@@ -16,7 +16,7 @@ package final class PairKeys {
   }
 
   /// The most peers that are remembered only because of their introductions. Beyond it, the oldest is forgotten.
-  package static let strangerLimit = 1_024
+  package static let unknownPeerLimit = 1_024
   /// The most introductions that are verified per second. Further ones are dropped, and their senders try again.
   private static let introductionsPerSecond: UInt64 = 500
   /// The first byte of a relayed datagram that is encrypted for its receiver. No type of datagram has this number.
@@ -29,7 +29,7 @@ package final class PairKeys {
   /// Members whose credentials were refused in the second `refusedAt`, so that a flood of packets causes one check.
   private var refused: Set<UInt64> = []
   private var refusedAt: UInt64 = 0
-  private var strangers = Fifo<UInt64>()
+  private var unknownPeers = Fifo<UInt64>()
   private var introductions = TokenBucket(perSecond: introductionsPerSecond, burst: introductionsPerSecond)
 
   package init(_ trust: Trust) { self.trust = trust }
@@ -61,8 +61,8 @@ package final class PairKeys {
       let credential = try? Credential(from: &reader, clusterID: trust.clusterID), credential.nodeID.handle == handle,
       let pair = verified(credential, now: now)
     else { return nil }
-    if strangers.count >= Self.strangerLimit, let oldest = strangers.popFirst() { pairs[oldest] = nil }
-    strangers.append(handle)
+    if unknownPeers.count >= Self.unknownPeerLimit, let oldest = unknownPeers.popFirst() { pairs[oldest] = nil }
+    unknownPeers.append(handle)
     pairs[handle] = pair
     return pair.id
   }

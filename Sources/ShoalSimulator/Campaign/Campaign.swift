@@ -14,7 +14,7 @@ public struct Campaign: Sendable {
   /// Whether all scenarios keep store entries on disk. Each scenario then runs only once, without the second run that
   /// checks that the same seed gives the same result.
   public let storesOnDisk: Bool
-  /// Whether the scenarios are `LastingScenario`s instead.
+  /// Whether the scenarios are `PermanentFaultScenario`s instead.
   package var areFaultsLasting = false
 
   /// Plans a campaign of `count` scenarios.
@@ -52,7 +52,7 @@ public struct Campaign: Sendable {
   }
 
   private func play(seed: UInt64) -> ScenarioOutcome {
-    guard !areFaultsLasting else { return LastingScenario(seed: seed).check() }
+    guard !areFaultsLasting else { return PermanentFaultScenario(seed: seed).check() }
     let scenario = Scenario(seed: seed, ticks: ticks, storesOnDisk: storesOnDisk)
     return storesOnDisk ? scenario.check() : scenario.run()
   }

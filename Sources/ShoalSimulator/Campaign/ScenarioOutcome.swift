@@ -43,11 +43,11 @@ extension Scenario {
   package func tell(preparing prepare: (World) -> Void) -> (outcome: ScenarioOutcome, story: [String]) {
     var run = ScenarioRun(self, checks: .all)
     prepare(run.world)
-    let storyteller = Storyteller()
-    run.world.onEvent = { world, node, event in storyteller.hear(event, by: node, at: world.now) }
+    let timeline = ScenarioTimeline()
+    run.world.onEvent = { world, node, event in timeline.hear(event, by: node, at: world.now) }
     var outcome = run.play()
     if let violation = DeterminismChecker.check(outcome, playOnce()) { outcome.violations.append(violation) }
-    return (outcome, storyteller.story(of: self, outcome: outcome))
+    return (outcome, timeline.lines(of: self, outcome: outcome))
   }
 
   package func run(breaking rule: BrokenRule?) -> ScenarioOutcome {

@@ -38,7 +38,7 @@ struct ScenarioRun {
     if hasStores {
       world.callStores(placements.stores, until: scenario.length, random: random)
       world.workOnStores(placements, random: PRNG(seed: StableHash.combine(scenario.seed, 8)))
-      // The other scenarios keep their stories without these calls.
+      // The other scenarios keep their timelines without these calls.
       if StableHash.combine(scenario.seed, 10) % 2 == 0 {
         let random = PRNG(seed: StableHash.combine(scenario.seed, 11))
         world.callByMajority(placements.majority, until: scenario.length, random: random)

@@ -38,7 +38,7 @@ package struct CoordinatorLedger {
 
 /// The coordinator that one node follows, rebuilt from the node's events alone, with the rules that each change must
 /// keep.
-package struct ReignShadow {
+package struct CoordinatorShadow {
   package private(set) var followed: Reign?
   private var highestEpoch: UInt64 = 0
   private var latest: NodeID?

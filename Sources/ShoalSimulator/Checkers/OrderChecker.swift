@@ -5,7 +5,7 @@ import ShoalCore
 ///
 /// Each member receives consecutive numbers, without a gap or a repetition, until it is told that it has lost its place
 /// in the order. Members that follow one coordinator have received the same publications. No member loses its place
-/// without a reason: see `OrderCalm`.
+/// without a reason: see `OrderStability`.
 package struct OrderChecker {
   /// Identifies a publication by its publisher and message number.
   private struct Key: Hashable {
@@ -15,7 +15,7 @@ package struct OrderChecker {
 
   /// The publications that one member has received since it began to follow the total order of a topic.
   private struct Place {
-    var reign: OrderReign?
+    var reign: SequencerTerm?
     var position: TopicPosition?
     /// The number in total order of the first publication in `keys`.
     var first: UInt64 = 0
@@ -30,7 +30,7 @@ package struct OrderChecker {
   private var places: [NodeID: Place] = [:]
   private var observers: [NodeID] = []
   /// The publications that all members under one coordinator must have received, by their number in total order.
-  private var orders: [OrderReign: [UInt64: Key]] = [:]
+  private var orders: [SequencerTerm: [UInt64: Key]] = [:]
   /// All publications that each member has ever received.
   private var got: [NodeID: Set<Key>] = [:]
   private var brokenEver: Set<NodeID> = []

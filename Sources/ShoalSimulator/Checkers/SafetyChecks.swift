@@ -5,7 +5,7 @@ struct SafetyChecks {
   private var shadows: [ShadowView] = []
   private var compared: [Compared] = []
   private var ledger = RecordLedger()
-  private var reigns: [ReignShadow] = []
+  private var reigns: [CoordinatorShadow] = []
   private var coordinators = CoordinatorLedger()
   private(set) var violations: [Violation] = []
 
@@ -17,7 +17,7 @@ struct SafetyChecks {
     var name: String
     /// The highest incarnation that the process itself has reached; nil for a process that never existed.
     var ownerIncarnation: UInt64?
-    var fate: FateChecker.Fate
+    var fate: AccuracyChecker.Fate
     var isLongGone: Bool
   }
 
@@ -40,13 +40,13 @@ struct SafetyChecks {
   mutating func addNode(hasQuorum: Bool) {
     shadows.append(ShadowView())
     compared.append(Compared())
-    reigns.append(ReignShadow(mayFollowAgain: hasQuorum))
+    reigns.append(CoordinatorShadow(mayFollowAgain: hasQuorum))
   }
 
   /// Checks one event that a node has published. `expectations` are nil while faults may make healthy nodes look dead
   /// to each other.
   mutating func observe(
-    _ event: Event, at node: VirtualNode, subject: Subject, expectations: FateChecker.Expectations?, now: Instant
+    _ event: Event, at node: VirtualNode, subject: Subject, expectations: AccuracyChecker.Expectations?, now: Instant
   ) {
     if let finding = shadows[Int(node.index)].apply(event, isGone: subject.isLongGone) {
       report(finding, at: node, about: subject.name, now: now)
@@ -54,7 +54,7 @@ struct SafetyChecks {
     if let finding = ledger.check(event, ownerIncarnation: subject.ownerIncarnation) {
       report(finding, at: node, about: subject.name, now: now)
     }
-    if let expectations, let finding = FateChecker.check(event, fate: subject.fate, expectations: expectations) {
+    if let expectations, let finding = AccuracyChecker.check(event, fate: subject.fate, expectations: expectations) {
       report(finding, at: node, about: subject.name, now: now)
     }
   }
@@ -91,7 +91,7 @@ struct SafetyChecks {
   }
 
   mutating func checkSelf(_ node: VirtualNode, now: Instant) {
-    let finding = FateChecker.checkSelf(node.engine.member(node.id), phase: node.engine.phase)
+    let finding = AccuracyChecker.checkSelf(node.engine.member(node.id), phase: node.engine.phase)
     if let finding { report(finding, at: node, about: nil, now: now) }
   }
 

@@ -40,7 +40,7 @@ public enum Invariant: Int, Sendable, Hashable, CaseIterable {
   case eventsAreDifferences = 9
   /// A node's memory, queues, tombstones, timers and streams stay within their bounds.
   case withinBounds = 10
-  /// A node sends no more packets than its budget allows, and a stranger gets no more bytes than it sent.
+  /// A node sends no more packets than its budget allows, and an unknown sender gets no more bytes than it sent.
   case withinBudget = 11
   /// Forged, replayed, foreign, truncated or corrupted packets change nothing but a counter.
   case tamperingChangesNothing = 12

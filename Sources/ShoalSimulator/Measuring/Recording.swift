@@ -156,10 +156,10 @@ package struct Recording: Sendable {
   }
 
   mutating func sent(datagram bytes: RawSpan, by node: VirtualNode, to receiver: Int32, at now: Instant) -> Label {
-    guard let header = CarriedNews.header(ofDatagram: bytes) else { return Label() }
+    guard let header = CarriedUpdates.header(ofDatagram: bytes) else { return Label() }
     var label = Label(sender: node.index, purpose: PacketPurpose(datagramType: header.type.rawValue))
     guard let news else { return label }
-    CarriedNews.forEachClaim(inDatagram: bytes) { claim, status in
+    CarriedUpdates.forEachClaim(inDatagram: bytes) { claim, status in
       guard news.matches(claim.id, claim.incarnation, status) else { return }
       addCopy(&label, to: receiver, isRetransmission: header.isRetransmission, at: now)
     }
@@ -170,7 +170,7 @@ package struct Recording: Sendable {
     var label = Label(sender: node.index)
     // A joiner's request to be admitted holds its record, but is no news yet.
     guard let news, node.engine.phase != .joining else { return label }
-    CarriedNews.forEachClaim(inFrame: bytes) { claim, status in
+    CarriedUpdates.forEachClaim(inFrame: bytes) { claim, status in
       guard news.matches(claim.id, claim.incarnation, status) else { return }
       addCopy(&label, to: receiver, isRetransmission: false, at: now)
     }

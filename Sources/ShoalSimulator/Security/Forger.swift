@@ -16,7 +16,8 @@ struct Forger {
     switch random.below(5) {
     case 0: return randomBytes(random.below(200))
     case 1: return envelope(of: sender, salt: salt, key: clusterKey) + randomBytes(24 + random.below(100))
-    case 2: return sealed(from: sender, salt: salt, for: receiver, key: WorldSealing.foreignKey, WorldSealing.clusterID)
+    case 2:
+      return sealed(from: sender, salt: salt, for: receiver, key: WorldEncryption.foreignKey, WorldEncryption.clusterID)
     case 3: return relabelled(from: sender, salt: salt, for: receiver, clusterKey: clusterKey)
     default: return sealed(from: sender, salt: salt, for: receiver, key: clusterKey, "another cluster")
     }
@@ -37,7 +38,7 @@ struct Forger {
     from sender: NodeID, salt: UInt64, for receiver: NodeID, clusterKey: ClusterKey?
   ) -> [UInt8] {
     var bytes = sealed(
-      from: sender, salt: salt, for: receiver, key: WorldSealing.foreignKey, WorldSealing.clusterID)
+      from: sender, salt: salt, for: receiver, key: WorldEncryption.foreignKey, WorldEncryption.clusterID)
     var id: [UInt8] = []
     id.write(clusterKey?.id.raw ?? 0)
     if bytes.count > 5 { bytes.replaceSubrange(1..<5, with: id) }

@@ -145,7 +145,7 @@ extension World {
   /// Hashes of the names of the quorum's voters, as a node knows them; empty while it knows none.
   package func seats(at name: String) -> [UInt64] { node(named: name)?.engine.seats?.names ?? [] }
 
-  private func holdMajority(_ holders: [VirtualNode], of seats: SeatList?) -> Bool {
+  private func holdMajority(_ holders: [VirtualNode], of seats: VoterSet?) -> Bool {
     guard let seats else { return false }
     let names = Set(holders.map { StableHash.hash(of: $0.name) })
     return seats.names.count { names.contains($0) } >= seats.majority

@@ -104,14 +104,14 @@ extension World {
   }
 
   /// What failure detection must achieve now; nil when a node was paused or cut off lately.
-  private var expectations: FateChecker.Expectations? {
+  private var expectations: AccuracyChecker.Expectations? {
     guard tally.paused == 0, active.allSatisfy({ !$0.fault.kind.disturbs }) else { return nil }
     if let lastDisturbance, clock.since(lastDisturbance) <= Self.calmAfter { return nil }
     // Nodes that probe more than once a second, as on one machine, have shorter suspicions, and so tolerate less loss.
     let isPatient = configuration.detection.probeInterval >= .seconds(1)
     let tolerable = isPatient ? Self.tolerableLossPerMillion : Self.tolerableLossPerMillion / 20
     let loss = conditions.lossPerMillion + (conditions.topology?.lossPerMillion ?? 0)
-    return FateChecker.Expectations(
+    return AccuracyChecker.Expectations(
       isLossless: loss == 0,
       isAccurate: loss <= tolerable && hasWholeDetection)
   }
@@ -131,7 +131,7 @@ extension World {
       subject.endedAt.map { clock.since($0) > Nanoseconds(configuration.membership.tombstoneLifetime) } ?? false
     let departure = departureOf[subject.index].map { departures[$0].kind }
     let hasLeft = departure == .leave || departure == .evict
-    let fate: FateChecker.Fate =
+    let fate: AccuracyChecker.Fate =
       switch subject.state {
       // A node that still has to show a stable connection counts as gone, since others rightly consider it dead.
       case .running where subject.engine.isProvingLinks: .gone

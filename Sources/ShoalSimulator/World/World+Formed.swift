@@ -24,7 +24,7 @@ extension World {
           supersedes: nil, release: ShoalVersion.current))
     }
     guard let any = started.first else { return }
-    let view = FormedView(records, features: configuration.features, now: any.now(at: clock))
+    let view = PrebuiltMemberList(records, features: configuration.features, now: any.now(at: clock))
     for node in started {
       call(node) { engine, now, outbox in
         engine.adopt(view, seeds: [founder], now: now, into: &outbox)

@@ -10,7 +10,7 @@ extension World {
   /// to be used again.
   func arriveSealed(_ header: PacketHeader, _ datagram: consuming [UInt8], at node: VirtualNode) -> [UInt8] {
     var bytes = datagram
-    let envelope = SealedHead(bytes)
+    let envelope = PlaintextHeader(bytes)
     let isHostile = header.tampering.mustNotOpen
     let before = checks == .all && isHostile ? Standing(node) : nil
     let length = bytes.count
@@ -63,13 +63,13 @@ extension World {
   }
 
   func noteSealed(_ datagram: ArraySlice<UInt8>, by node: VirtualNode) {
-    guard checks == .all, let head = SealedHead(datagram) else { return }
+    guard checks == .all, let head = PlaintextHeader(datagram) else { return }
     if let finding = seals.sealed(handle: head.handle, salt: head.salt, counter: head.counter) {
       safety.report(finding, at: node, about: nil, now: clock)
     }
   }
 
-  private func noteOpened(_ head: SealedHead, _ header: PacketHeader, at node: VirtualNode) {
+  private func noteOpened(_ head: PlaintextHeader, _ header: PacketHeader, at node: VirtualNode) {
     let finding = seals.opened(
       by: node.index, handle: head.handle, salt: head.salt, counter: head.counter,
       mustNotOpen: header.tampering.mustNotOpen)
@@ -126,7 +126,7 @@ extension World {
 }
 
 /// The unencrypted beginning of a sealed datagram.
-private struct SealedHead {
+private struct PlaintextHeader {
   let handle: UInt64
   let salt: UInt64
   let counter: UInt64

@@ -135,7 +135,7 @@ extension World {
     }
     let end = SecureEnd(
       SecureStream(
-        initiator: node.id, expecting: link.expected, keyring: Keyring(key), clusterID: WorldSealing.clusterID,
+        initiator: node.id, expecting: link.expected, keyring: Keyring(key), clusterID: WorldEncryption.clusterID,
         ephemeral: sealing.drawSecret()))
     link.dialer.secure = end
     var output: [UInt8] = []
@@ -161,7 +161,7 @@ extension World {
     {
       link.acceptor.secure = SecureEnd(
         SecureStream(
-          responder: node.id, keyring: keyring, clusterID: WorldSealing.clusterID, ephemeral: sealing.drawSecret()))
+          responder: node.id, keyring: keyring, clusterID: WorldEncryption.clusterID, ephemeral: sealing.drawSecret()))
     }
     guard let end = link[toDialer: toDialer].secure else { return }
     var output: [UInt8] = []

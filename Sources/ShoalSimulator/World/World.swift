@@ -32,12 +32,12 @@ public final class World {
   var messageChecker = MessageChecker()
   var broadcastChecker = BroadcastChecker()
   var orderChecker = OrderChecker()
-  var orderCalm = OrderCalm()
+  var orderCalm = OrderStability()
   /// The messages that nodes send each other all the time; nil for none.
   var messageTraffic: MessageTraffic?
   package var configuration: CoreConfiguration
   private var identities: PRNG
-  var sealing: WorldSealing
+  var sealing: WorldEncryption
   var forger: Forger
   /// Buffer in which a datagram is sealed before it is sent.
   var scratch: [UInt8] = []
@@ -65,7 +65,7 @@ public final class World {
   package var log = EventLog()
   var safety = SafetyChecks()
   var tally = ViewTally()
-  var seals = SealChecker()
+  var seals = EncryptionChecker()
   var departures: [Departure] = []
   /// With a quorum: the member that coordinated under each epoch. Never iterated, since the order of dictionaries
   /// differs between runs.
@@ -188,7 +188,7 @@ public final class World {
     brokenRule = rule
     network = Network(conditions, seed: StableHash.combine(seed, 1))
     identities = PRNG(seed: StableHash.combine(seed, 2))
-    self.sealing = WorldSealing(sealing, seed: StableHash.combine(seed, 3))
+    self.sealing = WorldEncryption(sealing, seed: StableHash.combine(seed, 3))
     forger = Forger(seed: StableHash.combine(seed, 4))
     if checks == .all { queue.add(.checkpoint, at: clock + Self.checkpointInterval) }
   }

@@ -141,7 +141,7 @@ extension PlacementMap {
       partition.away = try list(&reader)
       partitions.append(partition)
     }
-    // In a file of Shoal 0.3, the letters of `CharterRecord` follow here.
+    // In a file of Shoal 0.3, the letters of `PartitionMapRecord` follow here.
     func next(_ reader: inout ByteReader) throws(WireError) -> UInt8 { reader.isAtEnd ? 0 : try reader.readUInt8() }
     var section = try next(&reader)
     if section == 1 {

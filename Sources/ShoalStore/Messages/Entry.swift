@@ -54,7 +54,7 @@ package enum StoreOperation: Sendable, Hashable {
   /// - Parameter waits: whether the owner holds its answer back until something changes.
   case list(after: StorePosition?, waits: Bool)
   /// Asks for the last version that two owners have in common after a network split.
-  case compare(Lineage)
+  case compare(OwnerHistory)
   /// Merges an entry from another side of a split. Both sides have all changes up to the version `after` in common.
   case merge(Entry, after: UInt64)
   /// Removes an entry under a version above this one, so that all later changes in the partition get higher versions.

@@ -13,7 +13,7 @@ struct MoveMessage {
   let move: UInt64
   let outcome: MoveReport
 
-  /// First byte of this message. The messages of `CharterMessage` begin with lower values.
+  /// First byte of this message. The messages of `PartitionMapMessage` begin with lower values.
   private static let kind: UInt8 = 5
 
   var bytes: [UInt8] {

@@ -2,7 +2,7 @@ import ShoalCore
 
 /// The recorded result of a call. It is kept while the caller may repeat the call, so that the call is carried out
 /// once.
-struct CallNote {
+struct RecordedResult {
   let call: CallID
   /// The caller has received the answers to all its calls with numbers below this one, so their results can be dropped.
   var answeredBelow: UInt64 = 0
@@ -29,10 +29,10 @@ package struct Patch {
   let isWhole: Bool
   /// The partition's history of owners, when the receiver may not know it yet; otherwise nil. Unless the patch
   /// `isWhole`, it is written last, where members of Shoal 0.3 do not take it for their own history.
-  let lineage: Lineage?
+  let lineage: OwnerHistory?
   /// Changed entries, with the time left as their `end`. Nil for an entry that the owner does not have.
   let entries: [(key: EntryKey, entry: Entry?)]
-  let notes: [CallNote]
+  let notes: [RecordedResult]
   /// Whether the owner has recently lost the results of calls, and refuses repeated calls.
   let isForgetful: Bool
   /// The highest version of a removed entry whose removal the owner has forgotten; nil from members of version 0.2,
@@ -85,15 +85,15 @@ extension Patch {
     isReset = flags & 1 != 0
     isWhole = flags & 2 != 0
     isForgetful = flags & 8 != 0
-    let first = flags & 4 == 0 ? nil : try Lineage(from: &reader)
+    let first = flags & 4 == 0 ? nil : try OwnerHistory(from: &reader)
     var entries: [(key: EntryKey, entry: Entry?)] = []
     for _ in 0..<(try reader.readLength()) {
       let key = try readKey(&reader)
       entries.append((key, try reader.readUInt8() == 0 ? nil : try Entry(from: &reader)))
     }
     self.entries = entries
-    var notes: [CallNote] = []
-    for _ in 0..<(try reader.readLength()) { notes.append(try CallNote(from: &reader)) }
+    var notes: [RecordedResult] = []
+    for _ in 0..<(try reader.readLength()) { notes.append(try RecordedResult(from: &reader)) }
     self.notes = notes
     var origins: [(version: UInt64, origin: UInt64)] = []
     for _ in 0..<(flags & 32 == 0 ? 0 : try reader.readLength()) {
@@ -103,11 +103,11 @@ extension Patch {
     forgotten = reader.remaining > 0 ? try readEntryVersion(&reader) : nil
     sampleRest = forgotten == nil ? nil : try readRest(&reader)
     last = reader.remaining > 0 ? try readEntryVersion(&reader) : nil
-    lineage = flags & 16 != 0 && reader.remaining > 0 ? try Lineage(from: &reader) : first
+    lineage = flags & 16 != 0 && reader.remaining > 0 ? try OwnerHistory(from: &reader) : first
   }
 }
 
-extension CallNote {
+extension RecordedResult {
   func write(to bytes: inout [UInt8]) {
     bytes.write(call.caller)
     for value in [call.number, answeredBelow, version] { bytes.writeVarint(value) }

@@ -103,7 +103,7 @@ extension StoreCall {
     case .list:
       let flags = try reader.readUInt8()
       operation = .list(after: flags & 1 == 0 ? nil : try StorePosition(from: &reader), waits: flags & 2 != 0)
-    case .compare: operation = .compare(try Lineage(from: &reader))
+    case .compare: operation = .compare(try OwnerHistory(from: &reader))
     case .merge:
       let entry = try Entry(from: &reader)
       operation = .merge(entry, after: try reader.readVarint())

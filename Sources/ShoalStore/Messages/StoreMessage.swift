@@ -20,7 +20,7 @@ package enum StoreMessage {
   case call(StoreCall)
   case answer(number: UInt64, StoreOutcome, StoreVerdict)
   case open(partition: Int, tenure: PlacementMap.Version)
-  case state(HolderState)
+  case state(ReplicaStatus)
   case patch(Patch)
   /// The sender has applied patches (changed entries) up to a number. `isPrepared` tells that it would ask the other
   /// copies for changes that it lacks, if it became the owner.
@@ -111,7 +111,7 @@ package enum StoreMessage {
     case .open:
       let partition = try readPartition(&reader)
       self = .open(partition: partition, tenure: try PlacementMap.Version(from: &reader))
-    case .state: self = .state(try HolderState(from: &reader))
+    case .state: self = .state(try ReplicaStatus(from: &reader))
     case .patch: self = .patch(try Patch(from: &reader))
     case .have:
       let partition = try readPartition(&reader)
@@ -191,7 +191,7 @@ package struct StoreVerdict: Hashable {
 }
 
 /// A member's report to the new owner of a partition, on which changes its copy has.
-package struct HolderState {
+package struct ReplicaStatus {
   let partition: Int
   /// Version of the partition map that made the new owner the owner.
   let tenure: PlacementMap.Version
@@ -205,15 +205,15 @@ package struct HolderState {
   /// Keys with changes after `settled`, the version that all copies have.
   let changed: [EntryKey]
   /// The history of the reporting member's copy; nil from members of version 0.2, and while entries are missing.
-  let history: Lineage?
+  let history: OwnerHistory?
   /// Remaining lifetime of an entry on the reporting member's disk, to compare clocks.
-  let sample: LifeSample?
+  let sample: TTLSample?
   /// How far the copy goes, and the results of calls that it knows, where the former owner has answered changes that
   /// only a majority of the copies had; otherwise nil. `isForgetful` tells that the copy may lack results.
-  let answered: (reach: Reach, isForgetful: Bool, notes: [CallNote])?
+  let answered: (reach: LogPosition, isForgetful: Bool, notes: [RecordedResult])?
 
   /// How far the reporting member's copy goes in the partition's history; nil when it is not known.
-  var place: Lineage.Place? { history.map { $0.place(of: answered?.reach.version ?? last) } }
+  var place: OwnerHistory.Place? { history.map { $0.place(of: answered?.reach.version ?? last) } }
 
   func write(to bytes: inout [UInt8]) {
     bytes.writeVarint(UInt64(partition))
@@ -233,7 +233,7 @@ package struct HolderState {
   }
 }
 
-extension HolderState {
+extension ReplicaStatus {
   init(from reader: inout ByteReader) throws(WireError) {
     partition = try readPartition(&reader)
     tenure = try PlacementMap.Version(from: &reader)
@@ -245,11 +245,11 @@ extension HolderState {
     for _ in 0..<(try reader.readLength()) { changed.append(try readKey(&reader)) }
     self.changed = changed
     let flags = reader.remaining > 0 ? try reader.readUInt8() : 0
-    history = flags & 1 == 0 ? nil : try Lineage(from: &reader)
-    sample = flags & 2 == 0 ? nil : try LifeSample(from: &reader)
-    let reach = flags & 4 == 0 ? nil : Reach(version: try readEntryVersion(&reader), isExact: flags & 8 == 0)
-    var notes: [CallNote] = []
-    if reach != nil { for _ in 0..<(try reader.readLength()) { notes.append(try CallNote(from: &reader)) } }
+    history = flags & 1 == 0 ? nil : try OwnerHistory(from: &reader)
+    sample = flags & 2 == 0 ? nil : try TTLSample(from: &reader)
+    let reach = flags & 4 == 0 ? nil : LogPosition(version: try readEntryVersion(&reader), isExact: flags & 8 == 0)
+    var notes: [RecordedResult] = []
+    if reach != nil { for _ in 0..<(try reader.readLength()) { notes.append(try RecordedResult(from: &reader)) } }
     answered = reach.map { [notes] in ($0, flags & 16 != 0, notes) }
   }
 }

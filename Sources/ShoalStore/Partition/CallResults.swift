@@ -7,12 +7,12 @@ struct CallResults {
   /// what it returned.
   private static let replyLimit = 1 << 20
 
-  private var results: [NodeID: [UInt64: CallNote]] = [:]
+  private var results: [NodeID: [UInt64: RecordedResult]] = [:]
   private var replyBytes = 0
 
-  subscript(call: CallID) -> CallNote? { results[call.caller]?[call.number] }
+  subscript(call: CallID) -> RecordedResult? { results[call.caller]?[call.number] }
 
-  mutating func note(_ note: CallNote) {
+  mutating func note(_ note: RecordedResult) {
     let caller = note.call.caller
     // Replies may be long, so results that the caller has received are dropped at once.
     if note.reply != nil || results[caller, default: [:]].count >= 16 {
@@ -23,7 +23,7 @@ struct CallResults {
     if replyBytes > Self.replyLimit { dropOldReplies() }
   }
 
-  private mutating func set(_ note: CallNote?, for call: CallID) {
+  private mutating func set(_ note: RecordedResult?, for call: CallID) {
     replyBytes += (note?.reply?.count ?? 0) - (self[call]?.reply?.count ?? 0)
     results[call.caller, default: [:]][call.number] = note
   }
@@ -43,7 +43,7 @@ struct CallResults {
   }
 
   /// All recorded results of calls, in an order that is the same in each run.
-  var all: [CallNote] {
+  var all: [RecordedResult] {
     results.sorted { $0.key < $1.key }.flatMap { $1.sorted { $0.key < $1.key }.map(\.value) }
   }
 }

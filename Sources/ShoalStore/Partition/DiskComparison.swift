@@ -6,7 +6,7 @@ import ShoalCore
 /// its machine. The latest disk wins.
 ///
 /// Copies in memory are compared in this way as well, where the former owner has answered changes that only a majority
-/// of the copies had; see `Reach`.
+/// of the copies had; see `LogPosition`.
 struct DiskComparison {
   /// Longest wait for reports of members whose copies the owner can do without. They may still be starting.
   private static let patience = Duration.seconds(5)
@@ -22,7 +22,7 @@ struct DiskComparison {
 
   let begun: Duration
   /// Position of the owner's entries in the partition's history.
-  let place: Lineage.Place
+  let place: OwnerHistory.Place
   /// Whether the owner lacks some entries. A complete copy that ends with the same change then counts as later.
   private(set) var hasGaps: Bool
   /// Whether the owner's entries come from its disk. Otherwise they are a copy that may lack the latest changes.
@@ -30,26 +30,26 @@ struct DiskComparison {
   /// Whether the partition restarts after a loss of entries. Any member's entries are then better than none.
   private let isAfterLoss: Bool
   /// The latest reports of other members on which changes they have.
-  private(set) var states: [NodeID: HolderState] = [:]
+  private(set) var states: [NodeID: ReplicaStatus] = [:]
   /// When members that have no copy according to the partition map were asked for a report: the first time and the last
   /// time.
   private var asked: [NodeID: (first: Duration, last: Duration)] = [:]
   /// The member whose entries this owner is taking over.
   private(set) var source: NodeID?
 
-  init(from place: Lineage.Place, hasGaps: Bool, isAfterLoss: Bool, at now: Duration) {
+  init(from place: OwnerHistory.Place, hasGaps: Bool, isAfterLoss: Bool, at now: Duration) {
     (begun, self.place, self.hasGaps, isOfDisks, self.isAfterLoss) = (now, place, hasGaps, true, isAfterLoss)
   }
 
   /// Begins to compare a copy in memory with the copies of other members.
   ///
   /// - Parameter lineage: the history of the copy before this member became the owner.
-  init(from reach: Reach, of lineage: Lineage, at now: Duration) {
+  init(from reach: LogPosition, of lineage: OwnerHistory, at now: Duration) {
     (begun, place, hasGaps, isOfDisks) = (now, lineage.place(of: reach.version), !reach.isExact, false)
     isAfterLoss = false
   }
 
-  mutating func note(_ state: HolderState, of member: NodeID) {
+  mutating func note(_ state: ReplicaStatus, of member: NodeID) {
     // Gives up the present source if it has dropped the partition, since it can no longer send the entries.
     if member == source, let before = states[member]?.place, state.place.map({ $0 < before }) ?? true { source = nil }
     states[member] = state
@@ -94,8 +94,8 @@ struct DiskComparison {
   /// - Parameters:
   ///   - followers: members that have a copy according to the partition map, or are getting one.
   ///   - former: former holders that may have acknowledged a write by majority.
-  func latest(of lineage: Lineage, among followers: [Follower], former: [NodeID]) -> NodeID? {
-    let known = states.compactMap { id, state -> (id: NodeID, place: Lineage.Place, isExact: Bool)? in
+  func latest(of lineage: OwnerHistory, among followers: [FollowerProgress], former: [NodeID]) -> NodeID? {
+    let known = states.compactMap { id, state -> (id: NodeID, place: OwnerHistory.Place, isExact: Bool)? in
       let isExact = state.answered?.reach.isExact ?? true
       guard let history = state.history, let reached = state.place else { return nil }
       if isOfDisks { return isAfterLoss || history.isRelated(to: lineage) ? (id, reached, isExact) : nil }

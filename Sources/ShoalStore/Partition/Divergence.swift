@@ -8,7 +8,7 @@ struct Divergence {
 
   let partition: Int
   let begun: Duration
-  let lineage: Lineage
+  let lineage: OwnerHistory
   /// All entries on this member's side of the split.
   private var entries: [EntryKey: Entry]
   /// See `Replica.origins`.

@@ -23,9 +23,9 @@ extension LocalPartition {
       giveUpSource()
     }
     guard let comparison = owner?.comparison, comparison.source == nil else { return }
-    let strangers = context.node.peers.lazy.filter { !known.contains($0) && !former.contains($0) }
+    let others = context.node.peers.lazy.filter { !known.contains($0) && !former.contains($0) }
     let witnesses =
-      former.filter { !known.contains($0) } + strangers.prefix(comparison.isOfDisks ? Self.witnessLimit : 0)
+      former.filter { !known.contains($0) } + others.prefix(comparison.isOfDisks ? Self.witnessLimit : 0)
     let asked = owner?.updateComparison { $0.witnessesToAsk(among: witnesses, in: &context) }
     for id in asked ?? [] { context.send(.open(partition: number, tenure: tenure), to: id) }
     let away = place.away.filter { $0 != context.nodeID }

@@ -1,7 +1,7 @@
 import ShoalCore
 
 /// A call that lists entries, and waits for the next change of them.
-struct WaitingList {
+struct PendingListing {
   /// How long a call that lists entries waits for a change. After that, the caller gets an empty page.
   static let time = Duration.seconds(20)
 
@@ -20,9 +20,9 @@ extension LocalPartition {
     let id = CallID(caller: caller, number: call.number)
     owner?.dropList(of: id)
     answer(
-      WaitingList(
+      PendingListing(
         call: id, prefix: call.key, position: position,
-        end: context.now + (waits ? WaitingList.time : .zero)),
+        end: context.now + (waits ? PendingListing.time : .zero)),
       in: &context)
   }
 
@@ -37,7 +37,7 @@ extension LocalPartition {
     if next <= context.now { answerLists(in: &context) } else { context.wake(at: next) }
   }
 
-  private mutating func answer(_ list: WaitingList, in context: inout StoreContext) {
+  private mutating func answer(_ list: PendingListing, in context: inout StoreContext) {
     let page = replica.page(of: list.prefix, after: list.position, at: context.now)
     guard page.items.isEmpty, page.isWhole, !page.isReset, context.now < list.end else {
       return answer(

@@ -80,7 +80,7 @@ extension LocalPartition {
     if let refusal = refusal(of: value, for: call.key, in: &context) {
       return answer(id, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
     }
-    let note = CallNote(call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context))
+    let note = RecordedResult(call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context))
     let isAnsweredAtOnce = traits.contains(.isAnsweredAtOnce) || context.plants(.answersEarly)
     let kept = traits.subtracting([.isAnsweredAtOnce, .isAnsweredByMajority])
     change(call.key, to: value, life: life, traits: kept, for: [note], in: &context)
@@ -133,7 +133,7 @@ extension LocalPartition {
     if let refusal, refusal != .tooFewCopies || !context.isOnDisk {
       return answer(id, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
     }
-    let note = CallNote(
+    let note = RecordedResult(
       call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context), reply: isConflict ? [] : nil)
     replica.noteOrigin(entry.version, of: note.version)
     change(call.key, to: entry.value, life: entry.end, traits: entry.traits, for: [note], in: &context)
@@ -147,7 +147,7 @@ extension LocalPartition {
   // MARK: Changes of entries
 
   mutating func change(
-    _ key: EntryKey, to value: [UInt8]?, life: Duration?, traits: EntryTraits, for notes: [CallNote],
+    _ key: EntryKey, to value: [UInt8]?, life: Duration?, traits: EntryTraits, for notes: [RecordedResult],
     in context: inout StoreContext
   ) {
     let end = value == nil ? Self.endOfRemoved(at: context.now) : life.map { context.now + $0 }
@@ -162,7 +162,7 @@ extension LocalPartition {
 
   /// Changes an entry here, and sends the change to all other copies.
   mutating func change(
-    _ key: EntryKey, to entry: Entry, for notes: [CallNote], in context: inout StoreContext
+    _ key: EntryKey, to entry: Entry, for notes: [RecordedResult], in context: inout StoreContext
   ) {
     if !context.hasQuorum { replica.keepFormer(key) }
     replica.put(entry, for: key)
@@ -303,7 +303,8 @@ extension LocalPartition {
   }
 
   private mutating func send(
-    _ entries: [(key: EntryKey, entry: Entry?)], _ notes: [CallNote], to isMeant: (Follower) -> Bool = { _ in true },
+    _ entries: [(key: EntryKey, entry: Entry?)], _ notes: [RecordedResult],
+    to isMeant: (FollowerProgress) -> Bool = { _ in true },
     in context: inout StoreContext
   ) {
     let patches = owner?.patches(
@@ -318,7 +319,7 @@ extension LocalPartition {
   }
 
   /// Handles a member's report on which changes it has, and begins to send the missing ones.
-  mutating func begin(with state: HolderState, of sender: NodeID, in context: inout StoreContext) {
+  mutating func begin(with state: ReplicaStatus, of sender: NodeID, in context: inout StoreContext) {
     guard owner?.tenure == state.tenure else { return }
     if owner?.comparison != nil {
       owner?.updateComparison { $0.note(state, of: sender) }

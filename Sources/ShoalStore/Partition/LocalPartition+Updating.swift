@@ -80,7 +80,7 @@ extension LocalPartition {
     }
     let version = nextVersion(in: context)
     let notes = zip(queue.running, result.replies).compactMap { item, reply in
-      reply.map { CallNote(call: item.call, answeredBelow: item.answeredBelow, version: version, reply: $0) }
+      reply.map { RecordedResult(call: item.call, answeredBelow: item.answeredBelow, version: version, reply: $0) }
     }
     let after = isChanged ? version : observed(key, in: context)
     if isChanged {

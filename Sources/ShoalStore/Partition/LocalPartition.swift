@@ -11,12 +11,12 @@ import ShoalCore
 /// caller ── call ─▶ owner ── patch ─▶ copies       map changes ─▶ next owner ── open ─▶ copies ── state ─▶ next owner
 ///        ◀─ answer ──     ◀─ have ──                            ── what they lack ─▶ copies ── have ─▶ serves
 /// ```
-/// `StoreMessage` lists the messages. `Owner` has the owner's view of the other copies, `Holder` a copy's view of its
+/// `StoreMessage` lists the messages. `Owner` has the owner's view of the other copies, `FollowerState` a copy's view of its
 /// owner, and `Replica` the entries.
 struct LocalPartition {
   let number: Int
   var replica = Replica()
-  var holder = Holder()
+  var holder = FollowerState()
   /// This member's state as the owner; nil while it does not own the partition.
   var owner: Owner?
   var records = PartitionRecords()

@@ -9,7 +9,7 @@ struct Owner {
 
   /// Version of the map that made this member the owner of the partition.
   let tenure: PlacementMap.Version
-  private(set) var followers: [Follower] = []
+  private(set) var followers: [FollowerProgress] = []
   /// Set while the owner checks whether other members have later entries, before it sends any of its own.
   private(set) var comparison: DiskComparison?
   /// The version with which this owner's term begins; nil while copies still lack entries. It belongs to no change.
@@ -31,7 +31,7 @@ struct Owner {
   /// Versions of changes that were answered from `majorityAnswers` although some copies lacked them.
   private(set) var answeredByMajority: Set<UInt64> = []
   /// Calls that list entries, and wait for the next change of them.
-  private(set) var lists: [WaitingList] = []
+  private(set) var lists: [PendingListing] = []
   /// Updates by the application that wait or run, by the keys of their entries.
   private(set) var updates: [EntryKey: UpdateQueue] = [:]
 
@@ -131,11 +131,11 @@ struct Owner {
 
   /// Adds a call that lists entries and waits for a change. An earlier attempt of the call must have been removed
   /// before.
-  mutating func wait(with list: WaitingList) { lists.append(list) }
+  mutating func wait(with list: PendingListing) { lists.append(list) }
 
   mutating func dropList(of call: CallID) { lists.removeAll { $0.call == call } }
 
-  mutating func takeLists() -> [WaitingList] {
+  mutating func takeLists() -> [PendingListing] {
     defer { lists = [] }
     return lists
   }
@@ -174,14 +174,14 @@ struct Owner {
     self.isFrozen = isFrozen
     let before = followers
     followers = (place.holders.dropFirst() + place.moves.map(\.target)).map { id in
-      var follower = before.first { $0.id == id } ?? Follower(id: id, isHolder: false)
+      var follower = before.first { $0.id == id } ?? FollowerProgress(id: id, isHolder: false)
       follower.isHolder = place.holders.contains(id)
       return follower
     }
   }
 
   /// Changes what the owner knows of a follower. Does nothing if the member is not a follower.
-  mutating func update(_ id: NodeID, _ body: (inout Follower) -> Void) {
+  mutating func update(_ id: NodeID, _ body: (inout FollowerProgress) -> Void) {
     guard let place = followers.indices.first(where: { followers[$0].id == id }) else { return }
     body(&followers[place])
   }
@@ -209,8 +209,8 @@ struct Owner {
 
   /// Makes a patch, a message with changed entries, for each follower that `isMeant` selects.
   mutating func patches(
-    of partition: Int, _ replica: Replica, entries: [(key: EntryKey, entry: Entry?)], notes: [CallNote],
-    at now: Duration, to isMeant: (Follower) -> Bool
+    of partition: Int, _ replica: Replica, entries: [(key: EntryKey, entry: Entry?)], notes: [RecordedResult],
+    at now: Duration, to isMeant: (FollowerProgress) -> Bool
   ) -> [(receiver: NodeID, patch: Patch)] {
     var patches: [(receiver: NodeID, patch: Patch)] = []
     for place in followers.indices where isMeant(followers[place]) {
@@ -221,7 +221,7 @@ struct Owner {
   }
 
   /// Sends the next message with missing entries to each follower that has confirmed the message before, as far as
-  /// `PartWindow` allows.
+  /// `CatchUpWindow` allows.
   mutating func sendParts(of partition: Int, _ replica: Replica, in context: inout StoreContext) {
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isHolder) = (followers[place].id, followers[place].isHolder)

@@ -14,7 +14,7 @@ struct PartitionRecords {
   private(set) var hasGaps = false
   /// Whether the entries were restored from disk, and were not confirmed as the latest since.
   private(set) var isUnconfirmed = false
-  private(set) var lives = RestoredLives()
+  private(set) var lives = RestoredTTLs()
 
   var isEmpty: Bool { unwritten.isEmpty }
 
@@ -44,7 +44,7 @@ struct PartitionRecords {
 
   /// Takes the corrected expiry times of entries that were restored from disk.
   mutating func takeEnds(in replica: Replica, movedBy difference: Duration) -> [(EntryKey, Duration)] {
-    defer { lives = RestoredLives() }
+    defer { lives = RestoredTTLs() }
     return lives.ends(in: replica, movedBy: difference)
   }
 
@@ -59,7 +59,7 @@ struct PartitionRecords {
 
   mutating func drop() {
     confirm()
-    lives = RestoredLives()
+    lives = RestoredTTLs()
   }
 }
 
@@ -124,12 +124,12 @@ extension LocalPartition {
   mutating func restoreState(_ value: inout ByteReader) throws(WireError) {
     let settled = try readEntryVersion(&value)
     let forgotten = try readEntryVersion(&value)
-    let lineage = try Lineage(from: &value)
+    let lineage = try OwnerHistory(from: &value)
     records.restore(hasGaps: value.remaining > 0 ? try value.readUInt8() == 1 : false)
     let complete = value.remaining > 0 ? try readEntryVersion(&value) : nil
     replica = Replica(
       settled: settled, forgotten: forgotten, lineage: lineage,
-      reach: complete.map { Reach(version: $0, isExact: false) })
+      reach: complete.map { LogPosition(version: $0, isExact: false) })
   }
 
   /// Takes over an entry from a former partition, since the map of another cluster divides the keys differently.

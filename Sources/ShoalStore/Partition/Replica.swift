@@ -11,7 +11,7 @@ struct Replica {
   private(set) var last: UInt64 = 0
   /// All copies in sync have every change up to this version.
   private(set) var settled: UInt64 = 0
-  private(set) var lineage = Lineage()
+  private(set) var lineage = OwnerHistory()
   private var log = ChangeLog()
   /// Removals of entries are remembered for a while. This is the highest version of a removal that is forgotten by now.
   private(set) var forgotten: UInt64 = 0
@@ -29,12 +29,12 @@ struct Replica {
   /// Entries that were merged after a split: the version of each, and the version that its change had on the other side.
   private(set) var origins: [UInt64: UInt64] = [:]
   /// How far this copy goes. Nil unless the owner answers some changes when a majority of the copies has them.
-  private(set) var reach: Reach?
+  private(set) var reach: LogPosition?
 
   init() {}
 
   /// Creates an empty replica that continues the history of a former one, without its log of changed keys.
-  init(settled: UInt64, forgotten: UInt64, lineage: Lineage, reach: Reach? = nil) {
+  init(settled: UInt64, forgotten: UInt64, lineage: OwnerHistory, reach: LogPosition? = nil) {
     (last, self.settled, self.forgotten, self.lineage, self.reach) = (settled, settled, forgotten, lineage, reach)
     log = ChangeLog(after: settled)
   }
@@ -42,7 +42,7 @@ struct Replica {
   /// How far this copy goes in the partition's history.
   ///
   /// - Parameter hasGaps: whether this copy may lack entries. Its latest changes then do not count.
-  func place(hasGaps: Bool) -> Lineage.Place {
+  func place(hasGaps: Bool) -> OwnerHistory.Place {
     lineage.place(of: reach?.version ?? (hasGaps ? settled : last))
   }
 
@@ -80,7 +80,7 @@ struct Replica {
   }
 
   /// Takes over the history of another replica, which has every entry that is here now.
-  mutating func become(copyOf lineage: Lineage, settled: UInt64, forgotten: UInt64) {
+  mutating func become(copyOf lineage: OwnerHistory, settled: UInt64, forgotten: UInt64) {
     (self.lineage, self.settled, self.forgotten) = (lineage, settled, forgotten)
     log = ChangeLog(after: settled)
     let later = entries.filter { $1.version > settled }.sorted { $0.value.version < $1.value.version }
@@ -91,7 +91,7 @@ struct Replica {
     log.append(key, entry.version, bytes: key.count + (entry.value?.count ?? 0))
   }
 
-  mutating func note(_ note: CallNote) { results.note(note) }
+  mutating func note(_ note: RecordedResult) { results.note(note) }
 
   /// Drops the results of all calls.
   ///
@@ -161,16 +161,16 @@ struct Replica {
   var unsettled: (count: Int, bytes: Int) { (log.unsettledCount, log.unsettledBytes) }
 
   /// Notes that this member, as the owner, answers some changes when a majority of the copies has them.
-  mutating func beginMajorityAnswers() { reach = reach ?? Reach(version: end) }
+  mutating func beginMajorityAnswers() { reach = reach ?? LogPosition(version: end) }
 
   /// Notes that this copy has all changes up to the latest version that it knows, and no part of later ones.
-  mutating func completeReach() { if reach != nil { reach = Reach(version: end) } }
+  mutating func completeReach() { if reach != nil { reach = LogPosition(version: end) } }
 
   /// Notes that this copy has some later changes, but not yet all that it lacks.
-  mutating func breakReach() { reach = reach.map { Reach(version: $0.version, isExact: false) } }
+  mutating func breakReach() { reach = reach.map { LogPosition(version: $0.version, isExact: false) } }
 
   /// Notes how far this copy goes before it takes over later changes from another member.
-  mutating func beginReach(at version: UInt64) { reach = reach ?? Reach(version: version) }
+  mutating func beginReach(at version: UInt64) { reach = reach ?? LogPosition(version: version) }
 
   /// Forgets how far this copy goes, until its owner answers changes when a majority of the copies has them.
   mutating func endReach() { reach = nil }
@@ -178,7 +178,7 @@ struct Replica {
   /// Notes how far this copy goes after changed entries from the owner were applied.
   mutating func extendReach(by patch: Patch) {
     guard patch.isWhole else { return breakReach() }
-    reach = patch.last.map { Reach(version: $0) }
+    reach = patch.last.map { LogPosition(version: $0) }
   }
 
   /// Ensures that later changes get higher versions than this one.
@@ -191,7 +191,7 @@ struct Replica {
     lineage.begin(tenure, after: complete ?? end)
   }
 
-  mutating func follow(_ lineage: Lineage) { self.lineage = lineage }
+  mutating func follow(_ lineage: OwnerHistory) { self.lineage = lineage }
 
   /// Forgets a removed entry, which was remembered so that absent members learn of the removal.
   mutating func forget(_ key: EntryKey) {
@@ -203,7 +203,7 @@ struct Replica {
   /// The keys of entries that another copy lacks or has in another version, sorted.
   ///
   /// - Returns: all keys with `isReset`, when the other copy was away for too long or on another side of a split.
-  func missing(at state: HolderState) -> (keys: [EntryKey], isReset: Bool) {
+  func missing(at state: ReplicaStatus) -> (keys: [EntryKey], isReset: Bool) {
     guard state.settled >= forgotten, lineage.contains(state.settled, of: state.lineage) else {
       return (entries.keys.sorted(), true)
     }

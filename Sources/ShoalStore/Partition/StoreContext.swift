@@ -17,10 +17,10 @@ struct StoreContext {
   /// When the stores have something to do; nil while nothing waits.
   private(set) var nextDeadline: Duration?
   var timers = EntryTimers()
-  var evictables = Evictables()
+  var evictables = EvictionQueue()
   var hotKeys = HotKeyWatch()
-  var echoes = Echoes()
-  var parts = PartWindow()
+  var echoes = ChannelBarriers()
+  var parts = CatchUpWindow()
   /// Work that a partition leaves to `Stores`.
   var requests = PartitionRequests()
   private var lastSession: UInt64 = 0
@@ -57,7 +57,7 @@ struct StoreContext {
 
   /// Resets timers and sizes, which refer to partitions by number. The partitions get new numbers, and begin without
   /// entries.
-  mutating func forgetPartitions() { (timers, evictables, byteCount) = (EntryTimers(), Evictables(), 0) }
+  mutating func forgetPartitions() { (timers, evictables, byteCount) = (EntryTimers(), EvictionQueue(), 0) }
 
   mutating func takeRequests() -> PartitionRequests {
     defer { requests = PartitionRequests() }
@@ -86,14 +86,14 @@ struct StoreContext {
   }
 
   /// Runs `body` with the parts of this context that calls need.
-  mutating func withEchoes<Result>(_ body: (inout Echoes, inout ComponentContext) -> Result) -> Result {
+  mutating func withEchoes<Result>(_ body: (inout ChannelBarriers, inout ComponentContext) -> Result) -> Result {
     body(&echoes, &node)
   }
 
-  /// Whether another message with missing entries may be sent to a member; see `PartWindow`.
+  /// Whether another message with missing entries may be sent to a member; see `CatchUpWindow`.
   mutating func hasRoomForPart(to member: NodeID, isForHolder: Bool) -> Bool {
     while let part = parts.blockingPart(to: member, isForHolder: isForHolder) {
-      guard now > part.sentAt + Follower.lease, hasHandled(member, allSentBy: part.sentAt) else { return false }
+      guard now > part.sentAt + FollowerProgress.lease, hasHandled(member, allSentBy: part.sentAt) else { return false }
       parts.end(part.partition, at: member)
     }
     return true
@@ -183,7 +183,7 @@ struct PartitionRequests {
   /// Request for later entries of a partition, to the member `source`.
   var fetch: Fetch?
   /// Request to the owner of a partition for the proof that other members have this member's entries.
-  var proof: (partition: Int, ticket: EntryKey, history: Lineage)?
+  var proof: (partition: Int, ticket: EntryKey, history: OwnerHistory)?
 
   struct Fetch {
     let partition: Int

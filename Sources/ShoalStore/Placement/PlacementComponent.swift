@@ -3,7 +3,7 @@ package import ShoalCore
 /// Places partitions on members: the coordinator plans the map, and all members use it.
 ///
 /// ```
-/// members join and leave, copies are made ─▶ coordinator plans ─▶ charter: all agree ─▶ all use the map, targets copy
+/// members join and leave, copies are made ─▶ coordinator plans ─▶ register: all agree ─▶ all use the map, targets copy
 /// ```
 package struct PlacementComponent: RecordKeeper {
   package static let name = "shoal.placement"
@@ -16,7 +16,7 @@ package struct PlacementComponent: RecordKeeper {
   private let observer: (any PlacementObserver)?
   package let plantedBug: PlacementBug?
 
-  private var charter: Charter
+  private var register: PartitionMapRegister
   /// When this component is woken next; nil for never.
   private var wakeTime: Duration?
   /// When the coordinator has something to do; nil for never.
@@ -27,7 +27,7 @@ package struct PlacementComponent: RecordKeeper {
   private var coordinator: PlacementCoordinator?
   /// All present and former members that may run placement, so that returning members are recognized.
   private var members: [NodeID: Member] = [:]
-  private var moves = OwnMoves()
+  private var moves = PendingMoves()
   /// Records that an earlier process has left on disk, until the stores have taken them.
   private var records: [(key: [UInt8], value: [UInt8])] = []
   /// Whether the application was told that the cluster has other partitions than configured.
@@ -52,18 +52,18 @@ package struct PlacementComponent: RecordKeeper {
     self.configuration = configuration
     self.observer = observer
     plantedBug = planted
-    charter = Charter(configuration, asksNobody: planted == .asksNobody)
+    register = PartitionMapRegister(configuration, asksNobody: planted == .asksNobody)
     rebalancings = observer?.hearsRebalancings == true ? RebalancingWatch(configuration) : nil
   }
 
   /// The partition map in force.
-  package var map: PlacementMap { charter.map }
+  package var map: PlacementMap { register.map }
 
   // MARK: Methods that the node calls
 
   /// Restores the partition map from disk. Errors are ignored: the node has checked the state before, and does not
   /// start when it cannot read it.
-  package mutating func restore(_ state: [UInt8]) { try? charter.restore(state) }
+  package mutating func restore(_ state: [UInt8]) { try? register.restore(state) }
 
   /// Checks that this release knows the formats of the records with these keys.
   package static func check(records keys: some Sequence<[UInt8]>) throws(UnreadableDisk) {
@@ -81,13 +81,13 @@ package struct PlacementComponent: RecordKeeper {
     if stores == nil, configuration.hasStores {
       stores = Stores(map: map, configuration, observer: observer, planted: plantedBug, in: context)
       if stores?.restore(&records, in: &context) == false { observer?.fail(.damagedRecords) }
-      charter.claim(stores?.recordedPartitions ?? [], at: context.nodeID)
+      register.claim(stores?.recordedPartitions ?? [], at: context.nodeID)
     }
     switch event {
     case .coordinatorChanged(let reign): follow(reign, in: &context)
     case .reaped(let member):
       members[member.id] = nil
-      charter.forget(member.id)
+      register.forget(member.id)
       guard !member.lacksPlacement else { return }
       stores?.forget(member.id)
     default:
@@ -95,17 +95,17 @@ package struct PlacementComponent: RecordKeeper {
       guard !member.lacksPlacement else { return follow(withoutPlacement: member, in: &context) }
       members[member.id] = member
       if case .joined = event {
-        charter.missed(member.id)
+        register.missed(member.id)
         expectMap(with: member, at: context.now)
       }
-      if case .recovered = event { charter.missed(member.id) }
+      if case .recovered = event { register.missed(member.id) }
     }
     replan(in: &context)
   }
 
   /// Follows a member that runs without placement. It may report that the cluster had stores before.
   private mutating func follow(withoutPlacement member: Member, in context: inout ComponentContext) {
-    charter.exclude(member.id)
+    register.exclude(member.id)
     if summary == nil { summarize(in: &context) }
     if member.status.isLiving, member.partitions?.flags.contains(.hadStores) == true {
       witnesses.insert(member.id)
@@ -118,7 +118,7 @@ package struct PlacementComponent: RecordKeeper {
   /// Tells members without placement about the partitions, while this member coordinates.
   private mutating func summarize(in context: inout ComponentContext) {
     var next: PartitionSummary?
-    if charter.hasOutsiders, charter.isCoordinating, map.version.epoch > 0 {
+    if register.hasOutsiders, register.isCoordinating, map.version.epoch > 0 {
       next = PartitionSummary(map.summaryFlags(configuration), firstEpoch: map.firstEpoch)
     }
     if exchange(&summary, with: next) != next { context.publish(next) }
@@ -130,7 +130,7 @@ package struct PlacementComponent: RecordKeeper {
     guard map.version.epoch > 0, map.copies < configuration.copies, member.placementWeight > 0,
       plantedBug != .countsReportsOnly
     else { return }
-    stores?.awaitMap(until: now + PlacementBoard.mapPatience)
+    stores?.awaitMap(until: now + PlacementView.mapPatience)
     observer?.expectMap()
   }
 
@@ -138,8 +138,8 @@ package struct PlacementComponent: RecordKeeper {
     do throws(WireError) {
       if StoreMessage.isStoreMessage(message) {
         receive(try StoreMessage(message.rawSpan), from: sender, in: &context)
-      } else if let message = try CharterMessage(message.rawSpan) {
-        react(to: charter.receive(message, from: sender, in: &context), in: &context)
+      } else if let message = try PartitionMapMessage(message.rawSpan) {
+        react(to: register.receive(message, from: sender, in: &context), in: &context)
       } else if let message = try ReplicaMessage(message) {
         take(message, from: sender, in: &context)
       } else {
@@ -157,14 +157,14 @@ package struct PlacementComponent: RecordKeeper {
     stores?.undelivered(to: receiver, at: context.now)
     followStores(in: &context)
     guard coordinator != nil, context.peers.contains(receiver) else { return }
-    charter.missed(receiver)
+    register.missed(receiver)
     replan(after: Self.patience, in: &context)
   }
 
   package mutating func wake(in context: inout ComponentContext) {
     wakeTime = nil
-    react(to: charter.written(in: &context), in: &context)
-    let permitsItself = context.isCoordinating && charter.isLatest(map.version)
+    react(to: register.written(in: &context), in: &context)
+    let permitsItself = context.isCoordinating && register.isLatest(map.version)
     stores?.advance(permitsItself: permitsItself, in: &context)
     followStores(in: &context)
     endRebalancing(in: &context)
@@ -176,11 +176,11 @@ package struct PlacementComponent: RecordKeeper {
     if let coordinateAt, context.now < coordinateAt { return wake(at: coordinateAt, in: &context) }
     coordinator?.beginPlanning()
     coordinator?.look(at: context.now) { members[$0]?.status.isLiving ?? false }
-    react(to: charter.advance(in: &context), in: &context)
-    if charter.awaitsVoters(in: context) { observer?.fail(.awaitsVoters) }
+    react(to: register.advance(in: &context), in: &context)
+    if register.awaitsVoters(in: context) { observer?.fail(.awaitsVoters) }
     coordinator?.giveUpLateMoves(at: context.now)
     plan(in: &context)
-    charter.catchUp(in: &context)
+    register.catchUp(in: &context)
     arm(in: &context)
   }
 
@@ -194,8 +194,8 @@ package struct PlacementComponent: RecordKeeper {
     }
   }
 
-  private mutating func react(to news: Charter.News?, in context: inout ComponentContext) {
-    if !charter.isCoordinating, coordinator.take() != nil { summarize(in: &context) }
+  private mutating func react(to news: PartitionMapRegister.News?, in context: inout ComponentContext) {
+    if !register.isCoordinating, coordinator.take() != nil { summarize(in: &context) }
     switch news {
     case .holds:
       use(in: &context)
@@ -210,10 +210,10 @@ package struct PlacementComponent: RecordKeeper {
   private mutating func follow(_ reign: Reign?, in context: inout ComponentContext) {
     if let reign, reign.coordinator == context.nodeID {
       coordinator = PlacementCoordinator(configuration, observer: observer, planted: plantedBug)
-      react(to: charter.begin(epoch: reign.epoch, in: &context), in: &context)
+      react(to: register.begin(epoch: reign.epoch, in: &context), in: &context)
       arm(in: &context)
     } else {
-      react(to: charter.end(), in: &context)
+      react(to: register.end(), in: &context)
     }
     guard coordinator == nil else { return }
     tellOutcomes(in: &context)
@@ -233,31 +233,32 @@ package struct PlacementComponent: RecordKeeper {
   }
 
   private mutating func plan(in context: inout ComponentContext) {
-    guard charter.mayWrite,
+    guard register.mayWrite,
       var next = coordinator?.nextMap(
-        after: charter.latest, members: members, peers: charter.peers(in: context), participants: charter.participants,
+        after: register.latest, members: members, peers: register.peers(in: context),
+        participants: register.participants,
         in: context)
     else { return }
-    if configuration.hasStores, !charter.latest.hasPast { next.firstEpoch = context.coordinator?.epoch ?? 0 }
+    if configuration.hasStores, !register.latest.hasPast { next.firstEpoch = context.coordinator?.epoch ?? 0 }
     if exchange(&doubtsMap, with: false) || !witnesses.isEmpty && next.firstEpoch > 0, configuration.hasStores {
-      for number in next.partitions.indices { next.partitions[number].lostAt = charter.latest.version }
+      for number in next.partitions.indices { next.partitions[number].lostAt = register.latest.version }
       next.firstEpoch = 0
     }
     // A new coordinator always offers a first partition map, even without changes, so that all members have one version.
-    guard next != charter.latest || !charter.isOfThisReign else { return }
+    guard next != register.latest || !register.isOfThisReign else { return }
     next.rename { members[$0]?.name }
     next.numberMoves { context.next() >> 1 | 1 }
     observer?.offer(next)
-    react(to: charter.write(next, in: &context), in: &context)
+    react(to: register.write(next, in: &context), in: &context)
   }
 
   /// Handles a member's report on a partition that it copies.
   private mutating func moved(_ report: MoveMessage, by target: NodeID, in context: inout ComponentContext) {
-    if coordinator?.moved(report, by: target, in: charter.latest, at: context.now) == true { replan(in: &context) }
+    if coordinator?.moved(report, by: target, in: register.latest, at: context.now) == true { replan(in: &context) }
   }
 
   private mutating func take(_ message: ReplicaMessage, from sender: NodeID, in context: inout ComponentContext) {
-    if case .giveUp = message { charter.giveUpVoters() }
+    if case .giveUp = message { register.giveUpVoters() }
     if coordinator?.take(message, from: sender) == true { replan(in: &context) }
   }
 
@@ -273,7 +274,7 @@ package struct PlacementComponent: RecordKeeper {
   package mutating func expectForcedQuorum(_ isExpected: Bool) { doubtsMap = isExpected }
 
   /// Whether this member coordinates, and makes no map because absent voters may have a later one.
-  package func awaitsVoters(in context: borrowing ComponentContext) -> Bool { charter.awaitsVoters(in: context) }
+  package func awaitsVoters(in context: borrowing ComponentContext) -> Bool { register.awaitsVoters(in: context) }
 
   /// Tells the coordinator that partitions are to go on without the members that are absent now.
   package mutating func giveUpAbsentMembers(in context: inout ComponentContext) { tell(.giveUp, in: &context) }
@@ -306,7 +307,7 @@ package struct PlacementComponent: RecordKeeper {
     let name = members[context.nodeID]?.name
     let former = Set(map.names.filter { $0.value == name }.keys)
     let isLeaving = members[context.nodeID]?.flags.contains(.leaving) ?? false
-    stores?.use(charter.map, former: former, isLeaving: isLeaving, in: &context)
+    stores?.use(register.map, former: former, isLeaving: isLeaving, in: &context)
     for key in own where key.move.source == nil && stores?.lacksRecords(of: key.partition) == true {
       report(.failed, of: key, in: &context)
     }
@@ -373,7 +374,7 @@ package struct PlacementComponent: RecordKeeper {
   /// Schedules the next call of `wake` for the time of the coordinator's next task.
   private mutating func arm(in context: inout ComponentContext) {
     guard let coordinator else { return }
-    let deadlines = [charter.nextDeadline, coordinator.nextDeadline(after: context.now)]
+    let deadlines = [register.nextDeadline, coordinator.nextDeadline(after: context.now)]
     coordinateAt = deadlines.compactMap { $0 }.min()
     if let coordinateAt { wake(at: coordinateAt, in: &context) }
   }
@@ -407,13 +408,13 @@ package struct PlacementComponent: RecordKeeper {
       coordinator?.reported(sender, at: context.now)
       if !isExpected { replan(in: &context) }
       // A member that counts as dead or has an old map gets no permission to serve: others may own its partitions.
-      guard context.isCoordinating, charter.isLatest(version),
+      guard context.isCoordinating, register.isLatest(version),
         members[sender]?.status.isLiving == true
       else { return }
       context.send(StoreMessage.permit(time).bytes, to: sender)
     } else if case .question(let time, let version) = message {
       // Once this member knows a later map, or holds the sender dead, others may get the sender's partitions.
-      guard charter.latest.version <= version, members[sender]?.status.isLiving == true else { return }
+      guard register.latest.version <= version, members[sender]?.status.isLiving == true else { return }
       context.sendAhead(StoreMessage.vote(time).bytes, to: sender)
     } else if case .unread = message {
       observer?.fail(.unread(by: sender))

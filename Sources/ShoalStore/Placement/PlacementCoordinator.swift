@@ -19,7 +19,7 @@ struct PlacementCoordinator {
   private var ended: [(key: MoveKey, outcome: MoveReport?)] = []
   /// Until when a member does not get partitions that it could not copy.
   private var refusals: [Refusal: Duration] = [:]
-  private var absences: Absences
+  private var absences: AbsentMembers
   /// Partitions that wait for an operator, since their last member has returned without their entries.
   private var lacking: [Int: NodeID] = [:]
   /// Whether an operator has asked since the latest map to restart the partitions that wait.
@@ -60,7 +60,7 @@ struct PlacementCoordinator {
 
   init(_ configuration: PlacementConfiguration, observer: (any PlacementObserver)?, planted: PlacementBug?) {
     (self.configuration, self.observer, plantedBug) = (configuration, observer, planted)
-    absences = Absences(configuration)
+    absences = AbsentMembers(configuration)
   }
 
   // MARK: Regular reports of members

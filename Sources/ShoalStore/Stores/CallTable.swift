@@ -2,19 +2,19 @@ import ShoalCore
 
 /// The calls to stores that this member has made and that have not ended, by number.
 struct CallTable {
-  private var calls: [UInt64: OwnCall] = [:]
+  private var calls: [UInt64: OutgoingCall] = [:]
   private var next: UInt64 = 1
   private var oldestChange: UInt64 = 1
 
   var isEmpty: Bool { calls.isEmpty }
   var numbers: [UInt64] { calls.keys.sorted() }
 
-  subscript(number: UInt64) -> OwnCall? {
+  subscript(number: UInt64) -> OutgoingCall? {
     get { calls[number] }
     set { if calls[number] != nil { calls[number] = newValue } }
   }
 
-  mutating func append(_ call: OwnCall) -> UInt64 {
+  mutating func append(_ call: OutgoingCall) -> UInt64 {
     calls[next] = call
     next += 1
     return next - 1
@@ -28,7 +28,7 @@ struct CallTable {
 }
 
 /// A call to a store that this member makes.
-struct OwnCall {
+struct OutgoingCall {
   /// Identifies the call when its outcome is reported; nil for calls of the stores themselves, which merge or fetch
   /// entries.
   let token: UInt64?

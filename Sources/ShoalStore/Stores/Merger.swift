@@ -68,7 +68,7 @@ struct Merger {
     return report
   }
 
-  mutating func ended(_ call: OwnCall, _ outcome: StoreOutcome, at now: Duration) {
+  mutating func ended(_ call: OutgoingCall, _ outcome: StoreOutcome, at now: Duration) {
     callsUnderWay -= 1
     guard let place = divergences.firstIndex(where: { $0.partition == call.partition }) else { return }
     switch (call.operation, outcome) {

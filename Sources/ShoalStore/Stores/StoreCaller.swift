@@ -8,7 +8,7 @@ struct StoreCaller {
   /// Time after which the owner of an entry is asked again if it has not answered.
   private static let patience = Duration.seconds(1)
   /// Time after which a call that waits for changes of entries is sent again. Its owner may answer it late.
-  private static let longPatience = WaitingList.time + patience
+  private static let longPatience = PendingListing.time + patience
   /// Interval at which a call that is due again checks whether its last message has arrived.
   private static let echoPause = Duration.milliseconds(100)
 
@@ -17,7 +17,7 @@ struct StoreCaller {
   private let homes: StoreHomes
   private let observer: (any StoreObserver)?
   private var calls = CallTable()
-  private var endedMerges: [(call: OwnCall, outcome: StoreOutcome)] = []
+  private var endedMerges: [(call: OutgoingCall, outcome: StoreOutcome)] = []
 
   init(at nodeID: NodeID, homes: StoreHomes, observer: (any StoreObserver)?) {
     self.homes = homes
@@ -35,7 +35,7 @@ struct StoreCaller {
     _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, at member: NodeID? = nil, timeout: Duration,
     token: UInt64?, map: PlacementMap, in context: inout ComponentContext
   ) -> StoreCall? {
-    let call = OwnCall(
+    let call = OutgoingCall(
       token: token, key: key, partition: partition, member: member, operation: operation, begun: context.now,
       deadline: context.now + timeout)
     // After a second, this member knows whether its side of a split has a majority. If it has none, `pursue` ends the
@@ -76,7 +76,7 @@ struct StoreCaller {
   /// Repeats calls that were not accepted or not answered, and ends calls that have timed out.
   ///
   /// - Returns: calls whose keys this member owns itself.
-  mutating func pursue(with map: PlacementMap, _ echoes: inout Echoes, in context: inout ComponentContext)
+  mutating func pursue(with map: PlacementMap, _ echoes: inout ChannelBarriers, in context: inout ComponentContext)
     -> [StoreCall]
   {
     // Without a majority of the voters, this side of a split gets no new owners, so its calls end early.
@@ -109,12 +109,12 @@ struct StoreCaller {
   // MARK: Sending and ending calls
 
   /// The partition that a call names; otherwise the partition in which its key lies.
-  private static func partition(of call: OwnCall, in map: PlacementMap) -> Int {
+  private static func partition(of call: OutgoingCall, in map: PlacementMap) -> Int {
     if let partition = call.partition { return min(partition, map.partitions.count - 1) }
     return map.partition(ofEntry: call.key)
   }
 
-  private static func owner(of call: OwnCall, in map: PlacementMap) -> NodeID? {
+  private static func owner(of call: OutgoingCall, in map: PlacementMap) -> NodeID? {
     call.member ?? map.partitions[partition(of: call, in: map)].owner
   }
 
@@ -164,7 +164,7 @@ struct StoreCaller {
   }
 
   /// Takes the calls to merge or fetch entries that have ended.
-  mutating func takeEndedMerges() -> [(call: OwnCall, outcome: StoreOutcome)] {
+  mutating func takeEndedMerges() -> [(call: OutgoingCall, outcome: StoreOutcome)] {
     defer { endedMerges = [] }
     return endedMerges
   }

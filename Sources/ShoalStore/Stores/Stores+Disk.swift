@@ -25,7 +25,7 @@ extension Stores {
     let offset = Duration.milliseconds(Int64(clamping: context.node.wallMilliseconds)) - context.now
     let before = clockOffset ?? offset
     clockOffset = before
-    guard offset > before + RestoredLives.tolerance || offset + RestoredLives.tolerance < before else { return }
+    guard offset > before + RestoredTTLs.tolerance || offset + RestoredTTLs.tolerance < before else { return }
     clockOffset = offset
     for number in partitions.indices { partitions[number].keepEnds(in: &context) }
   }

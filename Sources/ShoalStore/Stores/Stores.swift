@@ -58,12 +58,12 @@ package struct Stores {
   }
 
   /// Partitions that this member still has on its disk from before its restart.
-  var recordedPartitions: [Int] { partitions.indices.filter { partitions[$0].replica.lineage != Lineage() } }
+  var recordedPartitions: [Int] { partitions.indices.filter { partitions[$0].replica.lineage != OwnerHistory() } }
 
   /// Whether absent members may have entries of a partition on disk, while this member has none.
   func lacksRecords(of partition: Int) -> Bool {
     context.isOnDisk && !context.map.partitions[partition].away.isEmpty
-      && partitions[partition].replica.lineage == Lineage()
+      && partitions[partition].replica.lineage == OwnerHistory()
   }
 
   // MARK: Work on one partition
@@ -207,11 +207,11 @@ package struct Stores {
     exchange(&node)
     defer { exchange(&node) }
     switch message {
-    case .call(let call) where call.number >= Echoes.firstNumber:
+    case .call(let call) where call.number >= ChannelBarriers.firstNumber:
       // Unlike other answers, this one waits for the disk, as the confirmations before it do.
       context.node.send(StoreMessage.answer(number: call.number, .notApplied(.notReady), .ofAll).bytes, to: sender)
     case .call(let call): serve(call, for: sender)
-    case .answer(let number, _, _) where number >= Echoes.firstNumber:
+    case .answer(let number, _, _) where number >= ChannelBarriers.firstNumber:
       context.echoes.answered(number, by: sender, at: context.now)
     case .answer(let number, let outcome, let verdict):
       caller.answered(number, by: sender, outcome, verdict, at: context.now)

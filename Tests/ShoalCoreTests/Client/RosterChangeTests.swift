@@ -23,8 +23,8 @@ import Testing
       while let (query, home, _) = client.engine.takeQuery() {
         let bytes = query.bytes
         var reader = ByteReader(bytes.rawSpan)
-        guard let received = try? RosterQuery(from: &reader) else { break }
-        let answer = node.engine.rosterPage(for: received)
+        guard let received = try? MemberListQuery(from: &reader) else { break }
+        let answer = node.engine.memberListPage(for: received)
         client.act { engine, now, outbox in engine.answered(answer.rawSpan, from: home, now: now, into: &outbox) }
         answers.append(answer)
         between(&node)
@@ -99,7 +99,7 @@ import Testing
     pair.tell(.left(Self.claim(13), .left))
     pair.client.advance(by: .seconds(1))
     let (query, home, _) = try #require({ pair.client.engine.takeQuery() }())
-    let answer = pair.node.engine.rosterPage(for: query)
+    let answer = pair.node.engine.memberListPage(for: query)
     var random = PRNG(seed: 7)
     for _ in 0..<300 {
       var client = pair.client

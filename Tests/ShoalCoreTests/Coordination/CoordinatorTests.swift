@@ -4,7 +4,7 @@ import Testing
 /// Coordination at one member, called `me`, which has a low NodeID.
 @Suite struct CoordinatorTests {
   private static func record(
-    _ id: NodeID, _ name: String, at incarnation: UInt64 = 1, reign: ReignClaim? = nil, role: MemberRole = .member
+    _ id: NodeID, _ name: String, at incarnation: UInt64 = 1, reign: TermClaim? = nil, role: MemberRole = .member
   ) -> Record {
     Record(
       id: id, incarnation: incarnation, seniority: 2, role: role, versions: .current, salt: 5,
@@ -14,11 +14,11 @@ import Testing
 
   private static func alice(_ incarnation: UInt64 = 1, epoch: UInt64? = nil) -> Record {
     record(
-      WireSamples.alice, "alice", at: incarnation, reign: epoch.map { ReignClaim(epoch: $0, reason: .other) })
+      WireSamples.alice, "alice", at: incarnation, reign: epoch.map { TermClaim(epoch: $0, reason: .other) })
   }
 
   private static func carol(_ incarnation: UInt64 = 1, epoch: UInt64? = nil, reason: ReignReason = .other) -> Record {
-    record(WireSamples.carol, "carol", at: incarnation, reign: epoch.map { ReignClaim(epoch: $0, reason: reason) })
+    record(WireSamples.carol, "carol", at: incarnation, reign: epoch.map { TermClaim(epoch: $0, reason: reason) })
   }
 
   private static var highest: CoreConfiguration {
@@ -133,8 +133,8 @@ import Testing
     #expect(answered?.sequence == 24)
     node.clear()
     node.receive(query, from: WireSamples.carol)
-    let toStranger = node.transmits.count
-    #expect(toStranger == 0)
+    let toUnknown = node.transmits.count
+    #expect(toUnknown == 0)
   }
 
   @Test("a coordinator that hears of a later epoch claims anew, above it")

@@ -10,7 +10,7 @@ import Testing
     Record(
       id: id, incarnation: incarnation, seniority: 2, role: .member, versions: .current, salt: 5,
       endpoint: Endpoint(v4: 0x0A00_0002, port: UInt16(truncatingIfNeeded: id.high)), name: name, tags: [:],
-      supersedes: nil, flags: flags, reign: epoch.map { ReignClaim(epoch: $0, reason: reason) })
+      supersedes: nil, flags: flags, reign: epoch.map { TermClaim(epoch: $0, reason: reason) })
   }
 
   private static func alice(

@@ -3,7 +3,7 @@ import Testing
 
 /// Answers of a member to claimants that ask it for an epoch. The member is called `me`, and has one of three seats.
 @Suite struct VoteTests {
-  private static let seats = SeatList(names: ["me", "alice", "carol"].map { StableHash.hash(of: $0) })
+  private static let seats = VoterSet(names: ["me", "alice", "carol"].map { StableHash.hash(of: $0) })
   private static let lease = Nanoseconds.seconds(2)
 
   private static var configuration: CoreConfiguration {
@@ -33,7 +33,7 @@ import Testing
   }
 
   private static func ask(
-    _ node: inout LoneNode, for epoch: UInt64, by claimant: NodeID, seats: SeatList = seats, isFirst: Bool = false,
+    _ node: inout LoneNode, for epoch: UInt64, by claimant: NodeID, seats: VoterSet = seats, isFirst: Bool = false,
     lease: Nanoseconds = lease
   ) -> UInt8? {
     var bytes: [UInt8] = []
@@ -118,12 +118,12 @@ import Testing
   func otherVoters() {
     var memory = CoordinationMemory()
     memory.hasQuorum = true
-    memory.seats = SeatList(change: 9, epoch: 5, names: ["me", "bob", "carol"].map { StableHash.hash(of: $0) })
+    memory.seats = VoterSet(change: 9, epoch: 5, names: ["me", "bob", "carol"].map { StableHash.hash(of: $0) })
     var node = Self.node(memory: memory)
     let configured = Self.ask(&node, for: Self.epoch, by: WireSamples.alice)
     let next = Self.ask(
       &node, for: Self.epoch, by: WireSamples.alice,
-      seats: SeatList(change: 10, epoch: 6, names: ["me", "bob", "carol", "alice"].map { StableHash.hash(of: $0) }))
+      seats: VoterSet(change: 10, epoch: 6, names: ["me", "bob", "carol", "alice"].map { StableHash.hash(of: $0) }))
     #expect(configured == 4)
     // The seat has granted the epoch, but there is no answer before the grant is written down.
     #expect(next == nil)
@@ -141,14 +141,14 @@ import Testing
     #expect([early, late] == [2, 0])
   }
 
-  @Test("who has none of the seats, and strangers, get nothing")
+  @Test("who has none of the seats, and outsiders, get nothing")
   func notSeated() {
     var node = Self.node()
     let other = Self.ask(
-      &node, for: Self.epoch, by: WireSamples.alice, seats: SeatList(names: [1, 2, 3]))
+      &node, for: Self.epoch, by: WireSamples.alice, seats: VoterSet(names: [1, 2, 3]))
     #expect(other == 4 || other == 5)
-    let stranger = Self.ask(&node, for: Self.epoch, by: WireSamples.bob)
-    #expect(stranger == nil)
+    let outsider = Self.ask(&node, for: Self.epoch, by: WireSamples.bob)
+    #expect(outsider == nil)
   }
 
   @Test("an epoch that is absurdly high is refused and counted")
@@ -164,7 +164,7 @@ import Testing
     "before anybody has reigned, another list of the first names may win once the promise for the one before is over",
     arguments: [(Quorum.expectedSize(3), 0), (.voters(["me", "alice", "carol"]), 4)] as [(Quorum, UInt8)])
   func rivalLists(quorum: Quorum, last: UInt8) {
-    let rival = SeatList(names: ["me", "bob", "carol"].map { StableHash.hash(of: $0) })
+    let rival = VoterSet(names: ["me", "bob", "carol"].map { StableHash.hash(of: $0) })
     var node = Self.node(quorum: quorum)
     let first = Self.ask(&node, for: Self.epoch, by: WireSamples.alice)
     let early = Self.ask(&node, for: Self.epoch + 1, by: WireSamples.carol, seats: rival)
@@ -175,10 +175,10 @@ import Testing
 
   @Test("of two lists that follow one list the later is taken, of two first lists neither")
   func lists() {
-    let first = SeatList(change: 0, epoch: 1, names: [1, 2, 3])
-    let rival = SeatList(change: 0, epoch: 9, names: [1, 2, 4])
-    let next = SeatList(change: 1, epoch: 9, names: [1, 2])
-    let nextOfAnother = SeatList(change: 1, epoch: 10, names: [2, 3])
+    let first = VoterSet(change: 0, epoch: 1, names: [1, 2, 3])
+    let rival = VoterSet(change: 0, epoch: 9, names: [1, 2, 4])
+    let next = VoterSet(change: 1, epoch: 9, names: [1, 2])
+    let nextOfAnother = VoterSet(change: 1, epoch: 10, names: [2, 3])
     #expect(!rival.replaces(first, isHeld: false))
     #expect(rival.replaces(first, isHeld: true))
     #expect(next.replaces(first, isHeld: false))

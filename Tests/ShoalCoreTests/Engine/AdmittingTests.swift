@@ -59,7 +59,7 @@ import Testing
     node.advance(by: .milliseconds(100))
     var announced: Set<NodeID> = []
     for datagram in node.transmits {
-      CarriedNews.forEachClaim(inDatagram: datagram.bytes.rawSpan) { claim, _ in announced.insert(claim.id) }
+      CarriedUpdates.forEachClaim(inDatagram: datagram.bytes.rawSpan) { claim, _ in announced.insert(claim.id) }
     }
     #expect(announced.isSuperset(of: (0..<20).map { Self.record($0, release: "").id }))
   }
@@ -76,8 +76,8 @@ import Testing
   @Test("records are taken in bulk only from a link of a feed")
   func unaskedFeed() {
     var node = LoneNode(name: "me", seed: 1)
-    let stranger = Self.record(1, release: ShoalVersion.current, seniority: 2)
-    node.receiveFrame(WireSamples.bytes(of: .feed, carrying: [.alive(stranger)]), from: stranger.id)
+    let outsider = Self.record(1, release: ShoalVersion.current, seniority: 2)
+    node.receiveFrame(WireSamples.bytes(of: .feed, carrying: [.alive(outsider)]), from: outsider.id)
     let (living, rejected) = (node.engine.livingCount, node.engine.counters.rejectedMalformedFrame)
     #expect(living == 1 && rejected == 1)
   }

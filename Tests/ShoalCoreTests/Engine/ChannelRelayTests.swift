@@ -28,9 +28,9 @@ struct ChannelRelayTests {
   @Test("it relays only between two other members, and 128 connections at most")
   func limit() {
     var node = Self.helper()
-    let (own, stranger) = (node.engine.myself.id, NodeID(high: 9, low: 9))
-    Self.ask(&node, from: stranger)
-    for target in [own, stranger, Self.members[0].id] { Self.ask(&node, for: target) }
+    let (own, outsider) = (node.engine.myself.id, NodeID(high: 9, low: 9))
+    Self.ask(&node, from: outsider)
+    for target in [own, outsider, Self.members[0].id] { Self.ask(&node, for: target) }
     let refused = node.engine.counters.relaysRefused
     for _ in 0..<130 { Self.ask(&node) }
     let count = node.engine.relayCount

@@ -276,8 +276,8 @@ struct EngineTests {
     #expect(refused == 5)
   }
 
-  @Test("a datagram from a stranger changes nothing and is counted")
-  func stranger() {
+  @Test("a datagram from an outsider changes nothing and is counted")
+  func outsider() {
     var node = LoneNode(name: "me", seed: 1)
     let before = node.engine.fingerprint
     node.receive(.ping, carrying: [], from: WireSamples.carol)

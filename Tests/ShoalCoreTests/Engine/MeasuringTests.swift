@@ -114,8 +114,8 @@ struct MeasuringTests {
     #expect(left == 0)
   }
 
-  @Test("strangers and the node itself are not pinged")
-  func strangers() {
+  @Test("outsiders and the node itself are not pinged")
+  func outsiders() {
     var node = self.node(knowing: [alice, carol])
     let me = node.engine.myself.id
     node.measure(NodeID(high: 9, low: 9), token: 1, timeout: .seconds(1))

@@ -154,7 +154,7 @@ private final class Ensemble {
     var engine = Engine(
       identity: identity, configuration: configuration, randomSeed: record.seniority, now: now)
     var outbox = Outbox()
-    engine.adopt(FormedView(records, now: now), seeds: [], now: now, into: &outbox)
+    engine.adopt(PrebuiltMemberList(records, now: now), seeds: [], now: now, into: &outbox)
     nodes.append(Node(record, engine))
   }
 

@@ -3,9 +3,11 @@ import Testing
 
 @Suite("Verdicts")
 struct VerdictTests {
-  private func judge(nacks: Int = 0, possible: Int = 9, tries: Int = 1, silence: Nanoseconds = 0) -> Jury.Verdict {
-    Jury.judge(
-      Jury.Findings(nacks: nacks, possibleWitnesses: possible, inconclusiveTries: tries, silence: silence))
+  private func judge(nacks: Int = 0, possible: Int = 9, tries: Int = 1, silence: Nanoseconds = 0)
+    -> DeathConfirmation.Verdict
+  {
+    DeathConfirmation.judge(
+      DeathConfirmation.Findings(nacks: nacks, possibleWitnesses: possible, inconclusiveTries: tries, silence: silence))
   }
 
   @Test("a witness that heard nothing either makes the verdict")

@@ -22,7 +22,7 @@ struct HearsayTests {
     node.clear()
     var bytes: [UInt8] = []
     WireSamples.header(.entries).write(to: &bytes)
-    EntriesHead.rest.write(to: &bytes)
+    RepairHeader.rest.write(to: &bytes)
     bytes.writeField(FieldTag.update) { death.write(to: &$0) }
     node.receive(bytes, from: alice.id)
     return node

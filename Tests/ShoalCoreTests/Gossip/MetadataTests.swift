@@ -12,7 +12,7 @@ import Testing
     return configuration
   }
 
-  /// A member with metadata; number 1 is the owner in most stories.
+  /// A member with metadata; number 1 is the owner in most scenarios.
   private static func record(
     _ number: UInt64, incarnation: UInt64 = 1, version: UInt64 = 1, _ bytes: [UInt8]? = bytes
   ) -> Record {

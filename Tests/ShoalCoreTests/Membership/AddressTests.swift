@@ -140,7 +140,7 @@ import Testing
   }
 
   @Test("only members are believed what they say of others")
-  func strangers() {
+  func outsiders() {
     var node = LoneNode(name: "me", seed: 1)
     node.meet(Self.alice.with(seniority: 2))
     let claim = Update.Claim(id: Self.alice.id, incarnation: 1)

@@ -47,13 +47,13 @@ import Testing
     #expect(reason == .evicted)
   }
 
-  @Test("the node itself, a stranger and one that has left are not evicted")
+  @Test("the node itself, an outsider and one that has left are not evicted")
   func refused() {
     var node = LoneNode(name: "me", seed: 1)
     node.meet(Self.alice)
-    let (oneself, stranger) = (node.perform(.evict(node.engine.myself.id)), node.perform(.evict(WireSamples.carol)))
+    let (oneself, outsider) = (node.perform(.evict(node.engine.myself.id)), node.perform(.evict(WireSamples.carol)))
     #expect(oneself == .oneself)
-    #expect(stranger == .unknownMember)
+    #expect(outsider == .unknownMember)
     node.receive(.gossip, carrying: [.left(Self.claim, .left)], from: WireSamples.alice)
     let (departed, reason) = (
       node.perform(.evict(WireSamples.alice)), node.engine.member(WireSamples.alice)?.leaveReason

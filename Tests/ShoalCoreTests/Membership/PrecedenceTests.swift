@@ -40,9 +40,9 @@ struct PrecedenceTests {
 
   @Test("numbers that only rise may not jump further than their limit")
   func jumps() {
-    #expect(Jump.isAcceptable(from: 5, to: 5 + Jump.limit))
-    #expect(!Jump.isAcceptable(from: 5, to: 6 + Jump.limit))
-    #expect(Jump.isAcceptable(from: .max, to: 0))
-    #expect(!Jump.isAcceptable(from: 0, to: .max))
+    #expect(IncrementLimit.isAcceptable(from: 5, to: 5 + IncrementLimit.limit))
+    #expect(!IncrementLimit.isAcceptable(from: 5, to: 6 + IncrementLimit.limit))
+    #expect(IncrementLimit.isAcceptable(from: .max, to: 0))
+    #expect(!IncrementLimit.isAcceptable(from: 0, to: .max))
   }
 }

@@ -46,13 +46,13 @@ struct PrimitivesTests {
   @Test("a list of NodeIDs keeps the first ones in their order, as many as there is room for")
   func nodeIDList() {
     let ids = (UInt64(1)...20).map { NodeID(high: $0, low: ~$0) }
-    var sixteen = NodeIDList<RoomForSixteen>()
+    var sixteen = NodeIDList<SixteenNodeIDs>()
     #expect(sixteen.isEmpty)
     for id in ids { sixteen.append(id) }
     #expect(Array(sixteen) == Array(ids[..<16]))
     #expect(sixteen.contains(ids[15]))
     #expect(!sixteen.contains(ids[16]))
-    let five = NodeIDList<RoomForFive>(ids)
+    let five = NodeIDList<FiveNodeIDs>(ids)
     #expect(Array(five) == Array(ids[..<5]))
     #expect(five == NodeIDList(ids[..<5]))
     #expect(five != NodeIDList(ids[..<4]))

@@ -45,7 +45,7 @@ import Testing
     let topics: Set<Topic> = [Topic("plain"), Topic("causal", order: .causal), Topic("total", order: .total)]
     var now = Instant(nanoseconds: 1)
     broadcaster.subscribe(to: topics, now: now, into: &outbox)
-    broadcaster.reignChanged(OrderReign(epoch: 5, sequencer: publisher), now: now, into: &outbox)
+    broadcaster.reignChanged(SequencerTerm(epoch: 5, sequencer: publisher), now: now, into: &outbox)
     for (number, payload) in payloads.enumerated() {
       let message = Message(
         kind, number: UInt64(number), correlation: CorrelationID(high: 0, low: 1), payload: payload)

@@ -37,7 +37,7 @@ struct GoldenBytesTests {
     DatagramHeader(bare: .leaseRequest, sequence: 0x0A0B_0C0D).write(to: &bytes)
     LeaseRequest(
       epoch: 300, isFirst: true, isHeld: false, leaseTime: .seconds(2),
-      seats: SeatList(change: 2, epoch: 299, size: 3, names: [7, 5])
+      seats: VoterSet(change: 2, epoch: 299, size: 3, names: [7, 5])
     ).write(to: &bytes)
     #expect(
       WireSamples.hexadecimal(bytes)
@@ -52,7 +52,7 @@ struct GoldenBytesTests {
 
   @Test("a digest and the heads of entries keep their bytes")
   func comparison() {
-    func hexadecimal(_ head: EntriesHead) -> String {
+    func hexadecimal(_ head: RepairHeader) -> String {
       var bytes: [UInt8] = []
       head.write(to: &bytes)
       return WireSamples.hexadecimal(bytes)
@@ -105,21 +105,21 @@ struct GoldenBytesTests {
 
   @Test("the field of a record that claims a reign keeps its bytes, and reads back, whatever its reason")
   func reignClaim() throws {
-    let record = WireSamples.recordV6.with(reign: .some(ReignClaim(epoch: 300, reason: .merged)))
+    let record = WireSamples.recordV6.with(reign: .some(TermClaim(epoch: 300, reason: .merged)))
     var bytes = WireSamples.bytes(of: .alive(record))
     #expect(WireSamples.hexadecimal(bytes).hasSuffix("0403" + "ac02" + "05"))
     guard case .alive(let read) = try Update(from: bytes.rawSpan) else {
       Issue.record("it is another update")
       return
     }
-    #expect(read.reign == ReignClaim(epoch: 300, reason: .merged))
+    #expect(read.reign == TermClaim(epoch: 300, reason: .merged))
     #expect(read.with(reign: .some(nil)) == WireSamples.recordV6)
     bytes[bytes.count - 1] = 77
     guard case .alive(let later) = try Update(from: bytes.rawSpan) else {
       Issue.record("it is another update")
       return
     }
-    #expect(later.reign == ReignClaim(epoch: 300, reason: .other))
+    #expect(later.reign == TermClaim(epoch: 300, reason: .other))
   }
 
   @Test("a question about coordination, its answer and a request for a new reign keep their bytes")

@@ -55,7 +55,7 @@ struct MutationTests {
       do throws(WireError) {
         var reader = ByteReader(bytes.rawSpan)
         let header = try DatagramHeader(from: &reader)
-        if header.type == .entries { _ = try EntriesHead(from: &reader) }
+        if header.type == .entries { _ = try RepairHeader(from: &reader) }
         while try reader.nextUpdate() != nil {}
         return true
       } catch { return false }

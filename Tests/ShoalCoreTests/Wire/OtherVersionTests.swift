@@ -67,7 +67,7 @@ struct OtherVersionTests {
     for name in [5, 7] as [UInt64] { bytes.write(name) }
     var reader = ByteReader(bytes.rawSpan)
     let request = try LeaseRequest(from: &reader, commonLease: .seconds(3))
-    let seats = SeatList(change: 4, epoch: 299, names: [5, 7])
+    let seats = VoterSet(change: 4, epoch: 299, names: [5, 7])
     #expect(request == LeaseRequest(epoch: 300, isFirst: false, isHeld: true, leaseTime: .seconds(3), seats: seats))
   }
 

@@ -56,7 +56,7 @@ struct ReceivedUpdateTests {
   }
 
   @Test("an unknown process that is accused or gone is not remembered", arguments: WireSamples.updates.dropFirst(2))
-  func strangers(update: Update) {
+  func outsiders(update: Update) {
     var node = LoneNode(name: "me", seed: 1)
     node.receive(.gossip, carrying: [update], from: WireSamples.bob)
     let member = node.engine.member(WireSamples.alice)

@@ -100,15 +100,15 @@ enum WireSamples {
     var bytes: [UInt8] = []
     header(type).write(to: &bytes)
     if type == .digest { digest.compact(salt: 7).write(to: &bytes) }
-    if type == .entries { EntriesHead.buckets(buckets).write(to: &bytes) }
+    if type == .entries { RepairHeader.buckets(buckets).write(to: &bytes) }
     for update in updates { bytes.writeField(FieldTag.update) { update.write(to: &$0) } }
     return bytes
   }
 
-  static let outlines = Outlines(salt: 9, of: [4, 3])
+  static let outlines = MemberHashes(salt: 9, of: [4, 3])
 
   /// Entries with the given head, and some updates.
-  static func entries(_ head: EntriesHead) -> [UInt8] {
+  static func entries(_ head: RepairHeader) -> [UInt8] {
     var bytes: [UInt8] = []
     header(.entries).write(to: &bytes)
     head.write(to: &bytes)

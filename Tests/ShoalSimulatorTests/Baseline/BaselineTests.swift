@@ -62,7 +62,7 @@ struct BaselineTests {
   }
 
   @Test(
-    "short stories read as they did", .enabled(if: isOptimised),
+    "short timelines read as they did", .enabled(if: isOptimised),
     arguments: [
       ("a crash among five", [.at(.seconds(10), .crash("node-3"))]),
       ("a split heals", [.from(.seconds(10), for: .seconds(20), .split([["node-0", "node-1"]]))]),
@@ -71,13 +71,13 @@ struct BaselineTests {
       ("a process is started again", [.at(.seconds(10), .restart("node-4"))]),
       ("the coordinator dies", [.at(.seconds(10), .crash("node-0")), .at(.seconds(25), .restart("node-0"))]),
     ] as [(String, [ScheduledFault])])
-  func stories(name: String, faults: [ScheduledFault]) throws {
+  func timelines(name: String, faults: [ScheduledFault]) throws {
     var configuration = CoreConfiguration.lan
     configuration.coordination.quorum = .expectedSize(5)
     let scenario = Scenario(
       seed: 7, nodes: 5, configuration: configuration, length: .seconds(40), faults: faults)
-    let (outcome, story) = scenario.tell()
+    let (outcome, timeline) = scenario.tell()
     #expect(outcome.violations.isEmpty)
-    try Self.compare([name, ""] + story, with: "stories/\(name).txt")
+    try Self.compare([name, ""] + timeline, with: "timelines/\(name).txt")
   }
 }

@@ -4,7 +4,7 @@ import TestSupport
 import ShoalStore
 import Testing
 
-/// What campaigns have found, each kept as the shortest story that shows it.
+/// What campaigns have found, each kept as the shortest scenario that shows it.
 @Suite struct FoundByCampaignTests {
   @Test("a seed that moved to another address is none of those of which one stays")
   func movedSeed() {
@@ -100,12 +100,12 @@ import Testing
   /// - 6101517: the scenario started joiners before all first members knew the voters, which `expectedSize` forbids.
   /// - 6102649: an owner with an older disk did not wait for a running replica on a slow connection.
   @Test(
-    "long stories with stores on disk", .enabled(if: LongSearch.isOn),
+    "long scenarios with stores on disk", .enabled(if: LongSearch.isOn),
     arguments: [
       800_533, 800_625, 801_092, 801_840, 802_259, 810_679, 811_006, 820_817, 830_043, 840_440, 841_219, 851_042,
       5_600_407, 5_600_698, 6_100_173, 6_101_517, 6_102_649,
     ])
-  func longStories(seed: UInt64) {
+  func longScenarios(seed: UInt64) {
     let outcome = Scenario(seed: seed, ticks: 1_500, storesOnDisk: true, regions: false).run()
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
     #expect(outcome.eventsHandled > 10_000)

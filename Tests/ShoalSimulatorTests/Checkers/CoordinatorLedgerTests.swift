@@ -28,7 +28,7 @@ import Testing
 
   @Test("an epoch that does not rise is found, and so is an event without a change")
   func epochs() {
-    var shadow = ReignShadow()
+    var shadow = CoordinatorShadow()
     let findings = [shadow.apply(reign(5)), shadow.apply(nil), shadow.apply(reign(6))]
     #expect(findings.allSatisfy { $0 == nil })
     let repeated = shadow.apply(reign(6))

@@ -109,7 +109,7 @@ import Testing
     #expect(world.violations.isEmpty)
   }
 
-  @Test("a fault reads as a line of a story")
+  @Test("a fault reads as a line of a timeline")
   func text() {
     let line = ScheduledFault.from(.seconds(2), for: .seconds(5), .cut(.between("a", and: ["b", "c"])))
     #expect(line.description == "2.000 s cut a ⇄ b c for 5.000 s")

@@ -3,7 +3,7 @@ import ShoalSimulator
 import Testing
 
 @Suite struct DeterminismTests {
-  /// Plays a story with many kinds of faults, and returns its world.
+  /// Plays a scenario with many kinds of faults, and returns its world.
   private func play(seed: UInt64) -> World {
     let world = World(seed: seed, network: .lossy(percent: 5))
     world.start(12)

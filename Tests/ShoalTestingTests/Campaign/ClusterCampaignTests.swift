@@ -8,7 +8,7 @@ import Testing
 /// cluster name, and `expectedSize(3)`.
 @Suite struct ClusterCampaignTests {
   /// What a seed plays, by its remainder.
-  enum Story: CaseIterable {
+  enum Kind: CaseIterable {
     /// Members start from one seed node while the network is partitioned.
     case earlyJoiners
     /// The seed nodes return with empty disks.
@@ -88,7 +88,7 @@ import Testing
       numbers.contains { number in cluster[number].health.findings.contains { $0.cause.contains("cluster") } }
     }
 
-    // MARK: Stories
+    // MARK: Scenarios
 
     func earlyJoiners() async throws {
       let count = draw(6...9)
@@ -230,14 +230,14 @@ import Testing
     "clusters stay whole and apart, with one coordinator each and all their entries",
     arguments: randomSeeds("SHOAL_CLUSTER_SEEDS", count: 6))
   func guarantees(seed: UInt64) async {
-    let story = Story.allCases[Int(seed % UInt64(Story.allCases.count))]
+    let scenario = Kind.allCases[Int(seed % UInt64(Kind.allCases.count))]
     do {
       try await TestCluster.run(members: 1, seed: seed) { configuration in
         configuration.coordination.quorum = .expectedSize(3)
         configuration.placement?.copies = 3
       } test: { cluster in
         let play = Play(cluster)
-        switch story {
+        switch scenario {
         case .earlyJoiners: try await play.earlyJoiners()
         case .wipedSeeds: try await play.wipedSeeds()
         case .crashedSeeds: try await play.crashedSeeds()
@@ -247,7 +247,7 @@ import Testing
         }
       }
     } catch {
-      Issue.record(error, "\(story): SHOAL_CLUSTER_SEEDS=\(seed) make test ONLY=ClusterCampaignTests")
+      Issue.record(error, "\(scenario): SHOAL_CLUSTER_SEEDS=\(seed) make test ONLY=ClusterCampaignTests")
     }
   }
 }

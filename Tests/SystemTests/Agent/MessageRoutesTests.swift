@@ -44,10 +44,10 @@ struct MessageRoutesTests {
       #expect(long?.code == .refused)
       #expect(long?.message.contains("1048576") == true)
       #expect(long?.message.contains("NIO") == false)
-      let stranger = AdminClient(address: agent.server.address, timeout: .seconds(60))
+      let outsider = AdminClient(address: agent.server.address, timeout: .seconds(60))
       for attempt in [
-        { _ = try await stranger.send("x", to: "a") }, { _ = try await stranger.broadcast("x") },
-        { _ = try await stranger.ping("a") }, { try await stranger.listen { _ in } },
+        { _ = try await outsider.send("x", to: "a") }, { _ = try await outsider.broadcast("x") },
+        { _ = try await outsider.ping("a") }, { try await outsider.listen { _ in } },
       ] as [() async throws -> Void] {
         let error = await #expect(throws: AdminError.self) { try await attempt() }
         #expect(error?.code == .noToken)

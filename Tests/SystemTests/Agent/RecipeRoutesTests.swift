@@ -61,8 +61,8 @@ import Testing
       }
       #expect(try await call("GET", "").contains(#""consumers":{"a":4}"#))
       #expect(try await call("GET", "/publications?from=2&limit=1").contains("Grüße"))
-      let stranger = HTTPExchange(address: agent.server.address, timeout: .seconds(90))
-      #expect(try await stranger.perform("GET", "/v1/topics/log/publications").status == 401)
+      let outsider = HTTPExchange(address: agent.server.address, timeout: .seconds(90))
+      #expect(try await outsider.perform("GET", "/v1/topics/log/publications").status == 401)
       #expect(try await call("PUT", "", body: "count=9").hasPrefix("400"))
       for wrong in ["a/ack", "a/fetch?batchSize=1001", "a%2Fb/fetch"] {
         #expect(try await call("POST", "/consumers/\(wrong)").hasPrefix("400"))

@@ -30,9 +30,9 @@ struct StoreRoutesTests {
       #expect(try await ask("PUT", path, agent, body: "three", ("If-Match", tag)).status == 412)
       #expect(try await ask("PUT", path + "?ttl=soon", agent, body: "three").status == 400)
       #expect(try await ask("PUT", path + "?confirmation=most", agent, body: "three").status == 400)
-      let stranger = HTTPExchange(address: agent.server.address, timeout: .seconds(60))
+      let outsider = HTTPExchange(address: agent.server.address, timeout: .seconds(60))
       for path in [path, "/\(path)", "/v1//stores/sessions/entries/user%3A7/"] {
-        #expect(try await stranger.perform("GET", path, headers: [], body: Data()).status == 401, "\(path)")
+        #expect(try await outsider.perform("GET", path, headers: [], body: Data()).status == 401, "\(path)")
       }
       #expect(try await ask("PUT", path, agent, body: "four", ("If-Match", "W/\(tag), \"7\"")).status == 412)
       #expect(try await ask("PUT", path, agent, body: "four", ("If-Match", "*")).status == 204)

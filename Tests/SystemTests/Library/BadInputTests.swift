@@ -168,7 +168,7 @@ struct BadInputTests {
   @Test(
     "beyond 512 connections that have not proved themselves random ones are closed, and a node joins all the same",
     .enabled(if: FileLimit.raise(to: 4_096)))
-  func strangers() async throws {
+  func outsiders() async throws {
     let key = try MeshHarness.key()
     let node = try await Mesh.start(MeshHarness.configuration("a", key: key))
     var idle: [any Channel] = []

@@ -18,7 +18,7 @@ import Testing
   }
 
   @Test("two clusters that never knew each other become one, and the log says so")
-  func strangers() async throws {
+  func outsiders() async throws {
     let key = try MeshHarness.key()
     let log = LogLines()
     func start(_ name: String, at bind: String = "127.0.0.1:0", seed: Endpoint? = nil) async throws -> Mesh {

@@ -10,7 +10,7 @@ package struct BroadcastCounters: Sendable, Equatable {
   package var rerouted: UInt64 = 0
   package var malformed: UInt64 = 0
   /// Publications dropped because their publisher or sender is not a member.
-  package var strangers: UInt64 = 0
+  package var ofUnknownPublishers: UInt64 = 0
   /// Publications that this member has numbered as coordinator, in totally ordered topics.
   package var ordered: UInt64 = 0
   /// Number of times that this member has fallen out of total order, and missed publications.
@@ -23,7 +23,7 @@ package struct BroadcastCounters: Sendable, Equatable {
     [
       ("publications_published", published), ("publications_received", received), ("publications_relayed", relayed),
       ("publications_duplicate", duplicates), ("publications_missed", missed), ("publications_rerouted", rerouted),
-      ("publications_malformed", malformed), ("publications_of_strangers", strangers),
+      ("publications_malformed", malformed), ("publications_of_strangers", ofUnknownPublishers),
       ("publications_ordered", ordered), ("orders_broken", ordersBroken),
     ]
   }

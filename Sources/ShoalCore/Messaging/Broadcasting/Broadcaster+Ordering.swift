@@ -1,7 +1,7 @@
 /// Total order within the broadcaster: sends the messages of `TotalOrder`, and delivers ordered publications.
 extension Broadcaster {
   /// Notes which coordinator numbers the totally ordered publications from now on; nil for none.
-  package mutating func reignChanged(_ reign: OrderReign?, now: Instant, into outbox: inout BroadcastOutbox) {
+  package mutating func reignChanged(_ reign: SequencerTerm?, now: Instant, into outbox: inout BroadcastOutbox) {
     order.follow(reign, now: now)
     carryOutOrder(now: now, into: &outbox)
   }
@@ -20,7 +20,7 @@ extension Broadcaster {
     case .died(let member), .left(let member): peerGone(member.id, now: now, into: &outbox)
     case .reaped(let member): peerForgotten(member.id)
     case .coordinatorChanged(let reign):
-      reignChanged(reign.map { OrderReign(epoch: $0.epoch, sequencer: $0.coordinator) }, now: now, into: &outbox)
+      reignChanged(reign.map { SequencerTerm(epoch: $0.epoch, sequencer: $0.coordinator) }, now: now, into: &outbox)
     case .updated, .metadataChanged, .suspected, .admitted, .joinFailed, .isolated, .isolationEnded, .stopped: break
     }
   }
@@ -98,7 +98,7 @@ extension Broadcaster {
       message: publication.message, correlation: publication.correlation, topicName: publication.topic.name,
       context: publication.context, payload: publication.payload)
     order.arrived(
-      entry, reign: OrderReign(epoch: stamp.epoch, sequencer: publication.key.publisher), stable: stamp.stable,
+      entry, reign: SequencerTerm(epoch: stamp.epoch, sequencer: publication.key.publisher), stable: stamp.stable,
       now: now)
     carryOutOrder(now: now, into: &outbox)
   }
@@ -169,20 +169,21 @@ extension Broadcaster {
       stamp: OrderStamp(
         epoch: epoch, number: entry.number, stable: stable, publisher: entry.publisher,
         publisherNumber: entry.publisherNumber), payload: entry.payload)
-    let targets = ring(of: members).map { SpreadTarget(id: $0, first: nextOrdered) }
+    let targets = ring(of: members).map { BroadcastTarget(id: $0, first: nextOrdered) }
     nextOrdered += 1
-    let id = begin(Spread(publication, parent: nil))
+    let id = begin(InFlightBroadcast(publication, parent: nil))
     serve(targets, in: id, now: now, into: &outbox)
     settleIfDone(id, into: &outbox)
   }
 
-  private mutating func handOver(_ entry: OrderedEntry, under reign: OrderReign, into outbox: inout BroadcastOutbox) {
+  private mutating func handOver(_ entry: OrderedEntry, under reign: SequencerTerm, into outbox: inout BroadcastOutbox)
+  {
     counters.received += 1
     unhandledCost += entry.cost
     let publication = Publication(
       key: .init(publisher: entry.publisher, number: entry.publisherNumber), message: entry.message,
       correlation: entry.correlation, topic: entry.topic, name: "", context: entry.context, dependencies: [],
-      place: OrderPlace(reign: reign, number: entry.number), payload: entry.payload)
+      place: OrderPosition(reign: reign, number: entry.number), payload: entry.payload)
     outbox.events.append(.received(publication, missed: 0, cost: entry.cost, from: nil))
   }
 }

@@ -26,7 +26,7 @@ extension Broadcaster {
           hold(envelope, cost: cost, from: origin, now: now)
         }
         return
-      case .spreadReport: take(try SpreadReport(of: message), from: origin.peer, now: now, into: &outbox)
+      case .spreadReport: take(try RelayReport(of: message), from: origin.peer, now: now, into: &outbox)
       case .seriesQuery: answer(origin.peer, into: &outbox)
       case .seriesStart:
         let payload = message.payload
@@ -64,7 +64,8 @@ extension Broadcaster {
       take(envelope.publication, stamp, now: now, into: &outbox)
       return
     }
-    let arrival = Arrival(envelope: envelope, hold: Hold(key: envelope.publication.key, cost: cost, origin: origin))
+    let arrival = InboundPublication(
+      envelope: envelope, hold: WindowShare(key: envelope.publication.key, cost: cost, origin: origin))
     if unhandledCost > settings.waitingLimit {
       deferred.append(arrival)
     } else {
@@ -76,7 +77,7 @@ extension Broadcaster {
   private mutating func drop(_ envelope: PublicationEnvelope, from parent: NodeID, into outbox: inout BroadcastOutbox) {
     let key = envelope.publication.key
     if !envelope.targets.isEmpty, spreadOf[key] == nil {
-      let id = begin(Spread(envelope.publication, parent: parent))
+      let id = begin(InFlightBroadcast(envelope.publication, parent: parent))
       spreads[id]?.failed = envelope.targets.map { ($0.id, .refused(.tooLong)) }
       settleIfDone(id, into: &outbox)
     }
@@ -108,7 +109,7 @@ extension Broadcaster {
       serve(more, in: id, now: now, into: &outbox)
       return
     }
-    let id = begin(Spread(envelope.publication, parent: parent))
+    let id = begin(InFlightBroadcast(envelope.publication, parent: parent))
     if relayedBytes > settings.relayLimit {
       spreads[id]?.failed = others.map { ($0.id, .refused(.full)) }
     } else {
@@ -119,27 +120,29 @@ extension Broadcaster {
 
   // MARK: Putting publications in order
 
-  private mutating func sort(_ arrival: Arrival, now: Instant, into outbox: inout BroadcastOutbox) {
+  private mutating func sort(_ arrival: InboundPublication, now: Instant, into outbox: inout BroadcastOutbox) {
     let publication = arrival.envelope.publication
     let publisher = publication.key.publisher
-    var hold: Hold? = arrival.hold
-    guard Jump.isAcceptable(from: series[publisher]?.next ?? arrival.envelope.first, to: publication.key.number) else {
+    var hold: WindowShare? = arrival.hold
+    guard
+      IncrementLimit.isAcceptable(from: series[publisher]?.next ?? arrival.envelope.first, to: publication.key.number)
+    else {
       counters.malformed += 1
       outbox.actions.append(.consumed(cost: arrival.hold.cost, from: arrival.hold.origin))
       return
     }
     if series[publisher] == nil, arrival.envelope.first > 1 { outbox.events.append(.lateStart(publisher: publisher)) }
     open(publisher, first: arrival.envelope.first)
-    var ready: [Series.Next] = []
+    var ready: [ReorderBuffer.Next] = []
     if plantedBug == .ignoresOrder {
-      ready = [Series.Next(publication: publication, missed: 0)]
+      ready = [ReorderBuffer.Next(publication: publication, missed: 0)]
     } else {
       let taken = inSeries(publisher, into: &outbox) {
         $0.take(publication, first: arrival.envelope.first, into: &ready)
       }
       if taken == .late {
         counters.duplicates += 1
-        if plantedBug == .takesTwice { ready.append(Series.Next(publication: publication, missed: 0)) }
+        if plantedBug == .takesTwice { ready.append(ReorderBuffer.Next(publication: publication, missed: 0)) }
       }
     }
     hand(over: ready, hold: &hold, into: &outbox)
@@ -156,15 +159,16 @@ extension Broadcaster {
   /// Starts to track the publications of a new publisher. Publishers over `publisherLimit` are ignored.
   mutating func open(_ publisher: NodeID, first: UInt64) {
     if series[publisher] == nil, series.count < BroadcastSettings.publisherLimit {
-      series[publisher] = Series(first: first)
+      series[publisher] = ReorderBuffer(first: first)
     }
   }
 
-  /// Changes a publisher's `Series`, which puts its publications in order. Keeps `waitingCost`, the bytes of waiting
+  /// Changes a publisher's `ReorderBuffer`, which puts its publications in order. Keeps `waitingCost`, the bytes of waiting
   /// publications, up to date, and reports the publications that were given up.
   @discardableResult
   private mutating func inSeries<Result>(
-    _ publisher: NodeID, lostTopic: Topic? = nil, into outbox: inout BroadcastOutbox, _ body: (inout Series) -> Result
+    _ publisher: NodeID, lostTopic: Topic? = nil, into outbox: inout BroadcastOutbox,
+    _ body: (inout ReorderBuffer) -> Result
   ) -> Result? {
     guard var one = series[publisher] else { return nil }
     // The series is taken out of the dictionary while it changes. Otherwise it would be copied.
@@ -180,7 +184,7 @@ extension Broadcaster {
   }
 
   private mutating func hand(
-    over ready: [Series.Next], hold: inout Hold?, into outbox: inout BroadcastOutbox
+    over ready: [ReorderBuffer.Next], hold: inout WindowShare?, into outbox: inout BroadcastOutbox
   ) {
     for next in ready {
       counters.missed &+= next.missed
@@ -192,28 +196,30 @@ extension Broadcaster {
       }
       // Without a subscriber here, the publication is dropped.
       guard followsCausal(topic) else { continue }
-      waitingCost += Series.cost(of: next.publication)
+      waitingCost += ReorderBuffer.cost(of: next.publication)
       causal[topic]?.add(next)
     }
     releaseCausal(hold: &hold, into: &outbox)
   }
 
-  private mutating func hand(over next: Series.Next, hold: inout Hold?, into outbox: inout BroadcastOutbox) {
+  private mutating func hand(
+    over next: ReorderBuffer.Next, hold: inout WindowShare?, into outbox: inout BroadcastOutbox
+  ) {
     counters.received += 1
     let missed = plantedBug == .hidesGaps ? 0 : next.missed
     if let direct = hold, direct.key == next.publication.key {
       hold = nil
       outbox.events.append(.received(next.publication, missed: missed, cost: direct.cost, from: direct.origin))
     } else {
-      let cost = Series.cost(of: next.publication)
+      let cost = ReorderBuffer.cost(of: next.publication)
       unhandledCost += cost
       outbox.events.append(.received(next.publication, missed: missed, cost: cost, from: nil))
     }
   }
 
-  private mutating func releaseCausal(hold: inout Hold?, into outbox: inout BroadcastOutbox) {
+  private mutating func releaseCausal(hold: inout WindowShare?, into outbox: inout BroadcastOutbox) {
     for topic in waitingTopics {
-      var ready: [Series.Next] = []
+      var ready: [ReorderBuffer.Next] = []
       causal[topic]?.release(into: &ready) { [series, identity] in
         Self.isTaken($0, series: series, identity: identity)
       }
@@ -222,10 +228,10 @@ extension Broadcaster {
   }
 
   private mutating func handCausal(
-    over ready: [Series.Next], hold: inout Hold?, into outbox: inout BroadcastOutbox
+    over ready: [ReorderBuffer.Next], hold: inout WindowShare?, into outbox: inout BroadcastOutbox
   ) {
     for next in ready {
-      waitingCost -= Series.cost(of: next.publication)
+      waitingCost -= ReorderBuffer.cost(of: next.publication)
       hand(over: next, hold: &hold, into: &outbox)
     }
   }
@@ -236,7 +242,7 @@ extension Broadcaster {
   }
 
   private static func isTaken(
-    _ dependency: Publication.Dependency, series: [NodeID: Series], identity: NodeID
+    _ dependency: Publication.Dependency, series: [NodeID: ReorderBuffer], identity: NodeID
   ) -> Bool {
     dependency.publisher == identity || series[dependency.publisher].map { $0.next > dependency.number } ?? false
   }
@@ -267,16 +273,16 @@ extension Broadcaster {
     guard waitingCost == before else { return }
     // Nothing was missing: two publications wait for each other, which only forged dependencies can cause. So the first
     // is delivered.
-    var ready: [Series.Next] = []
-    var hold: Hold?
+    var ready: [ReorderBuffer.Next] = []
+    var hold: WindowShare?
     causal[topic]?.releaseFirst(into: &ready)
     handCausal(over: ready, hold: &hold, into: &outbox)
     releaseCausal(hold: &hold, into: &outbox)
   }
 
   private mutating func skipGap(of publisher: NodeID, into outbox: inout BroadcastOutbox) {
-    var ready: [Series.Next] = []
-    var hold: Hold?
+    var ready: [ReorderBuffer.Next] = []
+    var hold: WindowShare?
     inSeries(publisher, into: &outbox) { $0.skipGap(into: &ready) }
     hand(over: ready, hold: &hold, into: &outbox)
   }
@@ -337,12 +343,12 @@ extension Broadcaster {
   private mutating func start(
     _ publisher: NodeID, at first: UInt64, lostTopic: Topic? = nil, into outbox: inout BroadcastOutbox
   ) {
-    guard Jump.isAcceptable(from: series[publisher]?.next ?? first, to: first) else {
+    guard IncrementLimit.isAcceptable(from: series[publisher]?.next ?? first, to: first) else {
       counters.malformed += 1
       return
     }
-    var ready: [Series.Next] = []
-    var hold: Hold?
+    var ready: [ReorderBuffer.Next] = []
+    var hold: WindowShare?
     if series[publisher] == nil, first > 1 { outbox.events.append(.lateStart(publisher: publisher)) }
     open(publisher, first: first)
     inSeries(publisher, lostTopic: lostTopic, into: &outbox) { $0.skip(to: first, into: &ready) }
@@ -366,7 +372,7 @@ extension Broadcaster {
       open(publisher, first: number)
       if series[publisher]?.hasDelivered == false {
         // The missing publications may be older than this member, so they need not be a gap.
-        var none: [Series.Next] = []
+        var none: [ReorderBuffer.Next] = []
         series[publisher]?.skip(to: number + 1, into: &none)
         if series[publisher]?.takeGap() != 0 { outbox.events.append(.lateStart(publisher: publisher)) }
       }
@@ -399,13 +405,13 @@ extension Broadcaster {
 }
 
 /// Received publication, with the part of its sender's flow-control window that it still takes.
-struct Arrival {
+struct InboundPublication {
   let envelope: PublicationEnvelope
-  let hold: Hold
+  let hold: WindowShare
 }
 
 /// Part of a sender's flow-control window that a publication takes until it is handled or has to wait.
-struct Hold {
+struct WindowShare {
   let key: Publication.Key
   let cost: Int
   let origin: MessengerEvent.Origin

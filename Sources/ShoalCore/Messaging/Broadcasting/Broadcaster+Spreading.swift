@@ -2,18 +2,18 @@
 extension Broadcaster {
   /// Sends a publication to members: directly when they are few, otherwise through relays.
   mutating func serve(
-    _ targets: [SpreadTarget], in id: UInt64, now: Instant, into outbox: inout BroadcastOutbox
+    _ targets: [BroadcastTarget], in id: UInt64, now: Instant, into outbox: inout BroadcastOutbox
   ) {
     guard !targets.isEmpty else { return }
-    for (child, rest) in Spread.arcs(of: targets, fanOut: settings.fanOut) {
-      let branch = Spread.Branch(child: child, rest: rest, checkAt: now + settings.patience)
+    for (child, rest) in InFlightBroadcast.arcs(of: targets, fanOut: settings.fanOut) {
+      let branch = InFlightBroadcast.Branch(child: child, rest: rest, checkAt: now + settings.patience)
       spreads[id]?.branches.append(branch)
       send(branch, in: id, into: &outbox)
     }
     if targets.count > settings.fanOut { timers.set(.patience, key: id, at: now + settings.patience) }
   }
 
-  private mutating func send(_ branch: Spread.Branch, in id: UInt64, into outbox: inout BroadcastOutbox) {
+  private mutating func send(_ branch: InFlightBroadcast.Branch, in id: UInt64, into outbox: inout BroadcastOutbox) {
     guard let publication = spreads[id]?.publication else { return }
     let number = takeMessageNumber()
     let envelope = PublicationEnvelope(publication, first: branch.child.first, targets: branch.rest)
@@ -129,7 +129,7 @@ extension Broadcaster {
   }
 
   private mutating func reroute(
-    _ targets: [SpreadTarget], in id: UInt64, now: Instant, into outbox: inout BroadcastOutbox
+    _ targets: [BroadcastTarget], in id: UInt64, now: Instant, into outbox: inout BroadcastOutbox
   ) {
     guard !targets.isEmpty else { return }
     if plantedBug == .trustsDeadRelays {
@@ -183,7 +183,7 @@ extension Broadcaster {
   private mutating func writeReport(_ id: UInt64, into outbox: inout BroadcastOutbox) {
     guard let spread = spreads[id], let parent = spread.parent else { return }
     spreads[id]?.isReportDue = false
-    var report = SpreadReport(spread.publication.key)
+    var report = RelayReport(spread.publication.key)
     report.acknowledged = spread.acknowledged
     report.failed = spread.failed.map { $0.id }
     guard !report.isEmpty else { return }
@@ -199,7 +199,7 @@ extension Broadcaster {
   // MARK: Reports of relays about which members have a publication
 
   mutating func take(
-    _ report: SpreadReport, from child: NodeID, now: Instant, into outbox: inout BroadcastOutbox
+    _ report: RelayReport, from child: NodeID, now: Instant, into outbox: inout BroadcastOutbox
   ) {
     guard let id = spreadOf[report.key] else { return }
     if let settled = spreads[id]?.settle(report.acknowledged), !settled.isEmpty {
@@ -270,7 +270,7 @@ extension Broadcaster {
       case .patience: checkRelays(of: timer.key, now: now, into: &outbox)
       case .report: if spreads[timer.key]?.isReportDue == true { writeReport(timer.key, into: &outbox) }
       case .gaps: askForGaps(now: now, into: &outbox)
-      case .strangers: parkStrangers(now: now, into: &outbox)
+      case .unknownPublishers: parkUnknown(now: now, into: &outbox)
       }
     }
     order.advance(to: now)
@@ -280,7 +280,7 @@ extension Broadcaster {
   /// Finds relays that were silent for too long, and sends the publication another way to the members that they served.
   private mutating func checkRelays(of id: UInt64, now: Instant, into outbox: inout BroadcastOutbox) {
     guard let spread = spreads[id] else { return }
-    var silent: [SpreadTarget] = []
+    var silent: [BroadcastTarget] = []
     var next: Instant?
     for position in spread.branches.indices.reversed() where !spread.branches[position].rest.isEmpty {
       let checkAt = spread.branches[position].checkAt

@@ -35,7 +35,7 @@ package struct Broadcaster: ~Copyable {
   private var nextMessage: UInt64 = 1
 
   /// Publications that this member is sending or relaying, each under a number that only this member uses.
-  var spreads: [UInt64: Spread] = [:]
+  var spreads: [UInt64: InFlightBroadcast] = [:]
   private var nextSpread: UInt64 = 1
   // For each publication that is being sent or relayed, its number in `spreads`. Never iterated, because a dictionary's
   // order differs from run to run.
@@ -52,7 +52,7 @@ package struct Broadcaster: ~Copyable {
   /// back.
   var firstOf: [NodeID: UInt64] = [:]
 
-  var series: [NodeID: Series] = [:]
+  var series: [NodeID: ReorderBuffer] = [:]
   /// Publishers that are no longer members, but whose last publication number is still kept.
   var forgotten: Set<NodeID> = []
   var forgottenInOrder = Fifo<NodeID>()
@@ -73,7 +73,7 @@ package struct Broadcaster: ~Copyable {
   /// Bytes of publications that the application has yet to handle, without those that still count against their
   /// sender's flow-control window. Beyond the limit, new arrivals wait.
   package internal(set) var unhandledCost = 0
-  var deferred = Fifo<Arrival>()
+  var deferred = Fifo<InboundPublication>()
   /// Last publication of each other member in topics of order `.latest`, for new subscribers here. `ownLatest` has
   /// those of this member, for members that join.
   var latest: LatestValues
@@ -91,8 +91,8 @@ package struct Broadcaster: ~Copyable {
   /// For each member, the topics whose last publication has to be sent to it again, because it was not delivered.
   var owedLatest: [NodeID: Set<Topic>] = [:]
   /// Publications of unknown publishers, held for a few seconds each.
-  var strangers: [Stranger] = []
-  var parked = ParkedStrangers()
+  var awaitingPublisher: [ParkedPublication] = []
+  var parked = ParkedPublications()
 
   var order: TotalOrder
   /// Number of the next publication that this member sends as sequencer. The separate range leaves no gaps in
@@ -152,9 +152,9 @@ package struct Broadcaster: ~Copyable {
     let targets = ring(of: members).map { id in
       let first = firstOf[id] ?? number
       firstOf[id] = first
-      return SpreadTarget(id: id, first: first)
+      return BroadcastTarget(id: id, first: first)
     }
-    let id = begin(Spread(publication, parent: nil))
+    let id = begin(InFlightBroadcast(publication, parent: nil))
     serve(targets, in: id, now: now, into: &outbox)
     settleIfDone(id, into: &outbox)
   }
@@ -224,7 +224,7 @@ package struct Broadcaster: ~Copyable {
     order = TotalOrder(identity: identity, settings: order.settings)
   }
 
-  mutating func begin(_ spread: Spread) -> UInt64 {
+  mutating func begin(_ spread: InFlightBroadcast) -> UInt64 {
     let id = nextSpread
     nextSpread += 1
     spreads[id] = spread
@@ -258,7 +258,7 @@ enum BroadcastTimer: UInt8, BitwiseCopyable {
   /// Ask publishers for missing publications.
   case gaps
   /// Drop publications whose publisher is still unknown.
-  case strangers
+  case unknownPublishers
 }
 
 /// The configuration as the broadcaster uses it.

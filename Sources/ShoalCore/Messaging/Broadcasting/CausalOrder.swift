@@ -1,7 +1,7 @@
 /// Holds back the publications of one causal topic until everything that they depend on was delivered.
 struct CausalOrder {
   private struct Held {
-    let next: Series.Next
+    let next: ReorderBuffer.Next
 
     var dependencies: [Publication.Dependency] { next.publication.dependencies }
   }
@@ -21,20 +21,20 @@ struct CausalOrder {
     clock.map { Publication.Dependency(publisher: $0.key, number: $0.value) }.sorted { $0.publisher < $1.publisher }
   }
 
-  mutating func add(_ next: Series.Next) {
+  mutating func add(_ next: ReorderBuffer.Next) {
     let publisher = next.publication.key.publisher
     if held[publisher] == nil {
       held[publisher] = Fifo()
       waiting.append(publisher)
     }
     held[publisher]?.append(Held(next: next))
-    cost += Series.cost(of: next.publication)
+    cost += ReorderBuffer.cost(of: next.publication)
   }
 
   /// Delivers all publications whose dependencies are met.
   ///
   /// - Parameter isTaken: whether a publication has arrived here, or was given up.
-  mutating func release(into ready: inout [Series.Next], isTaken: (Publication.Dependency) -> Bool) {
+  mutating func release(into ready: inout [ReorderBuffer.Next], isTaken: (Publication.Dependency) -> Bool) {
     var isProgress = true
     while isProgress {
       isProgress = false
@@ -54,10 +54,10 @@ struct CausalOrder {
     return first.next.publication.key.number > dependency.number
   }
 
-  private mutating func handOverFirst(of publisher: NodeID, into ready: inout [Series.Next]) {
+  private mutating func handOverFirst(of publisher: NodeID, into ready: inout [ReorderBuffer.Next]) {
     guard let next = held[publisher]?.popFirst()?.next else { return }
     if held[publisher]?.isEmpty == true { held[publisher] = nil }
-    cost -= Series.cost(of: next.publication)
+    cost -= ReorderBuffer.cost(of: next.publication)
     clock[publisher] = next.publication.key.number
     ready.append(next)
   }
@@ -87,7 +87,7 @@ struct CausalOrder {
   var firstAwaited: [Publication.Dependency] { waiting.first.flatMap { held[$0]?.first?.dependencies } ?? [] }
 
   /// Delivers the publication that has waited longest, whatever it depends on.
-  mutating func releaseFirst(into ready: inout [Series.Next]) {
+  mutating func releaseFirst(into ready: inout [ReorderBuffer.Next]) {
     guard let publisher = waiting.first else { return }
     handOverFirst(of: publisher, into: &ready)
     waiting.removeAll { held[$0] == nil }

@@ -48,8 +48,8 @@ extension Publication {
     topic = try Topic(from: &reader)
     context = try MessageContext(from: &reader)
     if topic.order == .total {
-      let reign = OrderReign(epoch: try reader.readVarint(), sequencer: .unknown)
-      place = OrderPlace(reign: reign, number: try reader.readOrderNumber())
+      let reign = SequencerTerm(epoch: try reader.readVarint(), sequencer: .unknown)
+      place = OrderPosition(reign: reign, number: try reader.readOrderNumber())
     }
     var content: [UInt8] = []
     content.write(try reader.readSpan(try reader.readLength()))
@@ -70,7 +70,7 @@ extension Topic {
 extension Broadcaster {
   /// Delivers a publication that this member has already, such as its own, to its application.
   mutating func echo(_ publication: Publication, into outbox: inout BroadcastOutbox) {
-    let cost = Series.cost(of: publication)
+    let cost = ReorderBuffer.cost(of: publication)
     unhandledCost += cost
     outbox.events.append(.received(publication, missed: 0, cost: cost, from: nil))
   }

@@ -67,7 +67,7 @@ struct LatestValues {
   }
 
   private static func cost(of publication: Publication) -> Int {
-    Series.cost(of: publication) + publication.topic.name.utf8.count + publication.name.utf8.count
+    ReorderBuffer.cost(of: publication) + publication.topic.name.utf8.count + publication.name.utf8.count
   }
 }
 

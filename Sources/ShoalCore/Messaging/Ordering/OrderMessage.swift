@@ -16,8 +16,8 @@
 enum OrderMessage: Equatable {
   case attend
   case collect
-  case holdings(OrderHoldings)
-  case opening(OrderOpening)
+  case holdings(OrderedLogSummary)
+  case opening(SequencerStart)
   case fetch(after: UInt64)
   case entries([OrderedEntry])
   /// - Parameter previous: number of the same publisher's publication that must come before this one; 0 for none.
@@ -37,7 +37,7 @@ enum OrderMessage: Equatable {
 }
 
 /// Ordered publications that a member has.
-struct OrderHoldings: Equatable {
+struct OrderedLogSummary: Equatable {
   /// Coordinators that have numbered the publications that the member has; empty when the member takes part in no total
   /// order.
   var history: OrderHistory
@@ -49,7 +49,7 @@ struct OrderHoldings: Equatable {
 }
 
 /// Tells members where the total order of publications continues under a coordinator.
-struct OrderOpening: Equatable {
+struct SequencerStart: Equatable {
   var history: OrderHistory
   /// Members can fetch all publications after this number.
   var base: UInt64
@@ -146,14 +146,14 @@ extension OrderMessage {
       let base = try reader.readOrderNumber()
       let top = try reader.readOrderNumber()
       guard base <= top else { throw .malformed }
-      return .holdings(OrderHoldings(history: history, begin: begin, base: base, top: top))
+      return .holdings(OrderedLogSummary(history: history, begin: begin, base: base, top: top))
     case .opening:
       let history = try OrderHistory(from: &reader)
       let base = try reader.readOrderNumber()
       let top = try reader.readOrderNumber()
       guard base <= top, !history.isEmpty else { throw .malformed }
       return .opening(
-        OrderOpening(history: history, base: base, top: top, members: try reader.readOrderNumber()))
+        SequencerStart(history: history, base: base, top: top, members: try reader.readOrderNumber()))
     case .fetch: return .fetch(after: try reader.readOrderNumber())
     case .entries:
       var entries: [OrderedEntry] = []
@@ -193,7 +193,7 @@ extension OrderHistory {
     guard count <= Self.limit else { throw .malformed }
     var segments: [Segment] = []
     for _ in 0..<count {
-      let reign = OrderReign(epoch: try reader.readVarint(), sequencer: try reader.readNodeID())
+      let reign = SequencerTerm(epoch: try reader.readVarint(), sequencer: try reader.readNodeID())
       segments.append(Segment(reign: reign, first: try reader.readOrderNumber()))
     }
     self.init(segments: segments)

@@ -6,14 +6,14 @@ struct Sequencer {
     /// Waits for the list of living members.
     case awaitingMembers
     /// Asks the members which ordered publications they have.
-    case collecting(Handover)
+    case collecting(SequencerRecovery)
     /// Fetches missing publications from the member that has the most.
     case fetching(from: NodeID, upTo: UInt64, since: Instant)
     /// Gives numbers to new publications.
     case open
   }
 
-  let reign: OrderReign
+  let reign: SequencerTerm
   var phase = Phase.idle
   /// All living members except the coordinator itself, sorted by NodeID.
   private(set) var members: [NodeID] = []
@@ -37,7 +37,7 @@ struct Sequencer {
   /// How long a slow member may block new publications when memory is full. Then the order continues without it.
   static let patience = Nanoseconds.seconds(10)
 
-  init(_ reign: OrderReign) { self.reign = reign }
+  init(_ reign: SequencerTerm) { self.reign = reign }
 
   var isOpen: Bool { if case .open = phase { true } else { false } }
   var isIdle: Bool { if case .idle = phase { true } else { false } }

@@ -25,7 +25,7 @@ extension TotalOrder {
     }
   }
 
-  var holdings: OrderHoldings { OrderHoldings(history: history, begin: begin, base: log.base, top: log.top) }
+  var holdings: OrderedLogSummary { OrderedLogSummary(history: history, begin: begin, base: log.base, top: log.top) }
 
   private mutating func answerFetch(after: UInt64) {
     guard after >= log.base else { return }
@@ -34,7 +34,7 @@ extension TotalOrder {
 
   // MARK: Continuing the order under a new coordinator
 
-  private mutating func open(_ opening: OrderOpening, now: Instant) {
+  private mutating func open(_ opening: SequencerStart, now: Instant) {
     guard let followed, opening.history.last == followed, sequencer == nil else { return }
     heldDelay = OrderSettings.heldDelay(members: opening.members)
     let isInPlace = opening.history.contains(log.top, of: history.last) && log.top >= opening.base
@@ -77,7 +77,7 @@ extension TotalOrder {
   // MARK: Receiving numbered publications
 
   /// Handles a publication that the sequencer has numbered. It may have come through relays.
-  mutating func arrived(_ entry: OrderedEntry, reign: OrderReign, stable: UInt64, now: Instant) {
+  mutating func arrived(_ entry: OrderedEntry, reign: SequencerTerm, stable: UInt64, now: Instant) {
     guard sequencer == nil else { return }
     if plantedBug == .takesOldReigns, entry.number == log.top + 1 { return append(entry, now: now) }
     guard isInstalled, reign == followed else { return }

@@ -80,7 +80,7 @@ extension TotalOrder {
 
   private mutating func collect(now: Instant) {
     guard let members = sequencer?.members else { return }
-    var handover = Handover(since: now)
+    var handover = SequencerRecovery(since: now)
     handover.take(holdings, from: identity)
     sequencer?.phase = .collecting(handover)
     if plantedBug == .collectsNothing { return decide(handover, now: now) }
@@ -88,7 +88,7 @@ extension TotalOrder {
     decideIfComplete(now: now)
   }
 
-  private mutating func take(_ holdings: OrderHoldings, from peer: NodeID, now: Instant) {
+  private mutating func take(_ holdings: OrderedLogSummary, from peer: NodeID, now: Instant) {
     guard case .collecting(var handover) = sequencer?.phase else { return }
     handover.take(holdings, from: peer)
     sequencer?.phase = .collecting(handover)
@@ -102,7 +102,7 @@ extension TotalOrder {
     decide(handover, now: now)
   }
 
-  private mutating func decide(_ handover: Handover, now: Instant) {
+  private mutating func decide(_ handover: SequencerRecovery, now: Instant) {
     guard let members = sequencer?.members, let decision = handover.decide(among: [identity] + members) else {
       // No member has any ordered publication, so this coordinator starts the first order.
       return begin(now: now)
@@ -156,7 +156,7 @@ extension TotalOrder {
   private mutating func tellOpening(to peer: NodeID) {
     guard let members = sequencer?.members.count else { return }
     tell(
-      .opening(OrderOpening(history: history, base: log.base, top: log.top, members: UInt64(members) + 1)), to: peer)
+      .opening(SequencerStart(history: history, base: log.base, top: log.top, members: UInt64(members) + 1)), to: peer)
   }
 
   private mutating func answerFetch(by peer: NodeID, after: UInt64) {
@@ -224,10 +224,10 @@ extension TotalOrder {
     case .idle: break
     case .awaitingMembers: effects.append(.askForMembers)
     case .collecting(let handover):
-      if now >= handover.since + Handover.patience { return decide(handover, now: now) }
+      if now >= handover.since + SequencerRecovery.patience { return decide(handover, now: now) }
       for id in sequencer.members where !handover.hasReported(id) { tell(.collect, to: id) }
     case .fetching(let source, _, let since):
-      if now >= since + Handover.patience { return collect(now: now) }
+      if now >= since + SequencerRecovery.patience { return collect(now: now) }
       tell(.fetch(after: log.top), to: source)
     case .open: tickOpen(sequencer, now: now)
     }

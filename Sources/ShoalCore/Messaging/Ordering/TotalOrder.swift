@@ -24,8 +24,8 @@ struct TotalOrder {
 
   /// Coordinator whose totally ordered publications this member accepts now; nil for none. Those of other coordinators
   /// are ignored.
-  private(set) var followed: OrderReign?
-  private var highest: OrderReign?
+  private(set) var followed: SequencerTerm?
+  private var highest: SequencerTerm?
   /// Coordinators that have numbered the publications in `log`. Empty while this member takes part in no total order.
   var history = OrderHistory()
   var log = OrderLog()
@@ -89,7 +89,7 @@ struct TotalOrder {
   // MARK: Following the coordinator
 
   /// From now on, accepts totally ordered publications from another coordinator only, or from none.
-  mutating func follow(_ reign: OrderReign?, now: Instant) {
+  mutating func follow(_ reign: SequencerTerm?, now: Instant) {
     guard reign != followed else { return }
     // Epochs only rise, so a coordinator with a lower epoch is outdated.
     followed = reign.flatMap { reign in highest.map { reign >= $0 } ?? true ? reign : nil }
@@ -134,7 +134,7 @@ struct TotalOrder {
 
   /// Takes the next publication for the application, and the coordinator under which it is delivered; nil while there
   /// is none.
-  mutating func takeNext() -> (entry: OrderedEntry, reign: OrderReign)? {
+  mutating func takeNext() -> (entry: OrderedEntry, reign: SequencerTerm)? {
     // A new sequencer delivers nothing while it fetches publications. It delivers them later, under its own epoch.
     guard sequencer?.isFetching != true, let reign = history.last, let entry = log[delivered + 1] else { return nil }
     delivered += 1

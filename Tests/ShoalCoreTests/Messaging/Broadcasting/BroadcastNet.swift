@@ -152,7 +152,7 @@ struct BroadcastNet {
   /// Lets members follow a reign. Its coordinator holds exactly these members alive.
   mutating func follow(_ coordinator: Int, epoch: UInt64, by nodes: [Int]) {
     views[coordinator] = nodes
-    let reign = OrderReign(epoch: epoch, sequencer: ids[coordinator])
+    let reign = SequencerTerm(epoch: epoch, sequencer: ids[coordinator])
     for index in nodes where isAlive[index] {
       act(index) { broadcaster, now, outbox in broadcaster.reignChanged(reign, now: now, into: &outbox) }
     }

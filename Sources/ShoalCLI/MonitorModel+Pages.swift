@@ -1,0 +1,84 @@
+#if Tools
+import ShoalAdmin
+import ShoalCore
+
+extension MonitorModel {
+  /// The number of rows that a page has for its text.
+  var pageHeight: Int { max(1, size.rows - footer.count) }
+
+  /// The text of a page, wrapped for the terminal.
+  func text(of page: Page) -> [String] {
+    switch page {
+    case .help: Self.help.flatMap { wrapped($0, indent: 14) }
+    case .verdict: verdictInFull
+    case .events:
+      timeline.lines.flatMap { line in
+        let time = RecordReport.clock(line.time).prefix(19)
+        return wrapped("\(time)Z \(line.name)\(line.name.isEmpty ? "" : " ")\(line.text)")
+      }
+    case .why(let member, let text): (text ?? ["Asking the agent about \(member) …"]).flatMap { wrapped($0) }
+    }
+  }
+
+  private var verdictInFull: [String] {
+    guard let health = status?.health else { return wrapped("The agent has sent no verdict yet.") }
+    guard !health.findings.isEmpty else { return wrapped("\(health.level): \(health.summary)") }
+    return health.findings.flatMap { finding in
+      wrapped("\(finding.level): \(finding.cause)") + wrapped("  \(finding.effect)") + wrapped("  \(finding.remedy)")
+    }
+  }
+
+  private static let help = [
+    "j k ↓ ↑       go through the members; h l ← → to the next column",
+    "g G           go to the first or the last member",
+    "PageUp PageDn go half a screen",
+    "Enter         say why the chosen member is as it is; again to ask anew",
+    "/             show only members whose name or tags contain a text",
+    "d             drain the chosen member, or end its drain",
+    "v             show the whole verdict",
+    "e             show all events that are known",
+    "Esc           go back; among the members, end the filter and go to the top",
+    "q Ctrl-C      quit; q goes back from a page",
+    "",
+    "? suspect     others got no answer, and it may be declared dead",
+    "… silent      it does not answer the agent that is asked",
+    "✕ dead        it was declared dead",
+    "‖ draining    an operator has it give its work to others",
+    "★             the coordinator",
+    "",
+    "Times are UTC, by the agent's clock.",
+  ]
+
+  // MARK: Footer
+
+  /// The lines at the bottom: what the keys do now, and the result of the last request.
+  var footer: [String] {
+    let paint = TerminalColours(hasColours: hasColours)
+    switch mode {
+    case .members: return (notice.map { wrapped($0) } ?? []).map { paint($0, .yellow) } + [keys]
+    case .typingFilter:
+      let typed = TerminalText.shortened(TerminalText.line("/\(filter)"), width: size.columns - 1)
+      let hint = "  Enter keeps the filter, Esc ends it"
+      let isRoom = TerminalText.width(of: typed) + 1 + TerminalText.width(of: hint) <= size.columns
+      return [typed + paint(" ", isChosen: true) + (isRoom ? hint : "")]
+    case .question(let member, true):
+      return wrapped("Drain \(member)? It gives its work to others. y/n").map { paint($0, .yellow) }
+    case .question(let member, false):
+      return wrapped("End the drain of \(member)? It takes part in everything again. y/n").map { paint($0, .yellow) }
+    case .page: return [Self.fitting(["g/G ends", "j/k scroll", "q back"], width: size.columns)]
+    }
+  }
+
+  private var keys: String {
+    let drain = chosenMember?.standing == .draining ? "d undrain" : "d drain"
+    return Self.fitting(["j/k move", drain, "/ filter", "Enter why", "? keys", "q quit"], width: size.columns)
+  }
+
+  /// Joins the hints about keys that fit. The first ones are left out if there is no room for all.
+  private static func fitting(_ hints: [String], width: Int) -> String {
+    var hints = hints[...]
+    while hints.count > 1, hints.joined(separator: "  ").count > width { hints.removeFirst() }
+    return hints.joined(separator: "  ")
+  }
+}
+#endif

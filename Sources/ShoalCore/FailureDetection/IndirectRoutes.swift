@@ -1,0 +1,33 @@
+/// Members that lately answered through a helper or over TCP, but not to direct pings. These members are running, but
+/// the network between them and this member is broken.
+struct IndirectRoutes {
+  struct Entry {
+    let id: NodeID
+    /// The helper through which the member answered; nil when it answered over TCP.
+    var helper: NodeID?
+    /// When the member was first reached only in this indirect way, in wall clock milliseconds.
+    let since: UInt64
+  }
+
+  /// The most members in the list. When it is full, the oldest entry is dropped. A missing entry only delays
+  /// the choice of a helper, and a coordinator's step aside.
+  static let limit = 32
+
+  private(set) var entries: [Entry] = []
+
+  mutating func note(_ id: NodeID, via helper: NodeID?, wallMilliseconds: UInt64) {
+    if let position = entries.firstIndex(where: { $0.id == id }) {
+      entries[position].helper = helper
+      return
+    }
+    if entries.count >= Self.limit { entries.removeFirst() }
+    entries.append(Entry(id: id, helper: helper, since: wallMilliseconds))
+  }
+
+  mutating func remove(_ id: NodeID) {
+    guard !entries.isEmpty else { return }
+    entries.removeAll { $0.id == id }
+  }
+
+  subscript(id: NodeID) -> Entry? { entries.first { $0.id == id } }
+}

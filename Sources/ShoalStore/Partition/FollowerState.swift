@@ -1,0 +1,195 @@
+import ShoalCore
+
+/// What a member with a copy of a partition knows of the partition's owner, and until when it has promised to accept no
+/// other owner.
+struct FollowerState {
+  /// Time for which this member accepts no other owner after it has applied changes from the present one. It is a
+  /// little longer than the owner's lease, since clocks differ in rate.
+  private static let promise = FollowerProgress.lease * 11 / 10
+
+  /// The owner of the partition, according to the latest map that this member knows.
+  private(set) var leader: (version: PlacementMap.Version, id: NodeID)?
+  /// Version of the partition map by which the present owner got the partition, as that owner has reported it.
+  private(set) var tenureOfLeader: PlacementMap.Version?
+  /// Number of the session in which the owner sends patches (changed entries), chosen by this member; 0 for no session.
+  private(set) var session: UInt64 = 0
+  private var patches: UInt64 = 0
+  /// Whether the partition's owner has sent all entries that this copy lacked when its present session with the owner
+  /// began.
+  private(set) var isWhole = false
+  /// Owners that may still rely on this member to accept no other owner, each until `end`.
+  private var promises: [(to: NodeID, end: Duration)] = []
+
+  // MARK: The partition's owner
+
+  /// Makes this member the partition's owner, as of a version of the partition map.
+  ///
+  /// - Returns: false when another member owns the partition by a later map.
+  mutating func lead(as id: NodeID, since version: PlacementMap.Version) -> Bool {
+    if let leader, leader.version > version { return false }
+    leader = (version, id)
+    return true
+  }
+
+  /// Accepts another owner, if a later map names it. Returns whether the owner has changed.
+  mutating func follow(_ owner: NodeID, since version: PlacementMap.Version) -> Bool {
+    guard leader.map({ version > $0.version && owner != $0.id }) ?? true else { return false }
+    leader = (version, owner)
+    // Patches (changed entries) of a former session may still be under way. Their sender may own the partition again.
+    drop()
+    return true
+  }
+
+  /// Whether a member that acts as the owner is the latest owner known here.
+  func believes(_ owner: NodeID, tenure: PlacementMap.Version) -> Bool {
+    leader.map { tenure > $0.version || owner == $0.id } ?? true
+  }
+
+  mutating func noteTenure(_ tenure: PlacementMap.Version) { tenureOfLeader = tenure }
+
+  // MARK: Patches, in which the owner sends changed entries
+
+  /// Begins the session in which this member reports its changes, and the owner sends patches (changed entries).
+  mutating func begin(session: UInt64) { (self.session, patches, isWhole) = (session, 0, false) }
+
+  /// Ends the session with the owner.
+  mutating func drop() { (session, isWhole) = (0, false) }
+
+  func takes(_ patch: Patch, from sender: NodeID) -> Bool {
+    leader?.id == sender && session == patch.session
+  }
+
+  /// Counts a patch, a message with changed entries from the owner. Returns false when an earlier patch is missing.
+  mutating func count(_ patch: Patch) -> Bool {
+    guard patch.number == patches + 1 else { return false }
+    patches = patch.number
+    return true
+  }
+
+  /// Notes that changes from the owner were applied. From now on, the owner relies on this member to accept no other
+  /// owner for a while.
+  mutating func confirm(_ patch: Patch, from sender: NodeID, at now: Duration) {
+    isWhole = patch.isWhole
+    promises.removeAll { $0.to == sender || $0.end <= now }
+    promises.append((sender, now + Self.promise))
+  }
+
+  // MARK: Leases of owners
+
+  /// Ends the lease of a former owner that has stopped serving, so that this member can accept another owner.
+  mutating func release(by owner: NodeID) { promises.removeAll { $0.to == owner } }
+
+  /// Whether another owner has a lease, and may still answer reads.
+  func isBound(besides id: NodeID, at now: Duration) -> Bool { promises.contains { $0.to != id && $0.end > now } }
+}
+
+/// What a member does with its copy of a partition that another member owns.
+extension LocalPartition {
+  /// Time for which repeated calls are refused after this member has lost the results of calls: they may have been
+  /// carried out before.
+  static let memoryOfCalls = Duration.seconds(60)
+
+  /// Reports to a new owner which changes this member has.
+  mutating func open(by owner: NodeID, tenure: PlacementMap.Version, in context: inout StoreContext) {
+    guard holder.believes(owner, tenure: tenure) else { return }
+    follow(owner, since: tenure, in: &context)
+    holder.noteTenure(tenure)
+    tellState(in: &context)
+  }
+
+  mutating func tellState(in context: inout StoreContext) {
+    guard let leader = holder.leader, let tenure = holder.tenureOfLeader else { return }
+    // Entries on this disk stay until they are merged into the owner's, and the owner may replace them all once it gets
+    // this report. Members that have a copy according to the map cannot wait: the owner needs them before it accepts any
+    // changes.
+    guard
+      !context.isOnDisk || !isMerging(at: context.now)
+        || context.map.partitions[number].holders.contains(context.nodeID)
+    else { return }
+    holder.begin(session: context.drawSession())
+    replica.endNaming()
+    let position = replica.position
+    let state = ReplicaStatus(
+      partition: number, tenure: tenure, session: holder.session, settled: position.settled, lineage: position.tenure,
+      last: replica.last, changed: position.changed,
+      history: records.hasGaps && replica.reach == nil ? nil : replica.lineage,
+      sample: records.lives.sample(at: context.now),
+      answered: replica.reach.map { ($0, replica.isForgetful(at: context.now), replica.results.all) })
+    context.send(.state(state), to: leader.id)
+  }
+
+  /// Reports to the owner now that it has taken this member's changes, or has had enough time to.
+  mutating func endMerging(in context: inout StoreContext) {
+    if holder.session == 0 { tellState(in: &context) }
+  }
+
+  mutating func apply(_ patch: Patch, from sender: NodeID, in context: inout StoreContext) {
+    guard holder.takes(patch, from: sender) else { return }
+    guard holder.count(patch) else {
+      beginGaps(in: &context)
+      return tellState(in: &context)
+    }
+    // An owner may send entries before the map arrives that names this member. A proof for the earlier history is void.
+    if surplus != nil { surplus = .kept }
+    if patch.number == 1, let history = patch.lineage { setAside(missingIn: history, in: &context) }
+    if !patch.isWhole {
+      beginGaps(in: &context)
+      // These entries may come without the results of the calls that have changed them.
+      replica.refuseRepeatedCalls(until: context.now + Self.memoryOfCalls)
+    }
+    if patch.isReset { replica.beginNaming() }
+    for (key, entry) in patch.entries { take(entry?.arriving(at: context.now), for: key, in: &context) }
+    for (version, origin) in patch.origins where patch.entries.contains(where: { $1?.version == version }) {
+      replica.noteOrigin(origin, of: version)
+    }
+    // The patch (changed entries) that completes this copy carries the results of all calls that the owner knows. Other
+    // results are dropped: their calls were not carried out, and may be repeated.
+    if patch.isWhole, !holder.isWhole {
+      replica.forgetResults(until: patch.isForgetful ? context.now + Self.memoryOfCalls : nil)
+    }
+    for note in patch.notes { replica.note(note) }
+    replica.extendReach(by: patch)
+    if patch.isWhole, replica.isNaming {
+      removeUnnamed(in: &context)
+      replica.become(
+        copyOf: patch.lineage ?? OwnerHistory(), settled: patch.settled, forgotten: patch.forgotten ?? patch.settled)
+    }
+    if patch.isWhole {
+      if let lineage = patch.lineage { replica.follow(lineage) }
+      // Only a complete copy has all changes up to this version: others may lack older ones.
+      replica.settle(patch.settled)
+      records.confirm()
+      correctLives(bySample: patch.sampleRest, in: &context)
+    }
+    if patch.lineage != nil { keepState(in: &context) } else { records.noteState(isOutdated: true) }
+    holder.confirm(patch, from: sender, at: context.now)
+    // An owner of Shoal 0.3, which has no disk in the map, ignores the `MajoritySet`. So it has to wait for this copy.
+    let isPrepared = replica.reach?.isExact == true && (!context.hasQuorum || context.map.disks[sender] != nil)
+    context.send(
+      .have(partition: number, session: patch.session, number: patch.number, isPrepared: isPrepared), to: sender)
+  }
+
+  /// Notes that this copy lacks entries, and how far it went before. After a loss of power the copy that goes furthest
+  /// counts, and this one may be stopped before it is whole again.
+  private mutating func beginGaps(in context: inout StoreContext) {
+    let wasWhole = records.isUnconfirmed || context.hasQuorum && replica.lineage != OwnerHistory()
+    if wasWhole, !records.hasGaps { replica.beginReach(at: replica.end) }
+    noteGaps(in: &context)
+  }
+
+  /// Replaces an entry by another member's version of it; nil removes it.
+  mutating func take(_ entry: Entry?, for key: EntryKey, in context: inout StoreContext) {
+    // A member of Shoal 0.3 may pass on the record of its `DiskIdentity`.
+    guard number != 0 || key != "" else { return }
+    replica.take(entry, for: key)
+    keep(key, in: &context)
+    if let entry { noteEnd(of: entry, key, in: &context) }
+  }
+
+  /// Removes the entries that another member does not have: it has just sent all of its entries, and these were not
+  /// among them.
+  mutating func removeUnnamed(in context: inout StoreContext) {
+    for key in replica.unnamedKeys { take(nil, for: key, in: &context) }
+    replica.endNaming()
+  }
+}
