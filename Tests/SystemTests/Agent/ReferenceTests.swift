@@ -91,7 +91,7 @@ import Testing
     let page = try Self.page("AGENT")
     #expect(commands.filter { !page.contains("`shoal \($0)") } == [])
 
-    let source = try ProjectFile.text("Sources/ShoalCLI/CommandFailure.swift")
+    let source = try ProjectFile.text("Sources/ShoalCLI/Support/CommandFailure.swift")
     let statuses = source.matches(of: /case \w+ = (\d+)/).map { String($0.1) }
     #expect(statuses.count > 5)
     let table = try Self.page("TROUBLESHOOTING")
