@@ -58,6 +58,7 @@ extension Engine {
       on: id, by: RedirectTarget(id: peer, endpoint: admitter.endpoint), sources: sources, followsFeed: fields.hasFeed,
       in: &context)
     if fields.hasFeed { dissemination.feed.begin(at: context.now) }
+    leaveIfPostponed()
     _ = merge(.alive(admitter), from: UpdateOrigin(source: .page))
   }
 
@@ -95,13 +96,19 @@ extension Engine {
   /// Handles a download that has ended without the whole member list. A joiner that went on alone would elect itself,
   /// so it looks for its seed nodes instead, for as long as a process without admission would.
   mutating func downloadFailed() {
-    if let farewell { joiner.sayGoodbye(for: farewell, in: &context) }
-    guard farewell == nil, !joiner.isWaitingForList, !seeds.found.isEmpty else { return joinEnded() }
+    guard !seeds.found.isEmpty else { return joinEnded() }
     joiner.awaitList(in: &context)
     if let patience = context.settings.foundsAloneAfter { joiner.giveUp(after: patience, in: &context) }
     serveWaitingJoiners()
     seeds.watch.hurry(for: SeedWatch.departureTime, now: context.now)
-    endRoundIfOver()
+    _ = seeds.search(in: &context)
+  }
+
+  /// Goes on without the member list, because this process wants to leave, or may found a cluster alone.
+  mutating func giveUpList() {
+    guard context.isDownloading else { return }
+    if let farewell { joiner.sayGoodbye(for: farewell, in: &context) }
+    joinEnded()
   }
 
   /// Completes this process's join when it has the member list, or no longer waits for it.

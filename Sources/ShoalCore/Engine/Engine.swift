@@ -161,6 +161,7 @@ package struct Engine: ~Copyable {
       case .farewell: stop(.left(farewell ?? .left))
       case .redial: seeds.redial(StreamID(timer.key), in: &context)
       case .redirect: targetSilent(StreamID(timer.key))
+      case .joiner where timer.key == Joiner.giveUpKey: giveUpList()
       case .joiner: if joiner.timerDue(key: timer.key, in: &context) { downloadFailed() }
       case .compare: antiEntropy.compareAgain(in: &context)
       case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
@@ -233,8 +234,9 @@ package struct Engine: ~Copyable {
   ]
 
   /// Removes the earliest timers if they have no purpose any more, such as the timers of answered pings. Otherwise they
-  /// would wake the process for nothing.
+  /// would wake the process for nothing. After a burst, such as of short connections, removes all of these timers.
   package mutating func dropVoidTimers() {
+    if context.timers.isCrowded { context.timers.replace(with: context.timers.all.filter { !isVoid($0) }) }
     while let timer = context.timers.first, isVoid(timer) { context.timers.removeFirst() }
   }
 

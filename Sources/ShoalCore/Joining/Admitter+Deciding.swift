@@ -9,7 +9,7 @@ extension Admitter {
   /// Decides about an applicant of a cohort. Nil when it is refused, or when the member that has its name must be pinged
   /// first.
   mutating func decide(on applicant: Applicant, in context: inout Context) -> Grant? {
-    guard case .checked(let hasAnswered) = applicant.step else { return nil }
+    guard case .checked(let predecessor) = applicant.step else { return nil }
     let (id, wanted) = (applicant.stream, applicant.record)
     guard context.members.livingCount < context.settings.memberLimit else {
       refuse(id, .full, in: &context)
@@ -19,8 +19,8 @@ extension Admitter {
       return grant(
         applicant, superseding: context.members.table.deadNamesake(of: wanted).map { context.members.id($0) })
     }
-    if hasAnswered, context.members.endpoint(holder) == wanted.endpoint, holder != context.members.myIndex {
-      // Two processes cannot share a port, so the earlier process of this name is gone.
+    // A namesake that has joined since the applicant answered may be the applicant's successor, so it is pinged.
+    if context.members.id(holder) == predecessor, holder != context.members.myIndex {
       return grant(applicant, superseding: context.members.id(holder))
     }
     if holder == context.members.myIndex {

@@ -89,8 +89,13 @@ struct Admitter {
   // MARK: Cohorts
 
   /// Adds an applicant whose address is checked to the next cohort.
+  ///
+  /// - Parameter hasAnswered: false if only an open port was found at the applicant's address.
   mutating func enqueue(_ id: StreamID, hasAnswered: Bool, in context: inout Context) {
-    applicants[id]?.step = .checked(hasAnswered: hasAnswered)
+    guard let record = applicants[id]?.record else { return }
+    let holder = hasAnswered ? context.members.table.livingNamesake(of: record) : nil
+    let predecessor = holder.flatMap { context.members.endpoint($0) == record.endpoint ? context.members.id($0) : nil }
+    applicants[id]?.step = .checked(predecessor: predecessor)
     checked.append(id)
     armCohort(in: &context)
   }

@@ -5,8 +5,9 @@ struct Applicant {
     case queued
     /// This member checks that the applicant can be reached at its address.
     case checking(AddressCheck)
-    /// The applicant waits for the next cohort. `hasAnswered` is false if only an open port was found at its address.
-    case checked(hasAnswered: Bool)
+    /// The applicant waits for the next cohort. `predecessor` is the member that had the applicant's name and address
+    /// when the applicant answered there. Two processes cannot share a port, so that member is gone.
+    case checked(predecessor: NodeID?)
     /// Another member has the applicant's name, and is being pinged.
     case contested(holder: NodeID)
   }

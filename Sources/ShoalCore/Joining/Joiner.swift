@@ -52,8 +52,8 @@ struct Joiner {
   /// How long a source that has accepted the connection may take for the handshake, before the next source is dialled.
   /// Twice the time that the admission took is added.
   private static let handshakePatience = Nanoseconds.seconds(1)
-  /// Key of the timer that ends the download of a joiner that wants to leave.
-  private static let giveUpKey = UInt64.max
+  /// Key of the timer after which a joiner goes on without the member list.
+  static let giveUpKey = UInt64.max
 
   private var state = State.idle
   /// How often this process has asked for admission. The number is also the incarnation in its request, so that a new
@@ -151,13 +151,11 @@ struct Joiner {
   /// Handles the joiner's timer: pings the checker again, or turns to the next source of the list.
   mutating func timerDue(key: UInt64, in context: inout Context) -> Bool {
     switch state {
-    case .idle: return false
-    case .waiting: return key == Self.giveUpKey
+    case .idle, .waiting: return false
     case .asking(let request):
       if request.stream.raw == key, context.streams[request.stream] != nil { pingChecker(in: &context) }
       return false
     case .downloading(var download):
-      guard key != Self.giveUpKey else { return true }
       guard download.stream == nil else { return false }
       guard key != 0 else { return download.dials.isEmpty && tryNextSource(in: &context) }
       guard let last = download.dials.last, last.id.raw == key else { return false }

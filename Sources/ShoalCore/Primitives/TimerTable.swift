@@ -17,6 +17,8 @@ package struct TimerTable<Kind: BitwiseCopyable & Equatable> {
 
   private var heap: [Timer] = []
   private var nextOrder: UInt64 = 0
+  /// The number of timers that the latest `replace` has kept.
+  private var keptCount = 0
 
   /// More timers than a quiet member has at once. When fewer are left, the memory that a burst of timers has taken is
   /// freed.
@@ -45,6 +47,7 @@ package struct TimerTable<Kind: BitwiseCopyable & Equatable> {
     guard let last = heap.popLast(), !heap.isEmpty else { return }
     heap[0] = last
     siftDown(0)
+    keptCount = min(keptCount, heap.count)
     // Frees the memory that a burst of timers has taken, once few are left.
     if heap.capacity > 16 * Self.usualCount, heap.count < Self.usualCount { heap = heap.map { $0 } }
   }
@@ -63,6 +66,18 @@ package struct TimerTable<Kind: BitwiseCopyable & Equatable> {
       heap.append(timer)
       siftUp(heap.count - 1)
     }
+  }
+
+  /// Whether the table has more than doubled since the latest `replace`, so that many timers may have no purpose.
+  var isCrowded: Bool { heap.count > 2 * keptCount + 4 * Self.usualCount }
+
+  /// All timers, in no particular order.
+  var all: [Timer] { heap }
+
+  /// Keeps only these timers.
+  mutating func replace(with kept: [Timer]) {
+    (heap, keptCount) = (kept, kept.count)
+    for place in heap.indices { siftUp(place) }
   }
 
   package mutating func removeAll() { heap.removeAll(keepingCapacity: true) }

@@ -45,8 +45,17 @@ import Testing
     #expect(world.verify().map(\.description) == [], command)
   }
 
-  @Test("members that leave behind a dead relay are not reported as dead", arguments: [2_673, 7_701_751, 7_701_943])
-  func leavers(seed: UInt64) { campaign(seed: seed) }
+  @Test(
+    "seeds that once failed pass",
+    arguments: [
+      // Members that left were reported as dead, after a source of the member list had died.
+      2_673, 7_701_751, 7_701_943, 8_800_456, 8_801_055, 8_804_631,
+      // A seed node kept a timer for each short connection.
+      8_800_274,
+      // The request of a process that had died meanwhile superseded its successor.
+      8_805_790,
+    ])
+  func regressions(seed: UInt64) { campaign(seed: seed) }
 
   private static func drawFault(in world: World, seeds: [String], joiners: [String], random: inout PRNG) -> Fault {
     // The earliest joiners are at the top of the tree.
