@@ -216,4 +216,34 @@ struct DepartureTests {
       #expect(stopped?.code == .stopped)
     }
   }
+
+  @Test(
+    "a process whose seed node dies before it sends the member list has not joined, until the seed node returns",
+    arguments: [false, true])
+  func withoutList(leaves: Bool) async throws {
+    try await withCluster(1) { cluster in
+      let (seed, starting) = (cluster[0], cluster.task { try await cluster.addMember() })
+      try await cluster.wait { seed.members.count == 2 }
+      await cluster.crash(0)
+      let joiner = try await starting.value
+      let events = cluster.task(on: joiner) { mesh in
+        var isAdmitted = false
+        for await case .admitted in mesh.events { isAdmitted = true }
+        return isAdmitted
+      }
+      let waiting = cluster.task(on: joiner) { try await $0.waitUntilAdmitted() }
+      try await cluster.run(for: .seconds(30))
+      #expect(joiner.phase == .joining && !joiner.isCoordinator)
+      #expect(joiner.health.summary.contains("no member has sent the member list"))
+      await #expect(throws: (any Error).self) { try await cluster.connectClient(through: [1]) }
+      if leaves {
+        await joiner.leave()
+        #expect(try await !events.value)
+      } else {
+        try await cluster.restart(0)
+        try await waiting.value
+        try await cluster.settle()
+      }
+    }
+  }
 }

@@ -313,10 +313,16 @@ final class MessageDriver: @unchecked Sendable {
   /// Interval at which a query for members checks whether this member has the whole list.
   private static let membersInterval = TimeAmount.milliseconds(10)
 
-  private func answerMembers(_ request: Message, to asker: NodeID) {
+  /// Most checks for one query for members. The query is then dropped, and its client asks another member.
+  private static let membersChecks = 1_000
+
+  private func answerMembers(_ request: Message, to asker: NodeID, checks: Int = 0) {
     // A client ends its sessions with members that the list lacks, so it must not get a partial list.
     guard member?.isFetchingMembers != true else {
-      reporter.eventLoop.scheduleTask(in: Self.membersInterval) { self.answerMembers(request, to: asker) }
+      guard checks < Self.membersChecks else { return }
+      reporter.eventLoop.scheduleTask(in: Self.membersInterval) {
+        self.answerMembers(request, to: asker, checks: checks + 1)
+      }
       return
     }
     let question = request.payload

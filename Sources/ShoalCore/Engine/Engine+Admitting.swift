@@ -57,7 +57,7 @@ extension Engine {
   private mutating func admit(_ grant: Admitter.Grant, isFed: Bool) {
     let (id, wanted) = (grant.applicant.stream, grant.applicant.record)
     guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return }
-    buryAtAddress(of: wanted)
+    for former in grant.applicant.predecessors { bury(former, replacedBy: wanted) }
     // A UID in the first record saves the newcomer a second announcement. Earlier releases would remove it again.
     let takesUID =
       context.settings.keepsClusterUID && coordination.vote.seats != nil && wanted.cluster == nil
@@ -80,10 +80,11 @@ extension Engine {
       feed: isFed ? dissemination.feed.startedAt : nil, in: &context)
   }
 
-  /// Declares the former member at a newcomer's address dead. No two members share an address, and the newcomer has
-  /// answered there.
-  private mutating func buryAtAddress(of newcomer: Record) {
-    guard let former = context.otherMember(atAddressOf: newcomer) else { return }
+  /// Declares the former member at a newcomer's address dead. A member of the newcomer's name is superseded instead.
+  private mutating func bury(_ id: NodeID, replacedBy newcomer: Record) {
+    guard let former = context.members.find(id), context.members.status(former).isLiving,
+      context.members.endpoint(former) == newcomer.endpoint, !context.members.record(former).hasName(of: newcomer)
+    else { return }
     context.outbox.notices.append(.addressTaken(context.members.member(former), by: newcomer.name))
     context.die(
       former, incarnation: context.members.incarnation(former),

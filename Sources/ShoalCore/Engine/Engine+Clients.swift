@@ -31,7 +31,7 @@ extension Engine {
 
   private func refusal(ofClient peer: NodeID, versions: WireVersionRange) -> Refusal? {
     guard versions.common(with: context.members.me.versions) != nil else { return .noCommonVersion }
-    guard context.phase == .admitted else { return .notAdmitted }
+    guard context.phase == .admitted, !joiner.isWaitingForList else { return .notAdmitted }
     // Refuse a client that has the NodeID of a member, even of a dead one, which may come back.
     guard context.members.find(peer) == nil else { return .memberIdentity }
     guard clients.contains(peer) || clients.count + context.streams.enteringClients < context.settings.clientLimit

@@ -96,7 +96,8 @@ extension Engine {
   /// Handles a download that has ended without the whole member list. A joiner that went on alone would elect itself,
   /// so it looks for its seed nodes instead, for as long as a process without admission would.
   mutating func downloadFailed() {
-    guard !seeds.found.isEmpty else { return joinEnded() }
+    if let farewell { joiner.sayGoodbye(for: farewell, in: &context) }
+    guard !seeds.found.isEmpty else { return giveUpList() }
     joiner.awaitList(in: &context)
     if let patience = context.settings.foundsAloneAfter { joiner.giveUp(after: patience, in: &context) }
     serveWaitingJoiners()
@@ -107,8 +108,9 @@ extension Engine {
   /// Goes on without the member list, because this process wants to leave, or may found a cluster alone.
   mutating func giveUpList() {
     guard context.isDownloading else { return }
-    if let farewell { joiner.sayGoodbye(for: farewell, in: &context) }
-    joinEnded()
+    guard let farewell else { return joinEnded() }
+    joiner.end(in: &context)
+    leave(for: farewell)
   }
 
   /// Completes this process's join when it has the member list, or no longer waits for it.

@@ -37,6 +37,7 @@ extension Engine {
       // Other members know this newcomer already. If it just stopped, they would declare it dead. It knows too few of
       // them to say goodbye, so it first waits for the member list.
       farewell = farewell ?? reason
+      context.timers.set(.joiner, key: Joiner.hurryKey, at: context.now + Self.leavePatience / 2)
       joiner.giveUp(after: Self.leavePatience, in: &context)
       return
     }

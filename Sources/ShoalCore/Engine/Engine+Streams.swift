@@ -177,6 +177,10 @@ extension Engine {
       if !context.reportsForeign(cluster, at: endpoint), refusal == .nameTaken {
         context.report(ForeignContact(endpoint: endpoint, cluster: nil, time: context.now))
       }
+      if joiner.isWaitingForList, let endpoint, let cluster, let ours = context.cluster.uid, cluster != ours {
+        let cause = JoinFailure.Cause.otherCluster(theirs: cluster, ours: ours, isClient: false)
+        context.outbox.events.append(.joinFailed(JoinFailure(seed: endpoint.description, cause: cause)))
+      }
       context.drop(id)
       antiEntropy.repairEnded(id, in: &context)
     case (.redirect, .asking):
@@ -187,6 +191,9 @@ extension Engine {
     case (.feed, .feeding(let peer)), (.feed, .pulling(let peer)), (.feed, .serving(let peer)):
       try takeFeed(&reader, on: id, from: peer)
     case (.pageRequest(let cursor), .serving): servePage(from: cursor, on: id)
+    case (.pageRequest, .repairing) where joiner.isWaitingForList && farewell != nil:
+      // This process is about to leave. Its record could spread to members that its goodbye does not reach.
+      context.write(.page(next: 0), on: id)
     case (.pageRequest(let cursor), .repairing(_, _, _, _, let groups)):
       antiEntropy.writePage(from: cursor, on: id, of: groups, in: &context)
     case (.page(let next), .pulling(let peer)): try takePage(&reader, next: next, on: id, from: peer)

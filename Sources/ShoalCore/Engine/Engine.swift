@@ -162,6 +162,8 @@ package struct Engine: ~Copyable {
       case .redial: seeds.redial(StreamID(timer.key), in: &context)
       case .redirect: targetSilent(StreamID(timer.key))
       case .joiner where timer.key == Joiner.giveUpKey: giveUpList()
+      case .joiner where timer.key == Joiner.hurryKey:
+        if context.isDownloading, !joiner.isWaitingForList { downloadFailed() }
       case .joiner: if joiner.timerDue(key: timer.key, in: &context) { downloadFailed() }
       case .compare: antiEntropy.compareAgain(in: &context)
       case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)

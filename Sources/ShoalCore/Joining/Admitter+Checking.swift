@@ -30,7 +30,9 @@ extension Admitter {
     guard check.attempts < Exchange.attempts else {
       // An open port is enough, unless another member has this address. That member may have opened the port, and be
       // too busy to answer.
-      if check.isPortOpen, context.otherMember(atAddressOf: record) == nil {
+      if check.isPortOpen,
+        context.others(atAddressOf: record).allSatisfy({ context.members.record($0).hasName(of: record) })
+      {
         return enqueue(id, hasAnswered: false, in: &context)
       }
       context.outbox.notices.append(.newcomerUnreachable(name: record.name, record.endpoint))

@@ -9,7 +9,7 @@ extension Admitter {
   /// Decides about an applicant of a cohort. Nil when it is refused, or when the member that has its name must be pinged
   /// first.
   mutating func decide(on applicant: Applicant, in context: inout Context) -> Grant? {
-    guard case .checked(let predecessor) = applicant.step else { return nil }
+    guard case .checked = applicant.step else { return nil }
     let (id, wanted) = (applicant.stream, applicant.record)
     guard context.members.livingCount < context.settings.memberLimit else {
       refuse(id, .full, in: &context)
@@ -19,8 +19,7 @@ extension Admitter {
       return grant(
         applicant, superseding: context.members.table.deadNamesake(of: wanted).map { context.members.id($0) })
     }
-    // A namesake that has joined since the applicant answered may be the applicant's successor, so it is pinged.
-    if context.members.id(holder) == predecessor, holder != context.members.myIndex {
+    if applicant.predecessors.contains(context.members.id(holder)) {
       return grant(applicant, superseding: context.members.id(holder))
     }
     if holder == context.members.myIndex {
@@ -111,13 +110,11 @@ extension Context {
     drop(id)
   }
 
-  /// The living member at an applicant's address. Nil if that member also has the applicant's name, because the
-  /// applicant then replaces it.
-  func otherMember(atAddressOf applicant: Record) -> SlotIndex? {
+  /// The other living members at an applicant's address. O(members).
+  func others(atAddressOf applicant: Record) -> [SlotIndex] {
     let endpoint = applicant.endpoint
-    return members.living.first {
+    return members.living.filter {
       members.endpoint($0) == endpoint && $0 != members.myIndex && members.id($0) != applicant.id
-        && !members.record($0).hasName(of: applicant)
     }
   }
 }

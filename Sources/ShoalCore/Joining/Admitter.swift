@@ -93,9 +93,8 @@ struct Admitter {
   /// - Parameter hasAnswered: false if only an open port was found at the applicant's address.
   mutating func enqueue(_ id: StreamID, hasAnswered: Bool, in context: inout Context) {
     guard let record = applicants[id]?.record else { return }
-    let holder = hasAnswered ? context.members.table.livingNamesake(of: record) : nil
-    let predecessor = holder.flatMap { context.members.endpoint($0) == record.endpoint ? context.members.id($0) : nil }
-    applicants[id]?.step = .checked(predecessor: predecessor)
+    if hasAnswered { applicants[id]?.predecessors = context.others(atAddressOf: record).map { context.members.id($0) } }
+    applicants[id]?.step = .checked
     checked.append(id)
     armCohort(in: &context)
   }

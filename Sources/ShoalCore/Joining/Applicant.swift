@@ -5,9 +5,8 @@ struct Applicant {
     case queued
     /// This member checks that the applicant can be reached at its address.
     case checking(AddressCheck)
-    /// The applicant waits for the next cohort. `predecessor` is the member that had the applicant's name and address
-    /// when the applicant answered there. Two processes cannot share a port, so that member is gone.
-    case checked(predecessor: NodeID?)
+    /// The applicant waits for the next cohort.
+    case checked
     /// Another member has the applicant's name, and is being pinged.
     case contested(holder: NodeID)
   }
@@ -21,6 +20,9 @@ struct Applicant {
   let version: UInt8
   let answersChecks: Bool
   var step: Step
+  /// The members that had the applicant's address when the applicant answered there. Two processes cannot share a port,
+  /// so they are gone. A member that has joined there since may be the applicant's successor instead.
+  var predecessors: [NodeID] = []
 
   /// Whether the applicant runs release 0.5 or later: it repeats its own pings, and takes sources of the member list.
   var isCurrent: Bool { answersChecks && !record.predatesFeeds }

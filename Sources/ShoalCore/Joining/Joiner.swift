@@ -54,6 +54,8 @@ struct Joiner {
   private static let handshakePatience = Nanoseconds.seconds(1)
   /// Key of the timer after which a joiner goes on without the member list.
   static let giveUpKey = UInt64.max
+  /// Key of the timer after which a joiner that wants to leave turns from its sources to the seed nodes.
+  static let hurryKey = UInt64.max - 1
 
   private var state = State.idle
   /// How often this process has asked for admission. The number is also the incarnation in its request, so that a new

@@ -49,7 +49,7 @@ import Testing
     "seeds that once failed pass",
     arguments: [
       // Members that left were reported as dead, after a source of the member list had died.
-      2_673, 7_701_751, 7_701_943, 8_800_456, 8_801_055, 8_804_631,
+      2_673, 7_701_751, 7_701_943, 8_800_456, 8_801_055, 8_804_631, 9_900_955, 9_901_531, 9_904_448,
       // A seed node kept a timer for each short connection.
       8_800_274,
       // The request of a process that had died meanwhile superseded its successor.
