@@ -41,7 +41,7 @@ enum StreamRole {
   /// A process that asks this member for admission. `Admitter` knows how far the request has come.
   case applying(peer: NodeID)
   /// A joiner that waits for the member list, which this member is still downloading itself.
-  case awaitingList(joiner: Record, followsFeed: Bool)
+  case awaitingList(joiner: Record, admitter: NodeID, followsFeed: Bool)
   /// A connection is being made to a member from which this joiner downloads the member list.
   case dialingSource(peer: NodeID)
   /// A connection is being made to subscribe to a feed.
@@ -85,7 +85,7 @@ extension StreamRole {
       .tunnel(let peer), .answeringRequest(_, let peer), .overtaken(let peer), .applying(let peer),
       .dialingSource(let peer), .dialingFeed(let peer), .feeding(let peer):
       peer
-    case .awaitingList(let joiner, _): joiner.id
+    case .awaitingList(let joiner, _, _): joiner.id
     }
   }
 

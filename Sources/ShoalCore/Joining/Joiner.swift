@@ -212,7 +212,9 @@ struct Joiner {
     // Members of earlier releases admit without sources, and only know the plain request.
     guard download.followsFeed || !isOnAdmission else { return context.write(.pageRequest(cursor: 0), on: id) }
     context.write(.subscribe(download.followsFeed ? [.list, .feed] : .list), on: id) {
-      [me = context.members.me] bytes in bytes.writeField(FieldTag.update) { me.write(to: &$0) }
+      [me = context.members.me] bytes in
+      bytes.writeField(FieldTag.update) { me.write(to: &$0) }
+      download.admitter.write(to: &bytes)
     }
   }
 
