@@ -46,11 +46,6 @@
 @_exported public import struct ShoalSecurity.MeshAuthority
 @_exported public import struct ShoalSecurity.MeshCertificate
 @_exported public import struct ShoalSecurity.MeshIdentity
-@_exported public import enum ShoalStore.KeyHash
-@_exported public import struct ShoalStore.PlacementConfiguration
-@_exported public import struct ShoalStore.PlacementMap
-@_exported public import enum ShoalStore.StoreCondition
-@_exported public import enum ShoalStore.StoreHome
 @_exported public import struct ShoalCore.Candidacy
 @_exported public import protocol ShoalCore.Election
 @_exported public import struct ShoalCore.Mandate

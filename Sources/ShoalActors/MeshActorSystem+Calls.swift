@@ -38,7 +38,7 @@ extension MeshActorSystem {
       group.addTask { try await body() }
       group.addTask { [self] in
         await context.waitUntilAbandoned {
-          context.instance?.hasStopped == true || leavePhase.withLock { $0 != .staying }
+          context.instance?.hasStopped == true || leaveState.withLock { $0 != .staying }
         }
         return nil
       }
@@ -141,7 +141,7 @@ extension MeshActorSystem {
     if process == id, let wire = WireCall(bytes) { return await runEncoded(wire, bytes.count, as: call) }
     sentCalls.add(1, ordering: .relaxed)
     defer { sentCalls.subtract(1, ordering: .relaxed) }
-    guard call.chain != nil || leavePhase.withLock({ $0 }) < .refusingLocalCalls else {
+    guard call.chain != nil || leaveState.withLock({ $0 }) < .refusingLocalCalls else {
       return .failed(ActorCallError(.stopped, "this member leaves; call \(call.identity) from another one"))
     }
     var options = SendOptions()

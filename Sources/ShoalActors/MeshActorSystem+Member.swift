@@ -1,10 +1,10 @@
-import Shoal
+package import Shoal
 import Synchronization
 
 /// Stops actors when they are idle, when their keys move, and when their member leaves, is cut off or stops.
-extension MeshActorSystem: ActorHost {
+extension MeshActorSystem: MeshLayer {
   /// How far the graceful leave of the member has come. Calls that actors make are taken until the last phase.
-  enum LeavePhase: Comparable {
+  enum LeaveState: Comparable {
     case staying
     /// The handlers of messages finish their work, for which they may call actors.
     case refusingRemoteCalls
@@ -63,16 +63,24 @@ extension MeshActorSystem: ActorHost {
 
   // MARK: Leaving
 
-  var isLeaving: Bool { leavePhase.withLock { $0 != .staying } || mesh?.myself.flags.contains(.leaving) == true }
+  var isLeaving: Bool { leaveState.withLock { $0 != .staying } || mesh?.myself.flags.contains(.leaving) == true }
 
-  package func beginLeave() {
-    leavePhase.withLock { $0 = max($0, .refusingRemoteCalls) }
+  package func report(to facts: inout PeerFacts) { facts.actors = self.facts }
+
+  package func leave(_ phase: LeavePhase, within limit: Duration) async {
+    if phase == .refuseRequests { beginLeave() }
+    if phase == .finishCalls { await clock.limit(to: limit) { await self.finishCalls() } }
+  }
+
+  private func beginLeave() {
+    leaveState.withLock { $0 = max($0, .refusingRemoteCalls) }
     methods.endWaits()
   }
 
-  package func finishCalls() async {
-    leavePhase.withLock { $0 = max($0, .refusingLocalCalls) }
-    defer { leavePhase.withLock { $0 = .finished } }
+  /// Stops all actors, and waits until their calls and those of this process have ended.
+  private func finishCalls() async {
+    leaveState.withLock { $0 = max($0, .refusingLocalCalls) }
+    defer { leaveState.withLock { $0 = .finished } }
     // Running methods may start further actors of this member.
     repeat {
       running.stopAll(.leaving)

@@ -104,8 +104,8 @@ extension MeshActorSystem {
 
   /// Puts a call into the mailbox of its actor.
   private func admit(_ call: IncomingCall) throws(ActorCallError) -> Receiver {
-    let refusal: LeavePhase = call.chain != nil ? .finished : call.cost > 0 ? .refusingRemoteCalls : .refusingLocalCalls
-    if leavePhase.withLock({ $0 }) >= refusal {
+    let refusal: LeaveState = call.chain != nil ? .finished : call.cost > 0 ? .refusingRemoteCalls : .refusingLocalCalls
+    if leaveState.withLock({ $0 }) >= refusal {
       throw ActorCallError(call.identity.node == nil ? .unavailable : .ended, "the member of \(call.identity) leaves")
     }
     let receiver = try receiver(of: call)

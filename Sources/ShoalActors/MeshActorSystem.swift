@@ -63,7 +63,7 @@ public final class MeshActorSystem: DistributedActorSystem {
   let observer: CallObserver?
   /// The number of calls of this process that wait for the answer of another one.
   let sentCalls = Atomic(0)
-  let leavePhase = Mutex(LeavePhase.staying)
+  let leaveState = Mutex(LeaveState.staying)
   /// Whether `local()` has made this system. Its calls are then encoded like calls between processes.
   let isStandalone: Bool
   private let hosted = Mutex<[String: HostedType]>([:])

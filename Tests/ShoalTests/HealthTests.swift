@@ -5,11 +5,14 @@ import Testing
 
 /// The report of a member about its cluster's health, from plain facts.
 struct HealthTests {
-  private static func health(_ change: (inout HealthFacts) -> Void) -> ClusterHealth {
-    var facts = HealthFacts(name: "db-1")
-    (facts.living, facts.quorum, facts.keys) = (5, .init(size: 3, missing: []), .init(partitions: 256, copies: 2))
-    facts.keys?.byteLimit = 1_000
+  private static func health(
+    _ change: (inout HealthFacts) -> Void, keys changeKeys: (inout PartitionFacts) -> Void = { _ in }
+  ) -> ClusterHealth {
+    var (facts, keys) = (HealthFacts(name: "db-1"), PartitionFacts(partitions: 256, copies: 2))
+    (facts.living, facts.quorum, keys.byteLimit) = (5, .init(size: 3, missing: []), 1_000)
     change(&facts)
+    changeKeys(&keys)
+    facts.add(keys)
     return ClusterHealth(facts)
   }
 
@@ -60,9 +63,10 @@ struct HealthTests {
       $0.diskFailure = "no space left on device"
       $0.dead = ["eu2-a", "eu2-b"]
       $0.massFailure.zones = ["eu2"]
-      $0.keys?.usedBytes = 995
-      $0.keys?.lost = 16
-      $0.keys?.formerHolders = ["eu2-a"]
+    } keys: {
+      $0.usedBytes = 995
+      $0.lost = 16
+      $0.formerHolders = ["eu2-a"]
     }
     #expect(health.findings.map(\.level) == [.failing, .failing, .degraded, .degraded])
     let causes = health.findings.map(\.cause)
@@ -78,7 +82,8 @@ struct HealthTests {
   func unanswered() {
     let stalled = Self.health {
       $0.silent = ["db-2"]
-      $0.keys?.stalled = 100
+    } keys: {
+      $0.stalled = 100
     }
     #expect(stalled.level == .failing && stalled.summary.hasPrefix("100 of 256 partitions wait for db-2."))
     #expect(Self.health { $0.hasCoordinator = false }.level == .degraded)
@@ -93,9 +98,10 @@ struct HealthTests {
 
   @Test("health names a member that keeps entries alone")
   func alone() {
-    let health = Self.health {
-      $0.keys?.copies = 1
-      $0.keys?.wantedCopies = 2
+    let health = Self.health { _ in
+    } keys: {
+      $0.copies = 1
+      $0.wantedCopies = 2
     }
     #expect(
       health.summary

@@ -20,9 +20,5 @@ extension MeshConfiguration {
     try require(
       coordination.isEnabled && coordination.quorum == .none && coordination.policy == .oldest,
       "the election strategy \(name) replaces coordination.isEnabled, policy and quorum; leave them at their defaults")
-    try require(
-      placement == nil,
-      "placement, and so stores, locks, jobs and actors, need the built-in election and its quorum; "
-        + "set placement to nil, or remove the election strategy \(name)")
   }
 }

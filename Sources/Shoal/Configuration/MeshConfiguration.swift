@@ -2,7 +2,6 @@ public import CoreMetrics
 public import Logging
 public import ShoalCore
 public import ShoalSecurity
-public import ShoalStore
 public import Tracing
 
 /// The settings of one member of a mesh.
@@ -14,34 +13,19 @@ public struct MeshConfiguration: Sendable {
   /// `shoal`.
   public var clusterID: String
   /// The secret key that all members share. Required unless `insecure` is set.
-  public var key: ClusterKey? {
-    get { keys.key }
-    set { keys.key = newValue }
-  }
+  public var key: ClusterKey?
   /// Additional keys to accept during a key rotation; at most 3. Default none.
-  public var acceptedKeys: [ClusterKey] {
-    get { keys.acceptedKeys }
-    set { keys.acceptedKeys = newValue }
-  }
+  public var acceptedKeys: [ClusterKey] = []
   /// Stores the keys for the next start, `key` first, when they change while this member runs; see
   /// `Mesh.installKey(_:)`. The function may block on disk I/O. This member acknowledges the new keys only after the
   /// function has returned, and logs any error that it throws. Default nil: the change is lost when the process ends.
-  public var persistKeys: (@Sendable ([ClusterKey]) throws -> Void)? {
-    get { keys.persistKeys }
-    set { keys.persistKeys = newValue }
-  }
+  public var persistKeys: (@Sendable ([ClusterKey]) throws -> Void)?
   /// Runs without a secret key. Packets are then encrypted with a publicly known key, which gives no protection.
   /// Default false.
-  public var insecure: Bool {
-    get { keys.insecure }
-    set { keys.insecure = newValue }
-  }
+  public var insecure: Bool = false
   /// This member's own certificate, and the CAs that it trusts. Identities make `Mesh.ban(_:)` possible. Default nil:
   /// every process with the cluster key is trusted.
-  public var identity: IdentityConfiguration? {
-    get { keys.identity }
-    set { keys.identity = newValue }
-  }
+  public var identity: IdentityConfiguration?
   /// `HOST:PORT` to listen on, for both UDP and TCP. Default `0.0.0.0:7946`. Port 0 picks a free port.
   public var bind: String
   /// The network that carries datagrams and streams. Default `.sockets`: UDP and TCP. `.tcp` needs no UDP. Give all
@@ -62,20 +46,11 @@ public struct MeshConfiguration: Sendable {
   ///
   /// Seeds may list each other: when two of them have met, one founds the cluster. For a seed that stays alone, see
   /// `membership.foundsAloneAfter`.
-  public var seeds: [String] {
-    get { seeding.seeds }
-    set { seeding.seeds = newValue }
-  }
+  public var seeds: [String]
   /// Your own sources of seeds, which are asked beside `seeds`, and in which this member announces itself. Default none.
-  public var seedProviders: [any SeedProvider] {
-    get { seeding.providers }
-    set { seeding.providers = newValue }
-  }
+  public var seedProviders: [any SeedProvider] = []
   /// HTTP headers for all `http://`, `https://` and `consul:` seeds, such as `X-Consul-Token`. Default none.
-  public var seedHeaders: [String: String] {
-    get { seeding.headers }
-    set { seeding.headers = newValue }
-  }
+  public var seedHeaders: [String: String] = [:]
   /// The member's role. Default `member`.
   public var role = MemberRole.member
   /// Key-value labels of this member that all members see; at most 512 bytes in total. With an
@@ -88,13 +63,6 @@ public struct MeshConfiguration: Sendable {
   /// Only this member may use it. It is created when it does not exist, but its folder must exist. Default nil: nothing
   /// is kept.
   public var stateFile: String?
-  /// How the application's keys are partitioned and replicated across the members. It must be the same on all members.
-  /// Default nil: keys are not placed. See `Mesh.placement`.
-  public var placement: PlacementConfiguration?
-  /// Disk storage for this member's store entries, so that they survive a power loss of all members. Needs `stateFile`
-  /// and `placement.storeMemoryLimit`. Set it on all members or on none. Default nil: entries are only in memory. See
-  /// the product `ShoalDisk`.
-  public var entryStorage: (any EntryStorage)?
   /// Checks whether the service that embeds this member is healthy. Default nil: the service counts as healthy.
   public var healthCheck: HealthCheck?
   /// The application's own state machines, which this member runs on its event loop beside the membership protocol.
@@ -133,76 +101,30 @@ public struct MeshConfiguration: Sendable {
   /// nothing is compressed. See `.zlib` in the product `ShoalCompression`.
   public var compression: MessageCompression?
   /// The tracer for spans around messages. Default nil: the tracer of the process, if there is one.
-  public var tracer: (any Tracer)? {
-    get { telemetry.tracer }
-    set { telemetry.tracer = newValue }
-  }
+  public var tracer: (any Tracer)?
   /// The backend for this member's metrics. Default nil: the backend that was set with `MetricsSystem.bootstrap`.
-  public var metrics: (any MetricsFactory)? {
-    get { telemetry.metrics }
-    set { telemetry.metrics = newValue }
-  }
+  public var metrics: (any MetricsFactory)?
   /// The logger. By default its label is `shoal`.
-  public var logger: Logger {
-    get { telemetry.logger }
-    set { telemetry.logger = newValue }
-  }
+  public var logger: Logger = Logger(label: "shoal")
 
   /// Addresses of members from before a restart. They are asked for admission beside the seeds.
-  package var formerPeers: [Endpoint] {
-    get { seeding.formerPeers }
-    set { seeding.formerPeers = newValue }
-  }
+  package var formerPeers: [Endpoint] = []
   /// Makes the requests of sources of seeds over TLS. With nil, `https://` seeds fail.
-  package var secureSender: WebClient.SecureSender? {
-    get { seeding.secureSender }
-    set { seeding.secureSender = newValue }
-  }
+  package var secureSender: WebClient.SecureSender?
   /// A shell command that enters this member into a registry, and removes it.
-  package var registerCommand: String? {
-    get { seeding.registerCommand }
-    set { seeding.registerCommand = newValue }
-  }
+  package var registerCommand: String?
   /// Tags that a file has, but that were not read from it. The member logs them when it starts.
-  package var ignoredTags: [String] {
-    get { telemetry.ignoredTags }
-    set { telemetry.ignoredTags = newValue }
-  }
+  package var ignoredTags: [String] = []
   /// The member's clock, threads, random numbers and disk.
   package var runtime: any Runtime = SystemRuntime()
 
-  private var keys = Keys()
-  private var seeding = Seeding()
-  private var telemetry = Telemetry()
+  /// The settings of the layers that start with the member, one value of each type.
+  var layers: [any LayerSettings] = builtInLayers
 
   var discovery: SeedSettings {
     SeedSettings(
-      seeds: seeding.seeds, providers: seeding.providers, headers: seeding.headers, formerPeers: seeding.formerPeers,
-      secureSender: seeding.secureSender, registerCommand: seeding.registerCommand)
-  }
-
-  private struct Seeding {
-    var seeds: [String] = []
-    var providers: [any SeedProvider] = []
-    var headers: [String: String] = [:]
-    var formerPeers: [Endpoint] = []
-    var secureSender: WebClient.SecureSender?
-    var registerCommand: String?
-  }
-
-  private struct Keys {
-    var key: ClusterKey?
-    var acceptedKeys: [ClusterKey] = []
-    var persistKeys: (@Sendable ([ClusterKey]) throws -> Void)?
-    var insecure = false
-    var identity: IdentityConfiguration?
-  }
-
-  private struct Telemetry {
-    var tracer: (any Tracer)?
-    var metrics: (any MetricsFactory)?
-    var logger = Logger(label: "shoal")
-    var ignoredTags: [String] = []
+      seeds: seeds, providers: seedProviders, headers: seedHeaders, formerPeers: formerPeers,
+      secureSender: secureSender, registerCommand: registerCommand)
   }
 
   /// Timings that fit a kind of network.
@@ -255,18 +177,7 @@ public struct MeshConfiguration: Sendable {
     try handlers.validate()
     try validateComponents()
     do { try settings.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
-    if let problem = placement?.problem { throw MeshError(.invalidConfiguration, problem) }
-    if entryStorage != nil, stateFile == nil || placement?.storeMemoryLimit == nil {
-      throw MeshError(
-        .invalidConfiguration,
-        "entryStorage keeps entries of stores: set stateFile and placement.storeMemoryLimit as well")
-    }
-    guard placement == nil || messaging.messageLimit >= 1 << 20 else {
-      throw MeshError(
-        .invalidConfiguration,
-        "messaging.messageLimit is \(messaging.messageLimit), but must be 1048576 or more with placement, whose map is one message"
-      )
-    }
+    for layer in layers { try layer.validate(in: self) }
     _ = try HostPort(bind, setting: "bind")
     if let advertise, try HostPort(advertise, setting: "advertise").endpoint?.isUnspecified == true {
       throw MeshError(

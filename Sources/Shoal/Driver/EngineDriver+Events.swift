@@ -95,5 +95,7 @@ extension EngineDriver: MemberServices {
   var isFetchingMembers: Bool { engine.isFetchingMembers }
   func knows(_ id: NodeID) -> Bool { engine.knows(id) }
   func memberListPage(for query: MemberListQuery) -> [UInt8]? { engine.memberListPage(for: query) }
-  func serve(_ request: MessageReceiver.Item) -> Bool { attachment?.serve(request) ?? false }
+  func serve(_ request: MessageReceiver.Item) -> Bool {
+    layers?.configured.contains { $0.serve(ClientRequest(item: request)) } ?? false
+  }
 }

@@ -3,16 +3,6 @@ import NIOCore
 import ShoalCore
 import ShoalSecurity
 
-/// A layer above membership that runs on a member's event loop, such as its stores.
-protocol DriverAttachment: AnyObject, Sendable {
-  /// Called before the member begins to join.
-  func start()
-  /// Carries out a request of a client, and replies later. Returns false for a request that it does not know.
-  func serve(_ request: MessageReceiver.Item) -> Bool
-  /// Called when the member has stopped, on any thread.
-  func stop()
-}
-
 /// Runs a member on its `NodeLoop`: adds datagrams, the disk and events to what a client has too.
 ///
 /// All methods run on the event loop unless they say otherwise. Constants can be read from any thread.
@@ -33,7 +23,8 @@ final class EngineDriver: @unchecked Sendable {
   let outcome: JoinOutcome
   /// Writes the state that survives restarts; nil without a state file.
   private(set) var files: MemberFiles?
-  private(set) var attachment: (any DriverAttachment)?
+  /// Nil before the start and after the stop.
+  private(set) var layers: Layers?
   /// Whether the checks run that follow a failure of the disk or the service.
   var isWatchingSelf = false
   /// Set after a stall, until the waiting datagrams have been read. Meanwhile the engine does not advance.
@@ -117,11 +108,11 @@ final class EngineDriver: @unchecked Sendable {
   ///
   /// - Parameter node: the member as handlers see it.
   func start(
-    seeds: [SeedAddress], as node: any ReceivingNode, attaching attachment: any DriverAttachment
+    seeds: [SeedAddress], as node: any ReceivingNode, layers: Layers
   ) -> EventLoopFuture<JoinOutcome.Result> {
     eventLoop.preconditionInEventLoop()
-    self.attachment = attachment
-    attachment.start()
+    self.layers = layers
+    for layer in layers.configured { layer.start() }
     datagrams.port?.start(self)
     messages.serve(as: self, node: node)
     loop.start(for: self)
@@ -141,7 +132,7 @@ final class EngineDriver: @unchecked Sendable {
     if !wasClosed {
       pings.close()
       log.stop()
-      attachment.take()?.stop()
+      layers.take()?.stop()
       publisher.publish(engine.phase == .stopped ? [] : [.stopped(reason)]) { $0.isStopped = true }
       publisher.finish()
       outcome.settle(.stopped(reason))
@@ -152,7 +143,7 @@ final class EngineDriver: @unchecked Sendable {
   /// Releases what `close` would release, when the event loop has shut down and can run nothing.
   func abandon() {
     executor.close()
-    attachment.take()?.stop()
+    layers.take()?.stop()
     loop.abandon()
     datagrams.abandon()
   }
@@ -174,6 +165,9 @@ final class EngineDriver: @unchecked Sendable {
 
   /// Reads the state of this member's protocol engine.
   func read<Value: Sendable>(_ body: (borrowing Engine) -> Value) -> Value { loop.read { body($0.engine) } }
+
+  /// The term that this member follows; nil after it has stopped.
+  var coordinator: Reign? { publisher.read { $0.isStopped } ? nil : read { $0.coordinator } }
 
   /// The members that this one has reached only through helpers for several seconds.
   var brokenLinks: [NodeID] { loop.read { $0.messenger.brokenLinks } }

@@ -19,8 +19,6 @@ final class Publisher: Sendable {
     var mismatches: [NodeID: String] = [:]
     /// Returns the events that this member has recorded; nil without a control API.
     var history: (@Sendable () -> [UInt8])?
-    /// The actor system of this member; nil when it has none.
-    weak var actors: (any ActorHost)?
     var backpressure = BackpressureFacts()
     /// The errors of the coordinator's jobs that do not run now, oldest first.
     var jobFailures: [JobFailure] = []

@@ -7,7 +7,7 @@ extension Mesh {
   ///
   /// During a handover, this is the previous term for up to two seconds. `isCoordinator` tells whether this member may
   /// act as coordinator.
-  public var coordinator: Reign? { hasStopped ? nil : driver.read { $0.coordinator } }
+  public var coordinator: Reign? { driver.coordinator }
 
   /// Whether this member considers itself the coordinator (leader). With a quorum, no other member coordinates at this
   /// moment. Without one, another member may coordinate on the other side of a network partition (split brain). Work

@@ -1,58 +1,13 @@
 import ShoalCore
-import ShoalStore
 import Synchronization
 
 extension Mesh {
   /// Whether the cluster is healthy, as this member sees it now, and what to do if it is not. Costs a pass over the
   /// members and the partitions.
-  public var health: ClusterHealth { health(with: nil) }
-
-  /// The cluster's health, including partitions that this member cannot see because it runs without placement.
-  package func askedHealth() async -> ClusterHealth { health(with: await askForPartitions()) }
-
-  private func health(with asked: AskedPartitions?) -> ClusterHealth {
-    var facts = healthFacts
-    if case .told(let keys) = asked { facts.keys = keys }
-    let other = facts.keys == nil && facts.placement == nil ? members.first(where: \.runsPlacement) : nil
-    let caveat = other.map {
-      "\(facts.name) runs without placement, and does not know the state of keys; ask \($0.name)."
-    }
-    return ClusterHealth(facts, caveat: caveat)
-  }
-
-  /// What a member without placement has found out about the partitions.
-  package enum AskedPartitions {
-    case told(HealthFacts.Keys)
-    /// No asked member has answered.
-    case unanswered
-    /// The members with placement run a release before 0.5, which does not answer the question.
-    case unknown
-  }
-
-  /// Asks up to two members with placement about the partitions; nil if this member knows them, or there are none.
-  package func askForPartitions() async -> AskedPartitions? {
-    let others = placement.isEnabled ? [] : members.filter(\.runsPlacement)
-    let answering = others.filter { !$0.record.predatesClusterUID }
-    for member in (answering.filter(\.isAvailable) + answering.filter { !$0.isAvailable }).prefix(2) {
-      if let keys: HealthFacts.Keys = await ask(.partitions, of: member) { return .told(keys) }
-    }
-    return others.isEmpty ? nil : answering.isEmpty ? .unknown : .unanswered
-  }
-
-  /// The names of the departed members with placement, if no living member runs it.
-  package var formerMembersWithPlacement: [String] {
-    let former = placement.isEnabled ? [] : departed.filter { $0.runsPlacement && $0.leaveReason != .evicted }
-    guard !former.isEmpty, members.allSatisfy(\.lacksPlacement) else { return [] }
-    return Set(former.map(\.name)).subtracting(members.map(\.name)).sorted()
-  }
-
-  /// The facts about partitions for a member without placement. The facts about this member's own files and memory are
-  /// left out.
-  var sharedKeyFacts: HealthFacts.Keys? {
-    guard var keys = healthFacts.keys else { return nil }
-    (keys.setAsideFiles, keys.usedBytes) = (0, 0)
-    keys.isAtRisk = !placement.isComplete || placement.hasPartitionAtRisk
-    return keys
+  public var health: ClusterHealth {
+    var facts = membershipFacts
+    for layer in layers.all { layer.report(to: &facts) }
+    return ClusterHealth(facts)
   }
 
   /// The processes of other clusters that this member has met lately.
@@ -93,7 +48,8 @@ extension Mesh {
   /// Time without a coordinator after which the first owners may have lost their permission to answer calls.
   private static let longVacancyMilliseconds: UInt64 = 7_000
 
-  private var healthFacts: HealthFacts {
+  /// The facts for `health`, without those of the layers.
+  var membershipFacts: HealthFacts {
     let (living, departed) = (members, departed)
     var facts = HealthFacts(name: myself.name)
     if phase != .admitted {
@@ -145,22 +101,8 @@ extension Mesh {
     if let until = driver.read({ $0.reignHistory.last?.until }) {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
-    facts.keys = placement.keyFacts
-    if facts.keys == nil { facts.placement = placementFacts(among: living) }
     facts.identities = identityFindings
-    facts.regions.homeFindings = placement.homeFindings(among: living)
-    if living.contains(where: \.isSilent) {
-      let silent = Set(living.filter(\.isSilent).map(\.id))
-      facts.keys?.stalled = placement.map.partitions.count { $0.holders.contains(where: silent.contains) }
-    }
     return facts
-  }
-
-  private func placementFacts(among living: [Member]) -> PlacementFacts? {
-    if case let former = formerMembersWithPlacement, !former.isEmpty { return .departed(former) }
-    guard let member = coordinator.flatMap({ member($0.coordinator) }) else { return nil }
-    if member.lacksPlacement { return living.contains(where: \.runsPlacement) ? .unfitCoordinator(member.name) : nil }
-    return member.partitions.map { .summary($0.flags, coordinator: member.name) }
   }
 
   private var applicationFacts: ApplicationFacts {
@@ -190,94 +132,4 @@ extension Member {
 
   /// Whether this member, though living, does not answer the process from which this record comes.
   package var isSilent: Bool { status == .suspect || !isResponsive }
-}
-
-extension Placement {
-  /// For each member, the number of partitions that make its restart unsafe: a replica is missing, no other member has
-  /// one, or no other responsive member has their entries.
-  package var partitionsAtRisk: [NodeID: Int] {
-    var counts: [NodeID: Int] = [:]
-    let hasData = driver.configuration.placement?.hasData ?? false
-    for (partition, isComplete, answering) in standings {
-      for member in Set(partition.holders + partition.moves.map(\.target)) {
-        let others = answering.count { $0 != member }
-        let isOnlyCopy = hasData && partition.holders == [member]
-        if !isComplete || isOnlyCopy || keepsOnlyCopies && others < 1 { counts[member, default: 0] += 1 }
-      }
-    }
-    return counts
-  }
-
-  /// For each member without which a bound store takes no writes, the store's region: it has one other member at most.
-  package var neededByRegion: [NodeID: String] {
-    guard let configuration = driver.configuration.placement, configuration.hasStores, map.copies > 1 else {
-      return [:]
-    }
-    let takers = driver.members(living: true).filter { $0.placementWeight > 0 }
-    var needed: [NodeID: String] = [:]
-    for case .bound(let region)? in map.groups(sharedHome: configuration.home).map(\.home) {
-      let inRegion = takers.filter { $0.region == region }
-      if inRegion.count <= 2 { for member in inRegion { needed[member.id] = region } }
-    }
-    return needed
-  }
-
-  /// Whether any partition lacks a replica, or could lose its entries if one more member failed.
-  package var hasPartitionAtRisk: Bool {
-    standings.contains { !$0.isComplete || keepsOnlyCopies && $0.answering.count < 2 }
-  }
-
-  /// Whether only replicas in the memory of other members, and no disks, protect this member's entries of stores. False
-  /// with one replica for each partition: a leaving member then first gives its partitions to others.
-  private var keepsOnlyCopies: Bool {
-    let configuration = driver.configuration.placement ?? PlacementConfiguration()
-    return configuration.hasStores && configuration.copies > 1 && driver.configuration.entryStorage == nil
-  }
-
-  /// All partitions, each with whether all its replicas are on living members, and with the members that have a replica
-  /// and answer.
-  private var standings: [(partition: PlacementMap.Partition, isComplete: Bool, answering: [NodeID])] {
-    let (map, living) = (map, driver.members(living: true))
-    let (present, answering) = (Set(living.map(\.id)), Set(living.filter(\.isResponsive).map(\.id)))
-    return map.partitions.map { partition in
-      let isComplete =
-        partition.moves.isEmpty && partition.holders.count == map.copies && present.isSuperset(of: partition.holders)
-      return (partition, isComplete, partition.holders.filter(answering.contains))
-    }
-  }
-
-  /// The numbers of incomplete and lost partitions, and the memory in use, as this member sees them; nil when placement
-  /// is off.
-  package var keyFacts: HealthFacts.Keys? {
-    isEnabled ? facts(living: Set(driver.members(living: true).map(\.id))) : nil
-  }
-
-  /// Counts the replicas of partitions on living members. Without a coordinator, the map does not change, and still
-  /// lists dead members.
-  func facts(living: Set<NodeID>) -> HealthFacts.Keys {
-    let map = map
-    var facts = HealthFacts.Keys(partitions: map.partitions.count, copies: map.copies)
-    facts.hasMap = map.version.epoch > 0
-    facts.wantedCopies = driver.configuration.placement?.copies ?? 1
-    var awaitedIDs: Set<NodeID> = []
-    for partition in map.partitions {
-      let present = partition.holders.count(where: living.contains)
-      if let awaited = partition.awaited(isLiving: living.contains) {
-        facts.lost += 1
-        awaitedIDs.formUnion(awaited)
-      } else if present < map.copies || !partition.moves.isEmpty {
-        facts.incomplete += 1
-      }
-    }
-    let formerHolders = Set(awaitedIDs.compactMap { map.names[$0] })
-    facts.restarted = map.unacknowledgedLosses.count
-    facts.setAsideFiles = setAsideFiles.count
-    // A member that runs under an awaited name has other entries than the partitions wait for.
-    let running =
-      formerHolders.isEmpty ? [] : driver.members(living: true).filter { !awaitedIDs.contains($0.id) }.map(\.name)
-    facts.formerHolders = formerHolders.subtracting(running).sorted()
-    facts.replacedHolders = formerHolders.intersection(running).sorted()
-    (facts.usedBytes, facts.byteLimit) = (board.usage, driver.configuration.placement?.storeMemoryLimit ?? 0)
-    return facts
-  }
 }

@@ -44,8 +44,7 @@ extension Mesh {
   }
 
   private func requireHarmlessMerge(with seed: HostPort, at endpoints: [Endpoint]) throws(MeshError) {
-    let hasStores = driver.configuration.placement?.hasStores ?? members.contains(where: \.runsPlacement)
-    guard hasStores, quorum != .none, coordinator != nil,
+    guard layers.all.contains(where: \.keepsEntries), quorum != .none, coordinator != nil,
       !(members + departed).contains(where: { endpoints.contains($0.endpoint) })
     else { return }
     throw MeshError(

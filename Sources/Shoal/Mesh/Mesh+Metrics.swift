@@ -25,7 +25,7 @@ extension Mesh {
         "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
         labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
     }
-    return byStatus + byDistance + placement.metrics + identityMetrics + [
+    return byStatus + byDistance + layers.all.flatMap(\.metrics) + identityMetrics + [
       MeshMetric(
         "members_silent", .gauge, "Live members that leave messages unanswered.",
         Double(living.count { $0.status == .alive && !$0.isResponsive })),

@@ -6,72 +6,6 @@ import FoundationEssentials
 import Foundation
 #endif
 package import ShoalCore
-import ShoalStore
-
-/// A question from one member to another, asked by an operator. Question and answer are JSON.
-///
-/// ```
-/// operator ── GET /v1/details ───────▶ member ── facts ──▶ each other member
-/// operator ── POST …/db-2/drain ─────▶ member ── drain ──▶ db-2
-/// operator ── POST …/db-3/evict ─────▶ member ── evict ──▶ another member, when the first does not know db-3
-/// operator ── POST /v1/trace ────────▶ member ── marker ─▶ each other member
-/// operator ── GET /v1/rtt ───────────▶ member ── roundTrips ▶ one member of each zone
-/// operator ── POST …/accept-data-loss ▶ member ── formQuorum ▶ the member that should coordinate
-///                                       member ── writeBack ─▶ each member that has set entries aside
-/// operator ── GET /v1/identities ────▶ member ── identities ▶ each other member
-/// operator ── GET /v1/health, /safe ─▶ member ── partitions ▶ a member with placement, when the first has none
-/// a member that has just started ───────────── history ──▶ another member
-/// ```
-enum PeerQuestion: Codable {
-  case facts
-  case history
-  case drain(seconds: Double)
-  case undrain
-  case evict(name: String)
-  case marker(UInt64, origin: NodeID)
-  case roundTrips([[NodeID]])
-  case formQuorum
-  case writeBack
-  case identities
-  case partitions
-}
-
-/// Facts about one member that others do not see in its record.
-package struct PeerFacts: Codable, Sendable, Hashable {
-  /// When the member's process started, in milliseconds since 1970 by its own clock.
-  package var started: UInt64
-  /// The member's clock at the moment of the answer, in milliseconds since 1970.
-  package var clock: UInt64
-  /// Memory that the member's entries of stores take up, in bytes; nil without stores.
-  package var storeBytes: Int?
-  package var storeLimit: Int?
-  /// Number of files with entries that the member has set aside; nil from members of Shoal 0.3.
-  package var setAsideFiles: Int?
-  /// The member's actors by type; nil when its process has no actor system.
-  package var actors: [ActorFacts]?
-  /// A hash of the living members and their records, as the member knows them; nil from members of Shoal 0.3.
-  package var fingerprint: UInt64?
-  /// Nil from members of Shoal 0.3.
-  package var load: MemberLoad?
-}
-
-/// How busy a member is.
-package struct MemberLoad: Codable, Sendable, Hashable {
-  /// Processor time of the member's process for each second, over the last five to ten seconds: 1 is one busy core.
-  package var cpu: Double?
-  /// Resident memory of the member's process, in bytes.
-  package var memoryBytes: Int?
-  /// Requests that the member is answering, and calls to stores for which it waits.
-  package var openCalls: Int
-}
-
-/// The outcome of an operation that an operator has requested, and that another member was to carry out.
-private struct PeerOutcome: Codable {
-  /// Why the operation was refused; nil when it was carried out.
-  var refusal: String?
-  /// The member that was evicted, as it was before; nil when the asked member does not know it.
-  var evicted: Member?
-}
 
 extension Mesh {
   /// Longest wait for a member's answer. A member that is cut off or paused does not answer.
@@ -79,27 +13,14 @@ extension Mesh {
 
   /// Facts about this member that others do not see in its record, such as the start time of its process.
   package var facts: PeerFacts {
-    let limit = driver.configuration.placement?.storeMemoryLimit
-    return PeerFacts(
-      started: driver.publisher.startedAt, clock: driver.runtime.now.wallMilliseconds,
-      storeBytes: limit.map { _ in placement.board.usage }, storeLimit: limit,
-      setAsideFiles: placement.setAsideFiles.count,
-      actors: driver.publisher.read { $0.actors }?.facts, fingerprint: driver.read { $0.fingerprint },
+    var facts = PeerFacts(
+      started: driver.publisher.startedAt, clock: driver.runtime.now.wallMilliseconds, setAsideFiles: 0,
+      fingerprint: driver.read { $0.fingerprint },
       load: MemberLoad(
         cpu: driver.publisher.load.cores(of: driver.runtime), memoryBytes: driver.runtime.residentBytes,
-        openCalls: driver.messages.receiver.openRequestCount + placement.board.openCallCount))
-  }
-
-  /// Lets operators see the actors of this process, and `leave` wait for their calls.
-  package func attach(_ actors: any ActorHost) {
-    driver.publisher.publish([]) { $0.actors = actors }
-  }
-
-  /// Logs a problem of an actor as a warning, at most once a minute for each message and type of actor.
-  package func complain(_ message: String, actor type: String, reason: String) {
-    driver.eventLoop.execute { [driver] in
-      driver.reporter.complain("\(message)", ["type": "\(type)", "reason": "\(reason)"], cause: "\(message) \(type)")
-    }
+        openCalls: driver.messages.receiver.openRequestCount))
+    for layer in layers.all { layer.report(to: &facts) }
+    return facts
   }
 
   /// Asks a member for facts that its record does not show, such as its use of memory. Members of releases before 0.3
@@ -184,11 +105,10 @@ extension Mesh {
   func answer(operators question: [UInt8]) async -> [UInt8]? {
     guard let question = try? JSONDecoder().decode(PeerQuestion.self, from: Data(question)) else { return nil }
     switch question {
-    case .facts: return encoded(facts)
-    case .partitions: return sharedKeyFacts.flatMap { encoded($0) }
-    case .marker(let number, let origin): return encoded(sighting(ofMarker: number, from: origin))
-    case .roundTrips(let groups): return encoded(await roundTrips(to: groups))
-    case .identities: return encoded(await identityObstacles())
+    case .facts: return PeerQuestion.encoded(facts)
+    case .marker(let number, let origin): return PeerQuestion.encoded(sighting(ofMarker: number, from: origin))
+    case .roundTrips(let groups): return PeerQuestion.encoded(await roundTrips(to: groups))
+    case .identities: return PeerQuestion.encoded(await identityObstacles())
     case .history: return driver.publisher.read { $0.history }?() ?? []
     case .drain(let seconds):
       return await outcome { () throws(MeshError) in
@@ -198,13 +118,12 @@ extension Mesh {
         try await drain(timeout: .seconds(seconds))
       }
     case .formQuorum: return await outcome { () throws(MeshError) in try await forceQuorum() }
-    case .writeBack:
-      // This may take longer than the asking member waits for an answer.
-      driver.runtime.task { _ = try? await self.stores.writeBackSetAside() }
-      return encoded(PeerOutcome())
+    case .partitions, .writeBack:
+      for layer in layers.all { if let answer = await layer.answer(question) { return answer } }
+      return nil
     case .undrain: return await outcome { () throws(MeshError) in try await undrain() }
     case .evict(let name):
-      guard let member = latestMember(named: name) else { return encoded(PeerOutcome()) }
+      guard let member = latestMember(named: name) else { return PeerQuestion.encoded(PeerOutcome()) }
       return await outcome(evicting: member) { () throws(MeshError) in try await evict(member.id) }
     }
   }
@@ -214,9 +133,8 @@ extension Mesh {
   ) async -> [UInt8]? {
     do {
       try await operation()
-      return encoded(PeerOutcome(evicted: member))
-    } catch { return encoded(PeerOutcome(refusal: error.message)) }
+      return PeerQuestion.encoded(PeerOutcome(evicted: member))
+    } catch { return PeerQuestion.encoded(PeerOutcome(refusal: error.message)) }
   }
 
-  private func encoded(_ answer: some Encodable) -> [UInt8]? { (try? JSONEncoder().encode(answer)).map { Array($0) } }
 }

@@ -3,34 +3,15 @@ import ShoalCore
 
 /// What an operator can do when members are gone for good.
 extension Mesh {
-  /// Brings the cluster back into service without the members that are absent now, as `shoal recover
-  /// --accept-data-loss` does. **Writes that only these members have are lost.**
-  ///
-  /// 1. A restarted member of a quorum that finds no other member starts the cluster alone.
-  /// 2. If the living voters are no majority, they become the only voters, and the dead voters are evicted. Further
-  ///    members get votes until the quorum has its configured size again. All partitions are reported as possibly
-  ///    incomplete, since the living members cannot know what they have missed.
-  /// 3. Partitions that wait for absent members restart; see `Placement.giveUpAbsentMembers()`.
-  /// 4. Entries that members have set aside are written again, unless their keys have values. Deleted keys may return.
-  ///
-  /// A member without placement takes only the first two steps.
-  ///
-  /// Make sure that the absent members do not run. If they are only cut off, there are two clusters afterwards, each with
-  /// a coordinator. Steps that are not needed are skipped, so the call can be repeated after an error.
-  ///
-  /// - Throws: `MeshError` with code `.operationRefused` and the reason when a step fails.
-  public func acceptDataLoss() async throws(MeshError) {
+  /// Restores a majority without the absent voters: the first two steps of `acceptDataLoss()`.
+  func recoverQuorum() async throws(MeshError) {
     if mayFoundAgain { try await perform(.found) }
     guard phase == .admitted else { throw MeshError(.notMember, name: myself.name) }
     if let lost = try await deadVoters() { try await formQuorum(without: lost) }
-    guard placement.isEnabled else { return }
-    if coordinator == nil { _ = await reign(above: 0, timeout: Self.recoveryPatience, in: events.makeAsyncIterator()) }
-    try await placement.giveUpAbsentMembers()
-    try await writeBackSetAside()
   }
 
   /// Longest wait for a coordinator, and for other members to write their entries again.
-  private static let recoveryPatience = Duration.seconds(30)
+  static let recoveryPatience = Duration.seconds(30)
 
   /// Whether this process finds no member of its cluster, and remembers a quorum from before its restart.
   package var mayFoundAgain: Bool { quorum != .none && driver.read { $0.findsNoMember } && !reignHistory.isEmpty }
@@ -51,14 +32,6 @@ extension Mesh {
       }
     }
     return lostVoters
-  }
-
-  /// The other members that have set entries aside.
-  package func membersWithSetAsideEntries() async -> [Member] {
-    let others = members.filter { $0.id != id && !$0.lacksPlacement }
-    return await concurrently(others.indices) { number in
-      await self.facts(of: others[number])?.setAsideFiles ?? 0 > 0 ? others[number] : nil
-    }.compactMap(\.self)
   }
 
   private func formQuorum(without lost: [Seat]) async throws(MeshError) {
@@ -82,23 +55,10 @@ extension Mesh {
 
   /// Makes the living voters the only ones. This member must be next to coordinate.
   func forceQuorum() async throws(MeshError) {
-    placement.expectForcedQuorum(true)
+    for layer in layers.all { layer.expectForcedQuorum(true) }
     do { try await perform(.formQuorum) } catch {
-      placement.expectForcedQuorum(false)
+      for layer in layers.all { layer.expectForcedQuorum(false) }
       throw error
-    }
-  }
-
-  private func writeBackSetAside() async throws(MeshError) {
-    var others = await membersWithSetAsideEntries()
-    for member in others { try await operate(.writeBack, on: member) }
-    try await stores.writeBackSetAside()
-    let end = clock.now + Self.recoveryPatience
-    while let first = others.first {
-      guard clock.now < end, (try? await clock.sleep(for: .milliseconds(200))) != nil else {
-        throw MeshError(.operationRefused, "\(first.name) has not written all its entries again yet; see its log")
-      }
-      others = await membersWithSetAsideEntries()
     }
   }
 }

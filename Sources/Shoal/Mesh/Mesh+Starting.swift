@@ -54,11 +54,9 @@ extension Mesh {
       let bound = port.endpoint ?? address
       let identity: LocalIdentity
       (identity, seeds) = try await introduce(configuration, as: trust?.current.own, bound: bound, on: loop)
-      let parts = StoreDriver.Parts(configuration)
-      let driver = try EngineDriver(
-        configuration, identity: identity, trust: trust, port: port, reporter: reporter,
-        components: configuration.components + parts.components, records: parts.files, observer: observer)
-      mesh = Mesh(driver: driver, stores: StoreDriver(parts, on: driver), boundEndpoint: bound)
+      mesh = try Mesh(
+        configuration, identity: identity, trust: trust, port: port, boundEndpoint: bound, reporter: reporter,
+        observer: observer)
     } catch {
       try? await loop.flatSubmit { port.close() }.get()
       throw error
@@ -84,7 +82,7 @@ extension Mesh {
       followsSeenAddress: configuration.advertise == nil && bound.isUnspecified,
       salt: configuration.runtime.randomNumber(), role: configuration.role, tags: configuration.tags,
       metadata: configuration.metadata, takesAES: NoiseCipher.Function.aesGCM.isAvailable,
-      lacksPlacement: configuration.placement == nil, credential: credential?.recordField)
+      lacksPlacement: !configuration.layers.contains(where: \.runsPlacement), credential: credential?.recordField)
     do { try identity.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
     for case .endpoint(let seed) in seeds where seed.family != bound.family {
       throw MeshError(
@@ -116,7 +114,7 @@ extension Mesh {
   private func join(through seeds: [SeedAddress]) async throws(MeshError) {
     let result: JoinOutcome.Result
     do {
-      let joining = eventLoop.flatSubmit { [self] in driver.start(seeds: seeds, as: self, attaching: stores) }
+      let joining = eventLoop.flatSubmit { [self] in driver.start(seeds: seeds, as: self, layers: layers) }
       result = try await withTaskCancellationHandler {
         try await joining.get()
       } onCancel: { [driver] in

@@ -1,6 +1,5 @@
 import NIOCore
 public import ShoalCore
-import ShoalStore
 
 /// One member of a mesh: the membership layer that a service embeds.
 ///
@@ -24,13 +23,23 @@ public final class Mesh: MessageSender {
   public var clock: MeshClock { driver.runtime.clock }
   let outlet: MessageOutlet
   let driver: EngineDriver
-  let stores: StoreDriver
+  let layers: Layers
   let announcer: SeedAnnouncer
-  let plugins = RunningPlugins()
-  private var publisher: Publisher { driver.publisher }
+  let plugins: RunningPlugins
+  var publisher: Publisher { driver.publisher }
 
-  init(driver: EngineDriver, stores: StoreDriver, boundEndpoint: Endpoint) {
-    (self.driver, self.stores, self.boundEndpoint) = (driver, stores, boundEndpoint)
+  /// Creates a member and the layers of its configuration, and reads their files.
+  init(
+    _ configuration: MeshConfiguration, identity: LocalIdentity, trust: NodeTrust?, port: any TransportPort,
+    boundEndpoint: Endpoint, reporter: Reporter, observer: (any DriverObserver)?
+  ) throws(MeshError) {
+    let prepared = configuration.layers.map { $0.prepare(for: configuration) }
+    let driver = try EngineDriver(
+      configuration, identity: identity, trust: trust, port: port, reporter: reporter,
+      components: configuration.components + prepared.flatMap(\.components),
+      records: prepared.compactMap(\.records).first, observer: observer)
+    (self.driver, self.boundEndpoint, plugins) = (driver, boundEndpoint, RunningPlugins(clock: driver.runtime.clock))
+    layers = Layers(prepared.map { $0.make(driver) } + [plugins])
     announcer = SeedAnnouncer(
       driver.configuration.discovery.registries(of: driver.configuration.clusterID), reporter: driver.reporter)
     outlet = MessageOutlet(
@@ -218,9 +227,6 @@ public final class Mesh: MessageSender {
     AsyncStream(bufferingPolicy: bufferingPolicy) { publisher.results.add($0, for: Kind.name) }
   }
 
-  /// Tells which members own and replicate the application's keys; see `MeshConfiguration.placement`.
-  public var placement: Placement { Placement(board: stores.placements, driver: driver, files: stores.setAsideFiles) }
-
   // MARK: Metadata of members
 
   /// Returns the newest known metadata of a member. It is empty when the member has none, and nil when the member is
@@ -247,92 +253,5 @@ public final class Mesh: MessageSender {
       return true
     }.get()
     guard isDone == true, phase != .stopped else { throw MeshError(.stopped, "the node has stopped already") }
-  }
-
-  // MARK: Leaving and stopping
-
-  /// Leaves gracefully: finishes this member's work, tells the others that it leaves, and then ends as `shutdown()`
-  /// does. Others see `.left`, never a failure. Does nothing when this member has stopped already.
-  ///
-  /// ```
-  /// announced ─▶ partitions and vote handed over ─▶ requests refused ─▶ handlers, calls and messages done ─▶ left
-  /// 200 ms       within 9/10 of `timeout`           as .leaving         within `timeout`                     600 ms
-  /// ```
-  /// With preset `wan`, the first step takes 500 ms and the last 1.5 s. A handler or subscription that calls this is
-  /// not waited for. So a request handler that wants to reply first calls this in a new `Task`.
-  ///
-  /// A member that answers requests or owns store entries first announces that it is leaving. Its record gets the flag
-  /// `leaving`, and `isAvailable` becomes false, so callers choose other members. It refuses later requests without
-  /// acting on them (`mayHaveArrived` is false). So a caller can ask another member, and no call is lost or made twice.
-  ///
-  /// A member that keeps data stays until each of its partitions is on two members that stay, and until another member
-  /// has its vote. If time runs out, it logs a warning with what it leaves behind. Entries on disk stay there, and
-  /// partitions wait for them as after a crash.
-  ///
-  /// This process's store calls get their outcomes before the member has left. Handlers can use stores until they have
-  /// finished. Later calls are refused and change nothing (`mayBeApplied` is false). Later publications
-  /// to topics are refused too.
-  ///
-  /// - Parameter timeout: how long to wait for the handover, running handlers and actors, and unfinished calls and
-  ///   messages. Default 10 s. The rest is cut off then: request handlers and methods of actors are cancelled, writes
-  ///   to stores end as `.unknown`, and messages as `.notDelivered` or `.unknown`.
-  public func leave(timeout: Duration = .seconds(10)) async {
-    guard phase != .stopped else { return }
-    let end = driver.runtime.monotonic + Nanoseconds(timeout)
-    func timeLeft() -> Duration {
-      let now = driver.runtime.monotonic
-      return .nanoseconds(Int64(clamping: end > now ? end.since(now) : 0))
-    }
-    await announcer.stop(within: timeLeft() / 5)
-    let keepsData = driver.configuration.placement?.hasData ?? false
-    if phase == .admitted, members.count > 1,
-      driver.handlers.answersRequests || keepsData || handover(of: myself).hasVote
-        || driver.configuration.components.contains(where: { type(of: $0).needsStateFile })
-    {
-      try? await perform(.announceLeave)
-      try? await clock.sleep(for: min(timeLeft(), driver.configuration.gossip.interval))
-      await handOver(within: timeLeft() * 9 / 10)
-    }
-    let actors = publisher.read { $0.actors }
-    actors?.beginLeave()
-    await driver.messages.receiver.finish(within: timeLeft())
-    if let actors {
-      await clock.limit(to: timeLeft()) { await actors.finishCalls() }
-      // Actors have taken calls until now, and the last replies may not be in the outbox yet.
-      await driver.messages.receiver.finish(within: timeLeft())
-    }
-    await plugins.prepareToLeave(within: timeLeft() / 2, on: clock)
-    // A process that is not a member cannot finish its calls to stores, so they are not waited for.
-    await stores.finishCalls(within: phase == .admitted ? timeLeft() : .zero)
-    let hasPublished = driver.gate.closeTopics()
-    await driver.gate.waitUntilEmpty(for: timeLeft())
-    // A subscriber that sees the leave without this last publication reports a gap.
-    if hasPublished { _ = try? await publish([UInt8](), to: TopicSources.end, timeout: min(timeLeft(), .seconds(1))) }
-    let events = publisher.subscribe()
-    driver.eventLoop.execute { [driver] in
-      driver.step { node, now, outbox in node.engine.perform(.leave, now: now, into: &outbox) }
-    }
-    await Self.waitForStop(events)
-    await shutdown()
-  }
-
-  /// Stops at once, without a graceful leave. To other members it looks like a crash. Calling it again does nothing.
-  public func shutdown() async {
-    do { try await driver.eventLoop.flatSubmit { [driver] in driver.close(reason: .shutdown) }.get() } catch {
-      driver.abandon()
-    }
-    await plugins.stop(on: driver.runtime)
-  }
-
-  /// Waits until this member is out of the mesh, and returns the reason; nil when the waiting task was cancelled first.
-  public func waitUntilStopped() async -> MeshStopReason? {
-    await Self.waitForStop(publisher.subscribe())
-    return publisher.read { $0.stopReason }
-  }
-
-  private static func waitForStop(_ events: Mailbox) async {
-    while let event = await events.next() {
-      if case .stopped = event { return }
-    }
   }
 }

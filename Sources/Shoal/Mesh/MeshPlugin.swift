@@ -1,16 +1,33 @@
 import Foundation
 public import Logging
-import ShoalCore
+public import ShoalCore
 
 /// A library's part of a member, which runs until the member stops. `ShoalCRDT` is built on it.
 ///
-/// Unlike a `Component`, a plug-in can be added to a running member, and works in tasks, off the event loop.
+/// Unlike a `Component`, a plug-in can be added to a running member, and works in tasks, off the event loop. Each
+/// requirement does nothing by default. The properties are read on any thread, also on the event loop. They must return
+/// at once, and must not read `Mesh.health` or `Mesh.metrics`, which call them.
 public protocol MeshPlugin: AnyObject, Sendable {
   /// Does the plug-in's work. The task is cancelled when the member stops. In a `TestCluster`, it runs in virtual time.
   func run() async
   /// Hands work over during a graceful leave, after the member's handlers have finished. The task is cancelled when half
   /// of the leave's remaining time is over.
   func prepareToLeave() async
+  /// The plug-in's problems. They are part of `Mesh.health`, and of `shoal status` at this member.
+  var healthFindings: [ClusterHealth.Finding] { get }
+  /// The plug-in's metrics. They are part of `Mesh.metrics`, with the plug-in's name in the label `plugin`.
+  var reportedMetrics: [MeshMetric] { get }
+  /// The members that should not be stopped now, each with the reason. `shoal safe` at this member refuses their
+  /// restart, and so a rolling restart waits.
+  var restartRisks: [NodeID: String] { get }
+}
+
+extension MeshPlugin {
+  public func run() async {}
+  public func prepareToLeave() async {}
+  public var healthFindings: [ClusterHealth.Finding] { [] }
+  public var reportedMetrics: [MeshMetric] { [] }
+  public var restartRisks: [NodeID: String] { [:] }
 }
 
 /// What a member provides for the plug-in with one name.

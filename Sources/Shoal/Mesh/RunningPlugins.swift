@@ -3,10 +3,32 @@ import ShoalCore
 import Synchronization
 
 /// The plug-ins of one member, with their tasks and the thread that writes their files.
-final class RunningPlugins: Sendable {
+final class RunningPlugins: MeshLayer {
+  private let clock: MeshClock
   private let running = Mutex<[String: (plugin: any MeshPlugin, task: Task<Void, Never>)]>([:])
   /// The thread, and the number of writes that use it. It ends with the last write.
   private let disk = Mutex<(thread: (any DiskThread)?, writes: Int)>((nil, 0))
+
+  init(clock: MeshClock) { self.clock = clock }
+
+  private var all: [(name: String, plugin: any MeshPlugin)] {
+    running.withLock { $0.map { ($0.key, $0.value.plugin) } }.sorted { $0.0 < $1.0 }
+  }
+
+  func report(to health: inout HealthFacts) { health.layers.findings += all.flatMap(\.plugin.healthFindings) }
+
+  var metrics: [MeshMetric] {
+    all.flatMap { name, plugin in
+      plugin.reportedMetrics.map {
+        let labels = $0.labels.merging(["plugin": name]) { $1 }
+        return MeshMetric(name: $0.name, kind: $0.kind, help: $0.help, labels: labels, value: $0.value)
+      }
+    }
+  }
+
+  var restartRisks: [NodeID: String] {
+    all.reduce(into: [:]) { risks, entry in risks.merge(entry.plugin.restartRisks) { first, _ in first } }
+  }
 
   func plugin(named name: String, of mesh: Mesh, orStart make: () -> any MeshPlugin) -> any MeshPlugin {
     running.withLock { running in
@@ -45,9 +67,8 @@ final class RunningPlugins: Sendable {
     }.get()
   }
 
-  func prepareToLeave(within limit: Duration, on clock: MeshClock) async {
-    let plugins = running.withLock { $0.valuesInOrder.map(\.plugin) }
-    guard !plugins.isEmpty else { return }
+  func leave(_ phase: LeavePhase, within limit: Duration) async {
+    guard phase == .finishPlugins, case let plugins = all.map(\.plugin), !plugins.isEmpty else { return }
     await clock.limit(to: limit) {
       await withDiscardingTaskGroup { group in for plugin in plugins { group.addTask { await plugin.prepareToLeave() } }
       }
@@ -55,7 +76,7 @@ final class RunningPlugins: Sendable {
   }
 
   /// Cancels the plug-ins of a member that has stopped, and waits up to 2 s for their end.
-  func stop(on runtime: any Runtime) async {
+  func cancel(on runtime: any Runtime) async {
     let tasks = running.withLock { $0.valuesInOrder.map(\.task) }
     guard !tasks.isEmpty else { return }
     for task in tasks { task.cancel() }

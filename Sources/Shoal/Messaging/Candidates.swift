@@ -1,5 +1,4 @@
 import ShoalCore
-import ShoalStore
 
 extension Member {
   /// Whether the member is available and has all of these tags.

@@ -1,5 +1,7 @@
-/// The names of requests that clients send to members.
-enum ClientRequest {
+/// A request that a client sends to a member itself, and the names of such requests.
+package struct ClientRequest {
+  let item: MessageReceiver.Item
+
   /// Calls a store for the client. The request is a `ClientCall`. The answer is a `StoreOutcome`, or empty when the
   /// member has no stores.
   static let store = "shoal/store"

@@ -11,11 +11,6 @@ extension MeshError: LocalizedError {
   public var errorDescription: String? { message }
 }
 
-extension StoreError: LocalizedError {
-  /// What was wrong and what to do, in a sentence for people.
-  public var errorDescription: String? { message }
-}
-
 extension MessageError: LocalizedError {
   /// What was wrong and what to do, in a sentence for people.
   public var errorDescription: String? { message }

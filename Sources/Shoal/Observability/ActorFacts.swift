@@ -33,13 +33,3 @@ package struct ActorFacts: Codable, Sendable, Hashable {
     self.slow = slow
   }
 }
-
-/// The actor system of a member, as far as the member uses it.
-package protocol ActorHost: AnyObject, Sendable {
-  /// What operators see of the actors, by type.
-  var facts: [ActorFacts] { get }
-  /// Refuses further calls from other processes, because the member leaves.
-  func beginLeave()
-  /// Stops all actors, and waits until their calls and those of this process have ended, or the task is cancelled.
-  func finishCalls() async
-}

@@ -6,8 +6,6 @@ struct RegionFacts: Sendable {
   var cuts: [RegionCut] = []
   /// Regions whose members were declared dead together. They are not listed as dead.
   var lost: [RegionCut] = []
-  /// Problems with the regions that are the homes of stores.
-  var homeFindings: [ClusterHealth.Finding] = []
 
   /// The members without the tag `region`, if others have it.
   private var untagged: [String] = []

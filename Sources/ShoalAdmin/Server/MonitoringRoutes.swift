@@ -25,7 +25,7 @@ package enum MonitoringRoutes {
       guard let name = try QueryParameters(of: request, texts: ["member"]).text("member") else {
         if let risk = risk(in: mesh) { return try answer(risk) }
         switch await mesh.askForPartitions() {
-        case .told(let keys) where keys.isAtRisk: return try answer(incomplete)
+        case .told(let keys) where keys.isAtRisk: return try answer(PartitionFacts.risk)
         case .unanswered:
           return try answer("this agent runs without placement, and no agent with placement has answered it")
         case .unknown: return try AdminRoutes.answer(["status": "ok", "partitions": "unknown"])
@@ -52,8 +52,6 @@ package enum MonitoringRoutes {
     return try AdminRoutes.answer(ErrorReport(error: reason), status: .serviceUnavailable)
   }
 
-  private static let incomplete = "not every partition has all its copies"
-
   /// Why the next member should not be restarted yet; nil when a restart is safe.
   private static func risk(in mesh: Mesh) -> String? {
     if let reason = mesh.unreadiness { return reason }
@@ -69,23 +67,23 @@ package enum MonitoringRoutes {
       return
         "only \(present) of \(seats.count) seats are held, so that one less leaves no majority; missing: \(missing)"
     }
-    if mesh.placement.isEnabled, !mesh.placement.isComplete || mesh.placement.hasPartitionAtRisk {
-      return incomplete
-    }
-    if !mesh.formerMembersWithPlacement.isEmpty { return "no member with placement runs any more" }
-    return RestartRisks.commonRisk(in: mesh)
+    return mesh.rolloutRisk ?? RestartRisks.commonRisk(in: mesh)
   }
 
   /// Writes metrics in Prometheus' text format.
   private static func text(_ metrics: [MeshMetric]) -> String {
-    var (lines, last) = ([String](), "")
-    for metric in metrics {
-      if metric.name != last {
-        lines += ["# HELP \(metric.name) \(metric.help)", "# TYPE \(metric.name) \(metric.kind)"]
+    func escaped(_ text: String) -> String { text.replacing("\\", with: "\\\\").replacing("\n", with: "\\n") }
+    // The series of one name must follow each other, also if several plug-ins report them.
+    var series = Dictionary(grouping: metrics, by: \.name)
+    var lines: [String] = []
+    for first in metrics {
+      guard let group = series.removeValue(forKey: first.name) else { continue }
+      lines += ["# HELP \(first.name) \(escaped(first.help))", "# TYPE \(first.name) \(first.kind)"]
+      for metric in group {
+        let labels = metric.labels.sorted { $0.key < $1.key }
+          .map { "\($0.key)=\"\(escaped($0.value).replacing("\"", with: "\\\""))\"" }.joined(separator: ",")
+        lines.append("\(metric.name)\(labels.isEmpty ? "" : "{\(labels)}") \(metric.value)")
       }
-      last = metric.name
-      let labels = metric.labels.sorted { $0.key < $1.key }.map { "\($0.key)=\"\($0.value)\"" }.joined(separator: ",")
-      lines.append("\(metric.name)\(labels.isEmpty ? "" : "{\(labels)}") \(metric.value)")
     }
     return lines.joined(separator: "\n") + "\n"
   }

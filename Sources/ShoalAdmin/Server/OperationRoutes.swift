@@ -134,7 +134,7 @@ struct OperationRoutes: Sendable {
   /// Throws when this agent cannot tell whether a member has handed over its partitions.
   private func requirePartitions(of member: Member) throws(AdminFailure) {
     guard member.runsPlacement, !mesh.placement.isEnabled else { return }
-    throw AdminFailure(.refused, "\(member.name) cannot be drained from here: \(RestartRisks.unknownPartitions).")
+    throw AdminFailure(.refused, "\(member.name) cannot be drained from here: \(Placement.unknownPartitions).")
   }
 
   private func report(on member: Member, isDraining: Bool) -> RemoteDrainReport {

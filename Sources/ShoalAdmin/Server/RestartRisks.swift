@@ -8,30 +8,17 @@ package struct RestartRisks: Codable, Sendable, Hashable {
   /// Reasons why single members should not be restarted, by the members' names.
   package var members: [String: String] = [:]
 
-  /// Why an agent without placement cannot judge a member with it.
-  static let unknownPartitions =
-    "it may hold partitions, which the asked agent does not know because it runs without placement; ask its own agent"
-
   init(in mesh: Mesh) {
     all = mesh.phase == .admitted ? Self.commonRisk(in: mesh) : "the node that was asked is \(mesh.phase)"
-    let partitions = mesh.placement.isEnabled ? mesh.placement.partitionsAtRisk : [:]
     let living = mesh.members
     let ends = living.filter(\.hasBrokenLink).map(\.name)
-    for member in ends.count >= 2 ? living : partitions.keys.compactMap({ mesh.member($0) }).filter(\.status.isLiving) {
+    for member in ends.count >= 2 ? living : [] {
       let others = ends.filter { $0 != member.name }
-      if others.count >= 2 {
-        members[member.name] = "it may be relaying around broken links of \(others.prefix(5).joined(separator: ", "))"
-      }
-      if let count = partitions[member.id] {
-        members[member.name] = "\(count) of its partitions are not whole at other members"
-      }
+      guard others.count >= 2 else { continue }
+      members[member.name] = "it may be relaying around broken links of \(others.prefix(5).joined(separator: ", "))"
     }
-    if !mesh.placement.isEnabled {
-      for member in living where member.runsPlacement { members[member.name] = Self.unknownPartitions }
-    }
-    for (id, region) in mesh.placement.neededByRegion {
-      guard let name = mesh.member(id)?.name else { continue }
-      members[name] = "stores are bound to \(region), and take no writes with fewer than two members there"
+    for (id, risk) in mesh.restartRisks {
+      if let member = mesh.member(id), member.status.isLiving { members[member.name] = risk }
     }
     let seats = mesh.seats
     for name in seats.compactMap(\.name) {

@@ -90,3 +90,10 @@ public struct SeatHolders: Sendable, Hashable {
     self.holderCount = holderCount
   }
 }
+
+extension [Member] {
+  /// Whether these living members can have a coordinator: one of them is eligible, and the voters have a majority.
+  package func canElect(with voters: SeatHolders?) -> Bool {
+    contains(where: \.isEligible) && voters.map { $0.living.count >= $0.majority } ?? true
+  }
+}

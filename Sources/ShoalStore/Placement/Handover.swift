@@ -33,6 +33,6 @@ package struct Handover: Sendable, Hashable {
     }
     (partitions, onlyCopies, self.hasVote) = (needed.count, needed.count { $0.holders == [id] }, hasVote)
     hasTakers = !takers.isEmpty && map?.copies ?? 0 > 0
-    mayCoordinate = living.contains(where: \.isEligible) && seats.map { $0.living.count >= $0.majority } ?? true
+    mayCoordinate = living.canElect(with: seats)
   }
 }

@@ -1,4 +1,9 @@
 import ShoalStore
+#if canImport(FoundationEssentials)
+public import FoundationEssentials
+#else
+public import Foundation
+#endif
 
 /// The reason why a store could not be read or written: a code for programs, and a sentence for people.
 public struct StoreError: Error, Sendable, Hashable, CustomStringConvertible {
@@ -74,4 +79,9 @@ extension StoreError {
       )
     }
   }
+}
+
+extension StoreError: LocalizedError {
+  /// What was wrong and what to do, in a sentence for people.
+  public var errorDescription: String? { message }
 }

@@ -28,7 +28,8 @@ struct PlacementAnswer {
 
 /// What members do for clients: they make calls to stores, and tell which members have which keys.
 extension StoreDriver {
-  func serve(_ request: MessageReceiver.Item) -> Bool {
+  func serve(_ request: ClientRequest) -> Bool {
+    let request = request.item
     switch request.message.name {
     case ClientRequest.store: makeCall(request)
     case ClientRequest.placement:

@@ -5,7 +5,7 @@ import ShoalStore
 extension Placement {
   func homeFindings(among living: [Member]) -> [ClusterHealth.Finding] {
     let map = map
-    guard let configuration = driver.configuration.placement, map.version.epoch > 0 else { return [] }
+    guard let configuration = stores?.configuration, map.version.epoch > 0 else { return [] }
     let name = driver.identity.name
     var findings: [ClusterHealth.Finding] = []
     for home in Set(map.groups(sharedHome: configuration.home).compactMap(\.home)).sorted(by: { "\($0)" < "\($1)" }) {

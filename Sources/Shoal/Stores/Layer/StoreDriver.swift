@@ -3,27 +3,9 @@ import NIOCore
 import ShoalCore
 import ShoalStore
 
-/// Runs placement and stores on a member, attached to its `EngineDriver`. Any task can use it.
-final class StoreDriver: StoreNode, DriverAttachment {
-  /// What the member's driver needs for placement and stores, before it exists.
-  struct Parts {
-    let board: PlacementView
-    /// Empty without placement.
-    let components: [any Component]
-    let files: StoreFiles
-
-    init(_ configuration: MeshConfiguration) {
-      let (runtime, placement) = (configuration.runtime, configuration.placement)
-      var settings = placement ?? PlacementConfiguration()
-      board = PlacementView(settings) { runtime.monotonic }
-      settings.isOnDisk = configuration.entryStorage != nil
-      components = placement == nil ? [] : [PlacementComponent(settings, observer: board)]
-      let stateFile = settings.hasStores ? configuration.stateFile.map(runtime.disk.target) : nil
-      files = StoreFiles(
-        storage: configuration.entryStorage, setAside: stateFile.map { SetAsideFiles(beside: $0, on: runtime.disk) })
-    }
-  }
-
+/// Runs placement and stores on a member. Any task can use it.
+final class StoreDriver: StoreNode {
+  let configuration: PlacementConfiguration
   let member: EngineDriver
   let placements: PlacementView
   /// The files with entries that stores have set aside; nil without a state file or without stores.
@@ -34,28 +16,20 @@ final class StoreDriver: StoreNode, DriverAttachment {
   /// The homes of stores in this member's own settings.
   private let homes: StoreHomes
 
-  init(_ parts: Parts, on member: EngineDriver) {
-    (self.member, placements, setAsideFiles) = (member, parts.board, parts.files.setAside)
-    homes = StoreHomes(member.configuration.placement ?? PlacementConfiguration())
+  init(
+    _ configuration: PlacementConfiguration, placements: PlacementView, setAsideFiles: SetAsideFiles?,
+    on member: EngineDriver
+  ) {
+    (self.configuration, self.placements, self.setAsideFiles) = (configuration, placements, setAsideFiles)
+    (self.member, homes) = (member, StoreHomes(configuration))
   }
 
   /// Whether this member has stores; see `PlacementConfiguration.storeMemoryLimit`.
-  var hasStores: Bool { member.configuration.placement?.hasStores ?? false }
+  var hasStores: Bool { configuration.hasStores }
   var listLimit: Int { .max }
   var messageLimit: Int { member.configuration.messaging.messageLimit }
   var reporter: Reporter { member.reporter }
   var eventLoop: any EventLoop { member.eventLoop }
-
-  /// Connects the stores to the application. This also logs their failures from before the start.
-  func start() { placements.connect(to: self) }
-
-  /// Refuses new calls, and waits for the outcomes of calls under way, for `limit` at most.
-  func finishCalls(within limit: Duration) async {
-    let quiet = placements.close()
-    await reporter.runtime.clock.limit(to: limit) { for await _ in quiet {} }
-  }
-
-  func stop() { placements.finish() }
 
   // MARK: Calls of this member
 

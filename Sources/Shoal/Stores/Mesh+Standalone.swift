@@ -23,13 +23,10 @@ extension Mesh {
     let (runtime, loop) = (configuration.runtime, MultiThreadedEventLoopGroup.singleton.next())
     let identity = LocalIdentity(
       id: runtime.randomID(), name: configuration.name, endpoint: endpoint, salt: runtime.randomNumber())
-    let parts = StoreDriver.Parts(configuration)
-    let driver = try EngineDriver(
-      configuration, identity: identity, trust: nil, port: UnconnectedPort(eventLoop: loop),
-      reporter: Reporter(configuration.logger, runtime: runtime, on: loop), components: parts.components,
-      records: parts.files, observer: nil)
-    let mesh = Mesh(driver: driver, stores: StoreDriver(parts, on: driver), boundEndpoint: endpoint)
-    loop.execute { _ = driver.start(seeds: [], as: mesh, attaching: mesh.stores) }
+    let mesh = try Mesh(
+      configuration, identity: identity, trust: nil, port: UnconnectedPort(eventLoop: loop), boundEndpoint: endpoint,
+      reporter: Reporter(configuration.logger, runtime: runtime, on: loop), observer: nil)
+    loop.execute { _ = mesh.driver.start(seeds: [], as: mesh, layers: mesh.layers) }
     return mesh
   }
 }

@@ -61,12 +61,6 @@ public struct EntryConflict<Value: Sendable>: Sendable {
   }
 }
 
-/// An entry that an update changes, before its value is decoded.
-struct StoredBytes: Equatable {
-  var value: [UInt8]?
-  var timeLeft: Duration?
-}
-
 extension EntryUpdate {
   /// Applies the update to an entry whose value is still encoded.
   func apply(to bytes: inout StoredBytes, by serializer: any MessageSerializer) throws -> Answer {

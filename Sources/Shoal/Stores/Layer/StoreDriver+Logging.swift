@@ -40,7 +40,6 @@ extension StoreDriver {
 
   /// Logs a problem of placement or stores. Call it on the event loop.
   func log(_ failure: PlacementFailure) {
-    let configuration = member.configuration
     func name(_ id: NodeID?) -> String { id.map { member.member($0)?.name ?? $0.short } ?? "nobody" }
     func complain(_ message: Logger.Message, _ key: MoveKey) {
       reporter.complain(
@@ -69,7 +68,7 @@ extension StoreDriver {
         [
           "partition": "\(partition)", "entries": "\(entries)",
           "files":
-            "\(configuration.stateFile.map { "\($0).set-aside-*" } ?? "none, since this node has no state file")",
+            "\(member.configuration.stateFile.map { "\($0).set-aside-*" } ?? "none, since this node has no state file")",
         ])
     case .lostEntries(let partitions):
       // Each loss is logged, however soon it follows another one.
@@ -90,7 +89,7 @@ extension StoreDriver {
     case .otherPartitions(let count):
       reporter.complain(
         "this cluster has another number of partitions than this node's settings, and keeps it for its whole life",
-        ["partitions": "\(count)", "configured": "\(configuration.placement?.partitions ?? count)"])
+        ["partitions": "\(count)", "configured": "\(configuration.partitions)"])
     case .otherHomes:
       reporter.complain(
         "this cluster has other homes of stores than this node's settings, and keeps them for its whole life")

@@ -19,12 +19,15 @@ public import ShoalStore
 /// that must not happen, compare `map.version` as a fencing token. Set `MeshConfiguration.placement` on all members;
 /// without it no key has an owner.
 public struct Placement: Sendable {
-  let board: PlacementView
-  let driver: EngineDriver
-  let files: SetAsideFiles?
+  let source: any StoreSource
+
+  var driver: EngineDriver { source.member }
+  var board: PlacementView { source.stores.placements }
+  /// Nil without placement.
+  var stores: StoreDriver? { source as? StoreDriver }
 
   /// Whether `MeshConfiguration.placement` is set.
-  public var isEnabled: Bool { driver.configuration.placement != nil }
+  public var isEnabled: Bool { stores != nil }
 
   /// The map of all partitions and the members that have them, as this member knows it.
   public var map: PlacementMap { board.map }

@@ -1,12 +1,11 @@
 /// Metrics about the partitions of the key space and their copies.
 extension Placement {
-  /// The metrics about partitions; empty when `MeshConfiguration.placement` is not set.
+  /// The metrics about partitions.
   var metrics: [MeshMetric] {
-    guard isEnabled else { return [] }
     let (id, map) = (driver.identity.id, map)
     let facts = facts(living: Set(driver.members(living: true).map(\.id)))
-    let limit = driver.configuration.placement?.storeMemoryLimit ?? 0
-    let stores =
+    let limit = stores?.configuration.storeMemoryLimit ?? 0
+    let ofStores =
       limit == 0
       ? []
       : [
@@ -23,7 +22,7 @@ extension Placement {
           "Partitions in the cluster that restarted with possible data loss, which no operator has acknowledged yet.",
           Double(facts.restarted)),
       ]
-    return stores + [
+    return ofStores + [
       MeshMetric(
         "partitions_owned", .gauge, "Partitions that this member owns.",
         Double(map.partitions.count { $0.owner == id })),

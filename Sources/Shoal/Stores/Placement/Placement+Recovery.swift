@@ -31,13 +31,7 @@ extension Placement {
     }
   }
 
-  func expectForcedQuorum(_ isExpected: Bool) {
-    driver.eventLoop.execute { [driver] in
-      _ = driver.withComponent(PlacementComponent.self) { placement, _ in placement.expectForcedQuorum(isExpected) }
-    }
-  }
-
-  private var coordinator: Reign? { driver.publisher.read { $0.isStopped } ? nil : driver.read { $0.coordinator } }
+  private var coordinator: Reign? { driver.coordinator }
 
   /// Repeats a request to the coordinator until the partition map shows its effect.
   private func ask(
@@ -61,5 +55,5 @@ extension Placement {
   }
 
   /// Paths of the files with entries that this member has set aside.
-  package var setAsideFiles: [String] { files?.paths ?? [] }
+  package var setAsideFiles: [String] { stores?.setAsideFiles?.paths ?? [] }
 }

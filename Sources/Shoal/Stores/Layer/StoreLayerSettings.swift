@@ -1,0 +1,66 @@
+import ShoalCore
+public import ShoalStore
+
+extension MeshConfiguration {
+  /// How the application's keys are partitioned and replicated across the members. It must be the same on all members.
+  /// Default nil: keys are not placed. See `Mesh.placement`.
+  public var placement: PlacementConfiguration? {
+    get { stores.placement }
+    set { stores.placement = newValue }
+  }
+
+  /// Disk storage for this member's store entries, so that they survive a power loss of all members. Needs `stateFile`
+  /// and `placement.storeMemoryLimit`. Set it on all members or on none. Default nil: entries are only in memory. See
+  /// the product `ShoalDisk`.
+  public var entryStorage: (any EntryStorage)? {
+    get { stores.entryStorage }
+    set { stores.entryStorage = newValue }
+  }
+
+  private var stores: StoreLayerSettings {
+    get { layers.lazy.compactMap { $0 as? StoreLayerSettings }.first ?? StoreLayerSettings() }
+    set { layers = layers.filter { !($0 is StoreLayerSettings) } + [newValue] }
+  }
+}
+
+/// The settings of a member's placement and stores.
+struct StoreLayerSettings: LayerSettings {
+  var placement: PlacementConfiguration?
+  var entryStorage: (any EntryStorage)?
+
+  var runsPlacement: Bool { placement != nil }
+
+  func validate(in configuration: MeshConfiguration) throws(MeshError) {
+    if placement != nil, let name = configuration.components.electionName {
+      throw MeshError(
+        .invalidConfiguration,
+        "placement, and so stores, locks, jobs and actors, need the built-in election and its quorum; "
+          + "set placement to nil, or remove the election strategy \(name)")
+    }
+    if let problem = placement?.problem { throw MeshError(.invalidConfiguration, problem) }
+    if entryStorage != nil, configuration.stateFile == nil || placement?.storeMemoryLimit == nil {
+      throw MeshError(
+        .invalidConfiguration,
+        "entryStorage keeps entries of stores: set stateFile and placement.storeMemoryLimit as well")
+    }
+    guard placement == nil || configuration.messaging.messageLimit >= 1 << 20 else {
+      throw MeshError(
+        .invalidConfiguration,
+        "messaging.messageLimit is \(configuration.messaging.messageLimit), but must be 1048576 or more with placement, whose map is one message"
+      )
+    }
+  }
+
+  func prepare(for configuration: MeshConfiguration) -> PreparedLayer {
+    guard var settings = placement else { return PreparedLayer(make: StorelessLayer.init) }
+    let runtime = configuration.runtime
+    let view = PlacementView(settings) { runtime.monotonic }
+    settings.isOnDisk = entryStorage != nil
+    let stateFile = settings.hasStores ? configuration.stateFile.map(runtime.disk.target) : nil
+    let setAside = stateFile.map { SetAsideFiles(beside: $0, on: runtime.disk) }
+    return PreparedLayer(
+      components: [PlacementComponent(settings, observer: view)],
+      records: StoreFiles(storage: entryStorage, setAside: setAside)
+    ) { StoreDriver(settings, placements: view, setAsideFiles: setAside, on: $0) }
+  }
+}

@@ -1,0 +1,116 @@
+import ShoalCore
+
+/// How many partitions have all, some or none of their replicas on living members.
+package struct PartitionFacts: Codable, Sendable {
+  package var partitions: Int
+  package var copies: Int
+  /// The number of replicas that each partition gets once there are enough members.
+  package var wantedCopies = 1
+  /// Partitions without any living replica, or with too few to know every acknowledged write.
+  package var lost = 0
+  /// Partitions whose calls wait for a living member that does not answer.
+  package var stalled = 0
+  /// Partitions with a living replica, but without all of their replicas.
+  package var incomplete = 0
+  /// The members that had replicas of the partitions without any living replica.
+  package var formerHolders: [String] = []
+  /// Those of these members that run again, but without their entries. They are not in `formerHolders`.
+  package var replacedHolders: [String] = []
+  /// Partitions that have restarted without some of their entries, until an operator acknowledges that.
+  package var restarted = 0
+  /// Number of files with entries that this member has set aside.
+  package var setAsideFiles = 0
+  package var hasMap = true
+  /// Whether a partition lacks a replica, or could lose its entries if one more member failed.
+  package var isAtRisk = false
+  package var usedBytes = 0
+  /// The memory that entries of stores may take up on this member, in bytes; 0 when the member keeps no entries.
+  package var byteLimit = 0
+
+  /// Why no member should be restarted while `isAtRisk` holds.
+  package static let risk = "not every partition has all its copies"
+
+  package init(partitions: Int, copies: Int) { (self.partitions, self.copies) = (partitions, copies) }
+}
+
+extension HealthFacts {
+  /// Adds what the state of the partitions means for the cluster's health.
+  package mutating func add(_ keys: PartitionFacts) {
+    layers.findings += findings(about: keys)
+    layers.praise += ", and every key has \(keys.copies) \(keys.copies == 1 ? "copy" : "copies")"
+    if keys.byteLimit > 0 { layers.storeMargin = keys.copies - 1 }
+  }
+
+  private func findings(about keys: PartitionFacts) -> [ClusterHealth.Finding] {
+    typealias Finding = ClusterHealth.Finding
+    guard keys.hasMap else {
+      return [
+        Finding(
+          level: keys.byteLimit > 0 ? .failing : .degraded, cause: "Keys are not placed yet.",
+          effect: "Stores do not answer.",
+          remedy:
+            "It takes a few seconds after the start. If it lasts although a member coordinates, start each agent with --copies or --not-eligible."
+        )
+      ]
+    }
+    var findings: [Finding] = []
+    if keys.lost > 0 {
+      let names = keys.formerHolders.isEmpty ? "the members that had them" : Self.list(keys.formerHolders)
+      let step =
+        keys.replacedHolders.isEmpty || !keys.formerHolders.isEmpty
+        ? "Start \(names)"
+        : "The store files of \(Self.list(keys.replacedHolders)) are other ones than before: put them back"
+      findings.append(
+        Finding(
+          level: .failing, cause: "\(keys.lost) of \(keys.partitions) partitions have no live replica.",
+          effect: "Their keys can be neither read nor written.",
+          remedy: keys.byteLimit > 0 ? "\(step), or run \"shoal recover\"." : "Start \(names)."))
+    }
+    let awaited = regions.cuts.filter { !$0.isBypassed }.map { $0.theirs ?? RegionCut.unnamed } + silent
+    if keys.stalled > 0, keys.byteLimit > 0, !awaited.isEmpty {
+      findings.append(
+        Finding(
+          level: .failing, cause: "\(keys.stalled) of \(keys.partitions) partitions wait for \(Self.list(awaited)).",
+          effect: "Their keys do not answer.",
+          remedy: "If it lasts, run \"shoal \(silent.first.map { "why \($0)" } ?? "rtt")\"."))
+    }
+    if keys.restarted > 0 {
+      findings.append(
+        Finding(
+          level: .degraded,
+          cause: "\(keys.restarted) of \(keys.partitions) partitions have restarted without a complete replica.",
+          effect: "Entries may be lost.", remedy: "Run \"shoal recover\"."))
+    }
+    if keys.setAsideFiles > 0 {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "\(name) has set aside entries that the other members do not have.",
+          effect: "Stores do not return them.", remedy: "Run \"shoal recover\"."))
+    }
+    if keys.copies == 1, keys.wantedCopies > 1, keys.byteLimit > 0 {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "One member alone keeps entries.", effect: "No other member has a replica of them.",
+          remedy: "Start another agent with --copies."))
+    }
+    if keys.incomplete > 0 {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "\(keys.incomplete) of \(keys.partitions) partitions lack a replica.",
+          effect: hasCoordinator
+            ? "They are being copied, or wait half a minute for members that are away; do not restart a member now."
+            : "They are copied when somebody coordinates.",
+          remedy: "If their number does not fall, run \"shoal placement\"."))
+    }
+    let percentage = keys.byteLimit == 0 ? 0 : keys.usedBytes * 100 / keys.byteLimit
+    if percentage >= 90 {
+      findings.append(
+        Finding(
+          level: percentage >= 99 ? .failing : .degraded,
+          cause: "\(percentage) % of the memory for stores at \(name) is taken.",
+          effect: percentage >= 99 ? "New entries are refused." : "When it is full, new entries are refused.",
+          remedy: "Raise --store-limit, or add an agent."))
+    }
+    return findings
+  }
+}
