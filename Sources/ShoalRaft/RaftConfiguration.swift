@@ -18,7 +18,8 @@ public struct RaftConfiguration: Sendable {
   public var batchSize: Int = 256 << 10
   /// Encodes commands and outputs. Default JSON. It must be able to read all that the group has stored.
   public var serializer: any MessageSerializer = JSONMessageSerializer()
-  /// A bug with which tests prove their checker.
+  /// Has no effect.
+  @available(*, deprecated, message: "planted bugs are patches in Tests/PlantedBugs")
   @_spi(Testing) public var plantedBug: RaftBug?
 
   /// Creates the default settings.

@@ -1,4 +1,4 @@
-/// Mistakes that implementations of Raft have made. Tests plant them, to prove that the simulator finds them.
+/// The values of the deprecated `RaftConfiguration.plantedBug`.
 @_spi(Testing) public enum RaftBug: Sendable, CaseIterable {
   case commitsEarlierTerms, votesTwice, votesForShorterLogs, answersBeforeSync, skipsConsistencyCheck
   case readsWithoutMajority, trustsEmptyDisks, forgetsSessions

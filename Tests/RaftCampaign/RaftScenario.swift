@@ -34,7 +34,7 @@ package final class RaftScenario {
   /// A run either changes its voters or loses one disk. With both, a majority could be lost for good.
   private let changesVoters: Bool
 
-  package init(seed: UInt64, bug: RaftBug? = nil) {
+  package init(seed: UInt64) {
     var random = Generator(source: PRNG(seed: seed))
     var settings = Bool.random(using: &random) ? ShoalCore.CoreConfiguration.lan : .local
     settings.detection.returnProof = .seconds(Int.random(in: 0...2, using: &random))
@@ -47,7 +47,6 @@ package final class RaftScenario {
     raft.electionTimeout = .milliseconds([300, 1_000].randomElement(using: &random) ?? 0)
     raft.batchSize = [1, 1, 200, 65_536].randomElement(using: &random) ?? 1
     raft.snapshotThreshold = [300, 2_000].randomElement(using: &random) ?? 1
-    raft.plantedBug = bug
     self.random = random
     world.components = [WatchedGroup(group: RaftGroup(Chain(), configuration: raft), checker: checker)]
   }

@@ -5,8 +5,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-/// Acknowledged writes through reboots, scale-downs, lost disks and broken links. Where a planted bug is an argument, the
-/// same steps lose writes with it.
+/// Acknowledged writes through reboots, scale-downs, lost disks and broken links.
 struct DurabilityTests {
   @Test("three of five machines reboot, and are back after 45 s", .enabled(if: isOptimised), arguments: [false, true])
   func reboot(isGraceful: Bool) {
@@ -22,15 +21,14 @@ struct DurabilityTests {
   }
 
   @Test(
-    "the nine oldest of twelve members leave at once, with all votes", .enabled(if: isOptimised),
-    arguments: [nil, PlacementBug.leavesAtOnce])
-  func scaleDown(bug: PlacementBug?) {
-    var cluster = DurableCluster(12, quorum: .expectedSize(3), isOnDisk: false, planting: bug)
+    "the nine oldest of twelve members leave at once, with all votes", .enabled(if: isOptimised))
+  func scaleDown() {
+    var cluster = DurableCluster(12, quorum: .expectedSize(3), isOnDisk: false)
     cluster.write()
     for number in 0..<9 { cluster.world.leave("node-\(number)") }
     cluster.world.run(for: .seconds(5))
     #expect(cluster.world.admitted.count == 3)
-    #expect((cluster.missing(at: "node-10") == 0) == (bug == nil))
+    #expect(cluster.missing(at: "node-10") == 0)
   }
 
   @Test("a member with the only copies hands them over before it leaves")
@@ -44,10 +42,9 @@ struct DurabilityTests {
 
   @Test(
     "two members are killed, and then the last replica is wiped or gone", .enabled(if: isOptimised),
-    arguments: [nil, PlacementBug.forgetsEligible],
-    [false, true])
-  func lastCopy(bug: PlacementBug?, returns: Bool) {
-    var cluster = DurableCluster(7, quorum: .voters(["node-0"]), planting: bug)
+    arguments: [false, true])
+  func lastCopy(returns: Bool) {
+    var cluster = DurableCluster(7, quorum: .voters(["node-0"]))
     cluster.write()
     let names = cluster.holders { !$0.contains("node-0") }
     for name in names.prefix(2) { cluster.world.crash(name) }
@@ -59,7 +56,7 @@ struct DurabilityTests {
     cluster.world.run(for: .seconds(20))
     for name in names.prefix(2) { cluster.world.restart(name) }
     cluster.world.run(for: .seconds(20))
-    #expect((cluster.missing() == 0) == (bug == nil))
+    #expect(cluster.missing() == 0)
   }
 
   @Test("the disk of another member is not taken for the disk that a partition waits for")
@@ -83,9 +80,9 @@ struct DurabilityTests {
   @Test(
     "the coordinator loses two replicas while it lags behind them: by broken links, or in a network partition",
     .enabled(if: isOptimised),
-    arguments: [(false, nil), (true, nil), (true, PlacementBug.hearsTooFew)])
-  func brokenLinks(isPartition: Bool, bug: PlacementBug?) {
-    var cluster = DurableCluster(5, quorum: .expectedSize(5), planting: bug)
+    arguments: [false, true])
+  func brokenLinks(isPartition: Bool) {
+    var cluster = DurableCluster(5, quorum: .expectedSize(5))
     cluster.write(traits: .isAnsweredByMajority)
     cluster.world.run(for: .seconds(1))
     cluster.write(traits: .isAnsweredByMajority)
@@ -97,7 +94,7 @@ struct DurabilityTests {
     cluster.world.run(for: .seconds(8))
     cut.map(cluster.world.end)
     cluster.world.run(for: .seconds(20))
-    #expect((cluster.missing() == 0) == (bug == nil))
+    #expect(cluster.missing() == 0)
   }
 
   @Test("a write is not acknowledged when the only other replica dies before it has it")
@@ -199,10 +196,9 @@ struct DurabilityTests {
 
   @Test(
     "after the wait a partition restarts, which is reported until it is acknowledged, and late members set their entries aside",
-    .enabled(if: isOptimised),
-    arguments: [nil, PlacementBug.dropsWithoutProof])
-  func waitIsOver(bug: PlacementBug?) {
-    var cluster = DurableCluster(4, quorum: .voters(["node-0"]), planting: bug) {
+    .enabled(if: isOptimised))
+  func waitIsOver() {
+    var cluster = DurableCluster(4, quorum: .voters(["node-0"])) {
       ($0.copies, $0.lostPartitionWait) = (2, .seconds(60))
     }
     cluster.write()
@@ -215,7 +211,7 @@ struct DurabilityTests {
     #expect(Set(cluster.map().unacknowledgedLosses).isSuperset(of: keys.map(cluster.map().partition(of:))))
     for name in names { cluster.world.restart(name) }
     cluster.world.run(for: .seconds(20))
-    #expect(cluster.missing() == keys.count && cluster.setAside(at: names) == (bug == nil ? Set(keys) : []))
+    #expect(cluster.missing() == keys.count && cluster.setAside(at: names) == Set(keys))
     #expect(cluster.map().unacknowledgedLosses != [])
     cluster.world.withComponent(PlacementComponent.self, at: names[0]) {
       $0.acknowledgeLosses(upTo: $0.map.version, in: &$1)

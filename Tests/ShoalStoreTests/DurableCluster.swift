@@ -15,7 +15,7 @@ struct DurableCluster {
 
   /// Starts members one after the other, so that the first ones vote, and waits until all partitions are placed.
   init(
-    _ count: Int, quorum: Quorum, isOnDisk: Bool = true, planting bug: PlacementBug? = nil,
+    _ count: Int, quorum: Quorum, isOnDisk: Bool = true,
     configure: (inout PlacementConfiguration) -> Void = { _ in }
   ) {
     var configuration = PlacementConfiguration()
@@ -23,7 +23,7 @@ struct DurableCluster {
     (configuration.storeMemoryLimit, configuration.isOnDisk) = (1 << 20, isOnDisk)
     configure(&configuration)
     world.configuration.coordination.quorum = quorum
-    world.components = [PlacementComponent(configuration, observer: outcomes, planted: bug)]
+    world.components = [PlacementComponent(configuration, observer: outcomes)]
     for number in 0..<count {
       world.join("node-\(number)", through: ["node-0", "node-1"])
       world.run(for: .milliseconds(300))

@@ -1,5 +1,4 @@
-import ShoalSimulator
-import ShoalStore
+import ReplicaModeling
 import TestSupport
 import Testing
 
@@ -26,11 +25,11 @@ struct ReplicaModelTests {
   @Test(
     "without any one of the rules, the search finds a loss", .enabled(if: isOptimised),
     arguments: [
-      (PlacementBug.dropsWithoutProof, longAbsence, "no member has"), (.leavesAtOnce, scaleDown, "restarts without"),
+      (ReplicaModel.Flaw.dropsWithoutProof, longAbsence, "no member has"), (.leavesAtOnce, scaleDown, "restarts without"),
       (.forgetsEligible, all, "restarts without"), (.hearsTooFew, majority, "the owner lacks"),
     ])
-  func needed(bug: PlacementBug, limits: ReplicaModel.Limits, promise: String) {
-    var model = ReplicaModel(limits, planting: bug)
+  func needed(flaw: ReplicaModel.Flaw, limits: ReplicaModel.Limits, promise: String) {
+    var model = ReplicaModel(limits, flaw: flaw)
     let fault = model.search().fault
     #expect(fault?.contains(promise) == true, "\(fault ?? "nothing")")
   }

@@ -54,9 +54,9 @@ extension StoreSimulationTests {
 
   @Test(
     "when all members have stopped, one with an older disk takes over what the others have", .enabled(if: isOptimised),
-    arguments: [nil, PlacementBug.trustsOldDisks], [false, true])
-  func olderDisk(planted: PlacementBug?, isOrderly: Bool) {
-    let world = cluster(3, copies: 3, quorum: .expectedSize(3), isOnDisk: true, planted: planted)
+    arguments: [false, true])
+  func olderDisk(isOrderly: Bool) {
+    let world = cluster(3, copies: 3, quorum: .expectedSize(3), isOnDisk: true)
     let keys = (0..<40).map { "key:\($0)" }
     for (number, key) in keys.enumerated() {
       #expect(version(call(UInt64(number), set("old"), on: EntryKey(key), at: "node-1", in: world)) != nil)
@@ -83,7 +83,7 @@ extension StoreSimulationTests {
       let found = call(200 + UInt64(number), .get, on: EntryKey(key), at: "node-2", in: world)
       return number % 2 == 0 ? text(found) == "new" : found == .found(nil)
     }
-    #expect((right == keys.count) == (planted == nil))
+    #expect(right == keys.count)
   }
 
   @Test(

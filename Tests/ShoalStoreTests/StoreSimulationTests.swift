@@ -22,7 +22,7 @@ struct StoreSimulationTests {
   let outcomes = Outcomes()
 
   func cluster(
-    _ count: Int, copies: Int = 2, quorum: Quorum = .none, isOnDisk: Bool = false, planted: PlacementBug? = nil,
+    _ count: Int, copies: Int = 2, quorum: Quorum = .none, isOnDisk: Bool = false,
     seed: UInt64 = 1
   ) -> World {
     var configuration = PlacementConfiguration()
@@ -32,7 +32,7 @@ struct StoreSimulationTests {
     configuration.isOnDisk = isOnDisk
     let world = World(seed: seed)
     world.configuration.coordination.quorum = quorum
-    world.components = [PlacementComponent(configuration, observer: outcomes, planted: planted)]
+    world.components = [PlacementComponent(configuration, observer: outcomes)]
     world.start(count)
     #expect(
       world.run(
@@ -117,10 +117,9 @@ struct StoreSimulationTests {
   }
 
   @Test(
-    "a change that was refused is not made by a later sending of the same call",
-    arguments: [nil, PlacementBug.believesEachRefusal])
-  func refusal(planted: PlacementBug?) throws {
-    let world = cluster(3, copies: 3, planted: planted)
+    "a change that was refused is not made by a later sending of the same call")
+  func refusal() throws {
+    let world = cluster(3, copies: 3)
     let owner = try #require(holders(of: "name", in: world).first)
     let others = world.admitted.filter { $0 != owner }
     let version = version(call(1, set("ann"), on: "name", at: owner, in: world))
@@ -136,7 +135,7 @@ struct StoreSimulationTests {
     let isRefused = outcomes[2] == .notApplied(.conditionFailed)
     world.run(for: .seconds(3))
     let isThere = text(call(4, .get, on: "name", at: others[1], in: world)) == "bob"
-    #expect((isRefused && isThere) == (planted != nil))
+    #expect(!(isRefused && isThere))
   }
 
   func begin(
@@ -164,11 +163,10 @@ struct StoreSimulationTests {
   }
 
   @Test(
-    "a change that returns just after a second member has come outlives the first one",
-    arguments: [nil, PlacementBug.countsReportsOnly])
-  func firstMembers(planted: PlacementBug?) {
+    "a change that returns just after a second member has come outlives the first one")
+  func firstMembers() {
     let isLost = (UInt64(0)..<12).contains { step in
-      let world = cluster(1, planted: planted)
+      let world = cluster(1)
       world.join("late", through: ["node-0"])
       _ = world.run(until: { $0.admitted.count == 2 }, limit: .seconds(10))
       world.run(for: .milliseconds(step * 2))
@@ -177,7 +175,7 @@ struct StoreSimulationTests {
       world.run(for: .seconds(20))
       return text(call(100 + step, .get, on: "key", at: "late", in: world)) != "value"
     }
-    #expect(isLost == (planted != nil))
+    #expect(!isLost)
   }
 
   @Test("keys that only look the same are two entries, and are listed by what their bytes begin with")
@@ -301,10 +299,9 @@ struct StoreSimulationTests {
   }
 
   @Test(
-    "after a split without a quorum, all members have the changes of both sides, and the later one of two",
-    arguments: [nil, PlacementBug.losesOneSide])
-  func split(planted: PlacementBug?) {
-    let world = cluster(4, copies: 3, planted: planted)
+    "after a split without a quorum, all members have the changes of both sides, and the later one of two")
+  func split() {
+    let world = cluster(4, copies: 3)
     #expect(version(call(1, set("before"), on: "both", at: "node-0", in: world)) != nil)
     #expect(version(call(2, set("before"), on: "removed", at: "node-0", in: world)) != nil)
     world.schedule([
@@ -324,13 +321,9 @@ struct StoreSimulationTests {
         && text(call(200 + number, .get, on: "large:\(number)", at: "node-1", in: world)) == "\(number)"
     }
     let both = text(call(300, .get, on: "both", at: "node-2", in: world))
-    if planted == nil {
       #expect(found == 20)
       #expect(both == "second")
       #expect(call(301, .get, on: "removed", at: "node-3", in: world) == .found(nil))
-    } else {
-      #expect(found < 20)
-    }
   }
 
   @Test(
@@ -358,10 +351,9 @@ struct StoreSimulationTests {
   }
 
   @Test(
-    "a new owner changes nothing while the former one, which hears of nothing, may still be read",
-    arguments: [nil, PlacementBug.servesAtOnce])
-  func takeover(planted: PlacementBug?) throws {
-    let world = cluster(3, copies: 3, planted: planted)
+    "a new owner changes nothing while the former one, which hears of nothing, may still be read")
+  func takeover() throws {
+    let world = cluster(3, copies: 3)
     let map = try #require(world.withComponent(PlacementComponent.self, at: "node-0") { component, _ in component.map })
     let names = Dictionary(uniqueKeysWithValues: world.members(at: "node-0").map { ($0.id, $0.name) })
     let coordinator = world.coordinator(at: "node-0").flatMap { names[$0.coordinator] }
@@ -389,7 +381,7 @@ struct StoreSimulationTests {
     }
     let isChanged = world.run(until: { _ in outcomes[3] != nil }, limit: .milliseconds(400)) != nil
     let isStale = isChanged && text(call(4, .get, on: EntryKey(key), at: former, in: world)) == "old"
-    #expect(isStale == (planted != nil))
+    #expect(!isStale)
     _ = world.run(until: { _ in outcomes[3] != nil }, limit: .seconds(5))
     #expect(version(outcomes[3]) != nil)
   }

@@ -81,7 +81,7 @@ struct StoreTable {
     node.time = Instant(nanoseconds: Nanoseconds(now))
     node.wallMilliseconds = wallMilliseconds
     node.coordinator = Reign(epoch: 1, coordinator: Self.coordinator, name: "coordinator", reason: .first)
-    var stores = Stores(map: map, configuration, observer: listener, planted: nil, in: node)
+    var stores = Stores(map: map, configuration, observer: listener, in: node)
     var records = disks[number].sorted { $0.key.lexicographicallyPrecedes($1.key) }.map {
       (key: $0.key, value: $0.value)
     }

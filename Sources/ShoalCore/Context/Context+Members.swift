@@ -82,7 +82,7 @@ extension Context {
     switch change.kind {
     case .joined: outbox.events.append(.joined(member))
     case .updated, .completed: outbox.events.append(.updated(member))
-    case .recovered: if plantedBug != .recoveryIsSilent { outbox.events.append(.recovered(member)) }
+    case .recovered: outbox.events.append(.recovered(member))
     case .suspected: outbox.events.append(.suspected(member))
     case .died: outbox.events.append(.died(member))
     case .left: outbox.events.append(.left(member))

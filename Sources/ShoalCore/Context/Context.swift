@@ -11,8 +11,6 @@ struct Context: ~Copyable {
   let interner: RecordInterner?
   /// Nil when this member has no identity.
   let proofs: (any MemberProofs)?
-  /// A protocol bug planted on purpose, to test the simulator's checks. Nil in production.
-  var plantedBug: PlantedBug?
 
   var members: Members
   /// Changes of the member list that the failure detector and the other parts of the engine have yet to handle.

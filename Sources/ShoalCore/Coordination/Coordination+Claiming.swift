@@ -43,7 +43,6 @@ extension Coordination {
       if context.phase == .leaving { releaseLease(in: &context) }
       return
     }
-    guard context.plantedBug != .neverStandsDown else { return }
     let isNamed = named?.id == context.members.me.id || keepsReignWhileDrained(in: context)
     if !isSuspended, !mayCoordinate(in: context) || !isNamed { context.counters.reignsEnded += 1 }
     guard mayCoordinate(in: context) else {

@@ -16,8 +16,7 @@ extension Coordination {
   func isCoordinator(at now: Instant, in context: borrowing Context) -> Bool {
     context.phase == .admitted && context.members.me.reign != nil && !isSuspended
       && (context.settings.election == nil || now < elected.validUntil)
-      && (context.settings.quorum == .none || lease?.lasts(at: now) == true
-        || context.plantedBug == .leaseNeverEnds)
+      && (context.settings.quorum == .none || lease?.lasts(at: now) == true)
   }
 
   /// The epoch under which this member coordinates; nil when it does not.
@@ -94,7 +93,7 @@ extension Coordination {
     if named == nil || context.members.table.coordination.isCrowd {
       named = nil
       for index in context.members.living { named = first(of: named, and: index, in: context) }
-    } else if context.plantedBug != .newcomersAreNotNamed {
+    } else {
       for index in context.members.table.coordination.newcomers where isLivingSlot(index, in: context) {
         named = first(of: named, and: index, in: context)
       }
@@ -153,9 +152,7 @@ extension Coordination {
       guard let claim = record.reign, index != context.members.myIndex || !isSuspended else { continue }
       let known = before ?? followedBefore
       let isFollowed = known?.coordinator == record.id && known?.epoch == claim.epoch
-      guard isFollowed || claim.epoch > highestFollowed || context.plantedBug == .followsOldEpochs else {
-        continue
-      }
+      guard isFollowed || claim.epoch > highestFollowed else { continue }
       if let other = followed, !comesFirst(record, claim, before: other, in: context) { continue }
       followed = (index, claim)
     }

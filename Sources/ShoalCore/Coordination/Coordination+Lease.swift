@@ -253,7 +253,7 @@ extension Coordination {
   /// attempt up, or stops coordinating when the lease has run out.
   mutating func leaseDue(in context: inout Context) {
     guard let lease = self.lease, !isLeaseToRemember else { return }
-    if lease.isHeld, context.now >= lease.end, context.plantedBug != .leaseNeverEnds {
+    if lease.isHeld, context.now >= lease.end {
       endLostLease(in: &context)
     } else if !lease.isHeld || context.members.me.reign == nil,
       !lease.isHeld && context.now >= lease.giveUpAt || !wantsToClaim(in: context)

@@ -63,7 +63,6 @@ extension Coordination {
 
   /// Returns how this member votes on a lease request, which may come from this member itself.
   func verdict(on request: LeaseRequest, by claimant: NodeID, in context: borrowing Context) -> LeaseVerdict {
-    if context.plantedBug == .grantsEverybody, request.seats.contains(context.members.me.nameHash) { return .granted }
     guard !context.isIsolated, !context.isProvingLinks else { return .abstains }
     guard !request.seats.names.isEmpty, !context.cluster.isForeign(request.seats.cluster) else { return .notSeated }
     let listsAreDrawn = if case .expectedSize = context.settings.quorum { true } else { false }

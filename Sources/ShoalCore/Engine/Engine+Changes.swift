@@ -40,7 +40,6 @@ extension Engine {
 
   /// Forgets members that have been dead or gone for longer than `tombstoneLifetime`.
   mutating func reap() {
-    guard context.plantedBug != .neverReaps else { return }
     let lifetime = context.settings.tombstoneLifetime
     while let first = context.members.burials.first, context.now.since(first.buriedAt) >= lifetime { forgetOldest() }
     context.members.forgottenDead.expire(at: context.now)

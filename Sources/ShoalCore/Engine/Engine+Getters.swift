@@ -5,11 +5,6 @@ extension Engine {
   /// When the driver must call `advance(to:)` next; nil when no timer is set.
   package var nextDeadline: Instant? { context.timers.nextDeadline }
   package var counters: Counters { context.counters }
-  /// A protocol bug planted on purpose, to test the simulator's checks. Nil in production.
-  package var plantedBug: PlantedBug? {
-    get { context.plantedBug }
-    set { context.plantedBug = newValue }
-  }
   package var fingerprint: UInt64 { context.members.fingerprint }
   package var livingCount: Int { context.members.livingCount }
   /// The memory of the member table in bytes. The members' records are not counted, because several engines in one

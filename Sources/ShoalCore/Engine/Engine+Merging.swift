@@ -13,7 +13,7 @@ extension Engine {
   ///   should be told.
   mutating func merge(_ received: borrowing ReceivedUpdate, from origin: UpdateOrigin) throws(WireError) -> Bool {
     if received.claim.id == context.members.me.id {
-      if received.kind != .left, context.plantedBug != .believesItIsDead || received.kind != .dead {
+      if received.kind != .left {
         try mergeOwn(received)
         return false
       }
@@ -69,7 +69,7 @@ extension Engine {
         mergeAccusation(claim, status: .suspect, evidence: evidence, from: origin)
       }
     case .dead(let claim, let evidence):
-      if claim.id == context.members.me.id, context.plantedBug != .believesItIsDead {
+      if claim.id == context.members.me.id {
         refute(accused: claim.incarnation, asDead: true)
       } else {
         mergeAccusation(claim, status: .dead, evidence: evidence, from: origin)
@@ -104,7 +104,6 @@ extension Engine {
   }
 
   private mutating func mergeOwnEnd(_ reason: LeaveReason) {
-    guard context.plantedBug != .evictedRefute else { return refute(accused: context.members.me.incarnation) }
     guard context.phase == .admitted else { return }
     if reason == .evicted { leave(for: reason) } else { stop(.left(reason)) }
   }
@@ -139,9 +138,8 @@ extension Engine {
       context.counters.rejectedJump += 1
       return false
     }
-    let isPlanted = context.plantedBug == .deadComeBack && context.members.status(index) == .dead
     let precedence = Precedence(status: .alive, incarnation: offered.incarnation)
-    guard isPlanted || precedence > context.members.table.precedence(index) else {
+    guard precedence > context.members.table.precedence(index) else {
       mergeOlderRecord(offered, at: index, from: origin)
       context.counters.updatesStale += 1
       return !context.members.status(index).isLiving
@@ -261,7 +259,6 @@ extension Engine {
     else { return false }
     switch received.kind {
     case .alive:
-      if context.plantedBug == .deadComeBack, context.members.status(index) == .dead { return false }
       let record = context.members.record(index)
       // An accusation has named this incarnation before the record itself arrived, so the record is still new.
       if incarnation > record.incarnation, incarnation == known, context.members.status(index).isLiving { return false }

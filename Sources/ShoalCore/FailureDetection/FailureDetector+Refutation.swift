@@ -36,10 +36,9 @@ extension FailureDetector {
     if asDead { context.outbox.notices.append(.returnedFromDeath) }
     context.counters.refutationsSent += 1
     health.apply(1)
-    let raise: UInt64 = context.plantedBug == .refutesInVain ? 0 : 1
     let reign: TermClaim?? = endsReign ? .some(nil) : nil
     let me = context.members.me
-    context.publish(me.with(incarnation: max(me.incarnation, incarnation) + raise, reign: reign))
+    context.publish(me.with(incarnation: max(me.incarnation, incarnation) + 1, reign: reign))
   }
 
   /// Refutes this member's death without showing a stable connection first, because the quorum needs its vote.

@@ -171,7 +171,7 @@ extension Messenger {
       // A peer that still has an older session begins the new one from chunk 0, whatever it has received before.
       let position = isPeerBehind ? ChannelHello.Position(expected: 0, window: hello[lane].window) : hello[lane]
       let before = sessions[slot]?.sending[lane].cost ?? 0
-      try sessions[slot]?.sending[lane].resume(at: position, bug: plantedBug) { message in
+      try sessions[slot]?.sending[lane].resume(at: position) { message in
         session.peerLimit.acknowledged(message, by: session.peer, counters: &counters, into: &outbox)
       }
       laneCosts[lane] -= before - (sessions[slot]?.sending[lane].cost ?? 0)

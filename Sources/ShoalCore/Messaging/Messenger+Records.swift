@@ -75,10 +75,9 @@ extension Messenger {
           let taken =
             if let head {
               try session.receiving[record.lane].takeFirst(
-                sequence, head: head, total: Int(total), limit: settings.limit(of: head.kind), chunk: chunk,
-                bug: plantedBug)
+                sequence, head: head, total: Int(total), limit: settings.limit(of: head.kind), chunk: chunk)
             } else {
-              try session.receiving[record.lane].takeFurther(sequence, chunk: chunk, bug: plantedBug)
+              try session.receiving[record.lane].takeFurther(sequence, chunk: chunk)
             }
           if record.isPressing { session.receiving[record.lane].isPressing = true }
           session.connection?.lastUsed = now
@@ -118,19 +117,7 @@ extension Messenger {
     if message.kind == .reply || message.kind == .failure { session.awaitedReplies.remove(message.request) }
     let event = MessengerEvent.received(
       message, from: MessengerEvent.Origin(peer: session.peer, generation: session.generation, lane: lane))
-    guard plantedBug == .swapsNeighbours else {
-      outbox.messages.append(event)
-      return
-    }
-    if let neighbour = session.neighbour {
-      outbox.messages.append(event)
-      outbox.messages.append(neighbour)
-      session.neighbour = nil
-    } else if message.number % 16 == 0 {
-      session.neighbour = event
-    } else {
-      outbox.messages.append(event)
-    }
+    outbox.messages.append(event)
   }
 
   private func oweAcknowledgement(_ session: Session, _ lane: MessageLane, now: Instant) {

@@ -34,8 +34,6 @@ package struct Messenger: ~Copyable {
   let settings: MessagingSettings
   var random: PRNG
   package internal(set) var counters = MessagingCounters()
-  /// Deliberate bug in messaging, planted by a test; nil in every real node.
-  package var plantedBug: MessagingBug?
 
   // Sessions with peers. A session keeps its index, its slot, until it is forgotten. Free slots are nil.
   var sessions: [Session?] = []
@@ -307,7 +305,7 @@ package struct Messenger: ~Copyable {
     }
     for lane in MessageLane.allCases {
       laneCosts[lane] -= session.sending[lane].cost
-      sessions[slot]?.sending[lane].endAll(bug: plantedBug) { [peer = session.peer] message, outcome in
+      sessions[slot]?.sending[lane].endAll { [peer = session.peer] message, outcome in
         Self.finish(
           message, to: peer, session.hasPeerStopped ? .notDelivered : outcome, counters: &counters, into: &outbox)
       }
@@ -317,9 +315,7 @@ package struct Messenger: ~Copyable {
     let wasUsed = session.isEstablished || session.connection != nil
     if session.isEstablished, let reason {
       counters.sessionsBroken += 1
-      if plantedBug != .breaksSilently {
-        outbox.messages.append(.broken(session.peer, generation: session.generation, reason))
-      }
+      outbox.messages.append(.broken(session.peer, generation: session.generation, reason))
     }
     sessions[slot]?.receiving = Lanes { _ in ReceiveLane() }
     sessions[slot]?.isEstablished = false
@@ -329,9 +325,8 @@ package struct Messenger: ~Copyable {
       session.isSilent = false
       outbox.messages.append(.silenceEnded(session.peer))
     }
-    sessions[slot]?.neighbour = nil
     resetRoute(of: session, into: &outbox)
-    if wasUsed, plantedBug != .keepsGeneration { sessions[slot]?.generation = session.generation &+ 1 }
+    if wasUsed { sessions[slot]?.generation = session.generation &+ 1 }
     disconnect(slot, fault: nil, into: &outbox)
     mark(slot)
   }

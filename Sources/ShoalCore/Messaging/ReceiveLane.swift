@@ -78,9 +78,9 @@ struct ReceiveLane {
   /// - Parameter limit: longest payload that is kept, in bytes. A longer message arrives under `Message.tooLongName`,
   ///   and empty, except for the beginning of a publication. Closing the connection would not help, because the sender would repeat the message.
   mutating func takeFirst(
-    _ sequence: UInt64, head: MessageHead, total: Int, limit: Int, chunk: RawSpan, bug: MessagingBug?
+    _ sequence: UInt64, head: MessageHead, total: Int, limit: Int, chunk: RawSpan
   ) throws(ChannelFault) -> Taken {
-    guard try isNew(sequence, bug: bug) else { return .duplicate }
+    guard try isNew(sequence) else { return .duplicate }
     guard partial == nil else { throw .malformed }
     guard chunk.byteCount == ChunkLimits.length(of: 0, total: total) else { throw .wrongLength }
     try charge(chunk.byteCount, at: sequence)
@@ -94,15 +94,14 @@ struct ReceiveLane {
   }
 
   mutating func takeFurther(
-    _ sequence: UInt64, chunk: RawSpan, bug: MessagingBug?
+    _ sequence: UInt64, chunk: RawSpan
   ) throws(ChannelFault) -> Taken {
-    guard try isNew(sequence, bug: bug) else { return .duplicate }
+    guard try isNew(sequence) else { return .duplicate }
     guard let position = partial?.chunks, let total = partial?.total else { throw .malformed }
     guard chunk.byteCount == ChunkLimits.length(of: position, total: total) else { throw .wrongLength }
     try charge(chunk.byteCount, at: sequence)
     if isAssembling { partial?.payload.write(chunk) }
     partial?.chunks += 1
-    if bug == .changesBytes { partial?.payload[position * ChunkLimits.bytes] &+= 1 }
     guard position + 1 == ChunkLimits.count(of: total), let whole = partial else {
       return isAssembling ? .partial : .dropped
     }
@@ -115,9 +114,9 @@ struct ReceiveLane {
 
   mutating func release(_ cost: Int) { held = max(0, held - cost) }
 
-  private func isNew(_ sequence: UInt64, bug: MessagingBug?) throws(ChannelFault) -> Bool {
-    guard sequence <= expected || bug == .losesOnReconnect else { throw .futureSequence }
-    return sequence >= expected || bug == .takesTwice
+  private func isNew(_ sequence: UInt64) throws(ChannelFault) -> Bool {
+    guard sequence <= expected else { throw .futureSequence }
+    return sequence >= expected
   }
 
   private mutating func charge(_ bytes: Int, at sequence: UInt64) throws(ChannelFault) {

@@ -117,33 +117,24 @@ struct SendLane {
   /// Continues on a new connection. Drops the messages that the peer has received, and sends all chunks again that it
   /// lacks.
   mutating func resume(
-    at position: ChannelHello.Position, bug: MessagingBug?, finished: (Message) -> Void
+    at position: ChannelHello.Position, finished: (Message) -> Void
   ) throws(ChannelFault) {
     guard position.expected <= written else { throw .futureSequence }
     guard position.expected >= acked else { throw .contradiction }
-    while bug != .takesTwice, acked < position.expected, let entry = queue.first {
+    while acked < position.expected, let entry = queue.first {
       acked += 1
       if acked == entry.end { finish(finished) }
     }
-    if bug != .losesOnReconnect {
-      next = acked
-      cursor = 0
-    }
+    next = acked
+    cursor = 0
     inFlight = 0
     deficit = 0
     window = Int(clamping: position.window)
   }
 
   /// Empties the lane when its session ends, and reports for each message whether it may have arrived.
-  mutating func endAll(bug: MessagingBug?, _ ended: (Message, MessageOutcome) -> Void) {
-    var kept: [Entry] = []
-    while let entry = queue.popFirst() {
-      let wasWritten = entry.end <= written && bug != .deniesWhatWasWritten
-      let outcome: MessageOutcome = wasWritten ? bug == .assumesDelivery ? .delivered : .unknown : .notDelivered
-      if bug != .forgetsOutcomes { ended(entry.message, outcome) }
-      if bug == .resendsWhatWasReported { kept.append(entry) }
-    }
+  mutating func endAll(_ ended: (Message, MessageOutcome) -> Void) {
+    while let entry = queue.popFirst() { ended(entry.message, entry.end <= written ? .unknown : .notDelivered) }
     self = SendLane(lane)
-    for entry in kept { append(entry.message, isPressing: entry.isPressing) }
   }
 }

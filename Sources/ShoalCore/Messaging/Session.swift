@@ -37,8 +37,6 @@ final class Session {
   /// Message lane (one of several flows of messages) whose turn it is to send.
   var turn = MessageLane.messages
   var isMidTurn = false
-  /// Received message that is delivered after the next one. Only the test bug `swapsNeighbours` does this.
-  var neighbour: MessengerEvent?
 
   var connection: Connection?
   /// Whether this node is dialling the peer.

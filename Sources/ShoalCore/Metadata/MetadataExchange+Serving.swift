@@ -41,7 +41,6 @@ extension MetadataExchange {
     let record = context.members.record(index)
     guard let stamp = record.metadata, index != context.members.myIndex else { return }
     guard store.stamp(of: record.id) != stamp, pulls[record.id]?.stamp != stamp else { return }
-    if context.plantedBug == .keepsOldMetadata, store.stamp(of: record.id) != nil { return }
     endPull(of: record.id, in: &context)
     startPulls(in: &context)
     guard stamp.length > 0 else {

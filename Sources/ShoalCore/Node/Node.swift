@@ -47,15 +47,6 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     messenger.hasWork || !broadcasts.isEmpty || components.hasWork || components.isNew(engine.candidacy)
   }
 
-  /// Plants bugs, so that tests can prove that their checkers find them.
-  package mutating func plant(
-    messaging: MessagingBug? = nil, broadcasts: BroadcastBug? = nil, order: OrderBug? = nil
-  ) {
-    messenger.plantedBug = messaging
-    broadcaster.plantedBug = broadcasts
-    broadcaster.plantedOrderBug = order
-  }
-
   // MARK: Events of connections
 
   /// Passes a received frame to the messenger or the engine, whichever uses the connection.

@@ -47,13 +47,13 @@ extension Consensus {
   mutating func vote(
     for candidate: Voter, isPreVote: Bool, last: (term: Int, index: Int), in context: inout ComponentContext
   ) -> Bool {
-    guard last >= (log.lastTerm, log.lastIndex) || configuration.plantedBug == .votesForShorterLogs else {
+    guard last >= (log.lastTerm, log.lastIndex) else {
       return false
     }
     if isPreVote {
       return leadership == nil && leader.map { context.now - $0.heardAt >= configuration.electionTimeout } ?? true
     }
-    guard log.vote == 0 || log.vote == candidate.disk || configuration.plantedBug == .votesTwice else { return false }
+    guard log.vote == 0 || log.vote == candidate.disk else { return false }
     log.set(term: log.term, vote: candidate.disk, in: &context)
     if campaign?.isPreVote == true { campaign = nil }
     postponeElection(in: &context)
@@ -80,8 +80,6 @@ extension Consensus {
       let founders = voterNames.compactMap { name in campaign.supporters.last { $0.name == name } }
       guard founders.count == voterNames.count else { return }
       first = .voters(VoterList(group: Int.random(in: 1..<ByteBuffer.numberLimit, using: &context), voters: founders))
-    } else if configuration.plantedBug == .trustsEmptyDisks {
-      guard log.list.hasMajority({ voter in campaign.supporters.contains { $0.name == voter.name } }) else { return }
     } else if !log.list.hasMajority(campaign.supporters.contains) {
       return
     }

@@ -44,8 +44,7 @@ extension Consensus {
     heardCommit = max(heardCommit, leaderCommit)
     guard previous.index <= log.lastIndex else { return (log.lastIndex, false) }
     let ownTerm = log.term(at: previous.index)
-    guard previous.index <= commit || ownTerm == previous.term || configuration.plantedBug == .skipsConsistencyCheck
-    else {
+    guard previous.index <= commit || ownTerm == previous.term else {
       return ((commit..<previous.index).last { log.term(at: $0) != ownTerm } ?? commit, false)
     }
     for (index, entry) in zip((previous.index + 1)..., entries)

@@ -106,7 +106,7 @@ extension Consensus {
     leading.writing.removeFirst(done)
     let stored = log.list.majorityValue { $0 == me ? leading.written : leading.progress(of: $0)?.match ?? 0 }
     // An entry of an earlier term can be overwritten although a majority has it (§3.6.2, figure 3.7).
-    guard stored > commit, stored >= leading.firstIndex || configuration.plantedBug == .commitsEarlierTerms else {
+    guard stored > commit, stored >= leading.firstIndex else {
       return
     }
     for index in commit + 1...stored where index > leading.firstIndex {
@@ -119,8 +119,7 @@ extension Consensus {
     let stamp = log.list.majorityValue { $0 == me ? leading.stamp : leading.progress(of: $0)?.acknowledgedStamp ?? 0 }
     leading.confirmed = max(leading.confirmed, stamp)
     guard commit >= leading.firstIndex else { return }
-    let limit = configuration.plantedBug == .readsWithoutMajority ? Int.max : leading.confirmed
-    let done = leading.reads.firstIndex { $0.stamp > limit } ?? leading.reads.count
+    let done = leading.reads.firstIndex { $0.stamp > leading.confirmed } ?? leading.reads.count
     for read in leading.reads[..<done] {
       leading.update(read.caller) { $0.awaited = max($0.awaited, commit) }
       reply(Message.Answer(call: read.call, index: commit), to: read.caller, in: &context)

@@ -167,7 +167,6 @@ struct Consensus: Sendable {
   }
 
   func sendWhenWritten(_ body: Message.Body, to receiver: NodeID, in context: inout ComponentContext) {
-    if configuration.plantedBug == .answersBeforeSync { return send(body, to: receiver, in: &context) }
     context.send(encoded(body), to: receiver)
   }
 

@@ -20,7 +20,6 @@ struct AppliedState<Machine: RaftStateMachine>: Sendable {
     if case .command(let bytes) = entry.content {
       let proposal = try Proposal(bytes)
       let command = try configuration.serializer.decode(Machine.Command.self, from: proposal.command)
-      if configuration.plantedBug == .forgetsSessions { sessions = Sessions() }
       result = (proposal.key, sessions.output(of: proposal, at: index + 1) { machine.apply(command) })
     }
     index += 1

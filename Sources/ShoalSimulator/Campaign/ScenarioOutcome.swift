@@ -21,11 +21,15 @@ public struct ScenarioOutcome: Sendable, Hashable {
 extension Scenario {
   /// Runs the scenario twice and compares: the same random seed must give the same bytes. The second run has no
   /// checkers, so the comparison also shows that checkers change nothing.
-  public func run() -> ScenarioOutcome { run(breaking: nil) }
+  public func run() -> ScenarioOutcome {
+    var outcome = check()
+    if let violation = DeterminismChecker.check(outcome, playOnce()) { outcome.violations.append(violation) }
+    return outcome
+  }
 
   /// Plays the scenario once, with all checks except for the comparison with a second run.
-  package func check(breaking rule: BrokenRule? = nil) -> ScenarioOutcome {
-    var run = ScenarioRun(self, checks: .all, breaking: rule)
+  package func check() -> ScenarioOutcome {
+    var run = ScenarioRun(self, checks: .all)
     return run.play()
   }
 
@@ -48,13 +52,5 @@ extension Scenario {
     var outcome = run.play()
     if let violation = DeterminismChecker.check(outcome, playOnce()) { outcome.violations.append(violation) }
     return (outcome, timeline.lines(of: self, outcome: outcome))
-  }
-
-  package func run(breaking rule: BrokenRule?) -> ScenarioOutcome {
-    var run = ScenarioRun(self, checks: .all, breaking: rule)
-    var outcome = run.play()
-    var repetition = ScenarioRun(self, checks: .off, breaking: rule)
-    if let violation = DeterminismChecker.check(outcome, repetition.play()) { outcome.violations.append(violation) }
-    return outcome
   }
 }

@@ -8,14 +8,14 @@ struct ScenarioRun {
   private var healedAfter: Duration?
   private let placements: PlacementLedger
 
-  init(_ scenario: Scenario, checks: World.Checks, breaking rule: BrokenRule? = nil) {
+  init(_ scenario: Scenario, checks: World.Checks) {
     self.scenario = scenario
     placements = PlacementLedger(
       scenario.placement, hasQuorum: scenario.configuration.coordination.quorum != .none,
       haveClocksJumped: scenario.faults.contains { $0.fault.kind == .jumpWallClock })
     world = World(
       seed: scenario.seed, configuration: scenario.configuration, network: scenario.conditions, checks: checks,
-      sealing: scenario.sealing, breaking: rule)
+      sealing: scenario.sealing)
   }
 
   mutating func play() -> ScenarioOutcome {
@@ -25,8 +25,7 @@ struct ScenarioRun {
     world.notEligible = Set(scenario.notEligible)
     world.keepsOneOf = (0..<scenario.seedCount).map { "node-\($0)" }
     if let placement = scenario.placement {
-      let planted: PlacementBug? = if case .placement(let bug) = world.brokenRule { bug } else { nil }
-      world.components = [PlacementComponent(placement, observer: placements, planted: planted)]
+      world.components = [PlacementComponent(placement, observer: placements)]
     }
     let loss =
       hasStores && isOneRegister && scenario.placement?.isOnDisk == true

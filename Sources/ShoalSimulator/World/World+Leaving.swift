@@ -11,7 +11,7 @@ extension World {
   public func leave(_ name: String) -> Bool {
     guard let node = node(named: name), node.isAdmitted, !isDeparting(node) else { return false }
     faults.leaves += 1
-    guard placement?.plantedBug != .leavesAtOnce, placement?.configuration.hasData == true || handover(of: node).hasVote
+    guard placement?.configuration.hasData == true || handover(of: node).hasVote
     else {
       sayGoodbye(node, hasHandedOver: true)
       return true

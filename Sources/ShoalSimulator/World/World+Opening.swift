@@ -17,11 +17,6 @@ extension World {
     let now = node.now(at: clock)
     var opened: Range<Int>?
     var isAnswered = false
-    if case .engine(.replayWindowForgets) = brokenRule, let head = envelope,
-      let peer = node.engine.peer(handle: head.handle)
-    {
-      node.sealed?.forget(peer.id)
-    }
     unsafe bytes.withUnsafeMutableBytes { buffer in
       let engineHolder = node
       switch unsafe node.sealed?.open(buffer, now: now, known: { engineHolder.engine.peer(handle: $0) }) {

@@ -43,7 +43,6 @@ public final class World {
   var scratch: [UInt8] = []
   /// Buffer in which a datagram of a later version is written before it is sealed.
   var laterBytes: [UInt8] = []
-  let brokenRule: BrokenRule?
   /// Member records that all nodes share, to save memory.
   private let interner = RecordInterner()
 
@@ -170,22 +169,13 @@ public final class World {
   ///   - seed: the random seed, which decides identities, latencies, losses and every node's own randomness.
   ///   - configuration: the settings of every node that starts from now on. Must be valid.
   ///   - sealing: default `.counted`; campaigns use `.real`.
-  public convenience init(
+  public init(
     seed: UInt64, configuration: CoreConfiguration = .lan, network conditions: NetworkConditions = .lan,
     checks: Checks = .all, sealing: Sealing = .counted
-  ) {
-    self.init(
-      seed: seed, configuration: configuration, network: conditions, checks: checks, sealing: sealing, breaking: nil)
-  }
-
-  package init(
-    seed: UInt64, configuration: CoreConfiguration, network conditions: NetworkConditions, checks: Checks,
-    sealing: Sealing, breaking rule: BrokenRule?
   ) {
     self.seed = seed
     self.configuration = configuration
     self.checks = checks
-    brokenRule = rule
     network = Network(conditions, seed: StableHash.combine(seed, 1))
     identities = PRNG(seed: StableHash.combine(seed, 2))
     self.sealing = WorldEncryption(sealing, seed: StableHash.combine(seed, 3))
@@ -296,7 +286,6 @@ public final class World {
     node.build = place.build
     node.keyGeneration = sealing.accepted.lowerBound
     node.sealed = sealing.makeSealed(identity.id, salt: identity.salt)
-    brokenRule?.plant(in: node)
     nodes.append(node)
     nodeByID[node.id] = node.index
     recording?.started(node, at: clock)

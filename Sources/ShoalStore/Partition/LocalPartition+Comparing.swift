@@ -46,7 +46,7 @@ extension LocalPartition {
 
   /// Whether this owner has heard from enough replicas to find every write that was acknowledged by majority.
   func hasHeardEnough(in context: borrowing StoreContext) -> Bool {
-    guard let comparison = owner?.comparison, !context.plants(.hearsTooFew) else { return true }
+    guard let comparison = owner?.comparison else { return true }
     return context.map.partitions[number].hasAllWrites { comparison.states[$0] != nil }
   }
 

@@ -27,7 +27,7 @@ extension LocalPartition {
     let id = CallID(caller: caller, number: call.number)
     let isForMajority = call.operation.isAnsweredByMajority
     if isForMajority { replica.beginMajorityAnswers() }
-    if let note = replica.results[id], !context.plants(.forgetsCalls) {
+    if let note = replica.results[id] {
       return answer(
         id, note.outcome, .ofAll, after: note.version, isReading: false, isForMajority: isForMajority, in: &context)
     }
@@ -81,7 +81,7 @@ extension LocalPartition {
       return answer(id, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
     }
     let note = RecordedResult(call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context))
-    let isAnsweredAtOnce = traits.contains(.isAnsweredAtOnce) || context.plants(.answersEarly)
+    let isAnsweredAtOnce = traits.contains(.isAnsweredAtOnce)
     let kept = traits.subtracting([.isAnsweredAtOnce, .isAnsweredByMajority])
     change(call.key, to: value, life: life, traits: kept, for: [note], in: &context)
     let after = isAnsweredAtOnce ? 0 : note.version
@@ -200,7 +200,7 @@ extension LocalPartition {
   /// still be lost.
   func observed(_ key: EntryKey, in context: borrowing StoreContext) -> UInt64 {
     let isSettled = (replica.entries[key]?.version ?? 0) <= replica.settled
-    return isSettled || context.plants(.readsUnsettled) ? 0 : replica.last
+    return isSettled ? 0 : replica.last
   }
 
   /// Answers a call once all copies have the changes that the answer depends on.
@@ -211,7 +211,7 @@ extension LocalPartition {
     isForMajority: Bool = false, in context: inout StoreContext
   ) {
     let readiness = owner?.readiness(
-      after: version, isReading: isReading && !context.plants(.readsWithoutLease), settled: replica.settled,
+      after: version, isReading: isReading, settled: replica.settled,
       isPermitted: context.isPermitted, at: context.now)
     guard readiness != .ready else { return context.answer(id.number, of: id.caller, outcome, verdict) }
     let answer = Owner.WaitingAnswer(
@@ -253,7 +253,7 @@ extension LocalPartition {
   private mutating func beginToServe(in context: inout StoreContext) {
     guard let tenure = owner?.tenure, owner?.isReadyToServe == true else { return }
     let isBound = holder.isBound(besides: context.nodeID, at: context.now)
-    guard !isBound || context.plants(.servesAtOnce) else { return }
+    guard !isBound else { return }
     guard let first = owner?.firstVersion else {
       beginTerm(tenure, in: &context)
       return beginToServe(in: &context)

@@ -80,7 +80,7 @@ struct LocalPartition {
     // This member is to copy the partition again. It had lost the partition for a while, perhaps unnoticed, so its copy
     // may be old.
     let isAskedAnew = place.moves.contains { $0.target == nodeID && before?.moves.contains($0) == false }
-    if isAskedAnew, holder.isWhole, !context.plants(.trustsOldCopies) { tellState(in: &context) }
+    if isAskedAnew, holder.isWhole { tellState(in: &context) }
     let keepers = place.keepers
     let isNamed =
       keepers.contains(nodeID) || place.moves.contains { $0.target == nodeID }
@@ -98,7 +98,7 @@ struct LocalPartition {
       // With a quorum, a restarted owner looks for later entries on other disks. Without one, other members merge
       // theirs into its entries.
       let isAfterLoss = predatesLoss(in: context)
-      if records.isUnconfirmed || isAfterLoss, context.hasQuorum, !context.plants(.trustsOldDisks) {
+      if records.isUnconfirmed || isAfterLoss, context.hasQuorum {
         let hasGaps = records.hasGaps
         owner?.compare(
           from: DiskComparison(
@@ -149,7 +149,7 @@ struct LocalPartition {
   ///
   /// - Parameter isConfirmed: whether the change with this version was confirmed to its caller.
   private mutating func keepChanges(in context: inout StoreContext, where isConfirmed: (UInt64) -> Bool) {
-    guard !context.hasQuorum, !context.plants(.losesOneSide) else { return }
+    guard !context.hasQuorum else { return }
     let entries = replica.takeConfirmed(isConfirmed)
     guard !entries.isEmpty else { return }
     let divergence = Divergence(partition: number, begun: context.now, of: replica, entries: entries)

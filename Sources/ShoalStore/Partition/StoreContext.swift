@@ -39,10 +39,8 @@ struct StoreContext {
   /// Whether a quorum keeps two sides of a split from both changing entries.
   var hasQuorum: Bool { node.seats != nil }
 
-  func plants(_ bug: PlacementBug) -> Bool { settings.plantedBug == bug }
-
   /// Whether this member may answer calls as the owner of partitions.
-  var isPermitted: Bool { permission.holds(at: now) || plants(.needsNoPermission) }
+  var isPermitted: Bool { permission.holds(at: now) }
 
   /// Number of members that must have a change before it is confirmed to the caller.
   var leastCopies: Int { now < awaitsMapUntil ? StoreSettings.leastCopies : min(StoreSettings.leastCopies, map.copies) }
@@ -101,7 +99,6 @@ struct StoreContext {
 
   /// Answers a call of another member, or of this one.
   mutating func answer(_ number: UInt64, of caller: NodeID, _ outcome: StoreOutcome, _ verdict: StoreVerdict) {
-    let verdict = plants(.believesEachRefusal) ? .ofAll : verdict
     if caller == nodeID {
       requests.answers.append((number, outcome, verdict))
     } else {
@@ -168,7 +165,6 @@ struct StoreSettings {
   let byteLimit: Int
   let isOnDisk: Bool
   let observer: (any StoreObserver)?
-  let plantedBug: PlacementBug?
 }
 
 /// Work that a partition leaves to the stores, since it concerns other partitions or calls of this member. The stores

@@ -14,7 +14,6 @@ package struct PlacementComponent: RecordKeeper {
 
   package let configuration: PlacementConfiguration
   private let observer: (any PlacementObserver)?
-  package let plantedBug: PlacementBug?
 
   private var register: PartitionMapRegister
   /// When this component is woken next; nil for never.
@@ -45,14 +44,12 @@ package struct PlacementComponent: RecordKeeper {
   /// Tells from the partition maps when partitions move; nil when the observer does not want to hear of it.
   private var rebalancings: RebalancingWatch?
 
-  /// - Parameter planted: a bug to plant, for tests.
   package init(
-    _ configuration: PlacementConfiguration, observer: (any PlacementObserver)? = nil, planted: PlacementBug? = nil
+    _ configuration: PlacementConfiguration, observer: (any PlacementObserver)? = nil
   ) {
     self.configuration = configuration
     self.observer = observer
-    plantedBug = planted
-    register = PartitionMapRegister(configuration, asksNobody: planted == .asksNobody)
+    register = PartitionMapRegister(configuration)
     rebalancings = observer?.hearsRebalancings == true ? RebalancingWatch(configuration) : nil
   }
 
@@ -79,7 +76,7 @@ package struct PlacementComponent: RecordKeeper {
 
   package mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {
     if stores == nil, configuration.hasStores {
-      stores = Stores(map: map, configuration, observer: observer, planted: plantedBug, in: context)
+      stores = Stores(map: map, configuration, observer: observer, in: context)
       if stores?.restore(&records, in: &context) == false { observer?.fail(.damagedRecords) }
       register.claim(stores?.recordedPartitions ?? [], at: context.nodeID)
     }
@@ -127,9 +124,7 @@ package struct PlacementComponent: RecordKeeper {
   /// Expects a new partition map when a member joins while the present map has too few copies, since the new member
   /// gets some.
   private mutating func expectMap(with member: Member, at now: Duration) {
-    guard map.version.epoch > 0, map.copies < configuration.copies, member.placementWeight > 0,
-      plantedBug != .countsReportsOnly
-    else { return }
+    guard map.version.epoch > 0, map.copies < configuration.copies, member.placementWeight > 0 else { return }
     stores?.awaitMap(until: now + PlacementView.mapPatience)
     observer?.expectMap()
   }
@@ -209,7 +204,7 @@ package struct PlacementComponent: RecordKeeper {
 
   private mutating func follow(_ reign: Reign?, in context: inout ComponentContext) {
     if let reign, reign.coordinator == context.nodeID {
-      coordinator = PlacementCoordinator(configuration, observer: observer, planted: plantedBug)
+      coordinator = PlacementCoordinator(configuration, observer: observer)
       react(to: register.begin(epoch: reign.epoch, in: &context), in: &context)
       arm(in: &context)
     } else {

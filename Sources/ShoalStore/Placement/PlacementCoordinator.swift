@@ -8,7 +8,6 @@ struct PlacementCoordinator {
 
   private let configuration: PlacementConfiguration
   private let observer: (any PlacementObserver)?
-  private let plantedBug: PlacementBug?
 
   /// When the next partition map is planned; nil while there is no reason to.
   private var planAt: Duration?
@@ -58,8 +57,8 @@ struct PlacementCoordinator {
     let target: NodeID
   }
 
-  init(_ configuration: PlacementConfiguration, observer: (any PlacementObserver)?, planted: PlacementBug?) {
-    (self.configuration, self.observer, plantedBug) = (configuration, observer, planted)
+  init(_ configuration: PlacementConfiguration, observer: (any PlacementObserver)?) {
+    (self.configuration, self.observer) = (configuration, observer)
     absences = AbsentMembers(configuration)
   }
 
@@ -143,7 +142,7 @@ struct PlacementCoordinator {
     let now = context.now
     var next = latest
     let waiting = takeOwnersReports(&next)
-    let tracksEligible = configuration.hasStores && context.seats != nil && plantedBug != .forgetsEligible
+    let tracksEligible = configuration.hasStores && context.seats != nil
     for number in next.partitions.indices {
       if tracksEligible { ReplicaRules.begin(&next.partitions[number]) } else { next.partitions[number].eligible = [] }
     }
@@ -162,7 +161,7 @@ struct PlacementCoordinator {
     }
     refusals = refusals.filter { $0.value > now }
     let silent = nodes.filter { $0.weight == 0 && members[$0.id]?.placementWeight ?? 0 > 0 }.map(\.id)
-    let undecided = plantedBug == .countsReportsOnly ? 0 : countUndecided(silent, at: now)
+    let undecided = countUndecided(silent, at: now)
     // The last member that stays does not acknowledge writes alone before the others are gone: the quorum may go with
     // them.
     let isLastPair = latest.copies > 1 && staying.count < nodes.count && nodes.count { $0.weight > 0 } == 1
@@ -177,20 +176,13 @@ struct PlacementCoordinator {
       nodes: nodes, undecided: max(undecided, isLastPair ? 1 : 0), copies: configuration.copies,
       movesPerTarget: configuration.hasData ? configuration.movesPerMember : .max,
       awaitsData: configuration.hasData, leastHolders: configuration.hasStores ? StoreSettings.leastCopies : 0,
-      isAwaited: { [absences, plantedBug] id, isAlone in
-        plantedBug == .awaitsTheDead || (isAlone ? standing(id) != .lost : absences.keepsClaim(id, at: now))
-      },
+      isAwaited: { [absences] id, isAlone in isAlone ? standing(id) != .lost : absences.keepsClaim(id, at: now) },
       mayTake: { [refusals] in
         refusals[.init(partition: $0, target: $1)] == nil && refusals[.init(partition: nil, target: $1)] == nil
       })
     next.partitions = planner.plan(next, home: configuration.home, absentRegions: absentRegions)
     // Without data there is nothing to copy, so each move is complete at once.
     while !configuration.hasData, next.completeAll() { next.partitions = planner.plan(next, home: configuration.home) }
-    if plantedBug == .ownsBeforeCopied {
-      for number in next.partitions.indices {
-        if let target = next.partitions[number].moves.first?.target { next.partitions[number].holders = [target] }
-      }
-    }
     next.copies = planner.copies
     if configuration.hasStores { finish(&next, after: latest, by: rules) }
     return next

@@ -71,20 +71,17 @@ struct PartitionMapRegister {
   private var outsiders: Set<NodeID> = []
   /// The latest partition map is on this member's disk once the node's `writtenVersion` has reached this number.
   private var keptVersion: UInt64 = 0
-  /// A bug that tests plant: a new coordinator does not ask other members for their maps.
-  private let asksNobody: Bool
 
   /// Time for which a new coordinator waits for absent voters when others have lost their disks; nil for ever.
   private let lossTime: Duration?
   /// Whether a lone founder waits for `foundingTime`.
   private let waitsAsFounder: Bool
 
-  init(_ configuration: PlacementConfiguration, asksNobody: Bool) {
+  init(_ configuration: PlacementConfiguration) {
     lossTime = configuration.isOnDisk && configuration.hasStores ? configuration.lostPartitionWait : .zero
     waitsAsFounder = configuration.hasStores && !configuration.isStandalone
     map = PlacementMap(configuration)
     latest = map
-    self.asksNobody = asksNobody
   }
 
   // MARK: State of the agreement on a partition map
@@ -344,8 +341,7 @@ struct PartitionMapRegister {
     guard reign?.isReady == false, reign?.foundingEnd == nil else { return nil }
     // Members without a vote are asked as well: most voters may have lost their disks, and the partition map with them.
     let haveAllAnswered = peers(in: context).allSatisfy { reign?.answers.contains($0) ?? false }
-    guard haveAllAnswered && hasEnoughAnswers(in: context) || asksNobody,
-      !awaitsClaims(at: context.now), !awaitsVoters(in: context)
+    guard haveAllAnswered && hasEnoughAnswers(in: context), !awaitsClaims(at: context.now), !awaitsVoters(in: context)
     else { return nil }
     reign?.isReady = true
     return .mayChange

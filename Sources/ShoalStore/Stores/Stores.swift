@@ -34,12 +34,11 @@ package struct Stores {
 
   package init(
     map: PlacementMap, _ configuration: PlacementConfiguration, observer: (any StoreObserver)?,
-    planted: PlacementBug?, in node: ComponentContext
+    in node: ComponentContext
   ) {
     let settings = StoreSettings(
       nodeID: node.nodeID, byteLimit: configuration.storeMemoryLimit ?? 0, isOnDisk: configuration.isOnDisk,
-      observer: observer,
-      plantedBug: planted)
+      observer: observer)
     context = StoreContext(settings, map: map, node: node)
     caller = StoreCaller(at: node.nodeID, homes: StoreHomes(configuration), observer: observer)
     partitions = map.partitions.indices.map { LocalPartition($0) }

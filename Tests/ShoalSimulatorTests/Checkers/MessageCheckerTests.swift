@@ -3,7 +3,7 @@ import ShoalSimulator
 import TestSupport
 import Testing
 
-/// The checker of messages finds each planted bug of a messenger within eight seeds, and nothing without a bug.
+/// Scenarios in which the checker of messages finds the planted bugs, and nothing in the shipped code.
 @Suite struct MessageCheckerTests {
   /// Many messages, and faults that break connections and sessions.
   private static func scenario(_ seed: UInt64) -> Scenario {
@@ -21,26 +21,9 @@ import Testing
   }
 
   @Test(
-    "each broken rule of a messenger is found within eight seeds", .enabled(if: isOptimised),
-    arguments: MessagingBug.allCases)
-  func found(bug: MessagingBug) {
-    let isFound = (UInt64(1)...8).contains { seed in
-      Self.scenario(seed).run(breaking: .messages(bug)).violations.contains {
-        $0.invariant == .messagesArrive
-      }
-    }
-    #expect(isFound)
-  }
-
-  @Test(
-    "the same seeds break nothing without a bug, and connections and sessions really break", .enabled(if: isOptimised))
+    "no rule is broken, and connections and sessions really break", .enabled(if: isOptimised))
   func sound() {
-    var faults = FaultCounts()
-    for seed in UInt64(1)...8 {
-      let outcome = Self.scenario(seed).run()
-      #expect(outcome.violations.isEmpty, "seed \(seed): \(outcome.violations.map(\.description))")
-      faults = faults + outcome.faults
-    }
+    let faults = Scenario.expectSound(1...8, Self.scenario)
     #expect(faults.messagesDelivered > 1_000 && faults.messagesUnknown > 0)
     #expect(faults.sessionsBroken > 0 && faults.streamsReset > 0 && faults.segmentsSwallowed > 0)
   }

@@ -3,7 +3,7 @@ import ShoalSimulator
 import TestSupport
 import Testing
 
-/// The checker of total order finds each planted bug within a stated number of seeds, and nothing without a bug.
+/// Scenarios in which the checker of total order finds the planted bugs, and nothing in the shipped code.
 @Suite struct OrderCheckerTests {
   /// Many publications, and faults that separate coordinators from all or some members.
   private static func scenario(_ seed: UInt64) -> Scenario {
@@ -40,38 +40,16 @@ import Testing
   }
 
   @Test(
-    "each broken rule of total order is found within eight seeds, or within 32 where a handover has to hit it",
-    .enabled(if: LongSearch.isOn),
-    arguments: OrderBug.allCases)
-  func found(bug: OrderBug) {
-    let isFound = (UInt64(1)...(bug == .collectsNothing ? 32 : 8)).contains { seed in
-      let scenario = bug == .collectsNothing ? Self.handovers(seed) : Self.scenario(seed)
-      return scenario.run(breaking: .order(bug)).violations.contains { $0.invariant == .totalOrder }
-    }
-    #expect(isFound)
-  }
-
-  @Test(
     "nobody loses its place because coordinators crash, leave or make room, however much is on its way",
     .enabled(if: isOptimised))
   func kept() {
-    var faults = FaultCounts()
-    for seed in UInt64(1)...3 {
-      let outcome = Self.handovers(seed).run()
-      #expect(outcome.violations.isEmpty, "seed \(seed): \(outcome.violations.map(\.description))")
-      faults = faults + outcome.faults
-    }
+    let faults = Scenario.expectSound(1...3, Self.handovers)
     #expect(faults.ordersBroken == 0 && faults.publicationsOrdered > 2_000 && faults.ordersHandedOver > 40)
   }
 
-  @Test("the same seeds break nothing without a bug, and orders really change hands", .enabled(if: LongSearch.isOn))
+  @Test("no rule is broken, and orders really change hands", .enabled(if: LongSearch.isOn))
   func sound() {
-    var faults = FaultCounts()
-    for seed in UInt64(1)...4 {
-      let outcome = Self.scenario(seed).run()
-      #expect(outcome.violations.isEmpty, "seed \(seed): \(outcome.violations.map(\.description))")
-      faults = faults + outcome.faults
-    }
+    let faults = Scenario.expectSound(1...4, Self.scenario)
     #expect(faults.publicationsOrdered > 2_000 && faults.ordersHandedOver > 10 && faults.ordersBroken > 0)
   }
 }

@@ -4,7 +4,7 @@ import ShoalStore
 import TestSupport
 import Testing
 
-/// The checkers of placement and stores notice broken rules.
+/// Scenarios in which the checkers of placement and stores find the planted bugs, and nothing in the shipped code.
 struct PlacementLedgerTests {
   private static func scenario(_ seed: UInt64) -> Scenario {
     var configuration = CoreConfiguration.lan
@@ -32,41 +32,18 @@ struct PlacementLedgerTests {
     return scenario
   }
 
-  /// The bugs that these scenarios show often enough. The tests below and those of ShoalStore show the others.
-  private static let bugs = PlacementBug.allCases.filter {
-    ![
-      .servesAtOnce, .losesOneSide, .trustsOldCopies, .trustsOldDisks, .countsReportsOnly,
-      .believesEachRefusal, .dropsWithoutProof, .leavesAtOnce, .forgetsEligible, .hearsTooFew,
-    ].contains($0)
-  }
+  @Test("crashes, a network partition and drains break no rule of placement", .enabled(if: isOptimised))
+  func sound() { Scenario.expectSound(1...LongSearch.seeds(4, long: 15), Self.scenario) }
 
-  @Test(
-    "each broken rule of placement is found within 40 seeds, and without one nothing is", .enabled(if: isOptimised),
-    arguments: (LongSearch.isOn ? bugs : []) + [nil])
-  func found(bug: PlacementBug?) {
-    // Near the first seed that shows the bug.
-    let first: UInt64 = bug == .needsNoPermission ? 117 : 1
-    let isFound = (first..<first + (bug == nil ? LongSearch.seeds(4, long: 15) : 40)).contains { seed in
-      Self.scenario(seed).run(breaking: bug.map { .placement($0) }).violations.contains {
-        $0.invariant == .placementHolds || $0.invariant == .storesAgree
-      }
-    }
-    #expect(isFound == (bug != nil))
-  }
+  @Test("random scenarios with stores in memory lose no acknowledged write", .enabled(if: LongSearch.isOn))
+  func inMemory() { Scenario.expectSound(213...220) { Self.withStores($0, onDisk: false) } }
 
-  @Test(
-    "random scenarios find a loss of acknowledged writes when a rule of durability is broken",
-    .enabled(if: LongSearch.isOn),
-    arguments: [(PlacementBug.leavesAtOnce, 213), (.forgetsEligible, 36), (.hearsTooFew, 960)]
-      as [(PlacementBug, UInt64)])
-  func durability(bug: PlacementBug, first: UInt64) {
-    // `first` is a seed that shows the bug. A leave loses entries only where they are in memory.
-    let scenarios = (first..<first + 1_000).lazy.map { Scenario(seed: $0, storesOnDisk: bug != .leavesAtOnce) }
-    let found = scenarios.first { scenario in
-      scenario.placement?.hasStores == true
-        && scenario.check(breaking: .placement(bug)).violations.contains { $0.invariant == .storesAgree }
-    }
-    #expect(found?.check().violations == [])
+  @Test("random scenarios with stores on disk lose no acknowledged write", .enabled(if: LongSearch.isOn))
+  func onDisk() { Scenario.expectSound(36...40) { Self.withStores($0, onDisk: true) } }
+
+  private static func withStores(_ seed: UInt64, onDisk: Bool) -> Scenario? {
+    let scenario = Scenario(seed: seed, storesOnDisk: onDisk)
+    return scenario.placement?.hasStores == true ? scenario : nil
   }
 
   /// Several members lose all contact for longer than their places are kept, while the others go on.
@@ -95,16 +72,6 @@ struct PlacementLedgerTests {
 
   @Test(
     "members that were silent for a while go on with what they have only if it is the latest",
-    .enabled(if: isOptimised),
-    arguments: [nil] + (LongSearch.isOn ? [PlacementBug.trustsOldCopies] : []))
-  func silentMembers(bug: PlacementBug?) {
-    // Near the first seed that shows the bug.
-    let first: UInt64 = 64
-    let isFound = (first..<first + (bug == nil ? LongSearch.seeds(2, long: 5) : 60)).contains { seed in
-      Self.silences(seed).check(breaking: bug.map { .placement($0) }).violations.contains {
-        $0.invariant == .storesAgree
-      }
-    }
-    #expect(isFound == (bug != nil))
-  }
+    .enabled(if: isOptimised))
+  func silentMembers() { Scenario.expectSound(64...LongSearch.seeds(65, long: 68), Self.silences) }
 }

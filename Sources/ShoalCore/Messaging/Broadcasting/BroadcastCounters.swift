@@ -28,19 +28,3 @@ package struct BroadcastCounters: Sendable, Equatable {
     ]
   }
 }
-
-/// Deliberate bug in broadcasting. Tests plant it, to prove that their checkers find it. Real nodes never have one.
-package enum BroadcastBug: Sendable, Hashable, CaseIterable {
-  /// Deliberate bug, planted to test the checkers: publications that arrive early are delivered at once, not in order.
-  case ignoresOrder
-  /// Deliberate bug, planted to test the checkers: duplicates are delivered to the application again.
-  case takesTwice
-  /// Deliberate bug, planted to test the checkers: a causal publication does not wait for the publications that it
-  /// depends on.
-  case ignoresCauses
-  /// Deliberate bug, planted to test the checkers: when a relay dies, the members that it should have relayed to count
-  /// as having the publication.
-  case trustsDeadRelays
-  /// Deliberate bug, planted to test the checkers: a member that was away is not told how much it has missed.
-  case hidesGaps
-}

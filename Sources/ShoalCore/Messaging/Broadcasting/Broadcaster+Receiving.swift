@@ -134,17 +134,8 @@ extension Broadcaster {
     if series[publisher] == nil, arrival.envelope.first > 1 { outbox.events.append(.lateStart(publisher: publisher)) }
     open(publisher, first: arrival.envelope.first)
     var ready: [ReorderBuffer.Next] = []
-    if plantedBug == .ignoresOrder {
-      ready = [ReorderBuffer.Next(publication: publication, missed: 0)]
-    } else {
-      let taken = inSeries(publisher, into: &outbox) {
-        $0.take(publication, first: arrival.envelope.first, into: &ready)
-      }
-      if taken == .late {
-        counters.duplicates += 1
-        if plantedBug == .takesTwice { ready.append(ReorderBuffer.Next(publication: publication, missed: 0)) }
-      }
-    }
+    let taken = inSeries(publisher, into: &outbox) { $0.take(publication, first: arrival.envelope.first, into: &ready) }
+    if taken == .late { counters.duplicates += 1 }
     hand(over: ready, hold: &hold, into: &outbox)
     // Lets the sender continue while this publication waits, because the missing publications may come from that
     // sender.
@@ -190,7 +181,7 @@ extension Broadcaster {
       counters.missed &+= next.missed
       let topic = next.publication.topic
       guard isNews(next.publication) else { continue }
-      guard topic.order == .causal, plantedBug != .ignoresCauses else {
+      guard topic.order == .causal else {
         hand(over: next, hold: &hold, into: &outbox)
         continue
       }
@@ -206,14 +197,13 @@ extension Broadcaster {
     over next: ReorderBuffer.Next, hold: inout WindowShare?, into outbox: inout BroadcastOutbox
   ) {
     counters.received += 1
-    let missed = plantedBug == .hidesGaps ? 0 : next.missed
     if let direct = hold, direct.key == next.publication.key {
       hold = nil
-      outbox.events.append(.received(next.publication, missed: missed, cost: direct.cost, from: direct.origin))
+      outbox.events.append(.received(next.publication, missed: next.missed, cost: direct.cost, from: direct.origin))
     } else {
       let cost = ReorderBuffer.cost(of: next.publication)
       unhandledCost += cost
-      outbox.events.append(.received(next.publication, missed: missed, cost: cost, from: nil))
+      outbox.events.append(.received(next.publication, missed: next.missed, cost: cost, from: nil))
     }
   }
 

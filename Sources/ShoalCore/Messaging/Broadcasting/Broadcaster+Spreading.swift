@@ -132,10 +132,6 @@ extension Broadcaster {
     _ targets: [BroadcastTarget], in id: UInt64, now: Instant, into outbox: inout BroadcastOutbox
   ) {
     guard !targets.isEmpty else { return }
-    if plantedBug == .trustsDeadRelays {
-      for target in targets { spreads[id]?.acknowledged.append(target.id) }
-      return
-    }
     counters.rerouted += UInt64(targets.count)
     serve(targets, in: id, now: now, into: &outbox)
   }

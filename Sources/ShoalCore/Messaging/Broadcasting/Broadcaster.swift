@@ -21,13 +21,6 @@ package struct Broadcaster: ~Copyable {
   let identity: NodeID
   let settings: BroadcastSettings
   package internal(set) var counters = BroadcastCounters()
-  /// Deliberate bug in broadcasting, planted by a test; nil in every real node.
-  package var plantedBug: BroadcastBug?
-  /// Deliberate bug in total order, planted by a test; nil in every real node.
-  package var plantedOrderBug: OrderBug? {
-    get { order.plantedBug }
-    set { order.plantedBug = newValue }
-  }
 
   /// Number of this member's next publication, from 1.
   var nextPublication: UInt64 = 1

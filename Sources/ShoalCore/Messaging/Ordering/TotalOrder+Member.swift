@@ -66,9 +66,7 @@ extension TotalOrder {
   /// Leaves the total order, which this member cannot continue. Tells the application, and all tasks with waiting
   /// publications.
   mutating func breakOff() {
-    if plantedBug != .hidesBrokenOrder {
-      effects.append(.broken(epoch: history.last?.epoch ?? 0, number: delivered))
-    }
+    effects.append(.broken(epoch: history.last?.epoch ?? 0, number: delivered))
     var settled: [Submissions.Settled] = []
     submissions.breakOff(into: &settled)
     effects += settled.map { .settled($0) }
@@ -79,7 +77,6 @@ extension TotalOrder {
   /// Handles a publication that the sequencer has numbered. It may have come through relays.
   mutating func arrived(_ entry: OrderedEntry, reign: SequencerTerm, stable: UInt64, now: Instant) {
     guard sequencer == nil else { return }
-    if plantedBug == .takesOldReigns, entry.number == log.top + 1 { return append(entry, now: now) }
     guard isInstalled, reign == followed else { return }
     note(stable: stable)
     knownTop = max(knownTop, entry.number)

@@ -83,7 +83,6 @@ extension TotalOrder {
     var handover = SequencerRecovery(since: now)
     handover.take(holdings, from: identity)
     sequencer?.phase = .collecting(handover)
-    if plantedBug == .collectsNothing { return decide(handover, now: now) }
     for id in members { tell(.collect, to: id) }
     decideIfComplete(now: now)
   }

@@ -18,8 +18,6 @@
 struct TotalOrder {
   let identity: NodeID
   let settings: OrderSettings
-  /// Deliberate bug in total order, planted by a test; nil in every real node.
-  var plantedBug: OrderBug?
   var effects: [OrderEffect] = []
 
   /// Coordinator whose totally ordered publications this member accepts now; nil for none. Those of other coordinators
@@ -221,16 +219,4 @@ struct OrderSettings {
   static func heldDelay(members: UInt64) -> Nanoseconds {
     min(longestHeldDelay, max(shortestHeldDelay, min(members, 1_000) * heldDelayPerMember))
   }
-}
-
-/// Deliberate bug in total order. Tests plant it, to prove that their checker finds it. Real nodes never have one.
-package enum OrderBug: Sendable, Hashable, CaseIterable {
-  /// Deliberate bug, planted to test the checkers: a member accepts publications that earlier coordinators have sent.
-  case takesOldReigns
-  /// Deliberate bug, planted to test the checkers: a member that has fallen out of the order does not tell its
-  /// application.
-  case hidesBrokenOrder
-  /// Deliberate bug, planted to test the checkers: a new coordinator continues from its own publications, without
-  /// asking other members.
-  case collectsNothing
 }

@@ -91,7 +91,7 @@ extension ReplicaModel {
       state.leaves += 1
       state.replicas[member].status = .leaving
     case .sayGoodbye(let member) where state.replicas[member].status == .leaving:
-      guard bug == .leavesAtOnce || !handover(of: member, in: state).isPending else { return nil }
+      guard flaw == .leavesAtOnce || !handover(of: member, in: state).isPending else { return nil }
       end(member, in: &state)
     case .timeOut where limits.mayTimeOut: state.hasTimedOut = true
     default: return nil
@@ -161,7 +161,7 @@ extension ReplicaModel {
     var map = PlacementMap(count: 1)
     map.partitions[0] = latest.partition
     if news == 1 { ReplicaRules.confirm(&map.partitions[0], copies: latest.copies, wantsMajority: limits.isByMajority) }
-    if bug != .forgetsEligible { ReplicaRules.begin(&map.partitions[0]) }
+    if flaw != .forgetsEligible { ReplicaRules.begin(&map.partitions[0]) }
     if news >= 3 { map.complete(0, target: Self.ids[Int(news) - 3]) }
     let standing = { (id: NodeID) -> ReplicaRules.Standing in
       guard id != Self.ids[4], state.replicas[Self.member(id)].status != .gone else { return .lost }
@@ -201,7 +201,7 @@ extension ReplicaModel {
       guard latest.partition.lostAt != nil || heard.allSatisfy({ named.contains(Self.ids[$0]) }) else { return nil }
       guard latest.partition.holders.allSatisfy({ heard.contains(Self.member($0)) }),
         heard.allSatisfy({ state.replicas[$0].runs }),
-        bug == .hearsTooFew || latest.partition.hasAllWrites(amongHoldersAnd: { heard.contains(Self.member($0)) })
+        flaw == .hearsTooFew || latest.partition.hasAllWrites(amongHoldersAnd: { heard.contains(Self.member($0)) })
       else { return nil }
       for member in heard where member != owner {
         resign(member, in: &state)
@@ -234,7 +234,7 @@ extension ReplicaModel {
       let (partition, id) = (latest.partition, Self.ids[member])
       let named = partition.holders + partition.away + partition.eligible + (partition.majority?.members ?? [])
       guard let owner, !named.contains(id), !partition.moves.contains(where: { $0.target == id }),
-        bug == .dropsWithoutProof || partition.holders.count >= latest.copies && serves(owner, in: state)
+        flaw == .dropsWithoutProof || partition.holders.count >= latest.copies && serves(owner, in: state)
       else { return nil }
       resign(member, in: &state)
       if !state.replicas[owner].hasWrite { overwrite(member, with: false, in: &state) }
@@ -263,7 +263,7 @@ extension ReplicaModel {
   /// Replaces a replica by the owner's. After a reported loss, a write that the owner lacks is set aside.
   private func overwrite(_ member: Int, with hasWrite: Bool, in state: inout State) {
     let isAfterLoss = maps[Int(state.map)].partition.lostAt != nil
-    if state.replicas[member].hasWrite, !hasWrite, isAfterLoss, bug != .dropsWithoutProof { state.isSetAside = true }
+    if state.replicas[member].hasWrite, !hasWrite, isAfterLoss, flaw != .dropsWithoutProof { state.isSetAside = true }
     state.replicas[member].hasWrite = hasWrite
   }
 }

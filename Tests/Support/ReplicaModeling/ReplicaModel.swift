@@ -74,15 +74,20 @@ package struct ReplicaModel {
   /// The four members, and the former process of the member whose disk was wiped.
   static let ids = (1...5).map { NodeID(high: $0, low: $0) }
 
+  /// A rule that a search can leave out, to show that the rule is needed.
+  package enum Flaw: Sendable {
+    case dropsWithoutProof, leavesAtOnce, forgetsEligible, hearsTooFew
+  }
+
   let limits: Limits
-  let bug: PlacementBug?
+  let flaw: Flaw?
   /// All maps so far. States refer to them by index, which keeps states small.
   private(set) var maps: [Map] = []
   private var indices: [Map: Int32] = [:]
   /// Maps that the coordinator has planned, by the map before and what it knew.
   var plans: [[Int32]: Int32] = [:]
 
-  package init(_ limits: Limits, planting bug: PlacementBug? = nil) { (self.limits, self.bug) = (limits, bug) }
+  package init(_ limits: Limits, flaw: Flaw? = nil) { (self.limits, self.flaw) = (limits, flaw) }
 
   mutating func index(of map: Map) -> Int32 {
     if let index = indices[map] { return index }
