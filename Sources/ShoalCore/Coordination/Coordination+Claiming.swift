@@ -26,7 +26,7 @@ extension Coordination {
     if context.settings.quorum != .none, lease?.isHeld != true { return true }
     // With a quorum, the highest known epoch may belong to another member's failed attempt to coordinate. So compare
     // only with the epochs of coordinators that this member has followed.
-    return isForced || reign.epoch < (context.settings.quorum == .none ? context.members.highestEpoch : highestFollowed)
+    return isForced || reign.epoch < (context.settings.quorum == .none ? context.members.highestEpoch : terms.highestEpoch)
   }
 
   /// Whether an operator wants this member to begin a new epoch as coordinator.
@@ -61,22 +61,14 @@ extension Coordination {
 
   /// Takes the next step towards becoming coordinator if this member should, or sets a timer for that step.
   mutating func pursueClaim(in context: inout Context) {
-    guard wantsToClaim(in: context), hasLivingMajority(in: context), claimToRemember == nil else {
-      query = nil
+    guard wantsToClaim(in: context), hasLivingMajority(in: context), writes.claim == nil else {
+      attempt.endQuery()
       if wantsToClaim(in: context) { askForSeats(in: &context) }
       return
     }
     // This member is asking the voters for a lease already, so there is nothing to do until they answer.
     if let lease = self.lease, !lease.isHeld || context.members.me.reign == nil { return }
-    guard context.now >= nextAttempt else {
-      armCoordination(at: nextAttempt, in: &context)
-      return
-    }
-    let settledAt = unchangedSince + context.settings.coordinationSettleTime
-    guard context.now >= settledAt else {
-      armCoordination(at: settledAt, in: &context)
-      return
-    }
+    if let due = attempt.wait(in: context) { return armCoordination(at: due, in: &context) }
     if context.members.livingCount > 1 { ask(in: &context) } else { claim(in: &context) }
   }
 
@@ -88,7 +80,7 @@ extension Coordination {
     leaseDue(in: &context)
     pursueClaim(in: &context)
     noticeOldEpoch(in: &context)
-    endHandoverIfDue(in: &context)
+    if let due = terms.advanceHandover(to: context.now) { armCoordination(at: due, in: &context) }
     operationsDue(in: &context)
   }
 
@@ -101,63 +93,32 @@ extension Coordination {
   /// Asks a few members whether they have the same view of the cluster. Members that have not confirmed are asked
   /// again. After a few attempts, other members are asked.
   private mutating func ask(in context: inout Context) {
-    if let query = self.query {
-      guard query.againAt <= context.now else {
-        armCoordination(at: query.againAt, in: &context)
-        return
-      }
-      if query.attempts >= CoordinationQuery.attemptLimit { self.query = nil }
-    }
-    var query: CoordinationQuery
-    if let open = self.query { query = open } else { query = drawQuery(in: &context) }
-    for place in query.asked.indices where query.isOpen(place) {
+    let (query, isDue) = attempt.advanceQuery(in: &context)
+    for place in query.asked.indices where isDue && query.isOpen(place) {
       guard let index = context.members.find(query.asked[place]) else { continue }
       sendCoordination(
         .coordinationQuery, sequence: query.sequence, to: index, epoch: context.members.highestEpoch, in: &context)
     }
-    query.againAt =
-      context.now + CoordinationQuery.wait(attempt: query.attempts, roundTripTimeout: context.longestRoundTripTimeout)
-    query.attempts += 1
-    self.query = query
     armCoordination(at: query.againAt, in: &context)
-  }
-
-  /// Chooses the members that are asked whether they have the same view of the cluster: all others, or eight at random
-  /// if there are more.
-  private mutating func drawQuery(in context: inout Context) -> CoordinationQuery {
-    var query = CoordinationQuery(sequence: context.drawSequence())
-    guard context.members.livingCount - 1 > CoordinationQuery.askedLimit else {
-      for index in context.members.living where index != context.members.myIndex {
-        query.add(context.members.id(index))
-      }
-      return query
-    }
-    // Random draws may hit a member twice. So there may be fewer than eight members in the end, which is enough.
-    for _ in 0..<8 * CoordinationQuery.askedLimit where !query.isFull {
-      guard let index = context.members.randomLiving(&context.random) else { break }
-      if !query.asked.contains(context.members.id(index)) { query.add(context.members.id(index)) }
-    }
-    return query
   }
 
   /// Counts an answer that confirms this member's view of the cluster, and claims to coordinate once enough members
   /// have confirmed it. All other answers are ignored here, because the epoch that they bring was recorded already.
   mutating func takeAnswer(_ header: DatagramHeader, from sender: NodeID, in context: inout Context) {
-    guard var query = self.query, query.sequence == header.sequence,
+    guard
       header.fingerprint == context.members.coordinationFingerprint
         || header.fingerprint == context.firstCoordinationFingerprint,
-      query.confirm(by: sender)
+      let isConfirmed = attempt.confirm(header.sequence, by: sender)
     else { return }
     context.counters.coordinationConfirmations += 1
-    self.query = query
-    if query.isConfirmed, wantsToClaim(in: context) { claim(in: &context) }
+    if isConfirmed, wantsToClaim(in: context) { claim(in: &context) }
   }
 
   private mutating func claim(in context: inout Context) {
     let reason = reasonToClaim(in: context)
-    query = nil
+    attempt.endQuery()
     if context.settings.quorum == .none {
-      claimToRemember = TermClaim(epoch: nextEpoch(in: context), reason: reason)
+      writes.hold(TermClaim(epoch: nextEpoch(in: context), reason: reason))
       remember(in: &context)
     } else {
       seekLease(epoch: nextEpoch(in: context), reason: reason, in: &context)
@@ -178,15 +139,14 @@ extension Coordination {
 
   /// Publishes this member's claim to coordinate, which had to be saved to disk first.
   mutating func publishRememberedClaim(in context: inout Context) {
-    guard let claim = claimToRemember else { return }
-    claimToRemember = nil
+    guard let claim = writes.takeClaim() else { return }
     guard wantsToClaim(in: context), claim.epoch > context.members.highestEpoch else { return }
     beginReign(claim, in: &context)
   }
 
   mutating func beginReign(_ claim: TermClaim, in context: inout Context) {
     isSuspended = false
-    (missingHolders, seatsLookedAt) = ([:], nil)
+    voterPlan.beginTerm()
     operators.forcedUntil = nil
     context.counters.reignsClaimed += 1
     publishReign(claim, in: &context)
@@ -196,10 +156,10 @@ extension Coordination {
   func reasonToClaim(in context: borrowing Context) -> ReignReason {
     if isForced { return .forced }
     if context.settings.quorum == .none, context.members.me.reign != nil, !isSuspended { return .merged }
-    guard let last = history.reigns.last else {
+    guard let last = terms.history.reigns.last else {
       // With a quorum, the highest known epoch may belong to a failed attempt to coordinate. So look only at the epochs
       // of coordinators that this member has followed.
-      return (context.settings.quorum == .none ? context.members.highestEpoch : highestFollowed) == 0 ? .first : .other
+      return (context.settings.quorum == .none ? context.members.highestEpoch : terms.highestEpoch) == 0 ? .first : .other
     }
     if let end = last.end { return end }
     // This member still follows the previous coordinator. That one has stopped coordinating, so that this member can

@@ -21,7 +21,7 @@ extension Coordination {
       }
     }
     // State files of all releases keep the oldest term. So a cluster mostly gets its UID back after a rollback.
-    let oldest = history.reigns.first?.reign
+    let oldest = terms.history.reigns.first?.reign
     return ClusterUID(epoch: oldest?.epoch ?? lease.epoch, coordinator: oldest?.coordinator ?? context.members.me.id)
   }
 

@@ -24,11 +24,9 @@ extension Coordination {
     guard awaitsFirstVoters(in: context), !context.isIsolated, let seats = firstVoters(in: context),
       elder(in: context) == nil
     else {
-      periodsAsSuccessor = 0
-      return
+      return voterQueries.resetSuccession()
     }
-    periodsAsSuccessor += 1
-    if periodsAsSuccessor > Self.successorPeriods { adoptFirst(seats, in: &context) } else { askForSeats(in: &context) }
+    if voterQueries.countSuccession() > Self.successorPeriods { adoptFirst(seats, in: &context) } else { askForSeats(in: &context) }
   }
 
   /// The dead member that may have chosen the first voters behind a network partition, so that no other member may.

@@ -34,8 +34,8 @@ extension Coordination {
     guard let named = self.named else { return .noneEligible }
     guard named.id == context.members.me.id else { return .following }
     if lease != nil { return .confirming }
-    guard hasLivingMajority(in: context), now >= nextAttempt else { return .noQuorum }
-    return query == nil ? .settling : .confirming
+    guard hasLivingMajority(in: context), now >= attempt.notBefore else { return .noQuorum }
+    return attempt.isAsking ? .confirming : .settling
   }
 
   // MARK: Choosing the coordinator after a change
@@ -47,7 +47,7 @@ extension Coordination {
     guard coordinationInputs(in: context) != settled else { return }
     guard context.phase == .admitted || context.phase == .leaving else {
       // A stopped member follows no coordinator. No event reports that change, because the event `stopped` implies it.
-      if context.phase == .stopped { reign = nil }
+      if context.phase == .stopped { terms.stop() }
       settled = coordinationInputs(in: context)
       return
     }
@@ -72,7 +72,7 @@ extension Coordination {
       context.outbox.notices.append(.settingsDiffer)
     }
     if endAbdicationIfDue(in: &context) { nameCoordinator(in: &context) }
-    noteCoordinationFingerprint(in: &context)
+    attempt.noteCandidates(in: context)
     standDownIfDue(in: &context)
     pursueClaim(in: &context)
     reseatIfNeeded(in: &context)
@@ -82,7 +82,7 @@ extension Coordination {
     Inputs(
       version: context.members.table.coordination.version, phase: context.phase, isIsolated: context.isIsolated,
       isProvingLinks: context.isProvingLinks,
-      isPullingTable: context.isDownloading, isHandoverOver: isHandoverOver,
+      isPullingTable: context.isDownloading, isHandoverOver: terms.isHandoverOver,
       keepsReignWhileDrained: keepsReignWhileDrained(in: context), operations: operators.version)
   }
 
@@ -129,16 +129,6 @@ extension Coordination {
     return Named(id: record.id, index: index)
   }
 
-  /// When the candidates for coordinator have changed, restarts the wait after which this member may claim to
-  /// coordinate. Also drops its pending question to other members whether they have the same view of the cluster.
-  private mutating func noteCoordinationFingerprint(in context: inout Context) {
-    let current = context.members.table.coordination.fingerprint.value
-    guard current != fingerprint else { return }
-    fingerprint = current
-    unchangedSince = context.now
-    query = nil
-  }
-
   // MARK: Following a coordinator
 
   /// Chooses the coordinator that this member follows, if several members claim to coordinate. A claim counts only if
@@ -150,9 +140,7 @@ extension Coordination {
     for index in context.members.table.coordination.claimants {
       let record = context.members.record(index)
       guard let claim = record.reign, index != context.members.myIndex || !isSuspended else { continue }
-      let known = before ?? followedBefore
-      let isFollowed = known?.coordinator == record.id && known?.epoch == claim.epoch
-      guard isFollowed || claim.epoch > highestFollowed else { continue }
+      guard terms.accepts(epoch: claim.epoch, of: record.id) else { continue }
       if let other = followed, !comesFirst(record, claim, before: other, in: context) { continue }
       followed = (index, claim)
     }
@@ -161,28 +149,18 @@ extension Coordination {
       learnSeats(from: followed.claim, in: &context)
       after = reign(of: followed.index, claim: followed.claim, unless: before, in: context)
     } else if let before, before.coordinator != context.members.me.id, context.members.isLiving(before.coordinator),
-      !isHandoverOver
+      !terms.isHandoverOver
     {
       after = before
-      awaitHandover(in: &context)
+      if let due = terms.beginHandover(at: context.now) { armCoordination(at: due, in: &context) }
     }
     learnUID(from: followed.map { context.members.record($0.index) }, in: &context)
-    if followed != nil || after != before {
-      handoverDue = nil
-      isHandoverOver = false
-    }
+    if followed != nil || after != before { terms.cancelHandover() }
     guard after != before else { return }
-    if let before {
-      history.end(for: end(of: before, then: after, in: context), wallMilliseconds: context.time.wallMilliseconds)
-    }
-    if let after {
-      history.begin(after, wallMilliseconds: context.time.wallMilliseconds)
-      followedBefore = context.settings.hasUniqueEpochs ? after : nil
-      // While a quorum is being introduced, the coordinator may still have none.
-      if followed?.claim.seats != nil { knowsReigns = true }
-      highestFollowed = max(highestFollowed, after.epoch)
-    }
-    reign = after
+    let reason = before.map { end(of: $0, then: after, in: context) }
+    terms.follow(after, ending: reason, in: context)
+    // While a quorum is being introduced, the coordinator may still have none.
+    if followed?.claim.seats != nil { knowsReigns = true }
     context.counters.coordinatorChanges += 1
     if context.settings.remembers { remember(in: &context) }
     context.outbox.events.append(.coordinatorChanged(after))
@@ -197,26 +175,6 @@ extension Coordination {
     if context.settings.hasUniqueEpochs { return claim.epoch > other.claim.epoch }
     return context.settings.ranking.precedes(
       CoordinatorCandidate(record), CoordinatorCandidate(context.members.record(other.index)))
-  }
-
-  /// Keeps following a coordinator for up to `handoverTime` after it has stopped coordinating, because its successor
-  /// will take over in a moment.
-  private mutating func awaitHandover(in context: inout Context) {
-    guard handoverDue == nil else { return }
-    let due = context.now + Self.handoverTime
-    handoverDue = due
-    armCoordination(at: due, in: &context)
-  }
-
-  /// Stops following a coordinator that has stopped coordinating, if no successor has taken over in time.
-  mutating func endHandoverIfDue(in context: inout Context) {
-    guard let due = handoverDue else { return }
-    if due <= context.now {
-      handoverDue = nil
-      isHandoverOver = true
-    } else {
-      armCoordination(at: due, in: &context)
-    }
   }
 
   /// Returns the coordinator and epoch for a member's claim to coordinate. If `known` has the same coordinator and
@@ -311,7 +269,7 @@ extension Coordination {
   private func epochAboveNamed(in context: borrowing Context) -> UInt64? {
     guard let named = self.named, named.index != context.members.myIndex,
       let claim = context.members.record(named.index).reign,
-      claim.epoch <= highestFollowed,
+      claim.epoch <= terms.highestEpoch,
       reign.map({ $0.coordinator != named.id || $0.epoch != claim.epoch }) ?? true
     else { return nil }
     return max(context.members.highestEpoch, claim.epoch == .max ? .max : claim.epoch + 1)
@@ -339,13 +297,13 @@ extension Coordination {
   /// coordinate. Called once in each probe period.
   mutating func watchVacancy(in context: inout Context) {
     let isVacant = (named != nil || context.settings.election != nil) && reign == nil && !context.isIsolated
-    vacantPeriods = isVacant ? vacantPeriods + 1 : 0
+    terms.countPeriod(isVacant: isVacant)
     // `followMandate` checks whether an abdication is over.
     if context.settings.election != nil, context.members.me.flags.contains(.abdicated) { operators.version += 1 }
     if let (epoch, lowest) = lowEpoch(in: context) {
       context.outbox.notices.append(.epochTooLow(epoch, lowest: lowest))
     }
-    if vacantPeriods == 10 { context.outbox.notices.append(.noCoordinator) }
+    if terms.vacantPeriods == 10 { context.outbox.notices.append(.noCoordinator) }
   }
 
   /// Tells the coordinator that its epoch is outdated, if the time for this notice has come.

@@ -35,11 +35,7 @@ extension Coordination {
     guard context.settings.quorum != .none else { return true }
     let (list, _) = seatsToClaim(in: context)
     guard let list else { return false }
-    return livingCount(of: list, in: context) >= list.majority
-  }
-
-  func livingCount(of seats: VoterSet, in context: borrowing Context) -> Int {
-    seats.names.count { $0 == context.members.me.nameHash || context.members.table.livingHolder(ofName: $0) != nil }
+    return list.livingCount(in: context) >= list.majority
   }
 
   /// Returns the list of voters that this member would ask for a lease, and whether it is the first list that the
@@ -52,7 +48,7 @@ extension Coordination {
   /// Asks the voters for a lease under a new epoch. This member's own vote, if it has one, comes first.
   mutating func seekLease(epoch: UInt64, reason: ReignReason, in context: inout Context) {
     let (seats, isFirst) = seatsToClaim(in: context)
-    guard let seats, context.now >= nextAttempt else { return }
+    guard let seats, context.now >= attempt.notBefore else { return }
     var lease = Lease(
       epoch: epoch, reason: reason, seats: seats, isFirst: isFirst, leaseTime: context.settings.leaseTime,
       now: context.now)
@@ -64,7 +60,7 @@ extension Coordination {
     if verdict(on: request, by: context.members.me.id, in: context) == .granted,
       grant(request, to: context.members.me.id, in: context)
     {
-      isLeaseToRemember = true
+      writes.holdLease()
       remember(in: &context)
     } else {
       askSeats(in: &context)
@@ -72,8 +68,7 @@ extension Coordination {
   }
 
   mutating func beginRememberedLease(in context: inout Context) {
-    guard isLeaseToRemember else { return }
-    isLeaseToRemember = false
+    guard writes.takeLease() else { return }
     askSeats(in: &context)
   }
 
@@ -107,7 +102,7 @@ extension Coordination {
     guard verdict(on: request, by: context.members.me.id, in: context) == .granted else { return }
     if grant(request, to: context.members.me.id, in: context) { remember(in: &context) }
     // This member's own vote counts only once it is saved to disk. Until then, leave it to a later round of requests.
-    guard !context.settings.remembers || keptVersion == memoryVersion else { return }
+    guard !context.settings.remembers || writes.isSaved else { return }
     takeGrant(by: context.members.me.nameHash, sequence: sequence, in: &context)
   }
 
@@ -115,7 +110,7 @@ extension Coordination {
     _ answer: LeaseAnswer, sequence: UInt32, from index: SlotIndex, in context: inout Context
   ) {
     guard context.settings.quorum != .none, context.phase == .admitted else { return }
-    if sequence == pastQuery, let seats = answer.seats { return learnPast(seats, in: &context) }
+    if voterQueries.asksForPast(sequence), let seats = answer.seats { return learnPast(seats, in: &context) }
     guard lease != nil else {
       return learnSeats(answer.seats, sequence: sequence, in: &context)
     }
@@ -170,7 +165,7 @@ extension Coordination {
     armCoordination(at: context.now + Lease.renewal(context.settings.leaseTime), in: &context)
     // A new cluster gets its UID before any member coordinates.
     if !knowsReigns, missingUID(under: lease, in: context) != nil {
-      seatsLookedAt = nil
+      voterPlan.lookAgain()
       reseatIfNeeded(in: &context)
     } else {
       beginReign(claim(of: lease), in: &context)
@@ -192,7 +187,7 @@ extension Coordination {
   /// Whether a received list of voters can be used: a quorum is configured here, and the list is this cluster's.
   func isPossible(_ seats: VoterSet, in context: borrowing Context) -> Bool {
     // A member that has only heard the UID must not go back to voters that it has known before.
-    let isOutdated = context.cluster.uid != nil && highestFollowed == 0 && seats.change < VoterSet.changesForUID
+    let isOutdated = context.cluster.uid != nil && terms.highestEpoch == 0 && seats.change < VoterSet.changesForUID
     return context.settings.quorum != .none && !seats.names.isEmpty && !isOutdated
       && !context.cluster.isForeign(seats.cluster)
   }
@@ -201,14 +196,13 @@ extension Coordination {
   /// this member may know no list, or only an old one.
   mutating func askForSeats(in context: inout Context) {
     guard context.settings.quorum != .none, !hasLivingMajority(in: context) else { return }
-    if let query = seatsQuery, context.now < query.againAt { return armCoordination(at: query.againAt, in: &context) }
-    let query = (sequence: context.drawSequence(), againAt: context.now + Self.seatsInterval)
-    seatsQuery = query
+    let query = voterQueries.askForVoters(in: &context)
     armCoordination(at: query.againAt, in: &context)
+    guard query.isNew else { return }
     let question = seatsQuestion(in: context)
     let holders = seats(in: context)?.names.filter { $0 != context.members.me.nameHash } ?? []
     var asked = holders.compactMap { context.members.table.livingHolder(ofName: $0) }
-    for _ in 0..<Self.seatsAskedLimit {
+    for _ in 0..<VoterQueries.askedLimit {
       if let index = context.members.randomLiving(&context.random), !asked.contains(index) { asked.append(index) }
     }
     for index in asked {
@@ -227,12 +221,12 @@ extension Coordination {
   /// Adopts the list of voters that another member has sent on request. The list may be outdated. Then the voters that
   /// it names will send a later one.
   private mutating func learnSeats(_ seats: VoterSet?, sequence: UInt32, in context: inout Context) {
-    guard let seats, seatsQuery?.sequence == sequence, isPossible(seats, in: context),
+    guard let seats, voterQueries.asksForVoters(sequence), isPossible(seats, in: context),
       // A member without a stored list of voters accepts any list, even if its configuration names voters. The
       // configured list may be outdated after the first coordinator.
       vote.seats.map({ seats != $0 && seats.replaces($0, isHeld: false) }) ?? true
     else { return }
-    seatsQuery = nil
+    voterQueries.votersAnswered()
     vote.adopt(seats)
     remember(in: &context)
     armCoordination(at: context.now, in: &context)
@@ -252,16 +246,15 @@ extension Coordination {
   /// Does what is due for this member's lease as coordinator: renews it, asks the voters for it again, gives the
   /// attempt up, or stops coordinating when the lease has run out.
   mutating func leaseDue(in context: inout Context) {
-    guard let lease = self.lease, !isLeaseToRemember else { return }
+    guard let lease = self.lease, !writes.holdsLease else { return }
     if lease.isHeld, context.now >= lease.end {
       endLostLease(in: &context)
     } else if !lease.isHeld || context.members.me.reign == nil,
       !lease.isHeld && context.now >= lease.giveUpAt || !wantsToClaim(in: context)
     {
-      // Pauses before the next attempt to get a lease, so that other candidates for coordinator get their turn.
-      nextAttempt = context.now + context.random.jitter(context.settings.leaseTime)
+      attempt.backOff(in: &context)
       releaseLease(in: &context)
-      armCoordination(at: nextAttempt, in: &context)
+      armCoordination(at: attempt.notBefore, in: &context)
     } else if context.now >= lease.nextRound {
       askSeats(in: &context)
     } else {
@@ -285,11 +278,17 @@ extension Coordination {
   mutating func releaseLease(in context: inout Context) {
     guard let lease = self.lease else { return }
     self.lease = nil
-    isLeaseToRemember = false
+    writes.takeLease()
     vote.release(lease.epoch, by: context.members.me.id)
     for name in lease.seats.names where name != context.members.me.nameHash {
       guard let index = context.members.table.livingHolder(ofName: name) else { continue }
       sendLease(.leaseRelease, sequence: 0, to: index, in: &context) { $0.write(lease.epoch) }
     }
+  }
+}
+
+extension VoterSet {
+  func livingCount(in context: borrowing Context) -> Int {
+    names.count { $0 == context.members.me.nameHash || context.members.table.livingHolder(ofName: $0) != nil }
   }
 }

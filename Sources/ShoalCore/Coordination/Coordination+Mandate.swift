@@ -25,7 +25,7 @@ extension Coordination {
   /// The epoch of a mandate that is ignored because it is too low, and the lowest usable epoch. Nil while there is a
   /// coordinator, and during a failover, when a former winner may still have its old mandate.
   func lowEpoch(in context: borrowing Context) -> (epoch: UInt64, lowest: UInt64)? {
-    guard vacantPeriods >= Self.lowEpochPeriods, let epoch = elected.epoch, epoch != elected.claimed,
+    guard terms.vacantPeriods >= Self.lowEpochPeriods, let epoch = elected.epoch, epoch != elected.claimed,
       epoch < lowestEpoch(in: context)
     else { return nil }
     return (epoch, lowestEpoch(in: context))
@@ -64,7 +64,7 @@ extension Coordination {
     isSuspended = false
     // The strategy may be unable to elect any other member, so an abdication also ends after a vacancy.
     let flags = context.members.me.flags
-    if flags.contains(.abdicated), highestFollowed > operators.abdicatedAfter || vacantPeriods >= Self.abdicationPeriods
+    if flags.contains(.abdicated), terms.highestEpoch > operators.abdicatedAfter || terms.vacantPeriods >= Self.abdicationPeriods
     {
       change(flags: flags.subtracting(.abdicated), in: &context)
     }

@@ -68,7 +68,7 @@ extension Coordination {
 
   /// Lets the next member coordinate, until that one stops.
   mutating func stepAside(in context: inout Context) {
-    operators.abdicatedAfter = highestFollowed
+    operators.abdicatedAfter = terms.highestEpoch
     // After an abdication, this member stops coordinating even if fencing tokens that it has issued are still in use.
     operators.drainDue = nil
     // The coordination policy never chooses a member with the flag `abdicated`, so this member stops coordinating.
@@ -82,7 +82,7 @@ extension Coordination {
   mutating func endAbdicationIfDue(in context: inout Context) -> Bool {
     guard context.phase == .admitted, context.members.me.flags.contains(.abdicated) else { return false }
     let isNextOver =
-      highestFollowed > operators.abdicatedAfter
+      terms.highestEpoch > operators.abdicatedAfter
       && !context.members.table.coordination.claimants.contains { $0 != context.members.myIndex }
     guard isNextOver || named == nil else { return false }
     change(flags: context.members.me.flags.subtracting(.abdicated), in: &context)

@@ -5,7 +5,7 @@ extension Coordination {
   private static let vacancyLimit = 10
 
   /// Whether this member has a vote, and there has been no coordinator for five probe periods.
-  func isVoteMissed(in context: borrowing Context) -> Bool { vacantPeriods >= 5 && hasVote(in: context) }
+  func isVoteMissed(in context: borrowing Context) -> Bool { terms.vacantPeriods >= 5 && hasVote(in: context) }
 
   func hasVote(in context: borrowing Context) -> Bool {
     seats(in: context)?.contains(context.members.me.nameHash) ?? false
@@ -36,9 +36,8 @@ extension Coordination {
     }
     var question = seatsQuestion(in: context)
     question.isHeld = true
-    let sequence = context.drawSequence()
-    pastQuery = sequence
-    for number in 0..<Self.seatsAskedLimit {
+    let sequence = voterQueries.askForPast(in: &context)
+    for number in 0..<VoterQueries.askedLimit {
       guard let index = (number == 0 ? informed : nil) ?? context.members.randomLiving(&context.random) else { return }
       // Most members do not answer, so this question must not count as missed.
       sendLease(.leaseRequest, sequence: sequence, to: index, expectsAnswer: false, in: &context) {
@@ -66,7 +65,7 @@ extension Coordination {
     for name in seats.names where name != context.members.me.nameHash {
       guard let index = context.members.table.livingHolder(ofName: name) else { continue }
       let misses = routes.misses(of: context.members.id(index))
-      if vacantPeriods >= 3 || misses > CoordinationRoutes.missLimit { doubted.append(index) }
+      if terms.vacantPeriods >= 3 || misses > CoordinationRoutes.missLimit { doubted.append(index) }
     }
     return lacksMajority(without: doubted.count, in: context) ? doubted : []
   }
@@ -78,7 +77,7 @@ extension Coordination {
     guard lacksMajority(without: detoured, in: context), isAnotherEligible(in: context) else { return }
     // After one abdication, the next member goes on through helpers. There may be no member with a direct majority.
     let isSecond = context.members.living.contains { context.members.record($0).flags.contains(.abdicated) }
-    guard !isSecond || vacantPeriods >= Self.vacancyLimit else { return }
+    guard !isSecond || terms.vacantPeriods >= Self.vacancyLimit else { return }
     routes = CoordinationRoutes()
     context.outbox.notices.append(.steppedAside)
     stepAside(in: &context)
@@ -87,7 +86,7 @@ extension Coordination {
   /// Whether the living voters are a majority, but not without `count` of them.
   private func lacksMajority(without count: Int, in context: borrowing Context) -> Bool {
     guard count > 0, let seats = seats(in: context) else { return false }
-    let living = livingCount(of: seats, in: context)
+    let living = seats.livingCount(in: context)
     return living >= seats.majority && living - count < seats.majority
   }
 }

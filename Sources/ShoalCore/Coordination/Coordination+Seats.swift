@@ -21,7 +21,7 @@ extension Coordination {
     if case .voters(let names) = context.settings.quorum {
       for name in names { known[StableHash.hash(of: name)] = name }
     }
-    for past in history.reigns { known[StableHash.hash(of: past.reign.name)] = past.reign.name }
+    for past in terms.history.reigns { known[StableHash.hash(of: past.reign.name)] = past.reign.name }
     for position in 0..<context.members.table.slotCount where context.members.isOccupied(SlotIndex(position)) {
       let record = context.members.record(SlotIndex(position))
       known[record.nameHash] = record.name

@@ -52,10 +52,10 @@ extension Coordination {
       return
     }
     if grant(request, to: claimant, in: context) {
-      grantToRemember = PendingGrant(claimant: claimant, sequence: sequence)
+      writes.hold(grantTo: claimant, sequence: sequence)
       remember(in: &context)
-    } else if grantToRemember?.claimant == claimant {
-      grantToRemember?.sequence = sequence
+    } else if writes.holdsGrant(to: claimant) {
+      writes.hold(grantTo: claimant, sequence: sequence)
     } else {
       answerLease(.granted, sequence: sequence, to: index, in: &context)
     }
@@ -69,7 +69,7 @@ extension Coordination {
     return vote.verdict(
       on: request, by: claimant, seat: context.members.me.nameHash, knowsReigns: knowsReigns,
       listsAreDrawn: listsAreDrawn,
-      followed: (highestFollowed, reign?.coordinator), now: context.now)
+      followed: (terms.highestEpoch, reign?.coordinator), now: context.now)
   }
 
   /// Votes for a member that wants to coordinate. Returns whether the vote must be saved to disk before it is sent.
@@ -79,8 +79,7 @@ extension Coordination {
 
   /// Sends this member's vote to the candidate, now that the vote is saved to disk.
   mutating func sendRememberedGrant(in context: inout Context) {
-    guard let grant = grantToRemember else { return }
-    grantToRemember = nil
+    guard let grant = writes.takeGrant() else { return }
     if let index = context.members.find(grant.claimant), context.members.status(index).isLiving {
       answerLease(.granted, sequence: grant.sequence, to: index, in: &context)
     }
@@ -110,31 +109,29 @@ extension Coordination {
   /// on disk, or at once if this member has no state file.
   mutating func remember(in context: inout Context) {
     guard context.settings.remembers else {
-      memoryKept(memoryVersion, in: &context)
+      memoryKept(writes.version, in: &context)
       return
     }
-    memoryVersion += 1
     var memory = CoordinationMemory()
     memory.highestEpoch = context.members.highestEpoch
     memory.grantedEpoch = vote.epoch
     memory.grantedTo = vote.claimant
-    memory.followedEpoch = highestFollowed
+    memory.followedEpoch = terms.highestEpoch
     memory.seats = vote.seats
     // Without its voters, a member could neither elect a coordinator nor found its cluster again.
     if context.settings.keepsClusterUID, vote.seats != nil { memory.cluster = context.cluster.uid }
     // Without a UID, the next process may join another cluster, whose stores have lost nothing.
     if memory.cluster != nil { memory.storesEpoch = partitions.storesEpoch }
     memory.origin = context.members.me.origin
-    memory.history = history.reigns
+    memory.history = terms.history.reigns
     memory.hasQuorum = context.settings.quorum != .none
     memory.leaseTime = vote.leaseTime
-    context.outbox.memory = (memoryVersion, memory)
+    context.outbox.memory = (writes.nextVersion(), memory)
   }
 
   /// Sends the votes and claims that had to wait until the latest coordination state was saved.
   mutating func memoryKept(_ version: UInt64, in context: inout Context) {
-    keptVersion = max(keptVersion, version)
-    guard version == memoryVersion else { return }
+    guard writes.saved(version) else { return }
     sendRememberedGrant(in: &context)
     publishRememberedClaim(in: &context)
     beginRememberedLease(in: &context)

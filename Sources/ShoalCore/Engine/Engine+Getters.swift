@@ -251,7 +251,7 @@ extension Engine {
   package var highestEpoch: UInt64 { context.members.highestEpoch }
 
   /// The latest coordinators that this member has followed, with their epochs, oldest first; at most 64.
-  package var reignHistory: [PastReign] { coordination.history.reigns }
+  package var reignHistory: [PastReign] { coordination.terms.history.reigns }
 
   package func coordinationState(at now: Instant) -> CoordinationState { coordination.state(at: now, in: context) }
 

@@ -215,7 +215,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
         }
         messenger.consumed(cost: ChunkLimits.cost(of: message.payload.count), from: origin)
       case .received(let message, let origin) where !engine.takesBroadcasts(from: origin.peer):
-        broadcaster.counters.ofUnknownPublishers += 1
+        broadcaster.ownCounters.ofUnknownPublishers += 1
         messenger.consumed(cost: ChunkLimits.cost(of: message.payload.count), from: origin)
       case .received(let message, let origin):
         broadcaster.received(

@@ -31,15 +31,12 @@ extension Broadcaster {
   package mutating func peerCame(
     _ peer: NodeID, isNew: Bool = false, now: Instant, into outbox: inout BroadcastOutbox
   ) {
-    remember(peer)
-    takeHeld(of: peer, now: now, into: &outbox)
+    inbound.remember(peer)
+    takeParked(of: peer, now: now, into: &outbox)
     // A member that was only suspected has missed no publications, so the latest ones need not be repeated.
-    let firstMissed = absent.removeValue(forKey: peer)
-    if let firstMissed, firstMissed <= lastOfApplication {
-      resuming.insert(peer)
-      answer(peer, into: &outbox)
-    }
-    if firstMissed != nil || isNew { repeatLatest(for: peer, into: &outbox) }
+    let wasAbsent = numbers.isAbsent(peer)
+    if numbers.came(peer) { answer(peer, into: &outbox) }
+    if wasAbsent || isNew { sendLatest(ownLatest.kept.values, to: peer, into: &outbox) }
     order.memberCame(peer, now: now)
     carryOutOrder(now: now, into: &outbox)
   }
@@ -103,13 +100,6 @@ extension Broadcaster {
     carryOutOrder(now: now, into: &outbox)
   }
 
-  /// Notes that a message about total order has arrived or failed, so that another may be sent to this peer.
-  mutating func noteOrderRead(_ number: UInt64, by peer: NodeID) {
-    guard orderMessages.remove(number) != nil else { return }
-    let count = (orderUnread[peer] ?? 0) - 1
-    orderUnread[peer] = count > 0 ? count : nil
-  }
-
   mutating func orderNotTaken(by peer: NodeID, now: Instant, into outbox: inout BroadcastOutbox) {
     order.notTaken(by: peer, now: now)
     carryOutOrder(now: now, into: &outbox)
@@ -121,7 +111,7 @@ extension Broadcaster {
   /// them.
   mutating func carryOutOrder(now: Instant, into outbox: inout BroadcastOutbox) {
     repeat {
-      while unhandledCost <= settings.waitingLimit, let (entry, reign) = order.takeNext() {
+      while inbound.hasRoom, let (entry, reign) = order.takeNext() {
         handOver(entry, under: reign, into: &outbox)
       }
       let effects = order.takeEffects()
@@ -135,12 +125,9 @@ extension Broadcaster {
     case .tell(let message, let epoch, let peer) where peer == identity:
       order.received(message, epoch: epoch, from: identity, now: now)
     case .tell(let message, let epoch, let peer):
-      guard message.isBulky || orderUnread[peer] ?? 0 < BroadcastSettings.orderUnreadLimit else { return }
+      guard message.isBulky || orderWindow.hasRoom(at: peer) else { return }
       let number = takeMessageNumber()
-      if !message.isBulky {
-        orderUnread[peer, default: 0] += 1
-        orderMessages.insert(number)
-      }
+      if !message.isBulky { orderWindow.sent(number, to: peer) }
       outbox.actions.append(
         .send(
           Message(
@@ -150,7 +137,7 @@ extension Broadcaster {
       spread(entry, epoch: epoch, stable: stable, to: members, now: now, into: &outbox)
     case .askForMembers: outbox.actions.append(.askForMembers)
     case .broken(let epoch, let number):
-      counters.ordersBroken += 1
+      ownCounters.ordersBroken += 1
       outbox.events.append(.orderBroken(TopicPosition(epoch: epoch, number: number)))
     case .settled(let settled):
       outbox.events.append(
@@ -162,28 +149,51 @@ extension Broadcaster {
     _ entry: OrderedEntry, epoch: UInt64, stable: UInt64, to members: [NodeID], now: Instant,
     into outbox: inout BroadcastOutbox
   ) {
-    counters.ordered += 1
+    ownCounters.ordered += 1
+    let number = numbers.takeOrdered()
     let publication = Publication(
-      key: .init(publisher: identity, number: nextOrdered), message: entry.message, correlation: entry.correlation,
+      key: .init(publisher: identity, number: number), message: entry.message, correlation: entry.correlation,
       topic: entry.topic, name: "", context: entry.context, dependencies: [],
       stamp: OrderStamp(
         epoch: epoch, number: entry.number, stable: stable, publisher: entry.publisher,
         publisherNumber: entry.publisherNumber), payload: entry.payload)
-    let targets = ring(of: members).map { BroadcastTarget(id: $0, first: nextOrdered) }
-    nextOrdered += 1
-    let id = begin(InFlightBroadcast(publication, parent: nil))
+    let targets = ring(of: members).map { BroadcastTarget(id: $0, first: number) }
+    let id = inFlight.begin(InFlightBroadcast(publication, parent: nil))
     serve(targets, in: id, now: now, into: &outbox)
     settleIfDone(id, into: &outbox)
   }
 
   private mutating func handOver(_ entry: OrderedEntry, under reign: SequencerTerm, into outbox: inout BroadcastOutbox)
   {
-    counters.received += 1
-    unhandledCost += entry.cost
+    ownCounters.received += 1
     let publication = Publication(
       key: .init(publisher: entry.publisher, number: entry.publisherNumber), message: entry.message,
       correlation: entry.correlation, topic: entry.topic, name: "", context: entry.context, dependencies: [],
       place: OrderPosition(reign: reign, number: entry.number), payload: entry.payload)
-    outbox.events.append(.received(publication, missed: 0, cost: entry.cost, from: nil))
+    inbound.echo(publication, cost: entry.cost, into: &outbox)
+  }
+}
+
+/// Counts the messages about total order that each peer has yet to acknowledge.
+struct OrderWindow {
+  /// Limit of unacknowledged messages about total order, per peer. Further ones are dropped, and those that matter are
+  /// repeated later. So a peer that does not read costs no more memory.
+  private static let limit = 64
+
+  private var counts: [NodeID: Int] = [:]
+  private var messages: Set<UInt64> = []
+
+  func hasRoom(at peer: NodeID) -> Bool { counts[peer] ?? 0 < Self.limit }
+
+  mutating func sent(_ message: UInt64, to peer: NodeID) {
+    counts[peer, default: 0] += 1
+    messages.insert(message)
+  }
+
+  /// Handles the outcome of any message.
+  mutating func finished(_ message: UInt64, to peer: NodeID) {
+    guard messages.remove(message) != nil else { return }
+    let count = (counts[peer] ?? 0) - 1
+    counts[peer] = count > 0 ? count : nil
   }
 }

@@ -7,18 +7,18 @@ extension Broadcaster {
     guard !targets.isEmpty else { return }
     for (child, rest) in InFlightBroadcast.arcs(of: targets, fanOut: settings.fanOut) {
       let branch = InFlightBroadcast.Branch(child: child, rest: rest, checkAt: now + settings.patience)
-      spreads[id]?.branches.append(branch)
+      inFlight[id]?.branches.append(branch)
       send(branch, in: id, into: &outbox)
     }
     if targets.count > settings.fanOut { timers.set(.patience, key: id, at: now + settings.patience) }
   }
 
   private mutating func send(_ branch: InFlightBroadcast.Branch, in id: UInt64, into outbox: inout BroadcastOutbox) {
-    guard let publication = spreads[id]?.publication else { return }
+    guard let publication = inFlight[id]?.publication else { return }
     let number = takeMessageNumber()
     let envelope = PublicationEnvelope(publication, first: branch.child.first, targets: branch.rest)
-    spreadOfBranch[number] = id
-    if let position = position(of: branch.child.id, in: id) { spreads[id]?.branches[position].message = number }
+    inFlight.noteBranch(number, of: id)
+    if let position = position(of: branch.child.id, in: id) { inFlight[id]?.branches[position].message = number }
     outbox.actions.append(
       .send(
         Message(
@@ -28,7 +28,7 @@ extension Broadcaster {
 
   /// Returns the position in `branches` of `child`, which gets the publication directly; nil if its outcome is known.
   private func position(of child: NodeID, in id: UInt64) -> Int? {
-    spreads[id]?.branches.lastIndex { $0.child.id == child && !$0.isChildSettled }
+    inFlight[id]?.branches.lastIndex { $0.child.id == child && !$0.isChildSettled }
   }
 
   // MARK: Messages that have arrived, failed or been refused
@@ -37,21 +37,18 @@ extension Broadcaster {
   package mutating func finished(
     _ number: UInt64, to peer: NodeID, _ outcome: MessageOutcome, now: Instant, into outbox: inout BroadcastOutbox
   ) {
-    if answering[peer] == number {
-      answering[peer] = nil
-      if outcome == .delivered { resuming.remove(peer) } else if resuming.contains(peer) { answer(peer, into: &outbox) }
-    }
-    noteOrderRead(number, by: peer)
+    if numbers.answerEnded(number, to: peer, isDelivered: outcome == .delivered) { answer(peer, into: &outbox) }
+    orderWindow.finished(number, to: peer)
     retry(peer, into: &outbox)
     let isLatest = latestFinished(number, to: peer, isDelivered: outcome == .delivered)
-    sendOwedLatest(to: peer, into: &outbox)
+    if let owed = ownLatest.takeOwed(preferring: peer) { sendLatest(owed.publications, to: owed.peer, into: &outbox) }
     if isLatest { return }
-    guard let id = spreadOfBranch.removeValue(forKey: number), let position = position(of: number, in: id) else {
+    guard let id = inFlight.takeBranch(number), let position = position(of: number, in: id) else {
       if outcome != .delivered { orderNotTaken(by: peer, now: now, into: &outbox) }
       return
     }
     if outcome == .delivered {
-      spreads[id]?.branches[position].checkAt = now + settings.patience
+      inFlight[id]?.branches[position].checkAt = now + settings.patience
       acknowledge(peer, in: id, now: now)
     } else {
       fail(branch: position, in: id, .gone, now: now, into: &outbox)
@@ -65,24 +62,24 @@ extension Broadcaster {
   ) {
     if refusal == .tooLong { retry(peer, into: &outbox) }
     if latestFinished(number, to: peer, isDelivered: refusal != .full) { return }
-    guard let id = spreadOfBranch.removeValue(forKey: number), let position = position(of: number, in: id),
-      let spread = spreads[id]
+    guard let id = inFlight.takeBranch(number), let position = position(of: number, in: id),
+      let broadcast = inFlight[id]
     else {
-      if answering[peer] == number { answering[peer] = nil }
-      noteOrderRead(number, by: peer)
+      numbers.answerEnded(number, to: peer, isDelivered: false)
+      orderWindow.finished(number, to: peer)
       orderNotTaken(by: peer, now: now, into: &outbox)
-      if refusal == .notMember, isAskingForGaps { couldNotAsk(peer, into: &outbox) }
+      if refusal == .notMember, inbound.isAskingForGaps { inbound.couldNotAsk(peer, into: &outbox) }
       return
     }
-    if refusal == .full, spread.isOwn, !spread.isOrdered {
+    if refusal == .full, broadcast.isOwn, !broadcast.isOrdered {
       // The messenger has no room for the publication. This member's own publications wait for room, except totally
       // ordered ones, which members ask for when they miss them. Relayed publications do not wait, so that members
       // never wait for each other in a circle.
-      spreads[id]?.branches[position].message = 0
-      blocked[peer, default: []].append(id)
+      inFlight[id]?.branches[position].message = 0
+      inFlight.block(id, at: peer)
       return
     }
-    let rest = spreads[id]?.takeRest(ofBranch: position) ?? []
+    let rest = inFlight[id]?.takeRest(ofBranch: position) ?? []
     fail(peer, in: id, .refused(refusal), now: now)
     serve(rest, in: id, now: now, into: &outbox)
     settleIfDone(id, into: &outbox)
@@ -90,15 +87,14 @@ extension Broadcaster {
 
   /// Sends publications again that had to wait because the messenger was full: to this peer, and to another one.
   private mutating func retry(_ peer: NodeID, into outbox: inout BroadcastOutbox) {
-    guard !blocked.isEmpty else { return }
     send(toBlocked: peer, into: &outbox)
     // Also tries one other peer, so that all peers get their turn as messages finish.
-    if let other = blocked.keys.min() { send(toBlocked: other, into: &outbox) }
+    if let other = inFlight.firstBlockedPeer { send(toBlocked: other, into: &outbox) }
   }
 
   private mutating func send(toBlocked peer: NodeID, into outbox: inout BroadcastOutbox) {
-    for id in blocked.removeValue(forKey: peer) ?? [] {
-      guard let position = position(of: peer, in: id), let branch = spreads[id]?.branches[position],
+    for id in inFlight.takeBlocked(at: peer) {
+      guard let position = position(of: peer, in: id), let branch = inFlight[id]?.branches[position],
         branch.message == 0
       else { continue }
       send(branch, in: id, into: &outbox)
@@ -106,7 +102,7 @@ extension Broadcaster {
   }
 
   private func position(of message: UInt64, in id: UInt64) -> Int? {
-    spreads[id]?.branches.firstIndex { $0.message == message }
+    inFlight[id]?.branches.firstIndex { $0.message == message }
   }
 
   /// Handles a session that ended before `child`, a direct receiver, had acknowledged the publication.
@@ -114,13 +110,13 @@ extension Broadcaster {
     branch position: Int, in id: UInt64, _ failure: BroadcastFailure, now: Instant,
     into outbox: inout BroadcastOutbox
   ) {
-    guard let branch = spreads[id]?.branches[position], let isOwn = spreads[id]?.isOwn else { return }
-    let rest = spreads[id]?.takeRest(ofBranch: position) ?? []
+    guard let branch = inFlight[id]?.branches[position], let isOwn = inFlight[id]?.isOwn else { return }
+    let rest = inFlight[id]?.takeRest(ofBranch: position) ?? []
     if isOwn {
       // Sends the publication again. If the receiver is no longer a member, the messenger refuses it.
       if let position = self.position(of: branch.child.id, in: id) {
-        spreads[id]?.branches[position].checkAt = now + settings.patience
-        if let again = spreads[id]?.branches[position] { send(again, in: id, into: &outbox) }
+        inFlight[id]?.branches[position].checkAt = now + settings.patience
+        if let again = inFlight[id]?.branches[position] { send(again, in: id, into: &outbox) }
       }
     } else {
       fail(branch.child.id, in: id, failure, now: now)
@@ -132,63 +128,59 @@ extension Broadcaster {
     _ targets: [BroadcastTarget], in id: UInt64, now: Instant, into outbox: inout BroadcastOutbox
   ) {
     guard !targets.isEmpty else { return }
-    counters.rerouted += UInt64(targets.count)
+    ownCounters.rerouted += UInt64(targets.count)
     serve(targets, in: id, now: now, into: &outbox)
   }
 
   private mutating func acknowledge(_ member: NodeID, in id: UInt64, now: Instant) {
-    guard spreads[id]?.settle(member) == true else { return }
-    spreads[id]?.acknowledged.append(member)
+    guard inFlight[id]?.settle(member) == true else { return }
+    inFlight[id]?.acknowledged.append(member)
     report(id, now: now)
   }
 
   private mutating func fail(_ member: NodeID, in id: UInt64, _ failure: BroadcastFailure, now: Instant) {
-    guard spreads[id]?.settle(member) == true else { return }
-    spreads[id]?.failed.append((member, failure))
-    // The member never gets this publication. It is told to begin with a later one, so that it does not wait for this
-    // one.
-    if let spread = spreads[id], spread.isOwn, !spread.isOrdered, let first = firstOf[member] {
-      firstOf[member] = max(first, spread.publication.key.number + 1)
-    }
+    guard inFlight[id]?.settle(member) == true else { return }
+    inFlight[id]?.failed.append((member, failure))
+    if let broadcast = inFlight[id], broadcast.isOwn, !broadcast.isOrdered { numbers.skip(broadcast.publication.key.number, for: member) }
     report(id, now: now)
   }
 
   private mutating func report(_ id: UInt64, now: Instant) {
-    guard spreads[id]?.isOwn == false, spreads[id]?.isReportDue == false else { return }
-    spreads[id]?.isReportDue = true
+    guard inFlight[id]?.isOwn == false, inFlight[id]?.isReportDue == false else { return }
+    inFlight[id]?.isReportDue = true
     timers.set(.report, key: id, at: now + BroadcastSettings.reportDelay)
   }
 
   /// Reports the publication's outcome once every member has it or is gone.
   mutating func settleIfDone(_ id: UInt64, into outbox: inout BroadcastOutbox) {
-    guard let spread = spreads[id], spread.isSettled else { return }
-    if spread.isOwn {
+    guard let broadcast = inFlight[id], broadcast.isSettled else { return }
+    if broadcast.isOwn {
       // There is no outcome to report in totally ordered topics: members tell the coordinator themselves what they
       // have.
-      if spread.isOrdered { return end(id) }
+      if broadcast.isOrdered { return inFlight.end(id) }
       outbox.events.append(
         .settled(
-          message: spread.publication.message, payloadBytes: spread.publication.payload.count,
-          BroadcastProgress(acknowledged: spread.acknowledged, failed: spread.failed)))
+          message: broadcast.publication.message, payloadBytes: broadcast.publication.payload.count,
+          BroadcastProgress(acknowledged: broadcast.acknowledged, failed: broadcast.failed)))
     } else {
       writeReport(id, into: &outbox)
     }
-    end(id)
+    inFlight.end(id)
   }
 
   private mutating func writeReport(_ id: UInt64, into outbox: inout BroadcastOutbox) {
-    guard let spread = spreads[id], let parent = spread.parent else { return }
-    spreads[id]?.isReportDue = false
-    var report = RelayReport(spread.publication.key)
-    report.acknowledged = spread.acknowledged
-    report.failed = spread.failed.map { $0.id }
+    guard let broadcast = inFlight[id], let parent = broadcast.parent else { return }
+    inFlight[id]?.isReportDue = false
+    var report = RelayReport(broadcast.publication.key)
+    report.acknowledged = broadcast.acknowledged
+    report.failed = broadcast.failed.map { $0.id }
     guard !report.isEmpty else { return }
-    spreads[id]?.acknowledged = []
-    spreads[id]?.failed = []
+    inFlight[id]?.acknowledged = []
+    inFlight[id]?.failed = []
     outbox.actions.append(
       .send(
         Message(
-          .spreadReport, number: takeMessageNumber(), correlation: spread.publication.correlation,
+          .spreadReport, number: takeMessageNumber(), correlation: broadcast.publication.correlation,
           payload: report.payload()), to: parent, lane: .replies))
   }
 
@@ -197,21 +189,21 @@ extension Broadcaster {
   mutating func take(
     _ report: RelayReport, from child: NodeID, now: Instant, into outbox: inout BroadcastOutbox
   ) {
-    guard let id = spreadOf[report.key] else { return }
-    if let settled = spreads[id]?.settle(report.acknowledged), !settled.isEmpty {
-      spreads[id]?.acknowledged += settled
+    guard let id = inFlight.id(of: report.key) else { return }
+    if let settled = inFlight[id]?.settle(report.acknowledged), !settled.isEmpty {
+      inFlight[id]?.acknowledged += settled
       self.report(id, now: now)
     }
-    for member in report.failed where spreads[id]?.isPending(member) == true {
-      if spreads[id]?.isOwn == true {
+    for member in report.failed where inFlight[id]?.isPending(member) == true {
+      if inFlight[id]?.isOwn == true {
         // The publisher itself tries a member that a relay could not reach.
         serveDirectly(member, in: id, now: now, into: &outbox)
       } else {
         fail(member, in: id, .gone, now: now)
       }
     }
-    for position in spreads[id]?.branches.indices ?? 0..<0 where spreads[id]?.branches[position].child.id == child {
-      spreads[id]?.branches[position].checkAt = now + settings.patience
+    for position in inFlight[id]?.branches.indices ?? 0..<0 where inFlight[id]?.branches[position].child.id == child {
+      inFlight[id]?.branches[position].checkAt = now + settings.patience
     }
     settleIfDone(id, into: &outbox)
   }
@@ -219,12 +211,12 @@ extension Broadcaster {
   private mutating func serveDirectly(
     _ member: NodeID, in id: UInt64, now: Instant, into outbox: inout BroadcastOutbox
   ) {
-    guard let branches = spreads[id]?.branches else { return }
+    guard let branches = inFlight[id]?.branches else { return }
     for position in branches.indices {
       guard let place = branches[position].rest.firstIndex(where: { $0.id == member }) else { continue }
       let target = branches[position].rest[place]
-      spreads[id]?.branches[position].rest.remove(at: place)
-      if spreads[id]?.branches[position].isSettled == true { spreads[id]?.branches.remove(at: position) }
+      inFlight[id]?.branches[position].rest.remove(at: place)
+      if inFlight[id]?.branches[position].isSettled == true { inFlight[id]?.branches.remove(at: position) }
       reroute([target], in: id, now: now, into: &outbox)
       return
     }
@@ -235,27 +227,24 @@ extension Broadcaster {
   /// Handles a member that is gone. It gets no more publications, and the members that it relays to get them another
   /// way.
   package mutating func peerGone(_ peer: NodeID, now: Instant, into outbox: inout BroadcastOutbox) {
-    // A member that was still to be told of missed publications is told after its next return.
-    absent[peer] = resuming.remove(peer) != nil ? 1 : absent[peer] ?? nextPublication
-    owedLatest[peer] = nil
-    firstOf[peer] = nil
-    blocked[peer] = nil
-    answering[peer] = nil
-    for id in spreads.keys.sorted() {
-      guard let spread = spreads[id] else { continue }
-      if spread.isOwn, spread.isPending(peer) {
-        absent[peer] = min(absent[peer] ?? .max, spread.publication.key.number)
+    numbers.gone(peer)
+    ownLatest.gone(peer)
+    inFlight.takeBlocked(at: peer)
+    for id in inFlight.ids {
+      guard let broadcast = inFlight[id] else { continue }
+      if broadcast.isOwn, broadcast.isPending(peer) {
+        numbers.missed(broadcast.publication.key.number, by: peer)
       }
-      for branch in spread.branches where branch.child.id == peer {
-        guard let position = spreads[id]?.branches.firstIndex(where: { $0.child.id == peer }) else { break }
-        spreadOfBranch[branch.message] = nil
-        let rest = spreads[id]?.takeRest(ofBranch: position) ?? []
+      for branch in broadcast.branches where branch.child.id == peer {
+        guard let position = inFlight[id]?.branches.firstIndex(where: { $0.child.id == peer }) else { break }
+        inFlight.takeBranch(branch.message)
+        let rest = inFlight[id]?.takeRest(ofBranch: position) ?? []
         reroute(rest, in: id, now: now, into: &outbox)
       }
       fail(peer, in: id, .gone, now: now)
       settleIfDone(id, into: &outbox)
     }
-    giveUp(peer, into: &outbox)
+    inbound.giveUp(peer, into: &outbox)
     order.memberGone(peer, now: now)
     carryOutOrder(now: now, into: &outbox)
   }
@@ -264,9 +253,9 @@ extension Broadcaster {
     while let timer = timers.popDue(at: now) {
       switch timer.kind {
       case .patience: checkRelays(of: timer.key, now: now, into: &outbox)
-      case .report: if spreads[timer.key]?.isReportDue == true { writeReport(timer.key, into: &outbox) }
+      case .report: if inFlight[timer.key]?.isReportDue == true { writeReport(timer.key, into: &outbox) }
       case .gaps: askForGaps(now: now, into: &outbox)
-      case .unknownPublishers: parkUnknown(now: now, into: &outbox)
+      case .unknownPublishers: ownCounters.ofUnknownPublishers += parked.freeWindows(now: now, into: &outbox)
       }
     }
     order.advance(to: now)
@@ -275,13 +264,13 @@ extension Broadcaster {
 
   /// Finds relays that were silent for too long, and sends the publication another way to the members that they served.
   private mutating func checkRelays(of id: UInt64, now: Instant, into outbox: inout BroadcastOutbox) {
-    guard let spread = spreads[id] else { return }
+    guard let broadcast = inFlight[id] else { return }
     var silent: [BroadcastTarget] = []
     var next: Instant?
-    for position in spread.branches.indices.reversed() where !spread.branches[position].rest.isEmpty {
-      let checkAt = spread.branches[position].checkAt
+    for position in broadcast.branches.indices.reversed() where !broadcast.branches[position].rest.isEmpty {
+      let checkAt = broadcast.branches[position].checkAt
       if checkAt <= now {
-        silent += spreads[id]?.takeRest(ofBranch: position) ?? []
+        silent += inFlight[id]?.takeRest(ofBranch: position) ?? []
       } else {
         next = min(next ?? checkAt, checkAt)
       }

@@ -20,96 +20,45 @@
 package struct Broadcaster: ~Copyable {
   let identity: NodeID
   let settings: BroadcastSettings
-  package internal(set) var counters = BroadcastCounters()
-
-  /// Number of this member's next publication, from 1.
-  var nextPublication: UInt64 = 1
+  /// The counters of this type. Those of `inbound` are added in `counters`.
+  var ownCounters = BroadcastCounters()
   /// Number of the broadcaster's next message. It is always odd, because the application's messages have even numbers.
   private var nextMessage: UInt64 = 1
-
-  /// Publications that this member is sending or relaying, each under a number that only this member uses.
-  var spreads: [UInt64: InFlightBroadcast] = [:]
-  private var nextSpread: UInt64 = 1
-  // For each publication that is being sent or relayed, its number in `spreads`. Never iterated, because a dictionary's
-  // order differs from run to run.
-  var spreadOf: [Publication.Key: UInt64] = [:]
-  /// For each message by which the application has published, the number of the publication in `spreads`.
-  private var spreadOfMessage: [UInt64: UInt64] = [:]
-  /// For each message that carries a publication to a member, the number of the publication in `spreads`.
-  var spreadOfBranch: [UInt64: UInt64] = [:]
-  /// For each receiver, the publications that wait because the messenger has no room, by their numbers in `spreads`.
-  var blocked: [NodeID: [UInt64]] = [:]
-  /// Payload bytes of the publications that this member relays.
-  var relayedBytes = 0
-  /// For each other member, the number of the first publication that it gets from this one since it joined or came
-  /// back.
-  var firstOf: [NodeID: UInt64] = [:]
-
-  var series: [NodeID: ReorderBuffer] = [:]
-  /// Publishers that are no longer members, but whose last publication number is still kept.
-  var forgotten: Set<NodeID> = []
-  var forgottenInOrder = Fifo<NodeID>()
-  var causal: [Topic: CausalOrder] = [:]
-  private var subscribed: Set<Topic> = []
-  /// The topics in `causal` that only a filter subscribes to, oldest first.
-  private var filteredCausal: [Topic] = []
   var timers = TimerTable<BroadcastTimer>()
-  var isAskingForGaps = false
-  /// Members that have asked for the number of the first publication that they get from this one, with the message
-  /// number of the answer on its way. Only one answer is sent at a time, so that a member that does not read costs no
-  /// more memory.
-  var answering: [NodeID: UInt64] = [:]
-  /// Failed attempts to ask each unknown publisher for missing publications.
-  var unknown: [NodeID: Int] = [:]
-  /// Bytes of received publications that wait because others, which must be delivered first, are missing.
-  package internal(set) var waitingCost = 0
-  /// Bytes of publications that the application has yet to handle, without those that still count against their
-  /// sender's flow-control window. Beyond the limit, new arrivals wait.
-  package internal(set) var unhandledCost = 0
-  var deferred = Fifo<InboundPublication>()
-  /// Last publication of each other member in topics of order `.latest`, for new subscribers here. `ownLatest` has
-  /// those of this member, for members that join.
-  var latest: LatestValues
-  var ownLatest: LatestValues
-  /// Members that have died or left, and are still remembered, each with the number of the first publication of this
-  /// member that it may lack.
-  var absent: [NodeID: UInt64] = [:]
-  /// Number of this member's last publication to a topic of the application; 0 for none.
-  var lastOfApplication: UInt64 = 0
-  /// Members that have come back, and are being told that they have missed publications.
-  var resuming: Set<NodeID> = []
-  /// Topics of the `latest` messages on their way, by message number. Such a message repeats the last publication for a
-  /// member that has joined or come back.
-  var latestOnTheWay: [UInt64: Topic] = [:]
-  /// For each member, the topics whose last publication has to be sent to it again, because it was not delivered.
-  var owedLatest: [NodeID: Set<Topic>] = [:]
-  /// Publications of unknown publishers, held for a few seconds each.
-  var awaitingPublisher: [ParkedPublication] = []
+
+  var numbers = PublicationNumbers()
+  var inFlight = InFlightBroadcasts()
+  var ownLatest: OwnLatestValues
+  var inbound: InboundPublications
   var parked = ParkedPublications()
 
   var order: TotalOrder
-  /// Number of the next publication that this member sends as sequencer. The separate range leaves no gaps in
-  /// `nextPublication`.
-  var nextOrdered: UInt64 = 1 << 63
-  /// How many messages about total order each peer has yet to acknowledge. The numbers of the messages are in
-  /// `orderMessages`. Never iterated, because a dictionary's order differs from run to run.
-  var orderUnread: [NodeID: Int] = [:]
-  var orderMessages: Set<UInt64> = []
+  var orderWindow = OrderWindow()
 
   package init(identity: NodeID, configuration: MessagingConfiguration) {
     self.identity = identity
     settings = BroadcastSettings(configuration)
     order = TotalOrder(identity: identity, settings: OrderSettings(configuration))
-    latest = LatestValues(limit: configuration.latestLimit)
-    ownLatest = LatestValues(limit: configuration.latestLimit)
+    inbound = InboundPublications(identity: identity, configuration: configuration)
+    ownLatest = OwnLatestValues(limit: configuration.latestLimit)
   }
 
+  package var counters: BroadcastCounters {
+    var all = ownCounters
+    all.received += inbound.counters.received
+    all.malformed += inbound.counters.malformed
+    (all.duplicates, all.missed) = (inbound.counters.duplicates, inbound.counters.missed)
+    return all
+  }
+  package var waitingCost: Int { inbound.waitingCost }
+  package var unhandledCost: Int { inbound.unhandledCost }
   /// When to call `advance(to:)` next, such as to ask for missing publications; nil if nothing will be due.
   package var nextDeadline: Instant? { .earlier(timers.nextDeadline, order.nextDeadline) }
   /// Number of this member's next publication. Publications to totally ordered topics are numbered separately.
-  package var nextNumber: UInt64 { nextPublication }
+  package var nextNumber: UInt64 { numbers.next }
   /// Number of publications that this member is sending or relaying.
-  package var spreadCount: Int { spreads.count }
+  package var spreadCount: Int { inFlight.count }
+
   mutating func takeMessageNumber() -> UInt64 {
     defer { nextMessage += 2 }
     return nextMessage
@@ -126,28 +75,22 @@ package struct Broadcaster: ~Copyable {
     _ payload: [UInt8], message: UInt64, to topic: Topic, name: String = "", correlation: CorrelationID,
     context: MessageContext = MessageContext(), members: [NodeID], now: Instant, into outbox: inout BroadcastOutbox
   ) {
-    counters.published += 1
+    ownCounters.published += 1
     if topic.order == .total {
       publishOrdered(
         payload, message: message, to: topic, correlation: correlation, context: context, members: members, now: now,
         into: &outbox)
       return
     }
-    let number = nextPublication
-    nextPublication += 1
-    if !topic.isInternal { lastOfApplication = number }
+    let number = numbers.take(for: topic)
     let publication = Publication(
       key: .init(publisher: identity, number: number), message: message, correlation: correlation, topic: topic,
       name: name, context: context,
-      dependencies: topic.order == .causal ? causal[topic]?.dependencies ?? [] : [], payload: payload)
-    if topic.order == .latest { _ = ownLatest.keep(publication) }
-    if context[Publication.echoField] != nil { echo(publication, into: &outbox) }
-    let targets = ring(of: members).map { id in
-      let first = firstOf[id] ?? number
-      firstOf[id] = first
-      return BroadcastTarget(id: id, first: first)
-    }
-    let id = begin(InFlightBroadcast(publication, parent: nil))
+      dependencies: inbound.dependencies(in: topic), payload: payload)
+    if topic.order == .latest { ownLatest.keep(publication) }
+    if context[Publication.echoField] != nil { inbound.echo(publication, into: &outbox) }
+    let targets = ring(of: members).map { numbers.target($0, of: number) }
+    let id = inFlight.begin(InFlightBroadcast(publication, parent: nil))
     serve(targets, in: id, now: now, into: &outbox)
     settleIfDone(id, into: &outbox)
   }
@@ -164,8 +107,8 @@ package struct Broadcaster: ~Copyable {
     if let recipients = order.submissions.recipients(ofMessage: message) {
       return BroadcastProgress(pending: recipients)
     }
-    guard let spread = spreadOfMessage[message].flatMap({ spreads[$0] }) else { return nil }
-    return BroadcastProgress(acknowledged: spread.acknowledged, failed: spread.failed, pending: spread.pending)
+    guard let broadcast = inFlight.own(message: message) else { return nil }
+    return BroadcastProgress(acknowledged: broadcast.acknowledged, failed: broadcast.failed, pending: broadcast.pending)
   }
 
   /// Takes the topics that the application subscribes to. Causal order is kept for these topics only, and total order
@@ -177,69 +120,16 @@ package struct Broadcaster: ~Copyable {
   ) {
     order.subscribe(topics.contains { $0.order == .total }, now: now)
     carryOutOrder(now: now, into: &outbox)
-    let filters = topics.filter(\.isFilter)
-    for (topic, order) in causal where !topics.contains(topic) && !filters.contains(where: { $0.matches(topic) }) {
-      waitingCost -= order.cost
-      causal[topic] = nil
+    for publication in latestValues(in: inbound.subscribe(to: topics, gained: gained)) {
+      inbound.echo(publication, into: &outbox)
     }
-    for topic in topics where topic.order == .causal && !topic.isFilter && causal[topic] == nil {
-      causal[topic] = CausalOrder()
-    }
-    filteredCausal.removeAll { causal[$0] == nil || topics.contains($0) }
-    filteredCausal += Set(causal.keys).subtracting(topics).subtracting(filteredCausal).sorted { $0.name < $1.name }
-    let new = topics.subtracting(subscribed).union(gained.intersection(topics))
-    handLatest(of: new, into: &outbox)
-    subscribed = topics
-  }
-
-  /// Whether a causal topic has a subscriber. The first publication that matches a filter starts the topic's order.
-  mutating func followsCausal(_ topic: Topic) -> Bool {
-    if causal[topic] != nil { return true }
-    guard subscribed.contains(where: { $0.matches(topic) }) else { return false }
-    if filteredCausal.count >= BroadcastSettings.filteredCausalLimit,
-      let idle = filteredCausal.firstIndex(where: { causal[$0]?.isWaiting == false })
-    {
-      causal[filteredCausal.remove(at: idle)] = nil
-    }
-    causal[topic] = CausalOrder()
-    filteredCausal.append(topic)
-    return true
   }
 
   /// Stops the broadcaster. Publications on their way get no outcome.
   package mutating func stop() {
-    spreads = [:]
-    spreadOf = [:]
-    spreadOfMessage = [:]
-    spreadOfBranch = [:]
-    blocked = [:]
+    inFlight.removeAll()
     timers.removeAll()
     order = TotalOrder(identity: identity, settings: order.settings)
-  }
-
-  mutating func begin(_ spread: InFlightBroadcast) -> UInt64 {
-    let id = nextSpread
-    nextSpread += 1
-    spreads[id] = spread
-    spreadOf[spread.publication.key] = id
-    if spread.isOwn {
-      if spread.isOrdered { return id }
-      spreadOfMessage[spread.publication.message] = id
-    } else {
-      relayedBytes += spread.publication.payload.count
-    }
-    return id
-  }
-
-  mutating func end(_ id: UInt64) {
-    guard let spread = spreads.removeValue(forKey: id) else { return }
-    spreadOf[spread.publication.key] = nil
-    if spread.isOwn {
-      if spread.isOrdered { return }
-      spreadOfMessage[spread.publication.message] = nil
-    } else {
-      relayedBytes -= spread.publication.payload.count
-    }
   }
 }
 
@@ -258,7 +148,6 @@ enum BroadcastTimer: UInt8, BitwiseCopyable {
 struct BroadcastSettings {
   let fanOut: Int
   let patience: Nanoseconds
-  let waitingLimit: Int
   let relayLimit: Int
 
   /// How long a relay collects acknowledgements of a publication before it reports them together.
@@ -273,9 +162,6 @@ struct BroadcastSettings {
   /// Limit of publishers whose publications this member puts in order. Beyond it, publications of further publishers
   /// are dropped.
   static let publisherLimit = 1 << 20
-  /// Limit of unacknowledged messages about total order, per peer. Further ones are dropped, and those that matter are
-  /// repeated later. So a peer that does not read costs no more memory.
-  static let orderUnreadLimit = 64
   /// Limit of failed attempts to ask an unknown publisher for missing publications. Then the publications are given up.
   static let unknownLimit = 8
   /// Number of causal topics whose vector clocks are kept for filters. Beyond it, the oldest clock is dropped, and an
@@ -285,7 +171,6 @@ struct BroadcastSettings {
   init(_ configuration: MessagingConfiguration) {
     fanOut = configuration.broadcastFanOut
     patience = Nanoseconds(configuration.relayPatience)
-    waitingLimit = configuration.reorderLimit
     relayLimit = configuration.outboxLimitInAll
   }
 }

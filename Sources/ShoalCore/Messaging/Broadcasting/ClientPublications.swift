@@ -66,17 +66,3 @@ extension Topic {
     self.init(try reader.readString(limit: Message.nameLimit), order: order)
   }
 }
-
-extension Broadcaster {
-  /// Delivers a publication that this member has already, such as its own, to its application.
-  mutating func echo(_ publication: Publication, into outbox: inout BroadcastOutbox) {
-    let cost = ReorderBuffer.cost(of: publication)
-    unhandledCost += cost
-    outbox.events.append(.received(publication, missed: 0, cost: cost, from: nil))
-  }
-
-  /// The last publication of each present member, this one included, in a topic of order `.latest`.
-  package func latestValues(in topics: Set<Topic>) -> [Publication] {
-    ownLatest.values(in: topics) + latest.values(in: topics).filter { absent[$0.key.publisher] == nil }
-  }
-}

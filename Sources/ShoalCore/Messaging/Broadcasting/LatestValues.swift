@@ -71,27 +71,56 @@ struct LatestValues {
   }
 }
 
+/// A member's own last publications, and the members to which they are being repeated.
+struct OwnLatestValues {
+  private(set) var kept: LatestValues
+  /// The topics of the `latest` messages on their way, by message number.
+  private var onTheWay: [UInt64: Topic] = [:]
+  /// For each member, the topics whose last publication was not delivered to it.
+  private var owed: [NodeID: Set<Topic>] = [:]
+
+  init(limit: Int) { kept = LatestValues(limit: limit) }
+
+  mutating func keep(_ publication: Publication) { _ = kept.keep(publication) }
+
+  mutating func sent(_ topic: Topic, as message: UInt64) { onTheWay[message] = topic }
+
+  /// Handles the outcome of any message, and returns whether it was a `latest` message.
+  mutating func finished(_ message: UInt64, to peer: NodeID, isOwed: Bool) -> Bool {
+    guard let topic = onTheWay.removeValue(forKey: message) else { return false }
+    if isOwed { owed[peer, default: []].insert(topic) }
+    return true
+  }
+
+  /// Returns the publications that this peer lacks, or those of another peer if this one lacks none.
+  mutating func takeOwed(preferring peer: NodeID) -> (peer: NodeID, publications: [Publication])? {
+    guard let peer = owed[peer] != nil ? peer : owed.keys.min(), let topics = owed.removeValue(forKey: peer) else {
+      return nil
+    }
+    return (peer, kept.values.filter { topics.contains($0.topic) })
+  }
+
+  mutating func gone(_ peer: NodeID) { owed[peer] = nil }
+}
+
 /// Topics of order `.latest`: a member that joins or comes back gets the last publication of each publisher.
 extension Broadcaster {
-  /// Whether to deliver a publication. In a `.latest` topic, it is kept, unless a later one is here already.
-  mutating func isNews(_ publication: Publication) -> Bool {
-    publication.topic.order != .latest || latest.keep(publication)
+  /// The last publication of each present member, this one included, in topics of order `.latest`.
+  package func latestValues(in topics: Set<Topic>) -> [Publication] {
+    ownLatest.kept.values(in: topics) + inbound.latest.values(in: topics).filter { !numbers.isAbsent($0.key.publisher) }
   }
 
-  /// Sends this member's last publication in each `.latest` topic to a member that has joined or come back.
-  mutating func repeatLatest(for peer: NodeID, into outbox: inout BroadcastOutbox) {
-    for publication in ownLatest.values { sendLatest(publication, to: peer, into: &outbox) }
-  }
-
-  private mutating func sendLatest(_ publication: Publication, to peer: NodeID, into outbox: inout BroadcastOutbox) {
-    let number = takeMessageNumber()
-    latestOnTheWay[number] = publication.topic
-    let envelope = PublicationEnvelope(publication, first: publication.key.number, targets: [])
-    outbox.actions.append(
-      .send(
-        Message(
-          .latest, number: number, correlation: publication.correlation, name: publication.name,
-          context: publication.context, payload: envelope.payload()), to: peer, lane: .broadcasts))
+  mutating func sendLatest(_ publications: [Publication], to peer: NodeID, into outbox: inout BroadcastOutbox) {
+    for publication in publications {
+      let number = takeMessageNumber()
+      ownLatest.sent(publication.topic, as: number)
+      let envelope = PublicationEnvelope(publication, first: publication.key.number, targets: [])
+      outbox.actions.append(
+        .send(
+          Message(
+            .latest, number: number, correlation: publication.correlation, name: publication.name,
+            context: publication.context, payload: envelope.payload()), to: peer, lane: .broadcasts))
+    }
   }
 
   /// Handles the outcome or refusal of a `latest` message. If it was not delivered, the last value is sent again, for
@@ -99,40 +128,6 @@ extension Broadcaster {
   ///
   /// - Returns: whether the message was a `latest` message.
   mutating func latestFinished(_ number: UInt64, to peer: NodeID, isDelivered: Bool) -> Bool {
-    guard let topic = latestOnTheWay.removeValue(forKey: number) else { return false }
-    if !isDelivered, absent[peer] == nil { owedLatest[peer, default: []].insert(topic) }
-    return true
-  }
-
-  /// Sends last publications in `.latest` topics again that were not delivered: to this peer, or to another one if this
-  /// peer lacks none.
-  mutating func sendOwedLatest(to peer: NodeID, into outbox: inout BroadcastOutbox) {
-    guard let peer = owedLatest[peer] != nil ? peer : owedLatest.keys.min(),
-      let topics = owedLatest.removeValue(forKey: peer)
-    else { return }
-    for publication in ownLatest.values where topics.contains(publication.topic) {
-      sendLatest(publication, to: peer, into: &outbox)
-    }
-  }
-
-  /// Takes in the last value of a publisher, which the publisher has sent to this member alone. The caller frees `cost`
-  /// if this returns false.
-  ///
-  /// - Returns: whether the value was handed to the application.
-  mutating func takeLatest(
-    _ envelope: PublicationEnvelope, cost: Int, from origin: MessengerEvent.Origin, into outbox: inout BroadcastOutbox
-  ) -> Bool {
-    let publication = envelope.publication
-    guard publication.topic.order == .latest, publication.key.publisher == origin.peer, latest.keep(publication) else {
-      return false
-    }
-    counters.received += 1
-    outbox.events.append(.received(publication, missed: 0, cost: cost, from: origin))
-    return true
-  }
-
-  /// Delivers the last publication of each present publisher, this member included, to the new subscribers of some topics.
-  mutating func handLatest(of topics: Set<Topic>, into outbox: inout BroadcastOutbox) {
-    for publication in latestValues(in: topics) { echo(publication, into: &outbox) }
+    ownLatest.finished(number, to: peer, isOwed: !isDelivered && !numbers.isAbsent(peer))
   }
 }

@@ -1,0 +1,126 @@
+/// Decides when and how a coordinator changes the list of voters: one name at a time.
+struct VoterPlanner {
+  /// How long a voter that leaves keeps its vote. When all members are stopped together, the others announce that in
+  /// this time, and the voters stay the same.
+  private static let departurePatience = Nanoseconds.seconds(1)
+
+  /// The voters that are not running, by the hashes of their names, each with the time since which it has been missing.
+  private var missingSince: [UInt64: Instant] = [:]
+  /// When the list is checked again although no member has joined or left; nil while no voter is missing.
+  private var due: Instant?
+  /// The earliest time for a look for members that would be better voters.
+  private var nextImprovement = Instant.zero
+  /// Since when voters have announced their leave; nil while there are none.
+  private var departuresSince: Instant?
+  /// The version of the members' coordination data for which the list last needed no change.
+  private var checkedVersion: UInt64?
+
+  func isDue(in context: borrowing Context) -> Bool {
+    checkedVersion != context.members.table.coordination.version || due.map { context.now >= $0 } ?? false
+  }
+
+  mutating func lookAgain() { checkedVersion = nil }
+
+  /// Forgets what this member has seen in its earlier terms.
+  mutating func beginTerm() { (missingSince, checkedVersion) = ([:], nil) }
+
+  /// Notes that the list needs no change now, and plans the next look for better voters. A look passes over all members, so there is at most one a second.
+  mutating func planImprovement(of seats: VoterSet, in context: borrowing Context) {
+    checkedVersion = context.members.table.coordination.version
+    guard case .expectedSize = context.settings.quorum else { return }
+    if context.now >= nextImprovement {
+      nextImprovement = context.now + .seconds(1)
+      guard VoterZones(seats, in: context).awaitsStableMember(in: context) else { return }
+    }
+    due = .earlier(due, nextImprovement)
+  }
+
+  /// Records which voters are not running, and since when. A voter that this coordinator has not seen die
+  /// counts as missing from now on.
+  mutating func noteMissingVoters(of lease: Lease, in context: borrowing Context) {
+    var missing: [UInt64: Instant] = [:]
+    for name in lease.seats.names
+    where name != context.members.me.nameHash && context.members.table.livingHolder(ofName: name) == nil {
+      let death = context.members.table.deadHolder(ofName: name).map { context.members.table.buriedAt($0) }
+      missing[name] = death ?? missingSince[name] ?? context.now
+    }
+    missingSince = missing
+    due = missing.values.min().map { max($0 + context.settings.voterTimeout, context.now + VoterQueries.interval) }
+    let hasLeft = departuresSince != nil && context.members.table.departedName(among: lease.seats.names) != nil
+    let isAnyLeaving = hasLeft || VoterZones(lease.seats, in: context).isAnyLeaving
+    departuresSince = isAnyLeaving ? departuresSince ?? context.now : nil
+    if let end = departuresSince.map({ $0 + Self.departurePatience }), context.now < end {
+      due = .earlier(due, end)
+    }
+  }
+
+  /// Returns a voter that has been missing for `voterTimeout`.
+  private func lateVoter(of seats: VoterSet, in context: borrowing Context) -> UInt64? {
+    seats.names.first { name in missingSince[name].map { context.now >= $0 + context.settings.voterTimeout } ?? false
+    }
+  }
+
+  /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
+  /// possible now.
+  func nextSeats(after seats: VoterSet, in context: borrowing Context) -> (names: [UInt64], size: Int)? {
+    switch context.settings.quorum {
+    case .none: return nil
+    case .voters: return nextSeats(after: seats, towards: context.settings.voters ?? [], in: context)
+    case .expectedSize(let size): return nextSeats(after: seats, towards: size, in: context)
+    }
+  }
+
+  /// Moves the list of voters towards the configured voters. Adds a configured voter that is missing, with an
+  /// additional vote. Removes a name that is no longer configured, with its vote.
+  private func nextSeats(after seats: VoterSet, towards voters: [UInt64], in context: borrowing Context) -> (
+    names: [UInt64], size: Int
+  )? {
+    func holds(_ name: UInt64) -> Bool {
+      name == context.members.me.nameHash || context.members.table.livingHolder(ofName: name) != nil
+    }
+    let living = seats.names.count(where: holds)
+    if let missing = voters.first(where: { !seats.contains($0) && holds($0) }) {
+      return (seats.names + [missing], seats.size + 1)
+    }
+    // Add a configured voter that is not running, as long as the living voters are a majority without it.
+    if let missing = voters.first(where: { !seats.contains($0) }), living >= (seats.size + 1) / 2 + 1 {
+      return (seats.names + [missing], seats.size + 1)
+    }
+    if seats.size > seats.names.count { return (seats.names, seats.size - 1) }
+    guard let surplus = seats.names.first(where: { !voters.contains($0) }), seats.names.count > 1 else { return nil }
+    let left = seats.names.filter { $0 != surplus }
+    return left.count(where: holds) >= (seats.size - 1) / 2 + 1 ? (left, seats.size - 1) : nil
+  }
+
+  /// Moves the list of voters towards the members that were admitted first. The next member gets a free vote, or
+  /// replaces a voter that drains, leaves, has left, has been missing for `voterTimeout`, is less fit, or is in a
+  /// crowded zone. Only one name changes at a time, and only if a member can take the vote.
+  private func nextSeats(after seats: VoterSet, towards size: Int, in context: borrowing Context) -> (
+    names: [UInt64], size: Int
+  )? {
+    if seats.size < size {
+      if seats.livingCount(in: context) > (seats.size + 1) / 2 { return (seats.names, seats.size + 1) }
+      // With one more free vote the living voters would be no majority, so a member must take a vote first.
+      guard let next = VoterZones(seats, in: context).next(in: context), !next.isLeaving else { return nil }
+      return (seats.names + [next.name], max(seats.size, seats.names.count + 1))
+    }
+    if seats.size > size, seats.names.count < seats.size { return (seats.names, seats.size - 1) }
+    if seats.size > size {
+      // There are more voters than configured. Remove a missing voter first, if there is one.
+      let missing = seats.names.first { missingSince[$0] != nil }
+      guard let given = missing ?? seats.names.first(where: { $0 != context.members.me.nameHash }) else { return nil }
+      return (seats.names.filter { $0 != given }, seats.size)
+    }
+    let zones = VoterZones(seats, in: context)
+    if seats.names.count < size { return zones.next(in: context).map { (seats.names + [$0.name], seats.size) } }
+    let departed = missingSince.isEmpty ? nil : context.members.table.departedName(among: seats.names)
+    let (late, retiring) = (lateVoter(of: seats, in: context), zones.retiring)
+    guard departed ?? late ?? retiring != nil || context.now >= nextImprovement, seats.names.count > seats.majority,
+      departuresSince.map({ context.now >= $0 + Self.departurePatience }) ?? true,
+      let next = zones.next(in: context), !next.isLeaving,
+      let given = departed ?? (next.isStable ? late : nil)
+        ?? (next.isRetiring ? nil : retiring ?? zones.surplus(for: next, in: context))
+    else { return nil }
+    return (seats.names.filter { $0 != given }, seats.size)
+  }
+}
