@@ -1,7 +1,6 @@
 package import Foundation
 import NIOCore
 import NIOHTTP1
-import NIOPosix
 
 /// Makes the HTTP requests of sources of seeds.
 package struct WebClient: Sendable {
@@ -18,8 +17,8 @@ package struct WebClient: Sendable {
     }
   }
 
-  /// Makes a request over TLS, and returns the text of an answer with status 200.
-  package typealias SecureSender = @Sendable (Request) async throws -> String
+  /// Makes a request over TLS, and returns the response.
+  package typealias SecureSender = @Sendable (Request) async throws -> HTTPAnswer
 
   private let headers: [String: String]
   private let secureSender: SecureSender?
@@ -44,11 +43,12 @@ package struct WebClient: Sendable {
   }
 
   /// Most bytes of a server's error page that are shown.
-  static let errorTextLimit = 200
+  private static let errorTextLimit = 200
 
   /// Describes an answer whose status is not 200, with the server's own words unless they are a web page.
-  package static func failure(status: String, body: some Collection<UInt8>) -> String {
-    let text = String(decoding: Array(body.prefix(WebClient.errorTextLimit)), as: UTF8.self).trimmingCharacters(
+  private static func failure(of answer: HTTPAnswer) -> String {
+    let status = HTTPResponseStatus(statusCode: answer.status)
+    let text = String(decoding: answer.body.prefix(errorTextLimit), as: UTF8.self).trimmingCharacters(
       in: .whitespacesAndNewlines)
     return "the server answered \(status)" + (text.isEmpty || text.hasPrefix("<") ? "" : ": \(text.debugDescription)")
   }
@@ -58,85 +58,31 @@ package struct WebClient: Sendable {
   func send(_ method: String, _ url: URL, body: Data = Data()) async throws -> String {
     let all = [("Accept", "application/json, text/plain")] + headers.sorted { $0.key < $1.key }.map { ($0, $1) }
     let request = Request(method: method, url: url, headers: all, body: body)
-    guard url.scheme == "https" else { return try await Self.sendPlain(request) }
+    let answer = try await url.scheme == "https" ? sendSecure(request) : Self.sendPlain(request)
+    guard answer.status == 200 else { throw SeedFailure(Self.failure(of: answer)) }
+    // The last line of a truncated page is incomplete, and may look like another address.
+    let end = answer.isTruncated ? answer.body.lastIndex(of: UInt8(ascii: "\n")) : nil
+    return String(decoding: answer.body[..<(end ?? answer.body.endIndex)], as: UTF8.self)
+  }
+
+  private func sendSecure(_ request: Request) async throws -> HTTPAnswer {
     guard let secureSender else {
       throw SeedFailure("this program speaks no TLS; take exec:curl -fsS URL, or a SeedProvider of your own")
     }
     return try await secureSender(request)
   }
 
-  private static func sendPlain(_ request: Request) async throws -> String {
-    let server = HostPort(host: request.url.host ?? "", port: UInt16(clamping: request.url.port ?? 80))
-    let (eventLoop, patience) = (MultiThreadedEventLoopGroup.singleton.next(), Int64(SeedSource.patience))
-    let answer = eventLoop.makePromise(of: ByteBuffer.self)
-    let timeout = eventLoop.scheduleTask(in: .seconds(patience)) {
-      answer.fail(SeedFailure("the server took over \(patience) s"))
-    }
-    defer { timeout.cancel() }
-    let connecting = ClientBootstrap(group: eventLoop).connectTimeout(.seconds(patience))
-      .channelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHTTPClientHandlers()
-          try channel.pipeline.syncOperations.addHandler(PageReader(request, at: server, answer))
-        }
-      }.connect(host: server.host, port: Int(server.port))
-    connecting.whenFailure { answer.fail(SeedFailure("the server cannot be reached: \($0)")) }
-    defer { connecting.whenSuccess { $0.close(promise: nil) } }
-    return String(buffer: try await answer.futureResult.get())
-  }
-}
-
-/// Sends one request to a server, and collects the body of its answer.
-private final class PageReader: ChannelInboundHandler {
-  typealias InboundIn = HTTPClientResponsePart
-  typealias OutboundOut = HTTPClientRequestPart
-  private let request: WebClient.Request
-  private let server: HostPort
-  private let answer: EventLoopPromise<ByteBuffer>
-  private var collected = ByteBuffer()
-  private var status = HTTPResponseStatus.ok
-
-  init(_ request: WebClient.Request, at server: HostPort, _ answer: EventLoopPromise<ByteBuffer>) {
-    (self.request, self.server, self.answer) = (request, server, answer)
-  }
-
-  func channelActive(context: ChannelHandlerContext) {
-    var headers: HTTPHeaders = ["Host": "\(server)", "Connection": "close"]
-    if request.method != "GET" { headers.add(name: "Content-Length", value: "\(request.body.count)") }
-    for (name, value) in request.headers { headers.replaceOrAdd(name: name, value: value) }
-    let head = HTTPRequestHead(
-      version: .http1_1, method: HTTPMethod(rawValue: request.method), uri: request.target, headers: headers)
-    context.write(wrapOutboundOut(.head(head)), promise: nil)
-    if !request.body.isEmpty {
-      context.write(wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: request.body)))), promise: nil)
-    }
-    context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
-  }
-
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    switch unwrapInboundIn(data) {
-    case .head(let head): status = head.status
-    case .body(var part):
-      collected.writeBuffer(&part)
-      guard collected.readableBytes > (status == .ok ? SeedSource.pageLimit : WebClient.errorTextLimit) else { return }
-      // The last line is incomplete, and may look like another address.
-      if status == .ok, let end = collected.readableBytesView.lastIndex(of: UInt8(ascii: "\n")) {
-        collected.moveWriterIndex(to: end)
+  private static func sendPlain(_ request: Request) async throws -> HTTPAnswer {
+    let call = HTTPCall(
+      request.method, request.target, host: request.url.host ?? "", port: UInt16(clamping: request.url.port ?? 80),
+      headers: request.headers, body: request.body)
+    do { return try await call.perform(timeout: .seconds(SeedSource.patience), bodyLimit: SeedSource.pageLimit) } catch {
+      switch error {
+      case .timeout, .unreachable(ChannelError.connectTimeout): throw SeedFailure("the server took over \(SeedSource.patience) s")
+      case .unreachable(let cause): throw SeedFailure("the server cannot be reached: \(cause)")
+      case .closed: throw SeedFailure("the server closed the connection before the page was whole")
+      case .invalid(let cause): throw cause
       }
-      finish()
-      context.close(promise: nil)
-    case .end: finish()
     }
   }
-
-  private func finish() {
-    guard status != .ok else { return answer.succeed(collected) }
-    answer.fail(SeedFailure(WebClient.failure(status: "\(status)", body: collected.readableBytesView)))
-  }
-
-  func channelInactive(context: ChannelHandlerContext) {
-    answer.fail(SeedFailure("the server closed the connection before the page was whole"))
-  }
-
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { answer.fail(error) }
 }

@@ -5,16 +5,9 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 package import NIOSSL
+package import Shoal
 
-/// An HTTP answer: a status and the whole body.
-package struct HTTPAnswer: Sendable {
-  package let status: Int
-  package let body: Data
-  /// The headers by names in lower case; empty for a streamed answer.
-  package var headers: [String: String] = [:]
-}
-
-/// One request and its answer on one connection, with one deadline for both.
+/// An `HTTPCall` with optional TLS, streamed answers, and failures in an operator's words.
 package struct HTTPExchange: Sendable {
   package enum Failure: Error, Sendable, Hashable {
     /// The connection failed, for this reason.
@@ -51,15 +44,12 @@ package struct HTTPExchange: Sendable {
     self.tls = tls
   }
 
-  private func addHandlers(to channel: any Channel) throws {
-    let pipeline = channel.pipeline.syncOperations
-    if let tls {
-      // TLS allows no IP address as server name. Without a name, the certificate is checked against the connection's
-      // address.
-      let isName = (try? SocketAddress(ipAddress: address.host, port: 0)) == nil
-      try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: isName ? address.host : nil))
-    }
-    try pipeline.addHTTPClientHandlers()
+  private func addTLS(to channel: any Channel) throws {
+    guard let tls else { return }
+    // TLS allows no IP address as server name. Without a name, the certificate is checked against the connection's
+    // address.
+    let name = (try? SocketAddress(ipAddress: address.host, port: 0)) == nil ? address.host : nil
+    try channel.pipeline.syncOperations.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name))
   }
 
   /// Sends a request, and returns the whole answer.
@@ -68,35 +58,18 @@ package struct HTTPExchange: Sendable {
   package func perform(
     _ method: String, _ path: String, headers: [(String, String)] = [], body: Data = Data()
   ) async throws(Failure) -> HTTPAnswer {
-    let loop = MultiThreadedEventLoopGroup.singleton.next()
-    let promise = loop.makePromise(of: HTTPAnswer.self)
-    let limit = TimeAmount(timeout)
-    let deadline = loop.scheduleTask(in: limit) { promise.fail(Failure.timeout) }
-    defer { deadline.cancel() }
-    let connecting = ClientBootstrap(group: loop)
-      .connectTimeout(limit)
-      .channelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture {
-          try addHandlers(to: channel)
-          try channel.pipeline.syncOperations.addHandler(AnswerCollector(promise: promise))
-        }
+    let call = HTTPCall(method, path, host: address.host, port: address.port, headers: headers, body: body)
+    let answer: HTTPAnswer
+    do { answer = try await call.perform(timeout: timeout, bodyLimit: Self.bodyLimit) { try addTLS(to: $0) } } catch {
+      switch error {
+      case .unreachable(let cause): throw .unreachable(Self.reason(for: cause))
+      case .timeout: throw .timeout
+      case .closed: throw .invalid
+      case .invalid(let cause): throw Failure(tls: cause) ?? .invalid
       }
-      .connect(host: address.host, port: Int(address.port))
-    let channel: any Channel
-    do {
-      channel = try await connecting.get()
-    } catch {
-      let failure = Failure.unreachable(Self.reason(for: error))
-      promise.fail(failure)
-      throw failure
     }
-    write(method, path, headers: headers, body: body, to: channel)
-    defer { channel.close(promise: nil) }
-    do {
-      return try await promise.futureResult.get()
-    } catch {
-      throw error as? Failure ?? .invalid
-    }
+    guard !answer.isTruncated else { throw .invalid }
+    return answer
   }
 
   /// Performs a request with a streamed answer, and passes each line to `onLine`
@@ -127,7 +100,8 @@ package struct HTTPExchange: Sendable {
       connection = try await ClientBootstrap(group: loop).connectTimeout(limit)
         .connect(host: address.host, port: Int(address.port)) { channel in
           channel.eventLoop.makeCompletedFuture {
-            try addHandlers(to: channel)
+            try addTLS(to: channel)
+            try channel.pipeline.syncOperations.addHTTPClientHandlers()
             return try NIOAsyncChannel<HTTPClientResponsePart, Never>(wrappingChannelSynchronously: channel)
           }
         }
@@ -135,7 +109,7 @@ package struct HTTPExchange: Sendable {
     let channel = connection.channel
     var silence = watch(channel, for: timeout)
     defer { silence.cancel() }
-    write(method, path, headers: headers, body: Data(), to: channel)
+    HTTPCall(method, path, host: address.host, port: address.port, headers: headers, body: Data()).write(to: channel)
     return try await connection.executeThenClose { inbound in
       var parts = inbound.makeAsyncIterator()
       var status: Int?
@@ -197,21 +171,6 @@ package struct HTTPExchange: Sendable {
     body = Data(rest)
   }
 
-  private func write(
-    _ method: String, _ path: String, headers: [(String, String)], body: Data, to channel: any Channel
-  ) {
-    var fields = HTTPHeaders([
-      ("Host", "\(address)"), ("Connection", "close"), ("Content-Length", "\(body.count)"),
-    ])
-    for (name, value) in headers { fields.replaceOrAdd(name: name, value: value) }
-    let head = HTTPRequestHead(version: .http1_1, method: HTTPMethod(rawValue: method), uri: path, headers: fields)
-    channel.write(HTTPClientRequestPart.head(head), promise: nil)
-    if !body.isEmpty {
-      channel.write(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)
-    }
-    channel.writeAndFlush(HTTPClientRequestPart.end(nil), promise: nil)
-  }
-
   private static func reason(for error: any Error) -> String {
     switch error {
     case let error as NIOConnectionError:
@@ -257,40 +216,5 @@ extension HTTPExchange.Failure: CustomStringConvertible {
     ]
     return reasons.first { report.contains($0.0) }?.1 ?? report
   }
-}
-
-/// Gathers the parts of one HTTP answer, up to `bodyLimit`, and completes a promise with it.
-private final class AnswerCollector: ChannelInboundHandler {
-  typealias InboundIn = HTTPClientResponsePart
-
-  private let promise: EventLoopPromise<HTTPAnswer>
-  private var status = 0
-  private var headers: [String: String] = [:]
-  private var body = Data()
-
-  init(promise: EventLoopPromise<HTTPAnswer>) { self.promise = promise }
-
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    switch unwrapInboundIn(data) {
-    case .head(let head):
-      status = Int(head.status.code)
-      headers = Dictionary(head.headers.map { ($0.name.lowercased(), $0.value) }, uniquingKeysWith: { "\($0), \($1)" })
-    case .body(let part):
-      guard body.count + part.readableBytes <= HTTPExchange.bodyLimit else {
-        promise.fail(HTTPExchange.Failure.invalid)
-        context.close(promise: nil)
-        return
-      }
-      body.append(contentsOf: part.readableBytesView)
-    case .end: promise.succeed(HTTPAnswer(status: status, body: body, headers: headers))
-    }
-  }
-
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    promise.fail(HTTPExchange.Failure(tls: error) ?? .invalid)
-    context.close(promise: nil)
-  }
-
-  func channelInactive(context: ChannelHandlerContext) { promise.fail(HTTPExchange.Failure.invalid) }
 }
 #endif

@@ -5,22 +5,17 @@ package import Shoal
 
 /// Makes the requests of sources of seeds over `https`.
 package enum SecurePage {
-  /// Returns the text of the answer.
+  /// Returns the response.
   ///
   /// - Throws: why the request has failed.
-  package static func send(_ request: WebClient.Request) async throws -> String {
+  package static func send(_ request: WebClient.Request) async throws -> HTTPAnswer {
     guard let url = URLComponents(url: request.url, resolvingAgainstBaseURL: false), let host = url.host,
       let port = UInt16(exactly: url.port ?? 443)
     else { throw AdminError(.invalidAddress, "it is no URL") }
     let exchange = HTTPExchange(
       address: try AdminAddress("\(host):\(port)"), timeout: .seconds(5),
       tls: try context(authorities: ProcessInfo.processInfo.environment["SSL_CERT_FILE"]))
-    let answer = try await exchange.perform(
-      request.method, request.target, headers: request.headers, body: request.body)
-    guard answer.status == 200 else {
-      throw AdminError(.refused, WebClient.failure(status: "\(answer.status)", body: answer.body))
-    }
-    return String(decoding: answer.body, as: UTF8.self)
+    return try await exchange.perform(request.method, request.target, headers: request.headers, body: request.body)
   }
 
   /// Makes a TLS context that trusts the certificate authorities of this machine.
