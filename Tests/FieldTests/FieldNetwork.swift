@@ -23,7 +23,7 @@ final class FieldNetwork {
   }
 
   /// The folder of the project.
-  static let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../..")
+  static let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../..")
     .standardizedFileURL.path
 
   private static let path = "/usr/sbin:/usr/bin:/sbin:/bin"
@@ -50,14 +50,13 @@ final class FieldNetwork {
 
   /// Runs a test in a network of its own. When it fails, the logs of the agents are printed.
   static func run(_ body: (FieldNetwork) async throws -> Void) async throws {
-    let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-field-\(UUID().uuidString)").path
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(atPath: folder) }
-    let network = try FieldNetwork(in: folder)
-    defer { network.end() }
-    do { try await body(network) } catch {
-      for name in network.agents.keys.sorted() { print("--- \(name):\n\(network.log(of: name).suffix(3_000))") }
-      throw error
+    try await withFolder { folder in
+      let network = try FieldNetwork(in: folder)
+      defer { network.end() }
+      do { try await body(network) } catch {
+        for name in network.agents.keys.sorted() { print("--- \(name):\n\(network.log(of: name).suffix(3_000))") }
+        throw error
+      }
     }
   }
 
@@ -134,7 +133,7 @@ final class FieldNetwork {
       inside(try #require(machines[name])) + limited + [
         program, "agent", "--name", name, "--preset", preset,
       ]
-        + ["--insecure"] + options, environment: ["HOME": "\(folder)/\(name)"], errors: log ?? .handle(handle))
+        + (options.contains("--key-file") ? [] : ["--insecure"]) + options, environment: ["HOME": "\(folder)/\(name)"], errors: log ?? .handle(handle))
   }
 
   /// Starts any other program on a machine, which ends with the test.
@@ -245,13 +244,8 @@ final class FieldNetwork {
   }
 
   private static func run(_ command: [String], home: String = "/tmp") throws -> Answer {
-    let pipe = StartedProgram.makePipe()
-    let program = try start(
-      command, environment: ["HOME": home], output: .handle(pipe.fileHandleForWriting),
-      errors: .handle(pipe.fileHandleForWriting))
-    try pipe.fileHandleForWriting.close()
-    let said = try pipe.fileHandleForReading.readToEnd() ?? Data()
-    return Answer(isSuccess: program.wait() == .success, text: String(decoding: said, as: UTF8.self))
+    let program = try FinishedProgram.runBlocking(["/usr/bin/env"] + command, environment: ["HOME": home, "PATH": path])
+    return Answer(isSuccess: program.isSuccess, text: program.text + program.errors)
   }
 
   /// Waits until a program is in a namespace of its own.

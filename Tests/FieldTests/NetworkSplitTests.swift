@@ -4,100 +4,79 @@ import ShoalAdmin
 import Testing
 
 extension OutageFieldTests {
-  /// Five agents in network namespaces. Skipped, with the system's reason, where namespaces cannot be made: without Linux, without `ip` and `unshare`,
-  /// or in a restricted container.
-  @Suite(
-    .timeLimit(.minutes(5)),
-    .enabled(if: SplitNetwork.refusal == nil, "no network namespaces here: \(SplitNetwork.refusal ?? "")"))
+  /// Five agents with a key, three voters and state files, on two switches.
   struct NetworkSplitTests {
-    private static let minority = [0, 1]
-    private static let majority = [2, 3, 4]
-    private static let everybody = minority + majority
+    private static let minority = ["host-0", "host-1"]
+    private static let majority = ["host-2", "host-3", "host-4"]
+    private static let all = minority + majority
 
     @Test(
-      "cut off with one voter of three the coordinator stops, the others reign under a higher epoch, and all follow one after healing"
+      "cut off with one voter of three the coordinator stops, the others elect one under a higher epoch, and all follow one after healing"
     )
     func split() async throws {
-      let key = try await FinishedProgram.run([BuiltPrograms.shoal, "keygen"]).text
-      try await withFolder { folder in
-        let keyFile = folder + "/cluster.key"
-        try #require(
-          FileManager.default.createFile(
-            atPath: keyFile, contents: Data(key.utf8), attributes: [.posixPermissions: 0o600]))
-        let common = [
-          "--key-file", keyFile, "--preset", "local", "--lease", "1", "--voter", "host-0", "--voter", "host-2",
-          "--voter",
-          "host-3",
-        ]
-        try await SplitNetwork.run(sides: [.left, .left, .right, .right, .right]) { host in
-          common + (host == 0 ? [] : ["--seed", SplitNetwork.address(of: 0)])
-        } _: { network in
-          let before = try await oneReign(in: network, at: Self.everybody)
-          #expect(before.name == "host-0")
+      try await FieldNetwork.run { network in
+        try await startAgents(in: network)
+        let before = try await commonTerm(in: network, at: Self.all)
+        #expect(before.name == "host-0")
 
-          try await network.cut()
-          let meanwhile = try await oneReign(in: network, at: Self.majority) { $0.epoch > before.epoch }
-          #expect(["host-2", "host-3", "host-4"].contains(meanwhile.name))
-          // Asks each member of the minority after the majority's reign has begun. The old coordinator may still have to notice that it has no
-          // majority.
-          for host in Self.minority {
-            var report: CoordinatorReport?
-            try await until {
-              report = try await network.coordinator(at: host)
-              return report != nil
-            }
-            #expect(report?.isSelf == false)
-          }
-          try await until {
-            let reports = try await reports(in: network, at: Self.minority)
-            return reports.allSatisfy { $0.coordinator == nil && !$0.isSelf }
-              && reports.contains { $0.state == "noQuorum" }
-          }
-
-          try await network.heal()
-          let after = try await oneReign(in: network, at: Self.everybody) { $0.epoch >= meanwhile.epoch }
-          // All agents have answered, and none of them was restarted. So their histories are complete.
-          try await epochsAreUnique(in: network, with: [before, meanwhile, after])
+        try network.separate(Self.minority)
+        let meanwhile = try await commonTerm(in: network, at: Self.majority) { $0.epoch > before.epoch }
+        #expect(Self.majority.contains(meanwhile.name))
+        // The majority's term has begun, so the old coordinator must have stopped, even if it has yet to say why.
+        #expect(try reports(in: network, at: Self.minority).map(\.isSelf) == [false, false])
+        try await network.until("the minority has no quorum") {
+          let reports = try reports(in: network, at: Self.minority)
+          return reports.allSatisfy { $0.coordinator == nil && !$0.isSelf } && reports.contains { $0.state == "noQuorum" }
         }
+
+        try network.reunite(Self.minority)
+        let after = try await commonTerm(in: network, at: Self.all) { $0.epoch >= meanwhile.epoch }
+        // All agents have answered, and none of them was restarted. So their histories are complete.
+        try expectUniqueEpochs(in: network, with: [before, meanwhile, after])
       }
     }
 
-    private func reports(in network: SplitNetwork, at hosts: [Int]) async throws -> [CoordinatorReport] {
-      var reports: [CoordinatorReport] = []
-      for host in hosts { if let report = try await network.coordinator(at: host) { reports.append(report) } }
-      return reports
+    private func startAgents(in network: FieldNetwork) async throws {
+      let (key, keyFile) = (try await FinishedProgram.run([BuiltPrograms.shoal, "keygen"]), network.folder + "/cluster.key")
+      try #require(FileManager.default.createFile(atPath: keyFile, contents: key.output, attributes: [.posixPermissions: 0o600]))
+      let common = ["--key-file", keyFile, "--lease", "1"] + ["host-0", "host-2", "host-3"].flatMap { ["--voter", $0] }
+      for (number, name) in Self.all.enumerated() {
+        try network.addMachine(name, "10.77.0.\(number + 1)")
+        let own = ["--state", "\(network.folder)/\(name).state"] + (number == 0 ? [] : ["--seed", FieldNetwork.seed])
+        try network.startAgent(on: name, common + own)
+      }
     }
 
-    /// Waits until all these agents follow one reign, and one of them coordinates.
-    private func oneReign(
-      in network: SplitNetwork, at hosts: [Int], where isWanted: (TermReport) -> Bool = { _ in true }
+    private func reports(in network: FieldNetwork, at names: [String]) throws -> [CoordinatorReport] {
+      try names.map { try network.shoal($0, "coordinator", "--json") }.filter(\.isSuccess).map {
+        try ReportCoding.decode(CoordinatorReport.self, from: Data($0.text.utf8))
+      }
+    }
+
+    /// Waits until all these agents follow one term, and one of them coordinates.
+    private func commonTerm(
+      in network: FieldNetwork, at names: [String], where isWanted: (TermReport) -> Bool = { _ in true }
     ) async throws -> TermReport {
-      var reign: TermReport?
-      try await until {
-        let reports = try await reports(in: network, at: hosts)
-        reign = reports.first?.coordinator
-        return reports.count == hosts.count && Set(reports.map(\.coordinator)).count == 1
-          && reports.filter(\.isSelf).map(\.node) == reign.map { [$0.name] } && reign.map(isWanted) == true
+      var term: TermReport?
+      try await network.until("\(names) follow one coordinator") {
+        let reports = try reports(in: network, at: names)
+        term = reports.first?.coordinator
+        return reports.count == names.count && Set(reports.map(\.coordinator)).count == 1
+          && reports.filter(\.isSelf).map(\.node) == term.map { [$0.name] } && term.map(isWanted) == true
       }
-      return try #require(reign)
+      return try #require(term)
     }
 
-    /// Repeats a check until it succeeds. Each check asks agents, so that the loop does not spin.
-    private func until(_ condition: () async throws -> Bool) async throws {
-      while try await !condition() { try Task.checkCancellation() }
-    }
-
-    /// Checks that epochs only rise at each host, and that each epoch has one coordinator.
-    private func epochsAreUnique(in network: SplitNetwork, with seen: [TermReport]) async throws {
-      var coordinators: [UInt64: Set<String>] = [:]
-      for reign in seen { coordinators[reign.epoch, default: []].insert(reign.id) }
-      for host in Self.everybody {
-        let report = try await network.shoal(["coordinator", "--history"], at: host, as: CoordinatorHistoryReport.self)
-        let reigns = try #require(report).reigns.map(\.reign)
-        #expect(zip(reigns, reigns.dropFirst()).allSatisfy { $0.epoch < $1.epoch })
-        for reign in reigns { coordinators[reign.epoch, default: []].insert(reign.id) }
+    /// Checks that epochs only rise at each agent, and that each epoch has one coordinator.
+    private func expectUniqueEpochs(in network: FieldNetwork, with seen: [TermReport]) throws {
+      var all = seen
+      for name in Self.all {
+        let text = try network.shoal(name, "coordinator", "--history", "--json").text
+        let terms = try ReportCoding.decode(CoordinatorHistoryReport.self, from: Data(text.utf8)).reigns.map(\.reign)
+        #expect(zip(terms, terms.dropFirst()).allSatisfy { $0.epoch < $1.epoch })
+        all += terms
       }
-      #expect(coordinators.values.allSatisfy { $0.count == 1 })
+      #expect(Dictionary(grouping: all, by: \.epoch).values.allSatisfy { Set($0.map(\.id)).count == 1 })
     }
   }
 }

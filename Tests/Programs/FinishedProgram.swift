@@ -1,10 +1,50 @@
-import Foundation
+package import Foundation
+import Synchronization
 
 /// A program that was run to its end, and what it wrote.
-package struct FinishedProgram {
-  package let status: Int32
+package struct FinishedProgram: Sendable {
+  package let ending: StartedProgram.Ending
   package let text: String
   package let errors: String
+
+  /// The exit status, or -1 after a signal.
+  package var status: Int32 { if case .status(let status) = ending { status } else { -1 } }
+  package var isSuccess: Bool { ending == .success }
+  package var output: Data { Data(text.utf8) }
+
+  /// Runs a program, and blocks until it has ended.
+  ///
+  /// - Parameters:
+  ///   - environment: the complete environment of the program, or nil for that of this process.
+  ///   - start: calls its argument, which starts the program.
+  ///   - meanwhile: called five times a second.
+  ///   - wait: waits for the program, which has closed its output.
+  package static func runBlocking(
+    _ command: [String], environment: [String: String]? = nil,
+    start: (() throws -> StartedProgram) throws -> StartedProgram = { try $0() }, meanwhile: () -> Void = {},
+    wait: (StartedProgram) -> StartedProgram.Ending = { $0.wait() }
+  ) throws -> FinishedProgram {
+    let pipes = [StartedProgram.makePipe(), StartedProgram.makePipe()]
+    let program = try start {
+      try StartedProgram(
+        command, environment: environment, output: .handle(pipes[0].fileHandleForWriting),
+        errors: .handle(pipes[1].fileHandleForWriting))
+    }
+    // Reads both pipes at once, because the program would wait if one of them were full.
+    let (texts, reading) = (Mutex(["", ""]), DispatchGroup())
+    for (number, pipe) in pipes.enumerated() {
+      try pipe.fileHandleForWriting.close()
+      reading.enter()
+      Thread.detachNewThread {
+        let data = (try? pipe.fileHandleForReading.readToEnd()) ?? Data()
+        texts.withLock { $0[number] = String(decoding: data, as: UTF8.self) }
+        reading.leave()
+      }
+    }
+    while reading.wait(timeout: .now() + .milliseconds(200)) == .timedOut { meanwhile() }
+    let said = texts.withLock { $0 }
+    return FinishedProgram(ending: wait(program), text: said[0], errors: said[1])
+  }
 
   /// Runs a program with nothing but the given environment.
   ///
@@ -35,9 +75,9 @@ package struct FinishedProgram {
         program.send(SIGKILL)
       }
       try Task.checkCancellation()
-      guard case .status(let status) = ending else { throw Killed(command: command, ending: ending) }
+      guard case .status = ending else { throw Killed(command: command, ending: ending) }
       return FinishedProgram(
-        status: status, text: try String(contentsOfFile: out, encoding: .utf8),
+        ending: ending, text: try String(contentsOfFile: out, encoding: .utf8),
         errors: try String(contentsOfFile: errors, encoding: .utf8))
     }
   }

@@ -24,9 +24,9 @@ package final class InstructionCounter {
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-bench-\(UUID().uuidString)")
     self.folder = folder
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    let child = try ChildProcess.run(strip, ["--strip-debug", "-o", program, ChildProcess.ownPath])
+    let child = try Children.run(strip, ["--strip-debug", "-o", program, Children.ownPath])
     guard child.ending == .success else {
-      throw StepFailure("strip made no copy of \(ChildProcess.ownPath): \(child.errors)")
+      throw StepFailure("strip made no copy of \(Children.ownPath): \(child.errors)")
     }
   }
 
@@ -53,7 +53,7 @@ package final class InstructionCounter {
       "--tool=callgrind", "--callgrind-out-file=/dev/null", program, "micro", "--operation", operation,
       "--steps", "\(steps)",
     ]
-    let child = try ChildProcess.run(valgrind, arguments, label: "\(operation): instructions under valgrind")
+    let child = try Children.run(valgrind, arguments, label: "\(operation): instructions under valgrind")
     guard child.ending == .success, let total = Self.collected(in: child.errors) else {
       throw StepFailure("valgrind counted nothing for \(operation): \(child.errors)")
     }

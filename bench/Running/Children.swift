@@ -1,12 +1,12 @@
 #if Tools
 import Foundation
-import Programs
+package import Programs
 import ShoalOptions
 import Synchronization
 
 /// The programs that the benchmark has started. A signal that ends the benchmark ends them, too. They have process
 /// groups of their own, so neither a terminal nor a supervisor reaches them.
-enum Children {
+package enum Children {
   /// For each process ID, how to end the program with a signal.
   private static let endings = Mutex<[Int32: @Sendable (Int32) -> Void]>([:])
 
@@ -15,15 +15,23 @@ enum Children {
     try add(start) { program, _ in program.killGroup() }
   }
 
-  /// Starts a program whose group gets the signal, so that it can end its own children. End it with `wait(for:)`.
-  static func program(_ start: () throws -> StartedProgram) rethrows -> StartedProgram {
-    try add(start) { program, number in kill(-program.processID, number) }
-  }
+  /// The path of this very program.
+  static var ownPath: String { Bundle.main.executablePath ?? CommandLine.arguments[0] }
 
-  /// Waits for a program that has closed its output. Afterwards another process may get its ID.
-  static func wait(for program: StartedProgram) -> StartedProgram.Ending {
-    endings.withLock { $0[program.processID] = { program.send($0) } }
-    return program.wait()
+  /// Runs a program to its end. Its group gets a signal that ends the benchmark, so that it can end its own children.
+  ///
+  /// - Parameter label: the text that shows progress while the program runs.
+  package static func run(_ path: String, _ arguments: [String], label: String = "") throws -> FinishedProgram {
+    let started = ContinuousClock.now
+    return try FinishedProgram.runBlocking([path] + arguments) { start in
+      try add(start) { program, number in kill(-program.processID, number) }
+    } meanwhile: {
+      Terminal.progress("\(label), \((ContinuousClock.now - started).components.seconds) s")
+    } wait: { program in
+      // After the wait, another process may get the program's ID.
+      endings.withLock { $0[program.processID] = { program.send($0) } }
+      return program.wait()
+    }
   }
 
   private static func add(

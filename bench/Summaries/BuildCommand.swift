@@ -61,7 +61,7 @@ struct BuildCommand: ParsableCommand {
 
   /// Runs a script that finds the folder in `$0`, and returns its output.
   @discardableResult private func shell(_ script: String, in folder: String) throws -> String {
-    let child = try ChildProcess.run("/bin/sh", ["-c", script, folder], label: job.command)
+    let child = try Children.run("/bin/sh", ["-c", script, folder], label: job.command)
     let log = String(decoding: child.output, as: UTF8.self)
     guard child.ending == .success else {
       throw StepFailure("\((log + child.errors).suffix(8_000))\n\(job.command) could not be measured: \(child.ending).")

@@ -145,14 +145,14 @@ struct CompareCommand: ParsableCommand {
       let duration = name == "steady" ? ["--duration", "\(Self.syncInterval(nodes: nodes))"] : []
       let common = words + duration + ["--nodes", "\(nodes)", "--seed", "\(seed)", "--runs", "1", "--json", "-"]
       let sides = [
-        (ChildProcess.ownPath, common + ["--transport", "loopback"] + extra.own), (program, common + extra.rival),
+        (Children.ownPath, common + ["--transport", "loopback"] + extra.own), (program, common + extra.rival),
       ]
       let order = seed.isMultiple(of: 2) ? [1, 0] : [0, 1]
       var reports: [Int: Report] = [:]
       for side in order {
         let (path, arguments) = sides[side]
         let label = "\(name), pair \(counted.count + 1) of \(pairs): \(side == 0 ? "Shoal" : rival.rawValue)"
-        let child = try ChildProcess.run(path, arguments, label: label)
+        let child = try Children.run(path, arguments, label: label)
         do { reports[side] = try Report(child.output, name: path) } catch {
           throw StepFailure(
             "\(path) \(arguments.joined(separator: " ")): \(child.errors.split(separator: "\n").last ?? "")")

@@ -20,7 +20,7 @@ package struct SeriesEntry: Sendable {
   func run(_ number: Int, of count: Int, say: (String) -> Void = Terminal.say) throws -> Report {
     say("\n\(number) of \(count): \(title)\n  shoal-bench \(command)")
     let words = command.split(separator: " ").map(String.init) + ["--json", "-"]
-    let child = try ChildProcess.run(ChildProcess.ownPath, words, label: title)
+    let child = try Children.run(Children.ownPath, words, label: title)
     say(child.errors.trimmingCharacters(in: .newlines))
     // A run on an overloaded machine fails too, but its report says why.
     let report = try? Report(child.output, name: command)

@@ -80,7 +80,7 @@ import Testing
   @Test("calls of actors are measured beside plain calls and requests")
   func actors() async throws {
     let program = try await onOwnThread {
-      try ChildProcess.run(
+      try Children.run(
         BuiltPrograms.path(of: "shoal-bench"), ["actor", "--rounds", "1", "--actors", "20", "--json", "-"])
     }
     let report = try Report(program.output, name: program.errors)
