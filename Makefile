@@ -61,33 +61,33 @@ demo: ## Five processes join, elect a coordinator, exchange a message and fail o
 ifdef KEEP
 	$(MAKE) demo-agent
 else
-	@.ci/install
-	@.ci/quietly "Building the library; the first time takes some minutes" $(DEMO_BUILD) --product ShoalDemo
+	@scripts/install
+	@scripts/quietly "Building the library; the first time takes some minutes" $(DEMO_BUILD) --product ShoalDemo
 	@.build/debug/ShoalDemo
 endif
 
 demo-agent: agent ## Five agents: join, kill, restart, leave; KEEP=1 leaves three running.
-	@KEEP=$(KEEP) .ci/demo-agent .build/release/shoal
+	@KEEP=$(KEEP) scripts/demo-agent .build/release/shoal
 
 agent: ## Build the agent, .build/release/shoal. Installs what is missing.
-	@.ci/install
+	@scripts/install
 	$(BUILD) --product shoal
 
 shoal-bench: ## Build the benchmark, .build/release/shoal-bench. Installs what is missing.
-	@.ci/install
+	@scripts/install
 	$(BUILD) --product shoal-bench
 
 build: ## Build everything. Installs what is missing.
-	@.ci/install
+	@scripts/install
 	$(BUILD) $(EVERYTHING)
 
 example: ## Run an example with optimisation: make example ARGS="Carts 50000"
-	@.ci/install
+	@scripts/install
 	$(BUILD) --product $(firstword $(or $(ARGS),ShoalDemo))
 	.build/release/$(or $(ARGS),ShoalDemo)
 
 quick: ## Run the tests of ShoalCore, or of another module or suite: make quick ONLY=ShoalStore
-	@.ci/install
+	@scripts/install
 	@.ci/quick '$(or $(ONLY),ShoalCore)'
 
 test: ## Run all tests, with few random seeds; ONLY=NAME selects some. Installs what is missing.
@@ -107,7 +107,7 @@ test-virtual:
 	@.ci/step "meanwhile: tests in virtual time" .ci/test $(TEST) -- --skip '$(REAL)' --skip NodeCampaignTests/repeatable
 
 test-build:
-	@.ci/install
+	@scripts/install
 	@.ci/install-field
 	$(BUILD) $(EVERYTHING) --build-tests
 
@@ -121,7 +121,7 @@ field: test-build ## Test agents in network namespaces, with broken links and fi
 	@.ci/test --twice $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip UpgradeTests
 
 last-release:
-	@.ci/install
+	@scripts/install
 	@.ci/install-field
 	@$(FAST_MALLOC) .ci/build-release $(LAST_RELEASE) .build/last-release $(RELEASE)
 
@@ -131,7 +131,7 @@ upgrade: last-release ## Compare the interfaces with the last release, and upgra
 	@.ci/test --twice $(TEST) $(SERIAL) -- --filter UpgradeTests
 
 embedding: ## Run README's first example in a new package that gets Shoal by a git URL and a version, without traits.
-	@.ci/install
+	@scripts/install
 	@.ci/try-embedding
 
 allocations: build ## Check that a warm engine allocates nothing per packet, and measure the cost of a packet and a member.
@@ -154,7 +154,7 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
 planted-bugs: ## Check that the campaigns with complete members find bugs planted in leave, recipes, an actor, each CRDT and durable topics; takes minutes.
-	@.ci/install
+	@scripts/install
 	@.ci/planted-bugs
 
 baseline: test-build ## Record the protocol's behaviour again after an intended change; tests compare against this baseline.
@@ -195,7 +195,7 @@ check: export DEMO_BUILD := env $(FAST_MALLOC) swift build --disable-index-store
 check nightly: export SHOAL_NO_SKIPS := 1
 check: ## Run the CI checks, and print the time of each step: lint, demos, all tests, the simulator.
 	@.ci/step --all "make check" sh -ec '\
-		.ci/install; \
+		scripts/install; \
 		.ci/step "lint" $(MAKE) lint; \
 		.ci/beside "$(MAKE) check-demo-build" "$(MAKE) test MEANWHILE=check-scenarios"; \
 		.ci/step "demo" $(MAKE) -C .build/demo demo; \
@@ -207,9 +207,9 @@ check-scenarios:
 
 # Uses the core that the main build leaves idle. SwiftPM locks its folder, so this build needs a copy of the project.
 check-demo-build:
-	@mkdir -p .build/demo && cd .build/demo && rm -rf $(SOURCES) .ci
-	@cp -Rp $(SOURCES) .ci Makefile .build/demo
-	@.ci/step "meanwhile: build the demo" .ci/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
+	@mkdir -p .build/demo && cd .build/demo && rm -rf $(SOURCES) scripts
+	@cp -Rp $(SOURCES) scripts Makefile .build/demo
+	@.ci/step "meanwhile: build the demo" scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
 
 nightly: ## Run what is too slow for `check`: campaigns with new random seeds, planted bugs, goals, embedding, packages.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\

@@ -26,9 +26,59 @@ let exampleSettings: [SwiftSetting] = warningsAsErrors ? [.treatAllWarnings(as: 
 
 /// Packages that only the tools need are fetched and built for the tools alone. A program that embeds the library does without them.
 let tools = TargetDependencyCondition.when(traits: ["Tools"])
-let disk = TargetDependencyCondition.when(traits: ["Disk"])
 let configuration = TargetDependencyCondition.when(traits: ["Configuration"])
-let protobuf = TargetDependencyCondition.when(traits: ["GRPC"])
+
+/// Returns products of another package.
+func products(_ names: String..., of package: String, when condition: TargetDependencyCondition? = nil) -> [Target
+  .Dependency]
+{
+  names.map { .product(name: $0, package: package, condition: condition) }
+}
+
+let nioCore = products("NIOCore", of: "swift-nio")
+let nio = products("NIOCore", "NIOPosix", of: "swift-nio")
+let http = products("NIOHTTP1", of: "swift-nio")
+let tls = products("NIOSSL", of: "swift-nio-ssl", when: tools)
+let deque = products("DequeModule", of: "swift-collections")
+let heap = products("HeapModule", of: "swift-collections")
+let logging = products("Logging", of: "swift-log")
+let lifecycle = products("ServiceLifecycle", of: "swift-service-lifecycle")
+let tracing = products("Tracing", of: "swift-distributed-tracing")
+let testTracing = products("InMemoryTracing", "Tracing", of: "swift-distributed-tracing")
+let metrics = products("CoreMetrics", of: "swift-metrics")
+let testMetrics = products("CoreMetrics", "MetricsTestKit", of: "swift-metrics")
+let arguments = products("ArgumentParser", of: "swift-argument-parser", when: tools)
+let options = products("ArgumentParser", of: "swift-argument-parser", when: configuration)
+let configurationFiles = products("Configuration", of: "swift-configuration", when: configuration)
+
+/// Returns a module with the usual settings. `packageAccess: false` lets the compiler keep it to the public API.
+func library(
+  _ name: String, _ dependencies: [Target.Dependency]..., in folder: String? = nil, exclude: [String] = [],
+  pages: [String] = [], packageAccess: Bool = true
+) -> Target {
+  .target(
+    name: name, dependencies: dependencies.flatMap { $0 }, path: folder.map { "\($0)/\(name)" }, exclude: exclude,
+    resources: pages.map { .embedInCode("Page/\($0)") }, packageAccess: packageAccess, swiftSettings: settings)
+}
+
+func program(_ name: String, _ dependencies: [Target.Dependency]..., path: String? = nil) -> Target {
+  .executableTarget(name: name, dependencies: dependencies.flatMap { $0 }, path: path, swiftSettings: settings)
+}
+
+func example(_ name: String, _ dependencies: [Target.Dependency]..., folder: String? = nil) -> Target {
+  .executableTarget(
+    name: name, dependencies: ["Shoal"] + dependencies.flatMap { $0 }, path: "Examples/\(folder ?? name)",
+    swiftSettings: exampleSettings)
+}
+
+func tests(
+  _ name: String, _ dependencies: [Target.Dependency]..., path: String? = nil, exclude: [String] = [],
+  resources: [Resource] = []
+) -> Target {
+  .testTarget(
+    name: name, dependencies: ["TestSupport"] + dependencies.flatMap { $0 }, path: path, exclude: exclude,
+    resources: resources, swiftSettings: testSettings)
+}
 
 /// The files of the agent's live page.
 let pageFiles = [
@@ -36,22 +86,15 @@ let pageFiles = [
   "regions.js", "members.js", "table.js", "keys.js", "details.js", "actions.js", "day.js", "link.js",
 ]
 
+let libraries = [
+  "Shoal", "ShoalRecipes", "ShoalCRDT", "ShoalRaft", "ShoalActors", "ShoalTesting", "ShoalCompression", "ShoalDisk",
+  "ShoalConfiguration", "ShoalSimulator", "ShoalAdmin", "ShoalGRPC",
+]
+
 let package = Package(
   name: "shoal",
   platforms: [.macOS(.v15)],
-  products: [
-    .library(name: "Shoal", targets: ["Shoal"]),
-    .library(name: "ShoalRecipes", targets: ["ShoalRecipes"]),
-    .library(name: "ShoalCRDT", targets: ["ShoalCRDT"]),
-    .library(name: "ShoalRaft", targets: ["ShoalRaft"]),
-    .library(name: "ShoalActors", targets: ["ShoalActors"]),
-    .library(name: "ShoalTesting", targets: ["ShoalTesting"]),
-    .library(name: "ShoalCompression", targets: ["ShoalCompression"]),
-    .library(name: "ShoalDisk", targets: ["ShoalDisk"]),
-    .library(name: "ShoalConfiguration", targets: ["ShoalConfiguration"]),
-    .library(name: "ShoalSimulator", targets: ["ShoalSimulator"]),
-    .library(name: "ShoalAdmin", targets: ["ShoalAdmin"]),
-    .library(name: "ShoalGRPC", targets: ["ShoalGRPC"]),
+  products: libraries.map { .library(name: $0, targets: [$0]) } + [
     .executable(name: "shoal", targets: ["ShoalCLI"]),
     .executable(name: "shoal-bench", targets: ["ShoalBench"]),
     .executable(name: "shoal-bench-tls", targets: ["ShoalBenchTLS"]),
@@ -99,380 +142,126 @@ let package = Package(
   ],
   targets: [
     .systemLibrary(
-      name: "CSodium",
-      pkgConfig: "libsodium",
-      providers: [.apt(["libsodium-dev"]), .brew(["libsodium"])]
-    ),
+      name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"]), .brew(["libsodium"])]),
     .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CShoalSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(name: "CResolver", linkerSettings: [.linkedLibrary("resolv")]),
     .target(name: "ShoalCore", swiftSettings: coreSettings),
-    .target(name: "ShoalSecurity", dependencies: ["CSodium", "ShoalCore"], swiftSettings: settings),
-    .target(
-      name: "ShoalStore",
-      dependencies: [
-        "ShoalCore",
-        .product(name: "DequeModule", package: "swift-collections"),
-        .product(name: "HeapModule", package: "swift-collections"),
-      ],
-      swiftSettings: settings),
-    .target(
-      name: "Shoal",
-      dependencies: [
-        "CResolver", "ShoalCore", "ShoalSecurity", "ShoalStore",
-        .product(name: "DequeModule", package: "swift-collections"),
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOHTTP1", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-        .product(name: "Tracing", package: "swift-distributed-tracing"),
-        .product(name: "CoreMetrics", package: "swift-metrics"),
-      ],
-      swiftSettings: settings
-    ),
-    .target(name: "ShoalRecipes", dependencies: ["Shoal"], swiftSettings: settings),
-    .target(
-      name: "ShoalCRDT",
-      dependencies: [
-        "Shoal",
-        .product(name: "HashTreeCollections", package: "swift-collections"),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-      ],
-      // The compiler keeps this module to the public API.
-      packageAccess: false,
-      swiftSettings: settings
-    ),
-    .target(
-      name: "ShoalRaft", dependencies: ["Shoal", .product(name: "NIOCore", package: "swift-nio")],
-      packageAccess: false, swiftSettings: settings),
-    .target(
-      name: "ShoalActors",
-      dependencies: [
-        "Shoal",
-        .product(name: "DequeModule", package: "swift-collections"),
-        .product(name: "Tracing", package: "swift-distributed-tracing"),
-        .product(name: "CoreMetrics", package: "swift-metrics"),
-      ],
-      swiftSettings: settings
-    ),
-    .target(
-      name: "ShoalTesting",
-      dependencies: [
-        "Shoal", "ShoalCore", "ShoalSecurity", "ShoalStore",
-        .product(name: "DequeModule", package: "swift-collections"),
-        .product(name: "HeapModule", package: "swift-collections"),
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
-      ],
-      swiftSettings: settings
-    ),
-    .target(name: "ShoalCompression", dependencies: ["CZlib", "Shoal", "ShoalCore"], swiftSettings: settings),
-    .target(name: "ShoalDisk", dependencies: ["CShoalSQLite", "Shoal"], swiftSettings: settings),
-    .target(
-      name: "ShoalOptions",
-      dependencies: [
-        "Shoal", "ShoalCompression", .target(name: "ShoalDisk", condition: disk),
-        .product(name: "ArgumentParser", package: "swift-argument-parser", condition: configuration),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "Yams", package: "Yams", condition: tools),
-      ],
-      swiftSettings: settings),
-    .target(
-      name: "ShoalConfiguration",
-      dependencies: [
-        "Shoal", "ShoalOptions",
-        .product(name: "ArgumentParser", package: "swift-argument-parser", condition: configuration),
-        .product(name: "Configuration", package: "swift-configuration", condition: configuration),
-        .product(name: "Logging", package: "swift-log"),
-      ],
-      swiftSettings: settings),
-    .target(
-      name: "ShoalAdmin",
-      dependencies: [
-        "Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore",
-        .product(name: "HeapModule", package: "swift-collections"),
-        .product(name: "Hummingbird", package: "hummingbird", condition: tools),
-        .product(name: "HummingbirdCore", package: "hummingbird", condition: tools),
-        .product(name: "NIOSSL", package: "swift-nio-ssl", condition: tools),
-        .product(name: "InMemoryTracing", package: "swift-distributed-tracing", condition: tools),
-        .product(name: "Tracing", package: "swift-distributed-tracing"),
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "NIOHTTP1", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-      ],
-      resources: pageFiles.map { .embedInCode("Page/\($0)") },
-      swiftSettings: settings
-    ),
-    .target(
-      name: "ShoalGRPC",
-      dependencies: [
-        "Shoal", "ShoalCore", .target(name: "ShoalAdmin", condition: tools),
-        .target(name: "ShoalRecipes", condition: tools),
-        .product(name: "SwiftProtobuf", package: "swift-protobuf", condition: protobuf),
-        .product(name: "GRPCCore", package: "grpc-swift-2", condition: tools),
-        // Has the core of HTTP/2 that all systems share. The product for Linux would bring a second BoringSSL.
-        .product(name: "GRPCNIOTransportHTTP2TransportServices", package: "grpc-swift-nio-transport", condition: tools),
-        .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf", condition: tools),
-        .product(name: "NIOCore", package: "swift-nio", condition: tools),
-        .product(name: "NIOHTTP2", package: "swift-nio-http2", condition: tools),
-        .product(name: "NIOPosix", package: "swift-nio", condition: tools),
-        .product(name: "NIOSSL", package: "swift-nio-ssl", condition: tools),
-        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle", condition: tools),
-      ],
-      exclude: ["generate", "grpc", "shoal"],
-      swiftSettings: settings
-    ),
-    .target(
-      name: "ShoalSimulator",
-      dependencies: ["ShoalCore", "ShoalSecurity", "ShoalStore"],
-      swiftSettings: settings
-    ),
-    .target(
-      name: "ShoalCharts",
-      resources: [.embedInCode("Page/page.html"), .embedInCode("Page/page.css"), .embedInCode("Page/page.js")],
-      swiftSettings: settings),
-    .executableTarget(
-      name: "ShoalCLI",
-      dependencies: [
-        "Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions", "ShoalSecurity",
-        .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
-        .product(name: "Logging", package: "swift-log"),
-      ],
-      swiftSettings: settings
-    ),
-    .executableTarget(
-      name: "ShoalBench",
-      dependencies: [
-        "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity",
-        "ShoalSimulator",
-        "ShoalStore", "ShoalTesting", "AllocationCounter", "EngineWorkload", "PlayedFaults", "Programs",
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
-      ],
-      path: "bench",
-      exclude: ["results", "rivals", "RESULTS.md"],
-      resources: [.embedInCode("goals.json")],
-      swiftSettings: settings
-    ),
-    .executableTarget(
-      name: "ShoalBenchTLS",
-      dependencies: [
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "NIOTLS", package: "swift-nio"),
-        .product(name: "NIOSSL", package: "swift-nio-ssl", condition: tools),
-      ],
-      path: "bench/rivals/tls",
-      swiftSettings: settings
-    ),
-    .executableTarget(
-      name: "ShoalDemo", dependencies: ["Shoal"], path: "Examples/Demo", swiftSettings: exampleSettings),
-    .executableTarget(name: "Hello", dependencies: ["Shoal"], path: "Examples/Hello", swiftSettings: exampleSettings),
-    .executableTarget(name: "Chat", dependencies: ["Shoal"], path: "Examples/Chat", swiftSettings: exampleSettings),
-    .executableTarget(
-      name: "Orders",
-      dependencies: ["Shoal", .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")],
-      path: "Examples/Orders", swiftSettings: exampleSettings
-    ),
-    .executableTarget(
-      name: "Baskets",
-      dependencies: ["Shoal", .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")],
-      path: "Examples/Baskets", swiftSettings: exampleSettings
-    ),
-    .executableTarget(
-      name: "Carts",
-      dependencies: [
-        "Shoal", "ShoalActors", .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-      ],
-      path: "Examples/Carts", swiftSettings: exampleSettings
-    ),
-    .executableTarget(
-      name: "Nightly",
-      dependencies: ["Shoal", .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")],
-      path: "Examples/Nightly", swiftSettings: exampleSettings
-    ),
-    .executableTarget(
-      name: "StoreService",
-      dependencies: ["Shoal", "ShoalAdmin", .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")],
-      path: "Examples/StoreService", swiftSettings: exampleSettings
-    ),
-    .executableTarget(
-      name: "Training", dependencies: ["Shoal"], path: "Examples/Training", swiftSettings: exampleSettings),
-    .executableTarget(
-      name: "Inference", dependencies: ["Shoal"], path: "Examples/Inference", swiftSettings: exampleSettings),
-    .executableTarget(
-      name: "Swarm", dependencies: ["Shoal", "ShoalCRDT", "ShoalRecipes"], path: "Examples/Swarm",
-      swiftSettings: exampleSettings),
-    .executableTarget(
-      name: "Mail",
-      dependencies: [
-        "Shoal", "ShoalRecipes", .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-        .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
-      ],
-      path: "Examples/Mail", swiftSettings: exampleSettings
-    ),
-    .executableTarget(
-      name: "Registers",
-      dependencies: [
-        "ShoalRaft", .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
-      ],
-      path: "Examples/Registers", swiftSettings: exampleSettings
-    ),
-    .executableTarget(
-      name: "RedisStorage",
-      dependencies: [
-        "Shoal", .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
-      ],
-      path: "Examples/RedisStorage", swiftSettings: exampleSettings
-    ),
-    .target(name: "AllocationCounter", path: "Tests/AllocationCounter"),
-    .target(
-      name: "PlayedFaults",
-      dependencies: ["Shoal", "ShoalCore", .product(name: "NIOCore", package: "swift-nio")],
-      path: "Tests/PlayedFaults", swiftSettings: settings),
-    .target(
-      name: "RaftCampaign", dependencies: ["Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator"],
-      path: "Tests/RaftCampaign", swiftSettings: settings),
-    .target(
-      name: "TestSupport",
-      dependencies: [
-        "Shoal", .product(name: "Logging", package: "swift-log"), .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-      ],
-      path: "Tests/TestSupport", swiftSettings: settings),
-    .target(name: "Programs", path: "Tests/Programs", swiftSettings: settings),
-    .target(
-      name: "EngineWorkload", dependencies: ["ShoalCore"], path: "Tests/EngineWorkload", swiftSettings: settings
-    ),
-    .executableTarget(
-      name: "AllocationProbe", dependencies: ["AllocationCounter", "EngineWorkload", "ShoalCore"],
-      path: "Tests/Allocations",
-      swiftSettings: settings
-    ),
-    .testTarget(
-      name: "ShoalCoreTests", dependencies: ["TestSupport", "ShoalCore", "ShoalSimulator"], swiftSettings: testSettings),
-    .testTarget(
-      name: "ShoalStoreTests", dependencies: ["TestSupport", "ShoalStore", "ShoalCore", "ShoalSimulator"],
-      swiftSettings: testSettings
-    ),
-    .testTarget(
-      name: "ShoalSecurityTests", dependencies: ["TestSupport", "ShoalSecurity", "ShoalCore", "CSodium"],
-      resources: [.copy("Vectors")],
-      swiftSettings: testSettings
-    ),
-    .testTarget(
-      name: "ShoalSimulatorTests", dependencies: ["TestSupport", "ShoalSimulator", "ShoalCore", "ShoalStore"],
-      exclude: ["Baseline/timelines", "Baseline/traces.txt", "Baseline/thousand.txt"],
-      swiftSettings: testSettings
-    ),
-    .testTarget(
-      name: "ShoalTests",
-      dependencies: [
-        "TestSupport", "Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting",
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOEmbedded", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-        .product(name: "InMemoryTracing", package: "swift-distributed-tracing"),
-        .product(name: "Tracing", package: "swift-distributed-tracing"),
-      ],
-      swiftSettings: testSettings
-    ),
-    .testTarget(
-      name: "ShoalTestingTests",
-      dependencies: [
-        "TestSupport", "ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes",
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "NIOCore", package: "swift-nio"),
-      ],
-      swiftSettings: testSettings
-    ),
-    .testTarget(
-      name: "ShoalActorsTests",
-      dependencies: [
-        "TestSupport", "ShoalActors", "Shoal", "ShoalTesting",
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
-        .product(name: "InMemoryTracing", package: "swift-distributed-tracing"),
-        .product(name: "Tracing", package: "swift-distributed-tracing"),
-        .product(name: "MetricsTestKit", package: "swift-metrics"),
-      ],
-      swiftSettings: testSettings
-    ),
-    .testTarget(
-      name: "ShoalCRDTTests",
-      dependencies: [
-        "TestSupport", "ShoalCRDT", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalTesting",
-        .product(name: "Logging", package: "swift-log"),
-      ],
-      swiftSettings: testSettings
-    ),
-    .testTarget(
-      name: "ShoalRaftTests",
-      dependencies: [
-        "TestSupport", "RaftCampaign", "Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator", "ShoalTesting",
-      ],
-      swiftSettings: testSettings),
+    library("ShoalSecurity", ["CSodium", "ShoalCore"]),
+    library("ShoalStore", ["ShoalCore"], deque, heap),
+    library(
+      "Shoal", ["CResolver", "ShoalCore", "ShoalSecurity", "ShoalStore"], deque, nio, http, logging, lifecycle, tracing,
+      metrics),
+    library("ShoalRecipes", ["Shoal"]),
+    library(
+      "ShoalCRDT", ["Shoal"], products("HashTreeCollections", of: "swift-collections"), logging, lifecycle,
+      packageAccess: false),
+    library("ShoalRaft", ["Shoal"], nioCore, packageAccess: false),
+    library("ShoalActors", ["Shoal"], deque, tracing, metrics),
+    library("ShoalTesting", ["Shoal", "ShoalCore", "ShoalSecurity", "ShoalStore"], deque, heap, nio, logging),
+    library("ShoalCompression", ["CZlib", "Shoal", "ShoalCore"]),
+    library("ShoalDisk", ["CShoalSQLite", "Shoal"]),
+    library(
+      "ShoalOptions", ["Shoal", "ShoalCompression", .target(name: "ShoalDisk", condition: .when(traits: ["Disk"]))],
+      options, logging, products("Yams", of: "Yams", when: tools)),
+    library("ShoalConfiguration", ["Shoal", "ShoalOptions"], options, configurationFiles, logging),
+    library(
+      "ShoalAdmin", ["Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], heap,
+      products("Hummingbird", "HummingbirdCore", of: "hummingbird", when: tools),
+      products("InMemoryTracing", of: "swift-distributed-tracing", when: tools), tls, tracing, nio, http, logging,
+      lifecycle, pages: pageFiles),
+    library(
+      "ShoalGRPC", ["Shoal", "ShoalCore"], ["ShoalAdmin", "ShoalRecipes"].map { .target(name: $0, condition: tools) },
+      products("SwiftProtobuf", of: "swift-protobuf", when: .when(traits: ["GRPC"])),
+      products("GRPCCore", of: "grpc-swift-2", when: tools),
+      // Has the core of HTTP/2 that all systems share. The product for Linux would bring a second BoringSSL.
+      products("GRPCNIOTransportHTTP2TransportServices", of: "grpc-swift-nio-transport", when: tools),
+      products("GRPCProtobuf", of: "grpc-swift-protobuf", when: tools),
+      products("NIOCore", "NIOPosix", of: "swift-nio", when: tools),
+      products("NIOHTTP2", of: "swift-nio-http2", when: tools), tls,
+      products("ServiceLifecycle", of: "swift-service-lifecycle", when: tools), exclude: ["generate", "grpc", "shoal"]),
+    library("ShoalSimulator", ["ShoalCore", "ShoalSecurity", "ShoalStore"]),
+    library("ShoalCharts", pages: ["page.html", "page.css", "page.js"]),
+    program(
+      "ShoalCLI", ["Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions", "ShoalSecurity"],
+      arguments, logging),
+    example("Hello"),
+    example("ShoalDemo", folder: "Demo"),
   ]
 )
 
+// The benchmark. Tests use its supporting modules too.
+package.targets += [
+  .executableTarget(
+    name: "ShoalBench",
+    dependencies: [
+      "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity",
+      "ShoalSimulator",
+      "ShoalStore", "ShoalTesting", "AllocationCounter", "EngineWorkload", "PlayedFaults", "Programs",
+    ] + nio + logging + arguments,
+    path: "bench", exclude: ["results", "rivals", "Support", "RESULTS.md"], resources: [.embedInCode("goals.json")],
+    swiftSettings: settings),
+  program("ShoalBenchTLS", nio, products("NIOTLS", of: "swift-nio"), tls, path: "bench/rivals/tls"),
+  .target(name: "AllocationCounter", path: "bench/Support/AllocationCounter"),
+  library("EngineWorkload", ["ShoalCore"], in: "bench/Support"),
+  library("PlayedFaults", ["Shoal", "ShoalCore"], nioCore, in: "bench/Support"),
+  library("Programs", in: "bench/Support"),
+]
+
+package.targets += [
+  library("TestSupport", ["Shoal"], logging, nio, in: "Tests/Support"),
+  library("RaftCampaign", ["Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator"], in: "Tests/Support"),
+  library("ReplicaModeling", ["ShoalCore", "ShoalStore"], in: "Tests/Support"),
+  program(
+    "AllocationProbe", ["AllocationCounter", "EngineWorkload", "ShoalCore"], path: "Tests/Support/AllocationProbe"),
+  tests("ShoalCoreTests", ["ShoalCore", "ShoalSimulator"]),
+  tests("ShoalStoreTests", ["ReplicaModeling", "ShoalStore", "ShoalCore", "ShoalSimulator"]),
+  tests("ShoalSecurityTests", ["ShoalSecurity", "ShoalCore", "CSodium"], resources: [.copy("Vectors")]),
+  tests(
+    "ShoalSimulatorTests", ["ShoalSimulator", "ShoalCore", "ShoalStore"],
+    exclude: ["Baseline/timelines", "Baseline/traces.txt", "Baseline/thousand.txt"]),
+  tests(
+    "ShoalTests", ["Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting"], nio,
+    products("NIOEmbedded", of: "swift-nio"), logging, lifecycle, testTracing),
+  tests("ShoalTestingTests", ["ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes"], logging, nioCore),
+  tests("ShoalActorsTests", ["ShoalActors", "Shoal", "ShoalTesting"], nio, logging, testTracing, testMetrics),
+  tests("ShoalCRDTTests", ["ShoalCRDT", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalTesting"], logging),
+  tests("ShoalRaftTests", ["RaftCampaign", "Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator", "ShoalTesting"]),
+]
+
 // These tests need the trait Tools, which a manifest cannot ask for. The Makefile sets the variable beside the trait.
 if Context.environment["SHOAL_ALL_TESTS"] != nil {
-  let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
-  let shared: [Target.Dependency] = ["Programs", "Shoal", "ShoalCore", "TestSupport", logging]
+  let shared: [Target.Dependency] = ["Programs", "Shoal", "ShoalCore"] + logging
   package.targets += [
-    .testTarget(
-      name: "ShoalAdminTests",
-      dependencies: shared + [
-        "ShoalAdmin", "ShoalConfiguration", "ShoalDisk", "ShoalOptions", "ShoalRecipes", "ShoalStore", "ShoalTesting",
-        .product(name: "Configuration", package: "swift-configuration", condition: configuration),
-      ],
-      swiftSettings: testSettings),
-    .testTarget(
-      name: "ShoalBenchTests",
-      dependencies: shared + [
-        "ShoalBench", "ShoalSimulator",
-        .product(name: "ArgumentParser", package: "swift-argument-parser", condition: tools),
-      ],
-      swiftSettings: testSettings),
-    .testTarget(name: "FieldProgramTests", dependencies: ["FieldProgram"], swiftSettings: testSettings),
+    tests(
+      "ShoalAdminTests", shared,
+      ["ShoalAdmin", "ShoalConfiguration", "ShoalDisk", "ShoalOptions", "ShoalRecipes", "ShoalStore", "ShoalTesting"],
+      configurationFiles),
+    tests("ShoalBenchTests", shared, ["ShoalBench", "ShoalSimulator"], arguments),
+    tests("FieldProgramTests", ["FieldProgram"], path: "Tests/Support/FieldProgramTests"),
     // Only the tests of the next two targets wait for real sockets and processes, and only they are ever retried.
-    .testTarget(
-      name: "SystemTests",
-      dependencies: shared + [
-        "PlayedFaults", "ShoalActors", "ShoalAdmin", "ShoalBench", "ShoalCRDT", "ShoalOptions", "ShoalRaft",
-        "ShoalRecipes", "ShoalSecurity", "ShoalTesting",
-        .product(name: "CoreMetrics", package: "swift-metrics"),
-        .product(name: "MetricsTestKit", package: "swift-metrics"),
-        .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOHTTP1", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-        .product(name: "InMemoryTracing", package: "swift-distributed-tracing"),
-        .product(name: "Tracing", package: "swift-distributed-tracing"),
-      ],
-      swiftSettings: testSettings),
-    .testTarget(
-      name: "FieldTests",
-      dependencies: shared + ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
-      exclude: ["consul.py", "sidecar.py", "registers.py"]
-        + ["calls", "confirmation", "fuzz", "load"].map { "GRPC/\($0).py" },
-      swiftSettings: testSettings),
-    .executableTarget(
-      name: "FieldProgram", dependencies: shared + ["ShoalActors", "ShoalRecipes"], path: "Tests/FieldProgram",
-      swiftSettings: settings),
-    .executableTarget(
-      name: "FencingWorker", dependencies: ["Shoal", "ShoalCore", logging], path: "Tests/FencingWorker",
-      swiftSettings: settings),
+    tests(
+      "SystemTests", shared,
+      ["PlayedFaults", "ShoalActors", "ShoalAdmin", "ShoalBench", "ShoalCRDT", "ShoalOptions", "ShoalRaft"],
+      ["ShoalRecipes", "ShoalSecurity", "ShoalTesting"], testMetrics, nio, http, lifecycle, testTracing,
+      exclude: ["Field"]),
+    tests(
+      "FieldTests", shared, ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
+      path: "Tests/SystemTests/Field",
+      exclude: ["consul", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/fuzz", "GRPC/load"].map {
+        "\($0).py"
+      }),
+    program(
+      "FieldProgram", shared, ["TestSupport", "ShoalActors", "ShoalRecipes"], path: "Tests/Support/FieldProgram"),
+    program("FencingWorker", ["Shoal", "ShoalCore"], logging, path: "Tests/Support/FencingWorker"),
+  ]
+  // The examples are a package of their own. The tests run them from this build, so that Shoal is compiled only once.
+  package.targets += [
+    example("Chat"), example("Inference"), example("Training"), example("Orders", lifecycle),
+    example("Nightly", lifecycle),
+    example("Carts", ["ShoalActors"], lifecycle), example("Mail", ["ShoalRecipes"], lifecycle, nio),
+    example("StoreService", ["ShoalAdmin"], lifecycle), example("RedisStorage", nio),
+    example("Swarm", ["ShoalCRDT", "ShoalRecipes"]), example("Registers", ["ShoalRaft"], nio),
   ]
 }
 

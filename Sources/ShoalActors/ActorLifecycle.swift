@@ -101,6 +101,8 @@ extension ActorLifecycle {
 
   /// Runs `body` on this actor, and logs its error.
   private nonisolated func logging(_ message: String, _ body: @Sendable (isolated Self) async throws -> Void) async {
-    do { try await whenLocal(body) } catch { actorSystem.mesh?.complain(message, about: ("type", id.type), reason: "\(error)") }
+    do { try await whenLocal(body) } catch {
+      actorSystem.mesh?.complain(message, about: ("type", id.type), reason: "\(error)")
+    }
   }
 }

@@ -25,7 +25,8 @@ struct ReplicaModelTests {
   @Test(
     "without any one of the rules, the search finds a loss", .enabled(if: isOptimised),
     arguments: [
-      (ReplicaModel.Flaw.dropsWithoutProof, longAbsence, "no member has"), (.leavesAtOnce, scaleDown, "restarts without"),
+      (ReplicaModel.Flaw.dropsWithoutProof, longAbsence, "no member has"),
+      (.leavesAtOnce, scaleDown, "restarts without"),
       (.forgetsEligible, all, "restarts without"), (.hearsTooFew, majority, "the owner lacks"),
     ])
   func needed(flaw: ReplicaModel.Flaw, limits: ReplicaModel.Limits, promise: String) {

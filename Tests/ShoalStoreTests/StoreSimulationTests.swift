@@ -321,9 +321,9 @@ struct StoreSimulationTests {
         && text(call(200 + number, .get, on: "large:\(number)", at: "node-1", in: world)) == "\(number)"
     }
     let both = text(call(300, .get, on: "both", at: "node-2", in: world))
-      #expect(found == 20)
-      #expect(both == "second")
-      #expect(call(301, .get, on: "removed", at: "node-3", in: world) == .found(nil))
+    #expect(found == 20)
+    #expect(both == "second")
+    #expect(call(301, .get, on: "removed", at: "node-3", in: world) == .found(nil))
   }
 
   @Test(

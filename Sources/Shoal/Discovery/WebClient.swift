@@ -76,9 +76,11 @@ package struct WebClient: Sendable {
     let call = HTTPCall(
       request.method, request.target, host: request.url.host ?? "", port: UInt16(clamping: request.url.port ?? 80),
       headers: request.headers, body: request.body)
-    do { return try await call.perform(timeout: .seconds(SeedSource.patience), bodyLimit: SeedSource.pageLimit) } catch {
+    do { return try await call.perform(timeout: .seconds(SeedSource.patience), bodyLimit: SeedSource.pageLimit) } catch
+    {
       switch error {
-      case .timeout, .unreachable(ChannelError.connectTimeout): throw SeedFailure("the server took over \(SeedSource.patience) s")
+      case .timeout, .unreachable(ChannelError.connectTimeout):
+        throw SeedFailure("the server took over \(SeedSource.patience) s")
       case .unreachable(let cause): throw SeedFailure("the server cannot be reached: \(cause)")
       case .closed: throw SeedFailure("the server closed the connection before the page was whole")
       case .invalid(let cause): throw cause

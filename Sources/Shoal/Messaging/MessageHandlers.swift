@@ -219,7 +219,9 @@ public struct MessageHandlers: Sendable {
   }
 
   /// Registers a handler that a layer above the member looks up with `updateHandler(_:)`.
-  mutating func setUpdateHandler(named name: String, _ handler: @escaping UpdateHandler) { updates[name] = Entry(handler) }
+  mutating func setUpdateHandler(named name: String, _ handler: @escaping UpdateHandler) {
+    updates[name] = Entry(handler)
+  }
 
   // MARK: Handlers for the end of a session
 

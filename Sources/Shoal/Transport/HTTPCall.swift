@@ -31,7 +31,8 @@ package struct HTTPCall: Sendable {
   private let body: Data
 
   /// - Parameter headers: further headers; a `Host` header replaces the usual one.
-  package init(_ method: String, _ target: String, host: String, port: UInt16, headers: [(String, String)], body: Data) {
+  package init(_ method: String, _ target: String, host: String, port: UInt16, headers: [(String, String)], body: Data)
+  {
     (server, self.body) = (HostPort(host: host, port: port), body)
     var fields: HTTPHeaders = ["Host": "\(server)", "Connection": "close"]
     if method != "GET" || !body.isEmpty { fields.add(name: "Content-Length", value: "\(body.count)") }

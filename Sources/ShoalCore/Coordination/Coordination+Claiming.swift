@@ -26,7 +26,8 @@ extension Coordination {
     if context.settings.quorum != .none, lease?.isHeld != true { return true }
     // With a quorum, the highest known epoch may belong to another member's failed attempt to coordinate. So compare
     // only with the epochs of coordinators that this member has followed.
-    return isForced || reign.epoch < (context.settings.quorum == .none ? context.members.highestEpoch : terms.highestEpoch)
+    return isForced
+      || reign.epoch < (context.settings.quorum == .none ? context.members.highestEpoch : terms.highestEpoch)
   }
 
   /// Whether an operator wants this member to begin a new epoch as coordinator.
@@ -159,7 +160,8 @@ extension Coordination {
     guard let last = terms.history.reigns.last else {
       // With a quorum, the highest known epoch may belong to a failed attempt to coordinate. So look only at the epochs
       // of coordinators that this member has followed.
-      return (context.settings.quorum == .none ? context.members.highestEpoch : terms.highestEpoch) == 0 ? .first : .other
+      return (context.settings.quorum == .none ? context.members.highestEpoch : terms.highestEpoch) == 0
+        ? .first : .other
     }
     if let end = last.end { return end }
     // This member still follows the previous coordinator. That one has stopped coordinating, so that this member can

@@ -26,7 +26,11 @@ extension Coordination {
     else {
       return voterQueries.resetSuccession()
     }
-    if voterQueries.countSuccession() > Self.successorPeriods { adoptFirst(seats, in: &context) } else { askForSeats(in: &context) }
+    if voterQueries.countSuccession() > Self.successorPeriods {
+      adoptFirst(seats, in: &context)
+    } else {
+      askForSeats(in: &context)
+    }
   }
 
   /// The dead member that may have chosen the first voters behind a network partition, so that no other member may.

@@ -64,7 +64,8 @@ extension Coordination {
     isSuspended = false
     // The strategy may be unable to elect any other member, so an abdication also ends after a vacancy.
     let flags = context.members.me.flags
-    if flags.contains(.abdicated), terms.highestEpoch > operators.abdicatedAfter || terms.vacantPeriods >= Self.abdicationPeriods
+    if flags.contains(.abdicated),
+      terms.highestEpoch > operators.abdicatedAfter || terms.vacantPeriods >= Self.abdicationPeriods
     {
       change(flags: flags.subtracting(.abdicated), in: &context)
     }

@@ -72,7 +72,7 @@ struct ExampleTests {
   }
 
   @Test("no item is lost out of baskets whose servers are killed and restarted")
-  func baskets() async throws { try await Self.run("Baskets", ["3000"], signal: nil) {} }
+  func baskets() async throws { try await Self.run("Carts", ["3000", "--baskets"], signal: nil) {} }
 
   @Test("no item is lost, or there twice, in carts that are actors, while their processes are killed and restarted")
   func carts() async throws { try await Self.run("Carts", ["3000"], signal: nil) {} }

@@ -7,7 +7,7 @@ import Testing
 struct InterruptedExampleTests {
   @Test(
     "the servers of an example end with it, when Ctrl-C interrupts it and when it is killed",
-    arguments: ["Baskets", "Carts", "Mail", "Orders"], [SIGINT, SIGKILL])
+    arguments: ["Carts", "Mail", "Orders"], [SIGINT, SIGKILL])
   func ending(_ name: String, by signal: Int32) async throws {
     try await withFolder { folder in
       // On a terminal, a program writes each line at once.

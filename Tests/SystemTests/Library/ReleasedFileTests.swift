@@ -6,7 +6,7 @@ import ShoalRaft
 import TestSupport
 import Testing
 
-/// The files that Tests/Releases/0.4.swift wrote with release 0.4.0 open whole.
+/// The files that Tests/Support/Releases/0.4.swift wrote with release 0.4.0 open whole.
 @Suite(.timeLimit(.minutes(5))) struct ReleasedFileTests {
   private struct Journal: RaftStateMachine, Codable {
     static let name = "journal"
@@ -27,7 +27,7 @@ import Testing
   private func withMembers(_ names: [String], test: ([Mesh], _ isSecond: Bool) async throws -> Void) async throws {
     try await withFolder { folder in
       try FileManager.default.copyItem(
-        atPath: "\(ProjectFile.root)/Tests/Releases/0.4-files", toPath: "\(folder)/files")
+        atPath: "\(ProjectFile.root)/Tests/Support/Releases/0.4-files", toPath: "\(folder)/files")
       let key = try ClusterKey.generate()
       for isSecond in [false, true] {
         var members: [Mesh] = []
@@ -49,7 +49,7 @@ import Testing
     arguments: [["a", "b"], ["b", "c"], ["c", "a"]])
   func raft(names: [String]) async throws {
     let id = try JSONDecoder().decode(
-      RaftCommandID.self, from: Data(ProjectFile.text("Tests/Releases/0.4-files/first-command.json").utf8))
+      RaftCommandID.self, from: Data(ProjectFile.text("Tests/Support/Releases/0.4-files/first-command.json").utf8))
     try await withMembers(names) { members, isSecond in
       let lines = (1...40).map { "line \($0)" } + (isSecond ? ["new"] : [])
       for journal in members.map({ $0.raft(Journal.self) }) {

@@ -36,7 +36,8 @@ final class StorelessLayer: StoreSource {
     if let facts = facts(among: living) {
       health.layers.findings += facts.findings
     } else if let other = living.first(where: \.runsPlacement) {
-      health.layers.caveat = "\(health.name) runs without placement, and does not know the state of keys; ask \(other.name)."
+      health.layers.caveat =
+        "\(health.name) runs without placement, and does not know the state of keys; ask \(other.name)."
     }
   }
 

@@ -141,7 +141,9 @@ extension Broadcaster {
   private mutating func fail(_ member: NodeID, in id: UInt64, _ failure: BroadcastFailure, now: Instant) {
     guard inFlight[id]?.settle(member) == true else { return }
     inFlight[id]?.failed.append((member, failure))
-    if let broadcast = inFlight[id], broadcast.isOwn, !broadcast.isOrdered { numbers.skip(broadcast.publication.key.number, for: member) }
+    if let broadcast = inFlight[id], broadcast.isOwn, !broadcast.isOrdered {
+      numbers.skip(broadcast.publication.key.number, for: member)
+    }
     report(id, now: now)
   }
 

@@ -126,7 +126,10 @@ struct InboundPublications {
 
   // MARK: Putting publications in order
 
-  private mutating func sort(_ arrival: InboundPublication, now: Instant, timers: inout TimerTable<BroadcastTimer>, into outbox: inout BroadcastOutbox) {
+  private mutating func sort(
+    _ arrival: InboundPublication, now: Instant, timers: inout TimerTable<BroadcastTimer>,
+    into outbox: inout BroadcastOutbox
+  ) {
     let publication = arrival.envelope.publication
     let publisher = publication.key.publisher
     var hold: WindowShare? = arrival.hold

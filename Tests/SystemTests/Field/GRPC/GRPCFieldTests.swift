@@ -15,7 +15,7 @@ import Testing
       try await AgentProcess.run(named: "a", in: "\(folder)/a", options) { a in
         try await AgentProcess.run(named: "b", in: "\(folder)/b", options + ["--seed", a.endpoint]) { b in
           _ = try await PythonProgram.run(
-            try ProjectFile.text("Tests/FieldTests/GRPC/calls.py"), in: folder,
+            try ProjectFile.text("Tests/SystemTests/Field/GRPC/calls.py"), in: folder,
             environment: [
               "SHOAL_TEST_A": a.grpc, "SHOAL_TEST_B": b.grpc, "SHOAL_TEST_TOKEN": token, "SHOAL_TEST_READER": reader,
               "SHOAL_TEST_B_PROCESS": "\(b.program.processID)",
@@ -30,7 +30,7 @@ import Testing
     try await withFolder { folder in
       try await AgentProcess.run(named: "a", in: "\(folder)/a") { a in
         _ = try await PythonProgram.run(
-          try ProjectFile.text("Tests/FieldTests/GRPC/load.py"), in: folder,
+          try ProjectFile.text("Tests/SystemTests/Field/GRPC/load.py"), in: folder,
           environment: ["SHOAL_TEST_A": a.grpc, "SHOAL_TEST_ADMIN": "\(a.admin)", "SHOAL_TEST_TOKEN_FILE": a.tokenFile])
       }
     }
@@ -50,7 +50,7 @@ import Testing
           let choices = ProcessInfo.processInfo.environment.filter { $0.key.hasPrefix("SHOAL_FUZZ_") }
           print(
             try await PythonProgram.run(
-              try ProjectFile.text("Tests/FieldTests/GRPC/fuzz.py"), in: folder,
+              try ProjectFile.text("Tests/SystemTests/Field/GRPC/fuzz.py"), in: folder,
               environment: agents.merging(choices) { $1 }))
         }
       }
@@ -65,7 +65,7 @@ import Testing
         try await AgentProcess.run(named: "b", in: "\(folder)/b", options + ["--seed", a.endpoint]) { b in
           try await AgentProcess.run(named: "c", in: "\(folder)/c", options + ["--seed", a.endpoint]) { c in
             _ = try await PythonProgram.run(
-              try ProjectFile.text("Tests/FieldTests/GRPC/confirmation.py"), in: folder,
+              try ProjectFile.text("Tests/SystemTests/Field/GRPC/confirmation.py"), in: folder,
               environment: [
                 "SHOAL_TEST_A": a.grpc, "SHOAL_TEST_ADMIN": "\(a.admin)", "SHOAL_TEST_TOKEN_FILE": a.tokenFile,
                 "SHOAL_TEST_B_PROCESS": "\(b.program.processID)", "SHOAL_TEST_C_PROCESS": "\(c.program.processID)",

@@ -36,7 +36,7 @@ extension FieldTests {
       try await FieldNetwork.run { network in
         try network.addMachine("n1", "10.77.0.1")
         try network.startScript(
-          "exec python \(FieldNetwork.project)/Tests/FieldTests/consul.py", on: "n1", as: "consul")
+          "exec python \(FieldNetwork.project)/Tests/SystemTests/Field/consul.py", on: "n1", as: "consul")
         try await network.until("the mock answers") { network.succeeds("curl -s 127.0.0.1:8500", on: "n1") }
         for (name, port) in [("a", 7946), ("b", 7956)] {
           try network.startScript(
@@ -59,7 +59,7 @@ extension FieldTests {
       try await FieldNetwork.run { network in
         try await network.startCluster(["n1"])
         try network.startScript(
-          "exec python \(FieldNetwork.project)/Tests/FieldTests/consul.py", on: "n1", as: "consul")
+          "exec python \(FieldNetwork.project)/Tests/SystemTests/Field/consul.py", on: "n1", as: "consul")
         try await network.until("the mock answers") { network.succeeds("curl -s 127.0.0.1:8500", on: "n1") }
         for (number, token) in ["secret", "without-node-read", "unknown"].enumerated() {
           try network.startScript(

@@ -133,7 +133,8 @@ final class FieldNetwork {
       inside(try #require(machines[name])) + limited + [
         program, "agent", "--name", name, "--preset", preset,
       ]
-        + (options.contains("--key-file") ? [] : ["--insecure"]) + options, environment: ["HOME": "\(folder)/\(name)"], errors: log ?? .handle(handle))
+        + (options.contains("--key-file") ? [] : ["--insecure"]) + options, environment: ["HOME": "\(folder)/\(name)"],
+      errors: log ?? .handle(handle))
   }
 
   /// Starts any other program on a machine, which ends with the test.
@@ -244,7 +245,8 @@ final class FieldNetwork {
   }
 
   private static func run(_ command: [String], home: String = "/tmp") throws -> Answer {
-    let program = try FinishedProgram.runBlocking(["/usr/bin/env"] + command, environment: ["HOME": home, "PATH": path])
+    let program = try FinishedProgram.runBlocking(
+      ["/usr/bin/env"] + command, environment: ["HOME": home, "PATH": path])
     return Answer(isSuccess: program.isSuccess, text: program.text + program.errors)
   }
 

@@ -1,22 +1,32 @@
-import Foundation
-import Logging
-import ServiceLifecycle
 import Shoal
 import Synchronization
 
-/// Keeps shopping baskets in the memory of three processes, each basket in two of them. One process is killed, the
-/// others are restarted, and no item is lost.
-///
-///     swift run Baskets         puts 20,000 items into baskets
-///     swift run Baskets 50000   puts 50,000 items into baskets
-@main
-struct Baskets {
-  static func main() async throws {
-    let arguments = CommandLine.arguments.dropFirst()
-    if arguments.first == "serve" {
-      try await serve(Array(arguments.dropFirst()))
-    } else {
-      try await Shop(itemCount: arguments.first.flatMap { Int($0) } ?? 20_000).play()
+/// Keeps carts without actors or stores: the application copies partitions itself, where `Mesh.placement` tells it to.
+struct Baskets: CartService {
+  let mesh: Mesh
+
+  func add(_ number: Int, for customer: String) async -> Bool {
+    let _: Int = await ask(Item(customer: customer, number: number), about: customer)
+    return true
+  }
+
+  func items(of customer: String) async -> [Int] {
+    let items: [Item] = await ask(BasketQuestion(customer: customer), about: customer)
+    return items.map(\.number)
+  }
+
+  /// Sends a request to the owner of a customer's basket, and retries until there is an answer. An item that is put in
+  /// twice counts once.
+  private func ask<Answer: Codable & Sendable>(_ question: some Codable & Sendable, about customer: String) async
+    -> Answer
+  {
+    while true {
+      if let owner = mesh.placement.owner(of: customer),
+        let answer = try? await mesh.request(question, to: owner, expecting: Answer.self)
+      {
+        return answer
+      }
+      try? await Task.sleep(for: .milliseconds(20))
     }
   }
 }
@@ -28,12 +38,10 @@ struct BasketQuestion: Codable { var customer: String }
 struct PartitionQuestion: Codable { var partition: Int }
 struct NotOwner: Error, Codable {}
 
-/// Runs a process that keeps baskets, until it gets SIGTERM.
-func serve(_ arguments: [String]) async throws {
-  // Ends this process together with the process that started it: standard input closes then, even after a kill.
-  FileHandle.standardInput.readabilityHandler = { if $0.availableData.isEmpty { exit(0) } }
+/// Starts a member that keeps baskets.
+func startBasketServer(_ configuration: MeshConfiguration) async throws -> Mesh {
+  var configuration = configuration
   let shelf = Shelf()
-  var configuration = try configuration(arguments[0], seeds: [arguments[1]])
 
   // The owner of a basket puts an item into it, and answers when all other replicas of the basket have the item.
   configuration.handlers.onRequest(Item.self) { item, message in
@@ -71,7 +79,7 @@ func serve(_ arguments: [String]) async throws {
   }
 
   let mesh = try await Mesh.start(configuration)
-  let copying = Task {
+  Task {
     for await move in mesh.placement.moves {
       guard let source = move.source else {
         move.complete()
@@ -85,8 +93,7 @@ func serve(_ arguments: [String]) async throws {
       } catch { move.fail() }
     }
   }
-  try await ServiceGroup(services: [mesh], gracefulShutdownSignals: [.sigterm], logger: configuration.logger).run()
-  copying.cancel()
+  return mesh
 }
 
 /// Other members that have a replica of a partition, or are creating one.
@@ -110,13 +117,4 @@ final class Shelf: Sendable {
       numbers.map { Item(customer: customer, number: $0) }
     }
   }
-}
-
-func configuration(_ name: String, seeds: [String]) throws -> MeshConfiguration {
-  let key = try ClusterKey(base64: ProcessInfo.processInfo.environment["SHOAL_KEY"] ?? "")
-  var configuration = MeshConfiguration(name: name, key: key, bind: "127.0.0.1:0", seeds: seeds)
-  configuration.placement = PlacementConfiguration()
-  configuration.placement?.keepsData = true
-  configuration.logger.logLevel = .error
-  return configuration
 }

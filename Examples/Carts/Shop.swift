@@ -3,9 +3,16 @@ import Shoal
 import ShoalActors
 import Synchronization
 
+/// How the shop reaches the carts on its servers.
+protocol CartService: Sendable {
+  /// Returns false if it is unknown whether the item was added.
+  func add(_ item: Int, for customer: String) async throws -> Bool
+  func items(of customer: String) async throws -> [Int]
+}
+
 /// Starts three servers and puts items into carts while one server is killed and the others are restarted. Then
 /// compares the carts with what the calls have returned.
-struct Market {
+struct Shop {
   let itemCount: Int
   /// The program that the servers run until their restart; nil for this one.
   let formerProgram: URL?
@@ -19,13 +26,13 @@ struct Market {
     var configuration = try configuration("market", seeds: [])
     configuration.tags = ["weight": "0"]
     let mesh = try await Mesh.start(configuration)
-    let actors = try MeshActorSystem(mesh)
+    let carts: any CartService = Carts.usesBaskets ? Baskets(mesh: mesh) : try MeshActorSystem(mesh)
     var processes = try Self.servers.map { try start($0, seed: mesh.endpoint, program: formerProgram) }
     await waitForCopies(in: mesh)
     print("three servers run the carts of \(Self.customerCount) customers; putting \(itemCount) items into them")
 
     let sales = Sales()
-    let shopping = Task { await fillCarts(on: actors, sales) }
+    let shopping = Task { await fillCarts(on: carts, sales) }
     for (position, name) in Self.servers.enumerated() {
       let before = sales.count
       let former = mesh.member(named: name)?.id
@@ -41,7 +48,7 @@ struct Market {
     }
     await shopping.value
 
-    let isRight = try await check(sales, on: actors)
+    let isRight = try await check(sales, on: carts)
     for process in processes { process.terminate() }
     for process in processes { process.waitUntilExit() }
     await mesh.leave()
@@ -51,16 +58,13 @@ struct Market {
   private static func customer(of item: Int) -> String { "customer:\(item % customerCount)" }
 
   /// Puts items into carts, 32 at a time.
-  private func fillCarts(on actors: MeshActorSystem, _ sales: Sales) async {
+  private func fillCarts(on carts: any CartService, _ sales: Sales) async {
     await withTaskGroup(of: Void.self) { group in
       for _ in 0..<32 {
         group.addTask {
           while case let item = sales.next(), item < itemCount {
             do {
-              _ = try await actors.actor(Cart.self, Self.customer(of: item)).add(item)
-              sales.note(item, isSure: true)
-            } catch let error as ActorCallError where error.mayHaveRun {
-              sales.note(item, isSure: false)
+              sales.note(item, isSure: try await carts.add(item, for: Self.customer(of: item)))
             } catch { print("item \(item) was refused: \(error)") }
           }
         }
@@ -70,10 +74,10 @@ struct Market {
 
   /// Looks into all carts. An item must be there once when its call has returned, and at most once when the outcome of
   /// the call is unknown.
-  private func check(_ sales: Sales, on actors: MeshActorSystem) async throws -> Bool {
+  private func check(_ sales: Sales, on carts: any CartService) async throws -> Bool {
     var counts: [Int: Int] = [:]
     for number in 0..<min(Self.customerCount, itemCount) {
-      for item in try await actors.actor(Cart.self, Self.customer(of: number)).content { counts[item, default: 0] += 1 }
+      for item in try await carts.items(of: Self.customer(of: number)) { counts[item, default: 0] += 1 }
     }
     let lost = sales.sure.count { counts[$0] == nil }
     let twice = counts.values.count { $0 > 1 }
@@ -91,7 +95,7 @@ struct Market {
   private func start(_ name: String, seed: Endpoint, program: URL? = nil) throws -> Process {
     let process = Process()
     process.executableURL = program ?? Bundle.main.executableURL
-    process.arguments = ["serve", name, "\(seed)"]
+    process.arguments = ["serve", name, "\(seed)"] + (Carts.usesBaskets ? ["--baskets"] : [])
     process.standardInput = Pipe()  // closes when this process ends, which tells the server to end as well
     try process.run()
     return process

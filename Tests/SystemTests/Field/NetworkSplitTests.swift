@@ -26,7 +26,8 @@ extension OutageFieldTests {
         #expect(try reports(in: network, at: Self.minority).map(\.isSelf) == [false, false])
         try await network.until("the minority has no quorum") {
           let reports = try reports(in: network, at: Self.minority)
-          return reports.allSatisfy { $0.coordinator == nil && !$0.isSelf } && reports.contains { $0.state == "noQuorum" }
+          return reports.allSatisfy { $0.coordinator == nil && !$0.isSelf }
+            && reports.contains { $0.state == "noQuorum" }
         }
 
         try network.reunite(Self.minority)
@@ -37,9 +38,13 @@ extension OutageFieldTests {
     }
 
     private func startAgents(in network: FieldNetwork) async throws {
-      let (key, keyFile) = (try await FinishedProgram.run([BuiltPrograms.shoal, "keygen"]), network.folder + "/cluster.key")
-      try #require(FileManager.default.createFile(atPath: keyFile, contents: key.output, attributes: [.posixPermissions: 0o600]))
-      let common = ["--key-file", keyFile, "--lease", "1"] + ["host-0", "host-2", "host-3"].flatMap { ["--voter", $0] }
+      let (key, keyFile) = (
+        try await FinishedProgram.run([BuiltPrograms.shoal, "keygen"]), network.folder + "/cluster.key"
+      )
+      try #require(
+        FileManager.default.createFile(atPath: keyFile, contents: key.output, attributes: [.posixPermissions: 0o600]))
+      let common =
+        ["--key-file", keyFile, "--lease", "1"] + ["host-0", "host-2", "host-3"].flatMap { ["--voter", $0] }
       for (number, name) in Self.all.enumerated() {
         try network.addMachine(name, "10.77.0.\(number + 1)")
         let own = ["--state", "\(network.folder)/\(name).state"] + (number == 0 ? [] : ["--seed", FieldNetwork.seed])

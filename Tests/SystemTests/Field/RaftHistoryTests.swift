@@ -22,7 +22,7 @@ extension FieldTests {
       try await FieldNetwork.run { network in
         try ClusterKey.generate().base64.write(
           toFile: "\(network.folder)/cluster.key", atomically: true, encoding: .utf8)
-        let clients = ["python3", "\(FieldNetwork.project)/Tests/FieldTests/registers.py"]
+        let clients = ["python3", "\(FieldNetwork.project)/Tests/SystemTests/Field/registers.py"]
         for name in Self.names { try network.addMachine(name, "10.77.0.\(name.dropFirst())") }
         for name in Self.names {
           try Self.start(name, in: network)

@@ -2,7 +2,7 @@ import Foundation
 import Shoal
 import ShoalRecipes
 
-/// A Swift service that writes invoices with consecutive numbers, beside the programs in Tests/Invoices.
+/// A Swift service that writes invoices with consecutive numbers, beside the programs in Tests/Support/Invoices.
 package enum InvoiceService {
   struct Settings: Codable {
     let folder: String

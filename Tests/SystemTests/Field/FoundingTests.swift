@@ -38,7 +38,8 @@ extension FieldTests {
         for (number, name) in names.enumerated() {
           try network.addMachine(name, "10.77.0.\(number + 1)")
           try network.start(
-            ["python3", "\(FieldNetwork.project)/Tests/FieldTests/sidecar.py", "10.77.0.\(number + 1)"], on: name,
+            ["python3", "\(FieldNetwork.project)/Tests/SystemTests/Field/sidecar.py", "10.77.0.\(number + 1)"],
+            on: name,
             as: "\(name)-sidecar")
           try await network.until("the sidecar listens") { network.log(of: "\(name)-sidecar").contains("listening") }
           try network.on(

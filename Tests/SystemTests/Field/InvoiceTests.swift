@@ -62,9 +62,9 @@ extension FieldTests {
       try network.shoal(name, "status").isSuccess
     }
 
-    /// Starts the programs in Tests/Invoices, and the service.
+    /// Starts the programs in Tests/Support/Invoices, and the service.
     private func startPrograms(_ token: String, in network: FieldNetwork) throws {
-      let programs = "\(FieldNetwork.project)/Tests/Invoices"
+      let programs = "\(FieldNetwork.project)/Tests/Support/Invoices"
       let hosts = Self.agents.map(\.address).joined(separator: " ")
       let code = "--python_out=. --grpc_python_out=. -I \(FieldNetwork.project)/Sources/ShoalGRPC shoal/v1/shoal.proto"
       for (way, command) in [
