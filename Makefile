@@ -153,9 +153,9 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
-planted-bugs: ## Check that the campaigns with complete members find bugs planted in leave, recipes, an actor, each CRDT and durable topics; takes minutes.
+planted-bugs: ## Check that the tests find each bug of Tests/Support/PlantedBugs; ONLY=NAME selects some. Takes an hour.
 	@scripts/install
-	@.ci/planted-bugs
+	@.ci/planted-bugs '$(ONLY)'
 
 baseline: test-build ## Record the protocol's behaviour again after an intended change; tests compare against this baseline.
 	SHOAL_WRITE_BASELINE=1 $(TEST) --filter BaselineTests
@@ -219,6 +219,7 @@ nightly: ## Run what is too slow for `check`: campaigns with new random seeds, p
 		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \
 		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test; \
 		.ci/step "embedding" $(MAKE) embedding; \
+		.ci/step "examples" swift build --package-path Examples --scratch-path .build/examples; \
 		.ci/step "packages" $(MAKE) package'
 
 package: build ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them.

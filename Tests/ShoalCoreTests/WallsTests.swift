@@ -13,7 +13,7 @@ import Testing
     "ShoalStore": ["Map", "Messages", "Register", "Partition", "Stores", "Placement"],
     "Shoal": [
       "Primitives", "Runtime", "Observability", "Disk", "Transport", "Links", "Discovery", "Messaging", "Configuration",
-      "Driver", "Stores", "Backup", "Mesh", "Client",
+      "Driver", "Mesh", "Stores", "Client",
     ],
   ]
   /// The parts of an engine, each with the folder that alone may write its state.
@@ -89,12 +89,15 @@ import Testing
     #expect(shared.filter { $1 > 15 } == [:])
   }
 
-  @Test("no type of the library has more than 20 stored properties")
-  func storedProperties() throws {
-    let counts = Ownership(of: try Source.all(in: "Sources/Shoal")).types.mapValues(\.properties.count)
-    print("EngineDriver: \(counts["EngineDriver"] ?? 0) stored properties")
-    #expect(counts["EngineDriver"] ?? 0 > 10)
-    #expect(counts.filter { $1 > 20 } == [:])
+  @Test("only the folders of stores and of the client import ShoalStore, or reach for a member's stores")
+  func layers() throws {
+    let lower = try Source.all(in: "Sources/Shoal").filter { !["Stores", "Client"].contains($0.folder) }
+    #expect(lower.count > 100)
+    let names = ["import ShoalStore", " ShoalStore.", "configuration.placement", " placement.", " stores."]
+    #expect(
+      lower.flatMap { source in
+        source.code.filter { names.contains(where: $0.contains) }.map { "\(source.path): \($0)" }
+      } == [])
   }
 
   @Test(

@@ -1,7 +1,7 @@
 import Foundation
 
-/// Chooses how many fixed seeds a test plays. `make test` plays few. `make campaign` plays many, replays the long
-/// scenarios that once failed, and searches for the planted bugs that take long to find.
+/// Chooses how many fixed seeds a test plays. `make test` plays few. `make campaign` plays many, and replays the
+/// long scenarios that once failed.
 package enum LongSearch {
   package static let isOn = ProcessInfo.processInfo.environment["SHOAL_LONG_SEARCH"] != nil
 
