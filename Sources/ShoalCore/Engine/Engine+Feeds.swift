@@ -68,6 +68,16 @@ extension Engine {
     awaitFeed()
   }
 
+  /// Probes a seed node whose feed breaks in the middle of a mass join. If it has restarted, the joiners that it has yet
+  /// to admit form a second cluster with it, while the earlier ones would not probe it for seconds.
+  mutating func feedEnded(with peer: NodeID) {
+    guard context.phase == .admitted, dissemination.feed.hasJoined, dissemination.feed.isOpen(in: context),
+      let index = context.members.find(peer), context.members.status(index) == .alive,
+      let endpoint = context.members.endpoint(index), seeds.found.contains(endpoint)
+    else { return }
+    detector.probeNow(index, in: &context)
+  }
+
   /// Puts comparisons of member lists off while records are on their way, and plans a comparison for the time after.
   mutating func awaitFeed() { antiEntropy.hold(until: dissemination.feed.expectedUntil(in: context), in: &context) }
 }

@@ -276,7 +276,9 @@ extension Engine {
       seeds.dialEnded(id, hasAnswered: false)
       antiEntropy.repairEnded(id, in: &context)
     case .probing:
-      if failure == .wrongPeer, let target = detector.target(probedOn: id) { seeds.isReplaced(target, in: &context) }
+      if failure == .wrongPeer, let target = detector.target(probedOn: id) {
+        seeds.isReplaced(target, inMassJoin: dissemination.feed.hasJoined, in: &context)
+      }
       detector.probeStreamClosed(id, failure: failure, in: &context)
     case .dialingMetadata(let owner, _), .pullingMetadata(let owner, _):
       metadata.pullFailed(owner, on: id, in: &context)
@@ -290,8 +292,8 @@ extension Engine {
     // but answers late.
     case .dialingTunnel(let peer): if failure != .timedOut { admitter.dialled(peer, isPortOpen: false, in: &context) }
     case .answeringRequest(_, let peer): detector.streams.noteTrouble(with: peer, at: context.now)
-    case .accepted, .awaitingList, .dialingFeed, .feeding, .serving, .servingMetadata, .awaitingMetadata, .client:
-      break
+    case .feeding(let peer): feedEnded(with: peer)
+    case .accepted, .awaitingList, .dialingFeed, .serving, .servingMetadata, .awaitingMetadata, .client: break
     }
   }
 }

@@ -56,9 +56,10 @@ extension SeedSearch {
   }
 
   /// Looks for a seed at once, because another process has answered at its member's address. That process may have no
-  /// disk, and found a second quorum before the member is declared dead.
-  mutating func isReplaced(_ id: NodeID, in context: inout Context) {
-    guard context.phase == .admitted, context.settings.keepsClusterUID, nextRound != nil,
+  /// disk, and found a second quorum before the member is declared dead. In a mass join, it would take the remaining
+  /// joiners.
+  mutating func isReplaced(_ id: NodeID, inMassJoin: Bool, in context: inout Context) {
+    guard context.phase == .admitted, context.settings.keepsClusterUID || inMassJoin, nextRound != nil,
       let endpoint = context.members.find(id).flatMap({ context.members.endpoint($0) }), found.contains(endpoint),
       watch.isHeld(endpoint, in: context)
     else { return }

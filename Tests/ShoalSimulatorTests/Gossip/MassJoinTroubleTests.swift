@@ -16,6 +16,22 @@ import Testing
     return world
   }
 
+  @Test("joiners that leave soon after their seed node has restarted in a mass join are not declared dead")
+  func leaveAfterRestart() {
+    var conditions = NetworkConditions.lossy(percent: 5)
+    conditions.latency = .milliseconds(5)
+    let world = World(seed: 5_500_493, network: conditions)
+    let first = world.start(1)
+    _ = world.run(until: { $0.isOneView && $0.admittedCount == 1 }, limit: .seconds(60))
+    for number in 0..<34 { world.join("late-\(number)", through: first) }
+    let leavers = [0, 1, 5, 11, 14, 16, 19, 26, 32].map { "late-\($0)" }
+    world.schedule([
+      .at(.nanoseconds(284_153_870), .restart(.named(first), .stale)), .at(.milliseconds(939), .leave(.named(leavers))),
+    ])
+    world.run(for: .seconds(8))
+    #expect(world.verify().map(\.description) == [])
+  }
+
   @Test(
     "joiners that get no member list say so, elect no coordinator, and join when the seed node returns",
     arguments: [World.CrashKind.process, .power], 1...2)
