@@ -1,6 +1,7 @@
 #if Tools
 import ArgumentParser
 import Foundation
+import Programs
 import ShoalCore
 
 struct CompareCommand: ParsableCommand {

@@ -1,6 +1,6 @@
 import Shoal
 import ShoalCore
-@_spi(Testing) package import ShoalRaft
+@_spi(Testing) import ShoalRaft
 import ShoalSimulator
 
 /// One seeded run of a Raft group in the simulator: calls at all members under faults, and then a healed cluster.

@@ -31,7 +31,8 @@ package struct FinishedProgram: Sendable {
         errors: .handle(pipes[1].fileHandleForWriting))
     }
     // Reads both pipes at once, because the program would wait if one of them were full.
-    let (texts, reading) = (Mutex(["", ""]), DispatchGroup())
+    let texts = Mutex(["", ""])
+    let reading = DispatchGroup()
     for (number, pipe) in pipes.enumerated() {
       try pipe.fileHandleForWriting.close()
       reading.enter()
