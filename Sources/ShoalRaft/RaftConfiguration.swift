@@ -19,7 +19,7 @@ public struct RaftConfiguration: Sendable {
   /// Encodes commands and outputs. Default JSON. It must be able to read all that the group has stored.
   public var serializer: any MessageSerializer = JSONMessageSerializer()
   /// Has no effect.
-  @available(*, deprecated, message: "planted bugs are patches in Tests/PlantedBugs")
+  @available(*, deprecated, message: "planted bugs are patches in Tests/Support/PlantedBugs")
   @_spi(Testing) public var plantedBug: RaftBug?
 
   /// Creates the default settings.

@@ -40,7 +40,11 @@ struct PluginTests {
     } test: { cluster in
       let (mesh, queue) = (cluster[1], MailQueue(cluster[1]))
       _ = mesh.pluginContext(named: "mail").plugin { queue }
-      _ = mesh.pluginContext(named: "idle").plugin { Idle() }
+      _ = mesh.pluginContext(named: "idle").plugin {
+        // Health and metrics do not wait for a plug-in that is being created.
+        #expect(!mesh.metrics.isEmpty && !mesh.health.summary.isEmpty)
+        return Idle()
+      }
       try await mesh.clock.sleep(for: .seconds(5))
       #expect(mesh.health.level == .well && mesh.rolloutRisk == nil)
 

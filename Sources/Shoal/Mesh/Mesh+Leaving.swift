@@ -44,11 +44,12 @@ extension Mesh {
       try? await clock.sleep(for: min(timeLeft(), driver.configuration.gossip.interval))
       await handOver(within: timeLeft() * 9 / 10)
     }
-    // After `finishCalls`, the handlers are waited for again, because the last replies may not be in the outbox yet.
-    for phase in [LeavePhase.refuseRequests, .finishCalls] {
-      for layer in layers.all { await layer.leave(phase, within: timeLeft()) }
-      await driver.messages.receiver.finish(within: timeLeft())
-    }
+    let receiver = driver.messages.receiver
+    for layer in layers.all { await layer.leave(.refuseRequests, within: timeLeft()) }
+    await receiver.finish(within: timeLeft())
+    for layer in layers.all { await layer.leave(.finishCalls, within: timeLeft()) }
+    // Attached layers, such as actors, have taken calls until now, and the last replies may not be in the outbox yet.
+    if layers.all.count > layers.configured.count { await receiver.finish(within: timeLeft()) }
     for layer in layers.all { await layer.leave(.finishPlugins, within: timeLeft() / 2) }
     for layer in layers.all { await layer.leave(.finishWrites, within: timeLeft()) }
     let hasPublished = driver.gate.closeTopics()
@@ -102,7 +103,7 @@ extension Mesh {
     guard !leftBehind.isEmpty else { return }
     driver.logger.warning(
       "this member leaves before others have taken over from it; start it again, and drain it before it leaves",
-      metadata: leftBehind)
+      metadata: leftBehind.merging(["vote": "\(hasVoteToHandOver)"]) { $1 })
   }
 
   private static func waitForStop(_ events: Mailbox) async {

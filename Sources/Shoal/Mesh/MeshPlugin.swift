@@ -18,7 +18,7 @@ public protocol MeshPlugin: AnyObject, Sendable {
   /// The plug-in's metrics. They are part of `Mesh.metrics`, with the plug-in's name in the label `plugin`.
   var reportedMetrics: [MeshMetric] { get }
   /// The members that should not be stopped now, each with the reason. `shoal safe` at this member refuses their
-  /// restart, and so a rolling restart waits.
+  /// restart. Other members do not know these risks.
   var restartRisks: [NodeID: String] { get }
 }
 

@@ -6,13 +6,15 @@ import Synchronization
 final class RunningPlugins: MeshLayer {
   private let clock: MeshClock
   private let running = Mutex<[String: (plugin: any MeshPlugin, task: Task<Void, Never>)]>([:])
+  /// A copy of `running` for readers. The event loop is one, and must not wait while a new plug-in reads its file.
+  private let started = Mutex<[String: any MeshPlugin]>([:])
   /// The thread, and the number of writes that use it. It ends with the last write.
   private let disk = Mutex<(thread: (any DiskThread)?, writes: Int)>((nil, 0))
 
   init(clock: MeshClock) { self.clock = clock }
 
   private var all: [(name: String, plugin: any MeshPlugin)] {
-    running.withLock { $0.map { ($0.key, $0.value.plugin) } }.sorted { $0.0 < $1.0 }
+    started.withLock { $0.map { ($0.key, $0.value) } }.sorted { $0.0 < $1.0 }
   }
 
   func report(to health: inout HealthFacts) { health.layers.findings += all.flatMap(\.plugin.healthFindings) }
@@ -40,9 +42,13 @@ final class RunningPlugins: MeshLayer {
           _ = await mesh.waitUntilStopped()
           group.cancelAll()
         }
-        self.running.withLock { $0[name] = nil }
+        self.running.withLock { running in
+          running[name] = nil
+          self.started.withLock { $0[name] = nil }
+        }
       }
       running[name] = (plugin, task)
+      started.withLock { $0[name] = plugin }
       return plugin
     }
   }

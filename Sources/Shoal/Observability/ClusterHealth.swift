@@ -66,7 +66,7 @@ public struct ClusterHealth: Sendable, Hashable {
       all +=
         facts.application.findings(at: facts.name) + facts.regions.findings
         + [facts.seatFinding, facts.coordinatorFinding].compactMap(\.self)
-        + facts.layers.findings + facts.regions.tagFindings + facts.memberFindings
+        + facts.layers.regionFindings + facts.regions.tagFindings + facts.layers.findings + facts.memberFindings
     }
     all += [facts.foreignFinding].compactMap(\.self)
     all = facts.identities.causes + all + facts.identities.warnings

@@ -21,6 +21,8 @@ package struct HealthFacts: Sendable {
   /// What the layers of the member have reported.
   struct Layers: Sendable {
     var findings: [ClusterHealth.Finding] = []
+    /// Findings about regions, which are listed before those about region tags.
+    var regionFindings: [ClusterHealth.Finding] = []
     /// Continues the first sentence about a healthy cluster.
     var praise = ""
     /// What this member cannot see. It follows the summary of a healthy cluster.

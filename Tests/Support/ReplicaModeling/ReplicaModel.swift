@@ -1,5 +1,5 @@
 import ShoalCore
-package import ShoalStore
+import ShoalStore
 
 /// Searches all states of one partition with three copies on four members, through crashes, a wiped disk, graceful
 /// leaves and broken links.

@@ -35,7 +35,7 @@ extension StoreDriver: StoreSource {
 
   func report(to health: inout HealthFacts) {
     let living = member.members(living: true)
-    health.layers.findings += placement.homeFindings(among: living)
+    health.layers.regionFindings += placement.homeFindings(among: living)
     health.add(partitionFacts(among: living))
   }
 
