@@ -1,6 +1,7 @@
 #if os(Linux)
 import Foundation
 import Programs
+import Shoal
 import ShoalAdmin
 import Testing
 
