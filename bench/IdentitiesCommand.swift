@@ -100,7 +100,7 @@ struct IdentitiesCommand: ParsableCommand {
       let members = cluster.members
       try await cluster.wait { members.allSatisfy { $0.fingerprint == members[0].fingerprint } }
       let (join, joinBytes) = ((cluster.elapsed - begin) / .seconds(1), bytes(of: members))
-      // Probes carry the news of the joins for a while.
+      // Probes carry the updates of the joins for a while.
       try await cluster.run(for: .seconds(40))
       let before = bytes(of: members)
       try await cluster.run(for: .seconds(Self.idleTime))

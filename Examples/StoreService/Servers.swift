@@ -31,7 +31,7 @@ final class Servers {
     print("  \(name) has started: \(addresses[1])")
   }
 
-  /// Kills the oldest server that is no voter.
+  /// Kills the oldest server that is not a voter.
   func killOne() {
     let (name, process) = processes.remove(at: 3)
     kill(process.processIdentifier, SIGKILL)

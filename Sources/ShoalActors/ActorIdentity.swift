@@ -51,7 +51,7 @@ extension ActorIdentity: Codable {
     let container = try decoder.singleValueContainer()
     let text = try container.decode(String.self)
     guard let identity = ActorIdentity(text) else {
-      throw DecodingError.dataCorruptedError(in: container, debugDescription: "\"\(text)\" is no identity of an actor")
+      throw DecodingError.dataCorruptedError(in: container, debugDescription: "\"\(text)\" is not an actor's identity")
     }
     self = identity
   }

@@ -55,7 +55,7 @@ public final class MeshActorSystem: DistributedActorSystem {
   let methods: RunningMethods
   let formerOwners = FormerOwners()
   let slowCalls: SlowCalls
-  let anchored = AnchoredActors()
+  let anchored = UnkeyedActors()
   let receptionist: Receptionist
   /// Why keyed actors cannot be called from this process at present, for instance because too few voters of the quorum
   /// are present; nil when they can.

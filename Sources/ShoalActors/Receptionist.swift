@@ -188,9 +188,9 @@ final class Receptionist: Sendable {
   func follow(_ member: NodeID, in mesh: Mesh) {
     let status = mesh.member(member)?.status
     let absent = state.withLock { state -> [NodeID] in
-      let isNews =
+      let isUpdate =
         status?.isLiving == true ? state.living.insert(member).inserted : state.living.remove(member) != nil
-      if isNews, state.registrations[member] != nil { state.tell() }
+      if isUpdate, state.registrations[member] != nil { state.tell() }
       return status == nil ? state.registrations.keys.filter { $0 != id && !state.living.contains($0) } : []
     }
     for forgotten in absent where mesh.member(forgotten) == nil { state.withLock { $0.registrations[forgotten] = nil } }

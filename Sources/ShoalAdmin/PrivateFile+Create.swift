@@ -11,7 +11,7 @@ extension PrivateFile {
     do { try write(data, to: path) } catch {
       guard (error as? POSIXError)?.code != .EEXIST else {
         throw AdminError(
-          .unwritableFile, "The file \(path) exists already; remove it first if nobody needs what it holds.")
+          .unwritableFile, "The file \(path) exists already; remove it first if you do not need its contents.")
       }
       throw AdminError(.unwritableFile, "The file \(path) cannot be written: \(FileFailure.reason(for: error)).")
     }

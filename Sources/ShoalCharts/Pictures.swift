@@ -10,19 +10,19 @@ package struct Pictures: Encodable, Sendable {
     self.traffic = traffic
   }
 
-  /// How one piece of news went from member to member.
+  /// How one update went from member to member.
   package struct Tree: Encodable, Sendable {
-    /// A member that has learned the news.
+    /// A member that has learned the update.
     package struct Member: Encodable, Sendable {
       let name: String
       let time: Double
-      /// The index of the member that told this one; nil where the news began, or the teller is not in the picture.
+      /// The index of the member that told this one; nil where the update began, or the teller is not in the picture.
       let teller: Int?
-      /// How the news came, as in "from node-3, by gossip".
+      /// How the update came, as in "from node-3, by gossip".
       let way: String
-      /// Whether the news began at this member.
+      /// Whether the update began at this member.
       let isOrigin: Bool
-      /// Whether the news came in a retransmission.
+      /// Whether the update came in a retransmission.
       let isRetransmission: Bool
 
       package init(
@@ -37,7 +37,7 @@ package struct Pictures: Encodable, Sendable {
       }
     }
 
-    /// A packet with the news that told its receiver nothing: it was lost, or came too late.
+    /// A packet with the update that told its receiver nothing: it was lost, or came too late.
     package struct Packet: Encodable, Sendable {
       let from: Int
       let to: Int

@@ -28,7 +28,7 @@ public struct Compressed<Value: Codable & Sendable>: ByteCodable, Sendable {
   /// - Throws: `DecodingError` when the bytes are damaged, or decompress to more than 16 MiB.
   public init(encodedBytes bytes: [UInt8]) throws {
     guard let text = bytes.first == 0 ? Array(bytes.dropFirst()) : Zlib.expand(bytes, limit: Self.limit) else {
-      let reason = "the bytes are no compressed value of at most \(Self.limit) bytes"
+      let reason = "the bytes are not a compressed value of at most \(Self.limit) bytes"
       throw DecodingError.dataCorrupted(.init(codingPath: [], debugDescription: reason))
     }
     value = try JSONMessageSerializer().decode(Value.self, from: text)

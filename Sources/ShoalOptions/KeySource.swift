@@ -100,7 +100,7 @@ package enum KeySource {
     guard !words.isEmpty else {
       throw MeshError(.noKey, "There is no key in \(origin); fill it with \"shoal keygen\".")
     }
-    if let fault = words.lazy.compactMap({ Quotes.fault(in: String($0)) }).first {
+    if let fault = words.lazy.compactMap({ StrayQuotes.fault(in: String($0)) }).first {
       throw MeshError(.invalidConfiguration, "The key in \(origin) \(fault); leave that out.")
     }
     do { return try words.map { try ClusterKey(base64: String($0)) } } catch {

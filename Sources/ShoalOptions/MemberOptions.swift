@@ -178,7 +178,7 @@ package struct MemberOptions: ParsableArguments {
 
   package func validate() throws {
     for (option, text) in [("name", name), ("cluster", cluster)] + coordination.voters.map({ ("voter", $0) }) {
-      if let text, let fault = Quotes.fault(in: text) {
+      if let text, let fault = StrayQuotes.fault(in: text) {
         throw ValidationError("The value '\(text)' is invalid for '--\(option)': it \(fault); leave that out.")
       }
     }

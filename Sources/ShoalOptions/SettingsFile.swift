@@ -71,9 +71,9 @@ package struct SettingsFile {
   }
 
   private static func unknown(_ name: String?, among options: [AgentOption]) -> String {
-    guard let name else { return "a key that is no text is no setting." }
-    let nearest = Spelling.nearest(to: name, among: options.map(\.name))
-    return "\(name) is no setting" + (nearest.map { "; did you mean \($0)?" } ?? ".")
+    guard let name else { return "a key that is not text is not a setting." }
+    let nearest = SpellingSuggestion.nearest(to: name, among: options.map(\.name))
+    return "\(name) is not a setting" + (nearest.map { "; did you mean \($0)?" } ?? ".")
   }
 
   /// Turns a value into words of a command line. A list, or a text with commas, gives the option several times. Only

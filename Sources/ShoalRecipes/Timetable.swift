@@ -66,13 +66,13 @@ public struct Timetable: Codable, Hashable, Sendable {
   package func firstRun(after moment: Int, zonesIn folder: String? = nil) throws(StoreError) -> Int {
     guard let parts = time.wholeMatch(of: /([01][0-9]|2[0-3]):([0-5][0-9])/), let hour = Int(parts.1),
       let minute = Int(parts.2)
-    else { throw StoreError(.invalidInput, "\"\(time)\" is no time for a job; give one from 00:00 to 23:59") }
+    else { throw StoreError(.invalidInput, "\"\(time)\" is not a time for a job; give one from 00:00 to 23:59") }
     guard let clock = LocalClock(zone: timeZone, in: folder) else {
-      throw StoreError(.invalidInput, "\"\(timeZone)\" is no known time zone; give a name such as Europe/Berlin")
+      throw StoreError(.invalidInput, "\"\(timeZone)\" is not a known time zone; give a name such as Europe/Berlin")
     }
     guard weekdays != [] else { throw StoreError(.invalidInput, "a weekly job needs a day of the week; give one") }
     if let dayOfMonth, !(1...31).contains(dayOfMonth) {
-      throw StoreError(.invalidInput, "\(dayOfMonth) is no day of a month; give 1 to 31")
+      throw StoreError(.invalidInput, "\(dayOfMonth) is not a day of a month; give 1 to 31")
     }
     // The search begins with the previous day: when the clocks skip its last hour, a run in that hour takes place at
     // midnight.

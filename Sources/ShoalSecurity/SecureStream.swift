@@ -3,12 +3,12 @@ package import ShoalCore
 /// One TCP connection's handshake and frames, without a socket: bytes in, bytes and events out.
 ///
 /// ```
-/// initiator ── "SHOL" version keyID ‖ length, Noise message 1 {own NodeID, expected NodeID, news} ──▶ responder
-/// initiator ◀──────────────── status 0 ‖ length, Noise message 2 {own NodeID, peer's NodeID, news} ── responder
-/// initiator ── length, transport message {news} ─────────────────────────────────────────────────────▶ responder
+/// initiator ── "SHOL" version keyID ‖ length, Noise message 1 {own NodeID, expected NodeID, keys} ──▶ responder
+/// initiator ◀──────────────── status 0 ‖ length, Noise message 2 {own NodeID, peer's NodeID, keys} ── responder
+/// initiator ── length, transport message {keys} ─────────────────────────────────────────────────────▶ responder
 ///                                    both: length, transport message: one frame each
 /// ```
-/// News tells of changes to the cluster's keys, and is empty while the keys are as configured. Messages 1 and 2 carry
+/// `keys` tells of changes to the cluster's keys, and is empty while the keys are as configured. Messages 1 and 2 carry
 /// the version of the sender's keyring. The side with the later version sends the keyring itself, in message 2 or 3.
 ///
 /// The responder acts on nothing before it has opened the third message. The first message may be a recording; the
@@ -135,7 +135,7 @@ package struct SecureStream: ~Copyable {
     var payload: [UInt8] = []
     payload.write(identity)
     payload.write(expected)
-    payload += versionNews
+    payload += versionUpdate
     Self.append(handshake.writeFirst(payload: payload), to: &output)
     self.handshake = consume handshake
   }
@@ -415,7 +415,7 @@ package struct SecureStream: ~Copyable {
       expecting: expected, now: now)
   }
 
-  /// Reads the peer's NodeID, the NodeID that it expects, and news of the keys. Nil when the payload is not valid.
+  /// Reads the peer's NodeID, the NodeID that it expects, and the key update. Nil when the payload is not valid.
   private mutating func introduced(_ payload: consuming [UInt8]?) -> (own: NodeID, expected: NodeID)? {
     guard var payload else { return nil }
     defer { Sodium.wipe(&payload) }
@@ -429,7 +429,7 @@ package struct SecureStream: ~Copyable {
   // MARK: Telling the peer about changed keys
 
   /// The encoded version of this side's keys, to tell the peer; empty while the keys are as configured.
-  private var versionNews: [UInt8] {
+  private var versionUpdate: [UInt8] {
     var bytes: [UInt8] = []
     if keyring.version > 0 { bytes.write(keyring.version) }
     return bytes
@@ -437,9 +437,9 @@ package struct SecureStream: ~Copyable {
 
   /// What this side tells the peer about its keys: the whole keyring if it was changed later than the peer's, otherwise
   /// only its version.
-  private var news: [UInt8] { keyring.version > peerVersion ? keyring.encoded : versionNews }
+  private var news: [UInt8] { keyring.version > peerVersion ? keyring.encoded : versionUpdate }
 
-  /// Reads the peer's news of the keys. False when the news is damaged.
+  /// Reads the peer's key update. False when the update is damaged.
   private mutating func take(news: consuming [UInt8]) -> Bool {
     guard !news.isEmpty else { return true }
     defer { Sodium.wipe(&news) }

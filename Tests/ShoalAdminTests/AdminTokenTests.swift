@@ -43,7 +43,7 @@ struct AdminTokenTests {
       let isFolder = #expect(throws: AdminError.self) { try AdminTokens.read(from: folder) }
       #expect(isFolder?.message.contains("it is a folder") == true)
       let unwritable = #expect(throws: AdminError.self) { try AdminToken.random().write(to: "/dev/null/token") }
-      #expect(unwritable?.message.contains("cannot be written: a part of its path is no folder") == true)
+      #expect(unwritable?.message.contains("cannot be written: a part of its path is not a folder") == true)
     }
   }
 

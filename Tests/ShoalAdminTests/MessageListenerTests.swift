@@ -5,14 +5,14 @@ import Testing
 
 /// The queue of messages for one listener, without a socket.
 struct MessageListenerTests {
-  private static func report(_ number: Int, bytes: Int = 1) -> HeardReport {
-    HeardReport(
+  private static func report(_ number: Int, bytes: Int = 1) -> ReceivedMessageReport {
+    ReceivedMessageReport(
       [UInt8](repeating: 0x61, count: bytes), from: RecordReport.Node(id: "1", name: nil),
       correlation: CorrelationID(high: 0, low: 0), at: UInt64(number))
   }
 
-  private func taken(from listener: MessageListener) async -> [HeardReport] {
-    var reports: [HeardReport] = []
+  private func taken(from listener: MessageListener) async -> [ReceivedMessageReport] {
+    var reports: [ReceivedMessageReport] = []
     while case .message(let report)? = await listener.next() { reports.append(report) }
     return reports
   }
@@ -30,10 +30,10 @@ struct MessageListenerTests {
   @Test("so many bytes wait, and no more")
   func bytes() async {
     let listener = MessageListener()
-    for number in 0..<100 { listener.put(Self.report(number, bytes: HeardReport.textLimit)) }
+    for number in 0..<100 { listener.put(Self.report(number, bytes: ReceivedMessageReport.textLimit)) }
     listener.finish()
     let reports = await taken(from: listener)
-    #expect(reports.count == MessageListener.byteLimit / HeardReport.textLimit)
+    #expect(reports.count == MessageListener.byteLimit / ReceivedMessageReport.textLimit)
     #expect(reports.first?.lost == UInt64(100 - reports.count))
   }
 

@@ -17,27 +17,27 @@ struct MessageReportTests {
     "text is told as it is, and JSON of it gives a terminal no orders",
     arguments: ["a\nb\\n\t", "\u{9B}31m\u{202E}größe"])
   func text(text: String) throws {
-    let report = HeardReport(
+    let report = ReceivedMessageReport(
       Array(text.utf8), from: RecordReport.Node(id: "1", name: nil), correlation: .init(high: 1, low: 2), at: 5)
     #expect(report.text == text)
     let json = TerminalText.json(String(decoding: try ReportCoding.encode(report), as: UTF8.self))
     #expect(TerminalText.line(json) == json)
-    #expect(try ReportCoding.decode(HeardReport.self, from: Data(json.utf8)) == report)
+    #expect(try ReportCoding.decode(ReceivedMessageReport.self, from: Data(json.utf8)) == report)
   }
 
   @Test("a long message is shown by its beginning, with its length")
   func longMessage() {
-    let report = HeardReport(
+    let report = ReceivedMessageReport(
       [UInt8](repeating: 0x61, count: 100_000), from: RecordReport.Node(id: "1", name: nil),
       correlation: .init(high: 1, low: 2), at: 5)
     #expect(report.bytes == 100_000)
-    #expect(report.text.utf8.count == HeardReport.textLimit)
+    #expect(report.text.utf8.count == ReceivedMessageReport.textLimit)
     #expect(report.base64 == nil)
   }
 
   @Test("a character that the cut goes through does not make text into bytes")
   func cutCharacter() {
-    let report = HeardReport(
+    let report = ReceivedMessageReport(
       [0x61] + Array(String(repeating: "é", count: 40_000).utf8), from: RecordReport.Node(id: "1", name: nil),
       correlation: .init(high: 1, low: 2), at: 5)
     #expect(report.base64 == nil)

@@ -30,7 +30,7 @@ struct ClientCallTests {
   @Test("calls beyond the limits of stores are refused, since copies would refuse the entry for ever")
   func limits() {
     func isRead(
-      _ value: Int, _ key: Int = 1, of store: String = "s", partition: Int? = nil, traits: EntryTraits = []
+      _ value: Int, _ key: Int = 1, of store: String = "s", partition: Int? = nil, traits: EntryFlags = []
     ) -> Bool {
       let change = StoreOperation.set(
         Array(repeating: 7, count: value), life: nil, traits: traits, condition: .always)

@@ -76,7 +76,7 @@ struct DurableCluster {
   }
 
   /// Gives keys a new value, which must be acknowledged.
-  mutating func write(_ keys: [String] = allKeys, traits: EntryTraits = [], at name: String = "node-0") {
+  mutating func write(_ keys: [String] = allKeys, traits: EntryFlags = [], at name: String = "node-0") {
     lastValue += 1
     let ends = call(.set([lastValue], life: nil, traits: traits, condition: .always), on: keys, at: name)
     for (key, end) in zip(keys, ends) { if case .done = end { acknowledged[key] = lastValue } }
@@ -93,6 +93,6 @@ struct DurableCluster {
   /// The keys of the entries that members have set aside.
   func setAside(at names: [String]) -> Set<String> {
     let records = names.flatMap { world.entriesOnDisk(of: $0) ?? [:] }
-    return Set(records.compactMap { SetAsideEntry(recordKey: $0.key, value: $0.value)?.key.text })
+    return Set(records.compactMap { QuarantinedEntry(recordKey: $0.key, value: $0.value)?.key.text })
   }
 }

@@ -302,8 +302,8 @@ import Testing
 
   @Test(
     "without a quorum, a split loses no change of an entry that is being changed again",
-    arguments: [EntryTraits.isAnsweredByMajority, []])
-  func splitOfBusyEntry(traits: EntryTraits) {
+    arguments: [EntryFlags.isAnsweredByMajority, []])
+  func splitOfBusyEntry(traits: EntryFlags) {
     var table = StoreTable(members: 3)
     table.hasQuorum = false
     table.place([0, 1, 2])

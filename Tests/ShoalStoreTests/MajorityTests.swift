@@ -81,7 +81,7 @@ import Testing
   }
 
   /// A change to a long value. Two of 40 KB fill a message to a copy that lacks them.
-  private static func long(_ value: UInt8, count: Int = 40_000, _ traits: EntryTraits = []) -> StoreOperation {
+  private static func long(_ value: UInt8, count: Int = 40_000, _ traits: EntryFlags = []) -> StoreOperation {
     let value = [value] + [UInt8](repeating: 0, count: count)
     return .set(value, life: nil, traits: traits.union(.isAnsweredByMajority), condition: .always)
   }

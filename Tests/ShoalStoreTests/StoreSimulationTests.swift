@@ -195,7 +195,7 @@ struct StoreSimulationTests {
   @Test("an entry that is changed while members are full stays, and others make room")
   func roomForItself() {
     let world = cluster(1)
-    func set(_ count: Int, _ traits: EntryTraits) -> StoreOperation {
+    func set(_ count: Int, _ traits: EntryFlags) -> StoreOperation {
       .set(Array(repeating: 1, count: count), life: nil, traits: traits, condition: .always)
     }
     #expect(version(call(1, set(600_000, .isEvictable), on: "first", at: "node-0", in: world)) != nil)

@@ -17,7 +17,7 @@ struct ClientTests {
     return configuration
   }
 
-  @Test("a client sees the members, asks one that it was not connected to, and is no member itself")
+  @Test("a client sees the members, asks one that it was not connected to, and is not a member itself")
   func request() async throws {
     try await withCluster(3) { cluster in
       let client = try await cluster.connectClient { $0.client = Self.configuration.client }

@@ -35,10 +35,10 @@ struct HealthTests {
     #expect(failing.level == .failing)
     #expect(
       failing.summary
-        == "2 of 3 voters are away: db-2, db-3 (no member has this name; did you mean db3?). Nobody coordinates, and stores do not answer. Start one of them. If they are gone for good, run \"shoal recover\"."
+        == "2 of 3 voters are away: db-2, db-3 (no member has this name; did you mean db3?). There is no coordinator, and stores do not answer. Start one of them. If they are gone for good, run \"shoal recover\"."
     )
     let degraded = Self.health { $0.quorum?.missing = ["db-2"] }
-    #expect(degraded.level == .degraded && degraded.summary.contains("One more, and nobody coordinates."))
+    #expect(degraded.level == .degraded && degraded.summary.contains("One more, and there is no coordinator."))
   }
 
   @Test("dead members whose tombstones were dropped are counted too")
@@ -111,11 +111,11 @@ struct HealthTests {
   @Test("a member that is not in its cluster judges nothing else")
   func outside() {
     let health = Self.health {
-      $0.joinFailure = "nobody listens at seed 10.0.0.5:7946"
+      $0.joinFailure = "nothing listens at seed 10.0.0.5:7946"
       $0.silent = ["db-2"]
     }
     #expect(health.findings.map(\.level) == [.failing])
-    #expect(health.summary.hasPrefix("db-1 has not joined its cluster yet: nobody listens at seed 10.0.0.5:7946."))
+    #expect(health.summary.hasPrefix("db-1 has not joined its cluster yet: nothing listens at seed 10.0.0.5:7946."))
   }
 
   private struct DatabaseAway: Error, CustomStringConvertible { let description = "the database does not answer" }

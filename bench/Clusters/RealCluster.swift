@@ -168,7 +168,7 @@ final class RealCluster: Cluster {
     guard try converge(over: .zero, limit: Self.limit) != nil else {
       throw StepFailure("After \(Text.time(Self.limit)) there was not yet one view of \(running.count) nodes.")
     }
-    // Within twenty probe periods, all news of the joins has spread.
+    // Within twenty probe periods, all updates of the joins have spread.
     run(for: plan.configuration.detection.probeInterval * 20)
     guard oneView(limit: Self.limit) != nil else {
       throw StepFailure("The nodes lost their view while nothing happened.")

@@ -202,14 +202,14 @@ final class NodeObserver: DriverObserver {
   func sends(datagram: RawSpan) {
     guard recorder.countsCopies else { return }
     var claims: [Update.Claim] = []
-    CarriedUpdates.forEachClaim(inDatagram: datagram) { claim, _ in claims.append(claim) }
+    PiggybackedUpdates.forEachClaim(inDatagram: datagram) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 
   func sends(frame: RawSpan) {
     guard recorder.countsCopies else { return }
     var claims: [Update.Claim] = []
-    CarriedUpdates.forEachClaim(inFrame: frame) { claim, _ in claims.append(claim) }
+    PiggybackedUpdates.forEachClaim(inFrame: frame) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 }

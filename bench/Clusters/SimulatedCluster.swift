@@ -57,7 +57,7 @@ final class SimulatedCluster: Cluster {
         world.join("node-\(node)", through: ["node-0"])
       }
     }
-    world.followNews(that: "node-\(plan.nodes - 1)", .joined)
+    world.followUpdate(that: "node-\(plan.nodes - 1)", .joined)
     viewsAwaitedSince = world.now
     return world.run(
       until: { world in
@@ -128,7 +128,7 @@ final class SimulatedCluster: Cluster {
   func standStill(_ name: String, _ kind: PauseName, for duration: Duration) {
     watch(name)
     afflict([name])
-    world.followNews(that: name, .returned)
+    world.followUpdate(that: name, .returned)
     let nodes = Nodes.named([name])
     world.schedule([.from(world.now, for: duration, kind == .process ? .pause(nodes) : .freeze(nodes))])
     run(for: duration)
@@ -137,14 +137,14 @@ final class SimulatedCluster: Cluster {
   func split(_ names: [String], for duration: Duration) {
     world.split(names)
     run(for: duration)
-    if let name = names.first { world.followNews(that: name, .returned) }
+    if let name = names.first { world.followUpdate(that: name, .returned) }
     world.heal()
   }
 
   func isolate(_ names: [String], returningEvery interval: Duration) {
     for name in names { watch(name) }
     afflict(names)
-    if let name = names.last { world.followNews(that: name, .returned) }
+    if let name = names.last { world.followUpdate(that: name, .returned) }
     world.schedule(
       names.enumerated().map { .from(world.now, for: interval * ($0 + 1), .cut(.touching(.named([$1])))) })
     run(for: interval * names.count)
@@ -153,7 +153,7 @@ final class SimulatedCluster: Cluster {
   func publish(_ value: Int, by name: String) {
     guard let node = world.node(named: name) else { return }
     world.measurement?.watchUpdate(about: node.id, incarnation: node.engine.myself.incarnation + 1, at: world.now)
-    world.followNews(that: name, .updated)
+    world.followUpdate(that: name, .updated)
     world.setTags(["bench": "\(value)"], of: name)
   }
 

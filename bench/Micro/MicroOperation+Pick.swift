@@ -14,7 +14,7 @@ extension MicroOperation {
           name: "member-\(number)", id: NodeID(high: random.next(), low: random.next()),
           endpoint: Endpoint(v4: UInt32(number), port: 7_946), tags: ["role": "web", "zone": "\(number % 3)"])
       })
-    let (pools, tags) = (PickPools(), ["role": "web"])
+    let (pools, tags) = (PickCandidates(), ["role": "web"])
     let rules = (0..<200).flatMap { [PickRule.roundRobin, .weighted, .leastLoaded, .nearest, .hash("user:\($0)")] }
     var (successes, changing) = (0, members[count / 2])
     return MicroOperation(name: name) { _ in

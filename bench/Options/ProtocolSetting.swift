@@ -21,9 +21,10 @@ package struct ProtocolSetting: Sendable {
     guard let entry = Self.entries.first(where: { $0.name == parts[0] }) else {
       let plain = parts[0].lowercased().replacing("-", with: "")
       let nearest =
-        Self.names.first { $0.lowercased().hasSuffix(".\(plain)") } ?? Spelling.nearest(to: parts[0], among: Self.names)
+        Self.names.first { $0.lowercased().hasSuffix(".\(plain)") }
+        ?? SpellingSuggestion.nearest(to: parts[0], among: Self.names)
       throw ValidationError(
-        "\(parts[0]) is no setting; "
+        "\(parts[0]) is not a setting; "
           + (nearest.map { "did you mean \($0)?" } ?? "there are \(Self.names.joined(separator: ", "))"))
     }
     self.text = text

@@ -3,19 +3,19 @@ import ShoalCharts
 import ShoalCore
 import ShoalSimulator
 
-/// The way that the followed news of a recording took: which member told which, and the packets that told nothing.
+/// The way that the followed update of a recording took: which member told which, and the packets that told nothing.
 struct NewsTree {
   /// Maximum number of lost and duplicate packets in a picture. Beyond it, the latest ones are left out.
   private static let packetLimit = 4_000
 
   private let recording: Recording
-  /// The processes that learned the news, earliest first.
+  /// The processes that learned the update, earliest first.
   private let learners: [(process: Int32, learning: Recording.Learning)]
   private let since: Double
-  /// The news in words, as in "node-3 is dead".
+  /// The update in words, as in "node-3 is dead".
   let news: String
 
-  /// - Returns: nil when no member learned of any followed news.
+  /// - Returns: nil when no member learned of any followed update.
   init?(_ recording: Recording) {
     guard let followed = recording.news else { return nil }
     self.recording = recording
@@ -34,7 +34,7 @@ struct NewsTree {
     guard learners.count > 1 else { return nil }
   }
 
-  /// The packet that told a process; nil if the process found the news out by itself.
+  /// The packet that told a process; nil if the process found the update out by itself.
   private func copy(thatTold process: Int32) -> Recording.Copy? {
     recording.learned[Int(process)]?.packet.flatMap { $0.copy >= 0 ? recording.copies[Int($0.copy)] : nil }
   }
@@ -59,7 +59,7 @@ struct NewsTree {
         from: from, to: to, sent: copy.sent - since, arrived: copy.arrived.map { $0 - since },
         isRetransmission: copy.isRetransmission)
     }
-    // Packets to a member that never learned the news went to a crashed one, as a rule.
+    // Packets to a member that never learned the update went to a crashed one, as a rule.
     let delivered = others.filter { places[$0.receiver] != nil }
     let (lost, astray) = (delivered.count { $0.arrived == nil }, others.count - delivered.count)
     let again = recording.copies.count { $0.isRetransmission && places[$0.receiver] != nil }
@@ -82,7 +82,7 @@ struct NewsTree {
     }
   }
 
-  /// Says how the news came to a process, and what held it up on the way from its origin.
+  /// Says how the update came to a process, and what held it up on the way from its origin.
   private func reason(for process: Int32) -> String {
     var path = [process]
     while let sender = copy(thatTold: path[path.count - 1])?.sender, !path.contains(sender) { path.append(sender) }

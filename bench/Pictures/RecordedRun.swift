@@ -41,7 +41,7 @@ struct RecordedRun: Sendable {
     page.details = question.goal == .view ? [slowestViews] : slowestLearners
   }
 
-  /// The members that were the last to learn the followed news; no table when no news was followed.
+  /// The members that were the last to learn the followed update; no table when no update was followed.
   var slowestLearners: [Page.Table] {
     NewsTree(recording).map { tree in
       [

@@ -30,7 +30,7 @@ protocol BenchScenario: ParsableCommand, Sendable {
 struct Question {
   /// What members are waiting for.
   enum Goal {
-    /// A piece of news, such as a death.
+    /// An update, such as a death.
     case news
     /// The member list that all have in the end.
     case view

@@ -104,7 +104,7 @@ struct Coordinator: BenchScenario {
     try cluster.form()
     guard world.run(until: \.hasOneCoordinator, limit: SimulatedCluster.limit) != nil,
       let victim = world.coordinators.first
-    else { throw StepFailure("Nobody coordinates; with --preset classic nobody ever does.") }
+    else { throw StepFailure("There is no coordinator; --preset classic elects none.") }
     cluster.beginMeasuring()
     cluster.crash(victim, crash)
     var watch = ReignWatch(since: world.now)

@@ -31,7 +31,7 @@ struct Metadata: SimulatedScenario {
     try cluster.form()
     let owner = cluster.pick(1)[0]
     cluster.beginMeasuring()
-    world.followNews(that: owner, .updated)
+    world.followUpdate(that: owner, .updated)
     let (start, before) = (world.now, (owner: world.traffic(of: owner), all: world.traffic))
     var learnedAfter: [Duration] = []
     world.onEvent = { world, node, event in

@@ -40,7 +40,7 @@ struct Outage: SimulatedScenario {
     let fault = uplink.map { Fault.split([cluster.world.nodes(in: $0)]) } ?? .cut(.all)
     cluster.world.schedule([.from(cluster.world.now, for: .seconds(duration), fault)])
     cluster.run(for: .seconds(duration))
-    cluster.world.followNews(that: "node-1", .returned)
+    cluster.world.followUpdate(that: "node-1", .returned)
     // If the outage makes members declare others dead, they do so within this time.
     let settled = cluster.timeToOneView(lasting: .seconds(90), limit: SimulatedCluster.limit)
     let dead = Set(cluster.measured.deaths.map(\.process)).count

@@ -14,7 +14,7 @@ final class ClientDriver: @unchecked Sendable {
   let follower: TopicFollower
   /// The partitions of the key space with their owners, as members have told them last.
   let placements: PlacementView
-  let partitionNews: PartitionMapAge
+  let partitionMapAge: PartitionMapAge
   let directOwners = DirectOwners()
   let unreadableEntries = UnreadableEntries()
   let publisher: Publisher
@@ -50,7 +50,7 @@ final class ClientDriver: @unchecked Sendable {
     failedCalls = FailedCalls(runtime)
     follower = TopicFollower(clock: runtime.clock)
     placements = PlacementView(PlacementConfiguration()) { runtime.monotonic }
-    partitionNews = PartitionMapAge(clock: runtime.clock)
+    partitionMapAge = PartitionMapAge(clock: runtime.clock)
   }
 
   var nodeID: NodeID { messages.nodeID }

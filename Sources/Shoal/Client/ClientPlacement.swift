@@ -36,7 +36,7 @@ public struct ClientPlacement: Sendable {
 
   /// Forgets what members have told about the owners of keys, so that the next look-up asks again. Called when a key
   /// was not where it should be.
-  package func forget() { driver.partitionNews.forget() }
+  package func forget() { driver.partitionMapAge.forget() }
 }
 
 extension MeshClient {
@@ -57,20 +57,20 @@ extension ClientDriver {
   func learnPlacement() async throws(MeshError) -> Bool {
     guard !placements.isFinished else { throw MeshError(.stopped, "this client was closed already") }
     let span = configuration.client.refreshInterval
-    return try await partitionNews.renew(for: span) { await self.askForPlacement() }.get()
+    return try await partitionMapAge.renew(for: span) { await self.askForPlacement() }.get()
   }
 
   /// Does what `learnPlacement` does, and returns whether it has succeeded by a deadline.
   func learnPlacement(until end: MeshClock.Instant) async -> Bool {
     let timeLeft = end - clock.now
-    guard timeLeft < Self.lookUpTimeout, !partitionNews.isFresh else { return (try? await learnPlacement()) != nil }
+    guard timeLeft < Self.lookUpTimeout, !partitionMapAge.isFresh else { return (try? await learnPlacement()) != nil }
     return (try? await runtime.attempt(within: timeLeft) { try await self.learnPlacement() }) != nil
   }
 
   /// Does what `learnPlacement` does, without waiting for the answer.
   func learnPlacementSoon() {
     guard !placements.isFinished else { return }
-    _ = partitionNews.begin(for: configuration.client.refreshInterval) { await self.askForPlacement() }
+    _ = partitionMapAge.begin(for: configuration.client.refreshInterval) { await self.askForPlacement() }
   }
 
   private func askForPlacement() async -> PartitionMapAge.Outcome {

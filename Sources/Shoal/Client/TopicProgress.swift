@@ -6,13 +6,13 @@ struct TopicProgress {
   private let client: String
   /// The number of each publisher's last publication. When this table is full, it is kept as `earlier`, and a new one
   /// begins.
-  private var latest: [TopicSeries: UInt64] = [:]
+  private var latest: [PublisherTopic: UInt64] = [:]
   /// The table that was `latest` before the present one.
-  private var earlier: [TopicSeries: UInt64] = [:]
+  private var earlier: [PublisherTopic: UInt64] = [:]
   /// The number of each publisher's last publication before the subscription began.
-  private var beforeStart: [TopicSeries: UInt64] = [:]
+  private var beforeStart: [PublisherTopic: UInt64] = [:]
   /// The series of publishers that have failed. If one of them returns, its publications in between may be lost.
-  private var doubtful: Set<TopicSeries> = []
+  private var doubtful: Set<PublisherTopic> = []
   /// Position of the last totally ordered publication; nil while any position may come next.
   private var place: TopicPosition?
 
@@ -66,7 +66,7 @@ struct TopicProgress {
           news.append(.orderBroken(place))
         }
         // After a change of members, the new one may have got a publication that the former one lacked.
-        let series = TopicSeries(publication)
+        let series = PublisherTopic(publication)
         if doubtful.remove(series) != nil || lacks(previous, of: series) {
           news.append(.gap(TopicGap(topic: publication.topic)))
         }
@@ -81,7 +81,7 @@ struct TopicProgress {
 
   /// Whether the client has got a publication, or a later one of its topic and publisher.
   func has(_ publication: Publication) -> Bool {
-    let series = TopicSeries(publication)
+    let series = PublisherTopic(publication)
     let isSeen = latest[series] ?? earlier[series] ?? 0 >= publication.key.number
     guard let position = publication.position else { return isSeen }
     guard let place, position.number <= place.number else { return false }
@@ -89,7 +89,7 @@ struct TopicProgress {
   }
 
   /// Whether a publication was made after the subscription began, and the client has got neither it nor a later one.
-  private func lacks(_ number: UInt64, of series: TopicSeries) -> Bool {
+  private func lacks(_ number: UInt64, of series: PublisherTopic) -> Bool {
     max(latest[series] ?? earlier[series] ?? 0, beforeStart[series] ?? 0) < number
   }
 
@@ -105,6 +105,6 @@ struct TopicProgress {
   private mutating func note(_ publication: Publication) {
     place = publication.position ?? place
     if latest.count >= Self.seriesLimit { (latest, earlier) = ([:], latest) }
-    latest[TopicSeries(publication)] = publication.key.number
+    latest[PublisherTopic(publication)] = publication.key.number
   }
 }

@@ -22,8 +22,8 @@ struct NetworkSearch {
 
   /// Asks the multicast group for members of a cluster, and returns the addresses of those that answer. Fails when no
   /// network of this machine accepts the question.
-  func ask(_ cluster: SealedSearch.Cluster, on eventLoop: any EventLoop) -> EventLoopFuture<[Endpoint]> {
-    let search = SealedSearch(cluster)
+  func ask(_ cluster: EncryptedDiscoveryQuery.Cluster, on eventLoop: any EventLoop) -> EventLoopFuture<[Endpoint]> {
+    let search = EncryptedDiscoveryQuery(cluster)
     let answers = AnswerReader(search)
     // Each question is sent from one of this machine's addresses, which selects the network into which it goes.
     let asking = Self.networks().map { _, address -> EventLoopFuture<Void> in
@@ -63,7 +63,7 @@ struct NetworkSearch {
     let endpoint: Endpoint
     /// The number of living members. In a large cluster, only some of them answer.
     let livingCount: Int
-    let cluster: SealedSearch.Cluster
+    let cluster: EncryptedDiscoveryQuery.Cluster
     let runtime: any Runtime
   }
 
@@ -95,10 +95,10 @@ struct NetworkSearch {
 /// Collects the members' answers to one multicast search, from all networks. Confined to one event loop.
 private final class AnswerReader: ChannelInboundHandler, @unchecked Sendable {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
-  private let search: SealedSearch
+  private let search: EncryptedDiscoveryQuery
   private(set) var endpoints: [Endpoint] = []
 
-  init(_ search: SealedSearch) { self.search = search }
+  init(_ search: EncryptedDiscoveryQuery) { self.search = search }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     guard let text = search.open(Array(buffer: unwrapInboundIn(data).data)),
@@ -125,7 +125,7 @@ private final class DiscoveryResponder: ChannelInboundHandler {
     let datagram = unwrapInboundIn(data)
     let member = presence()
     guard member.runtime.randomNumber() % UInt64(max(1, member.livingCount)) < Self.answerCount,
-      let answer = SealedSearch.answer(
+      let answer = EncryptedDiscoveryQuery.answer(
         Array(member.endpoint.description.utf8), to: Array(buffer: datagram.data), in: member.cluster),
       budget.take(at: member.runtime.monotonic)
     else { return }

@@ -63,7 +63,9 @@ final class SeedFinder: @unchecked Sendable {
   }
 
   /// The cluster's name and keys, which encrypt multicast searches for members.
-  private var cluster: SealedSearch.Cluster { SealedSearch.Cluster(id: clusterID, keyring: keys.current) }
+  private var cluster: EncryptedDiscoveryQuery.Cluster {
+    EncryptedDiscoveryQuery.Cluster(id: clusterID, keyring: keys.current)
+  }
 
   private func find(_ host: String, port: UInt16, on eventLoop: any EventLoop) -> EventLoopFuture<[Endpoint]?> {
     if port == 0, let search = NetworkSearch(host) { return search.ask(cluster, on: eventLoop).map { $0 } }

@@ -71,7 +71,7 @@ extension EngineDriver {
       step { node, now, outbox in node.engine.perform(.setEndpoint(current), now: now, into: &outbox) }
     case .unknown(let current):
       reporter.complain(
-        "this machine's address has changed behind a translator, and others may not reach this node any more; restart it, or set --advertise",
+        "this machine's address has changed behind NAT, and others may not reach this node any more; restart it, or set --advertise",
         ["address": "\(current.host)", "advertise": "\(advertised)"])
     }
   }

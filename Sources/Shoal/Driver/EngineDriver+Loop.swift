@@ -124,7 +124,7 @@ extension EngineDriver: NodeLoopOwner {
       return loop.setTimer(catchUp.due)
     } else if let lag, lag > StallGuard.tolerance {
       reporter.count { $0.stalls += 1 }
-      var catchUp = CatchUp(after: lag, at: now, received: received)
+      var catchUp = StallRecovery(after: lag, at: now, received: received)
       self.catchUp = catchUp
       step { node, now, outbox in node.engine.stalled(by: lag, now: now, into: &outbox) }
       catchUp.begin(at: runtime.monotonic)

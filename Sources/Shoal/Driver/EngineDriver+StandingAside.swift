@@ -23,7 +23,7 @@ extension EngineDriver {
     let (isStopped, before) = publisher.read { ($0.isStopped, $0.serviceFailure) }
     guard !isStopped, before != failure else { return !isStopped }
     publisher.publish([]) { $0.serviceFailure = failure }
-    if let failure, before == nil { logger.error("the service is sick: \(failure)") }
+    if let failure, before == nil { logger.error("the service is unhealthy: \(failure)") }
     if failure == nil { logger.notice("the service is well again") }
     eventLoop.execute { [self] in
       if failure != nil, !isWatchingSelf { watchSelf() }

@@ -28,7 +28,7 @@ final class EngineDriver: @unchecked Sendable {
   /// Whether the checks run that follow a failure of the disk or the service.
   var isWatchingSelf = false
   /// Set after a stall, until the waiting datagrams have been read. Meanwhile the engine does not advance.
-  var catchUp: CatchUp?
+  var catchUp: StallRecovery?
   var addressWatch = AddressWatch()
   /// Limits how often a rejected datagram or connection is traced to a member.
   var rejectionChecks = TokenBucket(perSecond: 10, burst: 10)

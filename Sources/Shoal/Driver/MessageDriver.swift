@@ -59,7 +59,7 @@ final class MessageDriver: @unchecked Sendable {
   private var refusals: [NodeID: Refusal] = [:]
   private(set) var sources = TopicSources()
   private var backpressure = BackpressureWatch()
-  private var absence = AbsenceWatch()
+  private var absence = MissedPublicationDetector()
 
   /// Leads from the gate to this driver while it runs. A weak reference would slow down every retain and release.
   private final class Link: @unchecked Sendable {

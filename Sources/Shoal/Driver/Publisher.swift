@@ -49,7 +49,7 @@ final class Publisher: Sendable {
   /// When this process began to look for its cluster, in milliseconds since 1970.
   let startedAt: UInt64
   let memberLists = MemberLists()
-  let pools = PickPools()
+  let pools = PickCandidates()
   let load = LoadMeter()
   let results = ComponentResults()
   private let state = Mutex(State())

@@ -36,8 +36,8 @@ final class Responsiveness: Sendable {
   /// that.
   func noteSilence(of id: NodeID, _ isSilent: Bool) -> Bool {
     state.withLock { state in
-      let isNews = isSilent ? state.silent.insert(id).inserted : state.silent.remove(id) != nil
-      return isNews && !state.suspects.contains(id)
+      let isUpdate = isSilent ? state.silent.insert(id).inserted : state.silent.remove(id) != nil
+      return isUpdate && !state.suspects.contains(id)
     }
   }
 }

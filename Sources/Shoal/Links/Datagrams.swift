@@ -9,7 +9,7 @@ final class Datagrams {
   private(set) var port: (any TransportPort)?
   private let reporter: Reporter
   private var sealed: SealedDatagram
-  private var saltGuard: SaltGuard
+  private var saltGuard: SaltReuseGuard
   /// Nil when this member has no identity.
   private let pairs: PairKeys?
   private var comparisons = PolicyComparisons()
@@ -21,7 +21,7 @@ final class Datagrams {
     (self.port, self.pairs, self.reporter) = (port, pairs, reporter)
     sealed = SealedDatagram(
       identity: identity.id, clusterID: clusterID, keyring: keyring, salt: identity.salt, pairs: pairs)
-    saltGuard = SaltGuard(now: reporter.runtime.now)
+    saltGuard = SaltReuseGuard(now: reporter.runtime.now)
   }
 
   var counters: SecurityCounters { sealed.counters }
@@ -38,7 +38,7 @@ final class Datagrams {
   /// Returns a member whose policy differs from this member's, if it is time to exchange policies with it.
   func takeDifferingPeer() -> NodeID? { comparisons.takePeer() }
 
-  /// Forgets what is known of a sender that is no member any more.
+  /// Forgets what is known of a sender that is not a member any more.
   func forget(_ id: NodeID) { sealed.forget(id) }
 
   /// Draws a new salt if this process may have been copied or rolled back, and returns it.

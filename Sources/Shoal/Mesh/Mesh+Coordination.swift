@@ -12,7 +12,7 @@ extension Mesh {
   /// Whether this member considers itself the coordinator (leader). With a quorum, no other member coordinates at this
   /// moment. Without one, another member may coordinate on the other side of a network partition (split brain). Work
   /// that takes effect later needs a `fencingToken()`, checked where it takes effect.
-  public var isCoordinator: Bool { !hasStopped && isReigning }
+  public var isCoordinator: Bool { !hasStopped && coordinates }
 
   /// The state of this member in leader election, such as standing by or coordinating.
   public var coordinationState: CoordinationState {
@@ -29,9 +29,9 @@ extension Mesh {
 
   /// The votes (seats) of the quorum, each with the voter that holds it, as this member knows them. Empty without a
   /// quorum, and until the first members have become voters.
-  public var seats: [Seat] { hasStopped ? [] : driver.read { $0.namedSeats } }
+  public var seats: [Seat] { hasStopped ? [] : driver.read { $0.namedVoters } }
 
-  private var isReigning: Bool {
+  private var coordinates: Bool {
     let now = driver.runtime.monotonic
     return driver.read { $0.isCoordinator(at: now) }
   }

@@ -49,7 +49,7 @@ extension Mesh {
     file: StaticString = #fileID, line: UInt = #line, _ body: @escaping @Sendable (FencingToken) async throws -> Void
   ) async throws {
     let failure = await untilGracefulShutdown { () -> (any Error)? in
-      do { try await self.followReigns(body, as: .once("\(file):\(line)"), backoff: nil) } catch { return error }
+      do { try await self.followTerms(body, as: .once("\(file):\(line)"), backoff: nil) } catch { return error }
       return nil
     }
     do {
@@ -84,12 +84,12 @@ extension Mesh {
   ) async {
     let first = max(delay, Self.lapseInterval)
     _ = await untilGracefulShutdown {
-      try? await self.followReigns(body, as: .retried(.current), backoff: first...max(first, limit))
+      try? await self.followTerms(body, as: .retried(.current), backoff: first...max(first, limit))
     }
   }
 
   /// - Parameter backoff: the shortest and longest wait after an error of `body`; nil to throw the error.
-  private func followReigns(
+  private func followTerms(
     _ body: @escaping @Sendable (FencingToken) async throws -> Void, as job: Publisher.Job,
     backoff: ClosedRange<Duration>?
   ) async throws {
@@ -191,13 +191,13 @@ extension Mesh {
 
   /// Changes the list of failed jobs, and tells the other members when it becomes empty or ceases to be.
   private func changeJobFailures(_ change: (inout [Publisher.JobFailure]) -> Void) {
-    var isNews = false
+    var isUpdate = false
     driver.publisher.publish([]) { state in
       let wasEmpty = state.jobFailures.isEmpty
       change(&state.jobFailures)
-      isNews = wasEmpty != state.jobFailures.isEmpty
+      isUpdate = wasEmpty != state.jobFailures.isEmpty
     }
-    guard isNews else { return }
+    guard isUpdate else { return }
     driver.eventLoop.execute { [driver] in
       let hasFailed = driver.publisher.read { !$0.jobFailures.isEmpty }
       driver.step { node, now, outbox in node.engine.perform(.setJobFailure(hasFailed), now: now, into: &outbox) }

@@ -71,7 +71,7 @@ extension Mesh {
       }
       throw MeshError(
         .operationRefused,
-        "no new reign began within \(timeout): the member that the view names has not answered, or others do not see the same; ask again"
+        "no new term began within \(timeout): the member that the view names has not answered, or others do not see the same; ask again"
       )
     }
     return reign
@@ -151,15 +151,15 @@ extension MeshError {
   init(_ refusal: OperationRefusal, name: String) {
     let reason =
       switch refusal {
-      case .notMember: "\(name) is no member of a cluster now; wait until it is admitted"
+      case .notMember: "\(name) is not a member of a cluster now; wait until it is admitted"
       case .coordinationOff: "coordination is off at \(name)"
       case .notCoordinating(let follows?): "\(name) does not coordinate, but \(follows) does; ask that one"
-      case .notCoordinating(nil): "\(name) does not coordinate, and follows nobody"
+      case .notCoordinating(nil): "\(name) is not the coordinator, and knows of none"
       case .nobodyElseEligible:
-        "nobody else may coordinate: the others are observers, excluded, drained, or have abdicated themselves"
+        "no other member may coordinate: the others are observers, excluded, drained, or have stepped down"
       case .nobodyEligible:
-        "nobody may coordinate: all members are observers, excluded or drained; undrain one of them"
-      case .noQuorum: "\(name) sees no majority of the seats; bring voters back, or ask a node that sees more of them"
+        "no member may coordinate: all members are observers, excluded or drained; undrain one of them"
+      case .noQuorum: "\(name) sees no majority of the voters; bring voters back, or ask a node that sees more of them"
       case .isolated: "\(name) is cut off, or held dead by others; ask another node"
       case .unknownMember: "\(name) knows no such member"
       case .oneself: "\(name) is the node that was asked; make it leave instead"

@@ -33,7 +33,7 @@ public final class Mesh: MessageSender {
     _ configuration: MeshConfiguration, identity: LocalIdentity, trust: NodeTrust?, port: any TransportPort,
     boundEndpoint: Endpoint, reporter: Reporter, observer: (any DriverObserver)?
   ) throws(MeshError) {
-    let prepared = configuration.layers.map { $0.prepare(for: configuration) }
+    let prepared = configuration.layers.compactMap { ($0 as? any LayerFactory)?.prepare(for: configuration) }
     let driver = try EngineDriver(
       configuration, identity: identity, trust: trust, port: port, reporter: reporter,
       components: configuration.components + prepared.flatMap(\.components),

@@ -59,7 +59,7 @@ final class ClientTopics: Sendable {
     // The client's session may have ended just before these topics were noted. Then nothing else would remove them.
     guard mesh.hasClient(client) else {
       forget(client)
-      throw MessageError(.notMember, "node \(client) is no client of this member")
+      throw MessageError(.notMember, "node \(client) is not a client of this member")
     }
     let valued = query.newTopics.filter { $0.order == .latest }
     if !valued.isEmpty, !query.isReserve {
@@ -79,7 +79,7 @@ final class ClientTopics: Sendable {
         return page.beginning(with: earlier, within: min(longest, 1 << 20)).bytes
       }
       query.position = page.position
-      await mesh.clock.limit(to: end - mesh.clock.now) { await self.waitForNews(of: client, after: page.position) }
+      await mesh.clock.limit(to: end - mesh.clock.now) { await self.waitForItems(of: client, after: page.position) }
     }
   }
 
@@ -90,7 +90,7 @@ final class ClientTopics: Sendable {
     }
   }
 
-  private func waitForNews(of client: NodeID, after position: UInt64) async {
+  private func waitForItems(of client: NodeID, after position: UInt64) async {
     await withTaskCancellationHandler {
       await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
         let done = state.withLock { state -> CheckedContinuation<Void, Never>? in

@@ -149,7 +149,7 @@ public struct MessageHandlers: Sendable {
     topics[topic] = Entry(handler)
   }
 
-  /// Handles the news that a subscription has lost publications, or may have. `TopicMessage.missed` tells the same, but
+  /// Handles the report that a subscription has lost publications, or may have. `TopicMessage.missed` tells the same, but
   /// only with the next publication. The handler runs when the subscription has handled the publications that came before
   /// the gap, and may run more than once for one gap. Topics of order `.total` have `onOrderBroken` instead.
   ///

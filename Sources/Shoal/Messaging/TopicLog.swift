@@ -20,7 +20,7 @@ struct TopicLog {
     /// The only client that gets the item; nil if all clients that follow the topic get it.
     let client: NodeID?
 
-    /// The item as a client reads it. Each client learns of a gap in one way only: as news, or by `missed`.
+    /// The item as a client reads it. Each client learns of a gap in one way only: as an update, or by `missed`.
     func news(for query: TopicQuery) -> TopicPage.News? {
       switch news {
       case .published(let publication, let missed, let previous):
@@ -179,17 +179,17 @@ struct TopicLog {
     let (followed, first) = (followers[client] ?? [:], dropped + 1)
     let markLimit = max(1, min(longest, 4 * Self.pageBytes) / 1_024)
     var page = TopicPage(position: min(max(query.position, dropped), last))
-    var places: [TopicSeries: Int] = [:]
+    var places: [PublisherTopic: Int] = [:]
     while page.position < last, page.news.count < markLimit {
       page.position += 1
       let item = items[Int(page.position - first)]
       guard case .published(let publication, _, _) = item.news, isMeant(item, for: client, followed, at: page.position)
       else { continue }
       let mark = TopicPage.News.published(publication.withoutContent, missed: 0)
-      if let place = places[TopicSeries(publication)] {
+      if let place = places[PublisherTopic(publication)] {
         page.news[place] = mark
       } else {
-        places[TopicSeries(publication)] = page.news.count
+        places[PublisherTopic(publication)] = page.news.count
         page.news.append(mark)
       }
     }
@@ -211,11 +211,11 @@ struct TopicLog {
 }
 
 /// The publications of one publisher to one topic.
-struct TopicSeries: Hashable {
+struct PublisherTopic: Hashable {
   let topic: Topic
   let publisher: NodeID
 }
 
-extension TopicSeries {
+extension PublisherTopic {
   init(_ publication: Publication) { (topic, publisher) = (publication.topic, publication.key.publisher) }
 }

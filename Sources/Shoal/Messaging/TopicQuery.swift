@@ -4,7 +4,7 @@ import ShoalCore
 ///
 /// ```
 /// client ── TopicQuery: topics, position ───▶ member
-///        ◀─ TopicPage: news, next position ── member     as soon as there is news, or after a second
+///        ◀─ TopicPage: items, next position ── member     as soon as there is an update, or after a second
 /// ```
 ///
 /// | bytes | field |
@@ -21,7 +21,7 @@ struct TopicQuery: Sendable, Equatable {
 
   /// Whether the member only keeps publications, because the client gets them from another member at the moment.
   var isReserve = false
-  /// Whether the client reads gaps, failed publishers, `previous`, and the news of a reserve. Clients before release 0.5 do not.
+  /// Whether the client reads gaps, failed publishers, `previous`, and the update of a reserve. Clients before release 0.5 do not.
   var readsGaps = true
   /// Position of the last publication that the client has got from this member; 0 for none.
   var position: UInt64 = 0
@@ -72,7 +72,7 @@ extension TopicQuery {
 ///
 /// | bytes | field |
 /// |---|---|
-/// | 1 | 1 if something is missing before the news; plus 2 if the member has more news |
+/// | 1 | 1 if something is missing before the update; plus 2 if the member has more updates |
 /// | varint | position |
 /// | (1, …) × | news: 1, a number for `missed`, and a publication; or 2, and a position in total order; or 3, the count of a gap, and 0 or its topic; or 4, a number for `previous`, and a publication; or 5, and a failed publisher; or 6, and topic, publisher and number of an earlier publication |
 ///
@@ -89,7 +89,7 @@ struct TopicPage: Sendable {
     /// A member has failed, so that its last publications may be lost.
     case failed(publisher: NodeID)
     /// The last publication of a series that the member had got before it began to keep publications for the client.
-    case earlier(TopicSeries, number: UInt64)
+    case earlier(PublisherTopic, number: UInt64)
   }
 
   /// Position of the last publication in this answer, for the client's next query.
@@ -165,7 +165,7 @@ extension TopicPage {
         news.append(.published(try Publication(from: &reader), missed: 0, previous: previous))
       case 5: news.append(.failed(publisher: try reader.readNodeID()))
       case 6:
-        let series = TopicSeries(topic: try Topic(from: &reader), publisher: try reader.readNodeID())
+        let series = PublisherTopic(topic: try Topic(from: &reader), publisher: try reader.readNodeID())
         news.append(.earlier(series, number: try reader.readVarint()))
       default: throw .unknownType
       }

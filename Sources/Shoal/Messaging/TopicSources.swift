@@ -42,10 +42,10 @@ struct TopicSources {
   }
 
   /// The last publication of each publisher to these topics and filters, sorted.
-  func lastNumbers(in subscriptions: Set<Topic>) -> [(series: TopicSeries, number: UInt64)] {
+  func lastNumbers(in subscriptions: Set<Topic>) -> [(series: PublisherTopic, number: UInt64)] {
     topics.flatMap { publisher, numbers in
       numbers.filter { topic, _ in subscriptions.contains { $0.matches(topic) } }.map {
-        (series: TopicSeries(topic: $0.key, publisher: publisher), number: $0.value)
+        (series: PublisherTopic(topic: $0.key, publisher: publisher), number: $0.value)
       }
     }.sorted { ($0.series.publisher, $0.number) < ($1.series.publisher, $1.number) }
   }

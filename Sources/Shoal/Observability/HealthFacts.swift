@@ -19,7 +19,7 @@ package struct HealthFacts: Sendable {
   }
 
   /// What the layers of the member have reported.
-  struct Layers: Sendable {
+  struct LayerReports: Sendable {
     var findings: [ClusterHealth.Finding] = []
     /// Findings about regions, which are listed before those about region tags.
     var regionFindings: [ClusterHealth.Finding] = []
@@ -73,7 +73,7 @@ package struct HealthFacts: Sendable {
   package var hasCoordinator = true
   /// Whether there has been no coordinator for several seconds, so that owners lose their permission to answer.
   package var isVacancyLong = false
-  var layers = Layers()
+  var layers = LayerReports()
   /// Findings about identities: the causes of other findings, and warnings about the future.
   var identities: (causes: [ClusterHealth.Finding], warnings: [ClusterHealth.Finding]) = ([], [])
 
@@ -122,17 +122,18 @@ package struct HealthFacts: Sendable {
     return findings
   }
 
-  var seatFinding: ClusterHealth.Finding? {
+  var voterFinding: ClusterHealth.Finding? {
     if let founder = awaitedVoters?.deadFounder {
       return Finding(
         level: .failing, cause: "\(founder) has died before it chose the first voters, or is cut off.",
-        effect: "Nobody coordinates.",
+        effect: "There is no coordinator.",
         remedy: "Start it again, or run \"shoal evict \(founder)\" if it is gone for good.")
     }
     if let awaitedVoters = awaitedVoters?.count, living < awaitedVoters {
       return Finding(
         level: .failing, cause: "\(living) of \(awaitedVoters) expected members have started.",
-        effect: "Nobody coordinates before all \(awaitedVoters) have been there once.", remedy: "Start the others.")
+        effect: "There is no coordinator before all \(awaitedVoters) have been there once.", remedy: "Start the others."
+      )
     }
     guard let quorum else { return nil }
     guard !quorum.missing.isEmpty else {
@@ -159,7 +160,7 @@ package struct HealthFacts: Sendable {
     guard present < majority else {
       let effect =
         present == majority
-        ? "One more, and nobody coordinates." : "The quorum survives \(Self.failures(present - majority))."
+        ? "One more, and there is no coordinator." : "The quorum survives \(Self.failures(present - majority))."
       return Finding(
         level: .degraded, cause: cause, effect: effect,
         remedy: quorum.isOpen
@@ -169,7 +170,8 @@ package struct HealthFacts: Sendable {
     let needed = majority - present
     return Finding(
       level: .failing, cause: cause,
-      effect: layers.storeMargin != nil ? "Nobody coordinates, and stores do not answer." : "Nobody coordinates.",
+      effect: layers.storeMargin != nil
+        ? "There is no coordinator, and stores do not answer." : "There is no coordinator.",
       remedy: missing == 1
         ? "Start it. If it is gone for good, run \"shoal recover\"."
         : "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)")
@@ -191,7 +193,7 @@ package struct HealthFacts: Sendable {
   private static let recoveryHint = "If they are gone for good, run \"shoal recover\"."
 
   var coordinatorFinding: ClusterHealth.Finding? {
-    guard !hasCoordinator, (seatFinding?.level ?? .well) < .failing else { return nil }
+    guard !hasCoordinator, (voterFinding?.level ?? .well) < .failing else { return nil }
     let stopsStores = isVacancyLong && quorum != nil && layers.storeMargin != nil
     let level: ClusterHealth.Level = stopsStores ? .failing : .degraded
     let effect = stopsStores ? "Stores do not answer." : "Work for the coordinator waits."
@@ -201,7 +203,7 @@ package struct HealthFacts: Sendable {
         effect: effect, remedy: "Run \"shoal undrain\" at one of them.")
     }
     return Finding(
-      level: level, cause: "Nobody coordinates.", effect: effect,
+      level: level, cause: "There is no coordinator.", effect: effect,
       remedy: isVacancyLong
         ? "Run \"shoal coordinator\"." : "It takes a second or two. If it lasts, run \"shoal coordinator\".")
   }

@@ -101,7 +101,7 @@ final class MemberLog {
       reporter.complain(
         "a member's address belongs to another process now", about(member).merging(["now": "\(newcomer)"]) { $1 })
     case .noCoordinator:
-      let missing = engine.namedSeats.filter { !$0.isPresent }.map(\.description)
+      let missing = engine.namedVoters.filter { !$0.isPresent }.map(\.description)
       reporter.complain(
         "no member has coordinated for a while; \"shoal coordinator\" says why",
         missing.isEmpty ? [:] : ["missing voters": "\(missing.joined(separator: ", "))"])

@@ -6,7 +6,7 @@ package struct MemberLogSummary {
   /// How long events of one kind, such as members that join, are counted together for one log line.
   package static let span = Nanoseconds.seconds(10)
   /// The largest number of members that get their own log line within `span`. Further members are summarized. After a
-  /// summary, all members are summarized until a `span` passes without news.
+  /// summary, all members are summarized until a `span` passes without an update.
   private static let lineLimit = 5
   /// The largest number of member names in a summary. Further members are only counted.
   private static let nameLimit = 20

@@ -27,7 +27,7 @@ struct TransportCounters: NamedCounters, Sendable, Equatable {
   var bytesToSameRegion: UInt64 = 0
   var bytesToOtherRegion: UInt64 = 0
 
-  /// Counts bytes that were written to a member; with a distance of nil, to a process that is no member.
+  /// Counts bytes that were written to a member; with a distance of nil, to a process that is not a member.
   mutating func add(_ bytes: UInt64, over distance: Distance?) {
     switch distance {
     case .sameZone: bytesToSameZone += bytes

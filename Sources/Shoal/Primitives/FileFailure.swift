@@ -36,7 +36,7 @@ package enum FileFailure {
     case ENOENT: "there is no such file or folder"
     case EACCES, EPERM: "this user may not"
     case EISDIR: "it is a folder"
-    case ENOTDIR, EEXIST: "a part of its path is no folder"
+    case ENOTDIR, EEXIST: "a part of its path is not a folder"
     case EROFS: "the disk is read-only"
     case ENOSPC: "the disk is full"
     case EMFILE, ENFILE: "too many files are open"

@@ -92,7 +92,7 @@ public struct ByteStore: Sendable {
   }
 
   /// Options of the entries that are set through this `ByteStore`.
-  var traits: EntryTraits { isEvictable ? .isEvictable : [] }
+  var traits: EntryFlags { isEvictable ? .isEvictable : [] }
 
   /// Longest value, in bytes: 1 MiB. Longer values are refused.
   public static let valueLimit = 1 << 20
@@ -119,7 +119,7 @@ public struct ByteStore: Sendable {
   }
 
   func set(
-    _ key: String, _ value: [UInt8], _ life: Duration?, traits: EntryTraits, if condition: StoreCondition
+    _ key: String, _ value: [UInt8], _ life: Duration?, traits: EntryFlags, if condition: StoreCondition
   ) async throws(StoreError) -> UInt64 {
     guard value.count <= Self.valueLimit else {
       throw StoreError(.invalidInput, "the value for \(key) has \(value.count) bytes, but may have \(Self.valueLimit)")
@@ -133,7 +133,7 @@ public struct ByteStore: Sendable {
   }
 
   private func change(
-    _ key: String, to value: [UInt8]?, for life: Duration?, traits: EntryTraits, if condition: StoreCondition
+    _ key: String, to value: [UInt8]?, for life: Duration?, traits: EntryFlags, if condition: StoreCondition
   ) async throws(StoreError) -> UInt64 {
     let traits = traits.union(confirmation.traits)
     let outcome = try await call(.set(value, life: life, traits: traits, condition: condition), on: key)
@@ -166,7 +166,7 @@ public struct ByteStore: Sendable {
     case .unknown where !operation.isChange: throw StoreError(.noOwner, key: key)
     case .unknown:
       throw StoreError(
-        .unknown, "nobody has confirmed the change of \(key): it may have been made; read it before you make it again")
+        .unknown, "the write of \(key) was not acknowledged, and may have been applied; read the key before you retry")
     case let outcome: return outcome
     }
   }
@@ -174,7 +174,7 @@ public struct ByteStore: Sendable {
 
 extension ByteStore.Confirmation {
   /// Options of a write that is acknowledged in this way.
-  var traits: EntryTraits {
+  var traits: EntryFlags {
     switch self {
     case .allCopies: []
     case .majority: .isAnsweredByMajority

@@ -7,7 +7,7 @@ struct SavedEntry: Sendable {
   let value: [UInt8]
   /// When the entry expires or is due, in milliseconds since 1970; nil for never.
   let end: UInt64?
-  let traits: EntryTraits
+  let traits: EntryFlags
 }
 
 extension StoreDriver {

@@ -54,7 +54,7 @@ extension InboundMessage: QueuedMessage {
   package init(_ message: InboundMessage) { self = message }
 }
 
-extension HeardReport: QueuedMessage {
+extension ReceivedMessageReport: QueuedMessage {
   package static var byteLimit: Int { 1 << 20 }
   package var fits: Bool { true }
   package var size: Int { text.utf8.count }

@@ -63,7 +63,7 @@ package struct MessageCalls: Sendable {
           try await mesh.broadcast(bytes, timeout: Self.patience, options: options)
         }
       return BroadcastReport(receipt, correlation: correlation) { mesh.member($0)?.name }
-    } catch { throw AdminFailure(error, "Nobody was sent the message") }
+    } catch { throw AdminFailure(error, "The message was not sent") }
   }
 
   /// The topics with these names, and these topic filters.
@@ -74,7 +74,7 @@ package struct MessageCalls: Sendable {
   > {
     for filter in filters where filter.split(separator: ".", omittingEmptySubsequences: false).dropLast().contains(">")
     {
-      throw AdminFailure(.invalid, "\(filter.debugDescription) is no filter: \">\" must be its last part.")
+      throw AdminFailure(.invalid, "\(filter.debugDescription) is not a filter: \">\" must be its last part.")
     }
     let topics = Set(names.map { Topic($0, order: order) } + filters.map { Topic(matching: $0, order: order) })
     guard topics.count <= MessageListeners.topicLimit else {
@@ -82,7 +82,7 @@ package struct MessageCalls: Sendable {
     }
     for topic in topics where topic.name.isEmpty || !topic.isValid {
       throw AdminFailure(
-        .invalid, "\(topic.name.debugDescription) is no topic; give 1 to 255 bytes without control characters.")
+        .invalid, "\(topic.name.debugDescription) is not a topic; give 1 to 255 bytes without control characters.")
     }
     return topics
   }

@@ -4,7 +4,7 @@ import ShoalCore
 import Synchronization
 
 /// The queue of a client that listens for lines of JSON.
-package typealias MessageListener = ListenerQueue<HeardReport>
+package typealias MessageListener = ListenerQueue<ReceivedMessageReport>
 
 /// A message in the form in which it waits for a client that listens.
 package protocol QueuedMessage: Sendable, Equatable {

@@ -329,7 +329,9 @@ package struct AdminClient: Sendable {
   ///   order. Default: none.
   /// - Throws: `AdminError`, with `.noAgent` when the agent has ended the stream; `CancellationError`; what `body`
   ///   throws.
-  package func listen(to topics: [Topic] = [], hearsLocal: Bool = false, _ body: (HeardReport) async throws -> Void)
+  package func listen(
+    to topics: [Topic] = [], hearsLocal: Bool = false, _ body: (ReceivedMessageReport) async throws -> Void
+  )
     async throws
   {
     let query = Self.query(topics) + (hearsLocal ? "\(topics.isEmpty ? "?" : "&")local=true" : "")
@@ -337,7 +339,7 @@ package struct AdminClient: Sendable {
     do {
       answer = try await HTTPExchange(address: address, timeout: timeout, silenceLimit: silenceLimit, tls: tls)
         .performStreaming("POST", "/v1/listen\(query)", headers: headers) { line in
-          guard let report = try? ReportCoding.decode(HeardReport.self, from: line) else { throw notAnAgent }
+          guard let report = try? ReportCoding.decode(ReceivedMessageReport.self, from: line) else { throw notAnAgent }
           try await body(report)
         }
     } catch let error as HTTPExchange.Failure {

@@ -145,16 +145,16 @@ package struct HTTPExchange: Sendable {
   }
 
   /// Closes the connection after `limit`, unless the watch is cancelled.
-  private func watch(_ channel: any Channel, for limit: Duration) -> SilenceWatch {
+  private func watch(_ channel: any Channel, for limit: Duration) -> SilenceDetector {
     let isOver = NIOLockedValueBox(false)
     let task = channel.eventLoop.scheduleTask(in: TimeAmount(limit)) {
       isOver.withLockedValue { $0 = true }
       channel.close(promise: nil)
     }
-    return SilenceWatch(task: task, over: isOver)
+    return SilenceDetector(task: task, over: isOver)
   }
 
-  private struct SilenceWatch {
+  private struct SilenceDetector {
     let task: Scheduled<Void>
     let over: NIOLockedValueBox<Bool>
 

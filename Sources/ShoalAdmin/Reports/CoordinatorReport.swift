@@ -128,7 +128,7 @@ extension CoordinatorReport {
         "\(coordinator.name) (\(coordinator.id.prefix(8))) coordinates under epoch \(coordinator.epoch): "
           + "\(Self.beginning(coordinator.reason)).")
     } else {
-      sentences.append("Nobody coordinates, as far as \(node) knows.")
+      sentences.append("There is no coordinator, as far as \(node) knows.")
     }
     sentences.append("\(node), the node asked, \(standing); the policy is \(policy).")
     if let quorum { sentences += quorum.sentences }
@@ -137,17 +137,17 @@ extension CoordinatorReport {
 
   private static func beginning(_ reason: String) -> String {
     switch reason {
-    case "first": "there was no reign before"
+    case "first": "there was no coordinator before"
     case "left": "the coordinator before had left"
     case "died": "the coordinator before had died"
     case "superseded": "the view named it instead of the one before"
     case "isolated": "the coordinator before was cut off"
-    case "leaseLost": "the coordinator before had too few seats to renew its lease"
-    case "merged": "two reigns had met after a split"
+    case "leaseLost": "the coordinator before had too few votes to renew its lease"
+    case "merged": "two coordinators met after a network partition"
     case "drained": "an operator drained the coordinator before"
     case "abdicated": "the coordinator before had abdicated"
-    case "forced": "an operator forced a new reign"
-    default: "how the reign before ended was not seen"
+    case "forced": "an operator forced an election"
+    default: "how the previous term ended was not seen"
     }
   }
 
@@ -158,8 +158,8 @@ extension CoordinatorReport {
     case "settling": "is next, and waits until its view has been unchanged for a while"
     case "confirming": "is next, and asks others whether they see the same"
     case "isolated": "is cut off, and does not coordinate"
-    case "noQuorum": "is next, and too few holders of seats are there or willing"
-    case "noneEligible": "sees nobody who may coordinate"
+    case "noQuorum": "is next, but has no quorum"
+    case "noneEligible": "sees no member that may coordinate"
     default: "takes no part"
     }
   }

@@ -34,13 +34,13 @@ package struct EventReport: Codable, Sendable, Hashable {
   /// The names of the reporting member and of its cluster.
   package var node: String?
   package var cluster: String?
-  package var seats: [SeatReport]?
+  package var seats: [VoterReport]?
   package var partitions: PartitionsReport?
   package var stores: StoresReport?
   package var risks: RestartRisks?
 
   /// One voter of the quorum (a seat), and whether that voter is present.
-  package struct SeatReport: Codable, Sendable, Hashable {
+  package struct VoterReport: Codable, Sendable, Hashable {
     /// The voter's name; nil while no known member has this vote.
     package var name: String?
     package var present: Bool
@@ -73,7 +73,7 @@ extension EventReport {
   mutating func judge(_ mesh: Mesh) {
     health = HealthReport(mesh.health)
     (node, cluster, risks) = (mesh.myself.name, mesh.clusterID, RestartRisks(in: mesh))
-    let seats = mesh.seats.map { SeatReport(name: $0.name, present: $0.isPresent) }
+    let seats = mesh.seats.map { VoterReport(name: $0.name, present: $0.isPresent) }
     if !seats.isEmpty { self.seats = seats }
     guard let keys = mesh.placement.keyFacts else { return }
     partitions = PartitionsReport(

@@ -41,7 +41,7 @@ package struct BroadcastReport: Codable, Sendable, Hashable {
 }
 
 /// `POST /v1/listen`: one message that the reporting member has received, as one line.
-package struct HeardReport: Codable, Sendable, Hashable {
+package struct ReceivedMessageReport: Codable, Sendable, Hashable {
   package var sender: RecordReport.Node
   /// When the message was received, by the agent's wall clock: milliseconds since 1970.
   package var time: UInt64

@@ -51,7 +51,7 @@ extension RecordReport {
 
   private var suspicion: String? {
     guard let suspectedAt, let suspicionMilliseconds else {
-      return member.status == .alive && !member.isSelf && !suspectedHere ? "Nobody suspects it." : nil
+      return member.status == .alive && !member.isSelf && !suspectedHere ? "No member suspects it." : nil
     }
     let length = Self.length(milliseconds: suspicionMilliseconds)
     let start = Self.clock(suspectedAt)
@@ -111,7 +111,7 @@ extension RecordReport.Node {
 
 extension RecordReport.Accusation {
   var sentence: String {
-    guard !witnesses.isEmpty else { return "\(accuser.label) accused it; nobody else has confirmed that." }
+    guard !witnesses.isEmpty else { return "\(accuser.label) accused it; no other member has confirmed that." }
     return "\(accuser.label) accused it; \(joined(witnesses.map(\.label))) heard nothing from it either."
   }
 

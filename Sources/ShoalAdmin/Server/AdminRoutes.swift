@@ -86,7 +86,7 @@ enum AdminRoutes {
   static func text(_ part: String, in context: BasicRequestContext) throws -> String {
     let encoded = try context.parameters.require(part)
     guard let text = encoded.removingPercentEncoding else {
-      throw AdminFailure(.invalid, "\"\(encoded)\" is no text: its percent-encoding is broken.")
+      throw AdminFailure(.invalid, "\"\(encoded)\" is not text: its percent-encoding is broken.")
     }
     return text
   }

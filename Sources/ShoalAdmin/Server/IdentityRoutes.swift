@@ -30,7 +30,7 @@ struct IdentityRoutes: Sendable {
     router.post("v1/bans") { request, _ in
       try QueryParameters(of: request)
       guard let body = try? await request.body.collect(upTo: Self.bodyLimit) else {
-        throw AdminFailure(.invalid, "This is no signed ban: it did not come whole, or is too long.")
+        throw AdminFailure(.invalid, "This is not a signed ban: it is truncated, or is too long.")
       }
       return try await answer { BansReport(mesh, unconfirmed: try await mesh.apply(signedBan: String(buffer: body))) }
     }

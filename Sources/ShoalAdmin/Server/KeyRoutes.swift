@@ -21,9 +21,9 @@ struct KeyRoutes: Sendable {
       do {
         key = try ClusterKey(base64: String(buffer: try await request.body.collect(upTo: Self.bodyLimit)))
       } catch let error as KeyError {
-        throw AdminFailure(.invalid, "This is no cluster key: \(error).")
+        throw AdminFailure(.invalid, "This is not a cluster key: \(error).")
       } catch {
-        throw AdminFailure(.invalid, "This is no cluster key: it did not come whole, or is too long.")
+        throw AdminFailure(.invalid, "This is not a cluster key: it is truncated, or is too long.")
       }
       return try await answer { () async throws(MeshError) in try await mesh.installKey(key) }
     }
@@ -41,7 +41,7 @@ struct KeyRoutes: Sendable {
     try QueryParameters(of: request)
     let text = try context.parameters.require("id")
     guard let id = ClusterKey.ID(text) else {
-      throw AdminFailure(.invalid, "\(text.debugDescription) is no id of a key; \"shoal keys list\" shows them.")
+      throw AdminFailure(.invalid, "\(text.debugDescription) is not a key ID; \"shoal keys list\" shows them.")
     }
     return id
   }

@@ -81,7 +81,7 @@ struct MessageRoutes: Sendable {
     } catch is NIOTooManyBytesError {
       throw AdminFailure(.tooLong, "The text is too long: it may have \(limit) bytes at most.")
     } catch {
-      throw AdminFailure(.invalid, "The text did not come whole; send it again.")
+      throw AdminFailure(.invalid, "The text is truncated; send it again.")
     }
   }
 
@@ -104,7 +104,7 @@ struct MessageRoutes: Sendable {
 
   /// Streams a line of JSON for each message, until either side ends the answer.
   private func listen(to topics: Set<Topic>, hearsLocal: Bool) throws -> Response {
-    let listener = try calls.listeners.add(HeardReport.self, for: .init(topics), hearsLocal: hearsLocal)
+    let listener = try calls.listeners.add(ReceivedMessageReport.self, for: .init(topics), hearsLocal: hearsLocal)
     return Response(
       status: .ok, headers: [.contentType: "application/x-ndjson", .cacheControl: "no-store"],
       body: ResponseBody { writer in

@@ -65,7 +65,7 @@ package enum MonitoringRoutes {
     if !RestartRisks.allowsLoss(seats: seats.count, present: present) {
       let missing = seats.filter { !$0.isPresent }.map(\.description).joined(separator: ", ")
       return
-        "only \(present) of \(seats.count) seats are held, so that one less leaves no majority; missing: \(missing)"
+        "only \(present) of \(seats.count) voters are present, so one more failure loses the quorum; missing: \(missing)"
     }
     return mesh.rolloutRisk ?? RestartRisks.commonRisk(in: mesh)
   }

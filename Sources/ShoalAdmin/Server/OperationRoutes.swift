@@ -126,7 +126,7 @@ struct OperationRoutes: Sendable {
 
   private static func topic(named name: String) throws -> LogTopic {
     guard let topic = LogTopic(rawValue: name) else {
-      throw AdminFailure(.invalid, "\(name.debugDescription) is no log topic; there are \(LogReport.allTopics).")
+      throw AdminFailure(.invalid, "\(name.debugDescription) is not a log topic; there are \(LogReport.allTopics).")
     }
     return topic
   }

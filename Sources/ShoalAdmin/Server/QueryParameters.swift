@@ -24,7 +24,7 @@ struct QueryParameters {
         let known = flags + texts + lists
         let taken = known.isEmpty ? "no parameters" : known.joined(separator: " and ")
         throw AdminFailure(
-          .invalid, "\(name.debugDescription) is no parameter of \(request.uri.path), which takes \(taken).")
+          .invalid, "\(name.debugDescription) is not a parameter of \(request.uri.path), which takes \(taken).")
       }
       guard !lists.contains(name) else { continue }
       guard !flags.contains(name) || value == "true" || value == "false" else {
@@ -39,7 +39,7 @@ struct QueryParameters {
   /// Decodes percent-encoding, and `+`, which forms write for a space.
   private static func decoded(_ text: Substring) throws -> String {
     guard let decoded = text.replacing("+", with: " ").removingPercentEncoding else {
-      throw AdminFailure(.invalid, "\(String(text).debugDescription) is no text: its percent-encoding is broken.")
+      throw AdminFailure(.invalid, "\(String(text).debugDescription) is not text: its percent-encoding is broken.")
     }
     return decoded
   }
@@ -79,7 +79,7 @@ struct QueryParameters {
     try list(name).map { pair in
       // Refuses texts that were not UTF-8, whose bytes arrive as U+FFFD.
       guard let equals = pair.firstIndex(of: "="), equals != pair.startIndex, !pair.contains("\u{FFFD}") else {
-        throw AdminFailure(.invalid, "\(pair.debugDescription) is no tag; write \(name)=KEY=VALUE.")
+        throw AdminFailure(.invalid, "\(pair.debugDescription) is not a tag; write \(name)=KEY=VALUE.")
       }
       return (String(pair[..<equals]), String(pair[pair.index(after: equals)...]))
     }

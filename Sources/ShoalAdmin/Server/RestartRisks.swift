@@ -35,7 +35,7 @@ package struct RestartRisks: Codable, Sendable, Hashable {
   static func commonRisk(in mesh: Mesh) -> String? {
     if !mesh.isConverged { return "members do not agree yet on who is there" }
     let mayCoordinate = mesh.members.contains { $0.isEligible }
-    return mayCoordinate && mesh.coordinator == nil ? "nobody coordinates" : nil
+    return mayCoordinate && mesh.coordinator == nil ? "no coordinator" : nil
   }
 
   /// Whether one more voter may be stopped: a majority stays, or all voters are there. With one or two voters, every

@@ -112,7 +112,7 @@ extension OTLPLink.Target {
       let port = UInt16(exactly: parts.port ?? (scheme == "https" ? 443 : 4_318))
     else {
       throw AdminError(
-        .invalidAddress, "\"\(endpoint)\" is no collector's address; write one as in http://127.0.0.1:4318.")
+        .invalidAddress, "\"\(endpoint)\" is not a collector's address; write one as in http://127.0.0.1:4318.")
     }
     var base = parts.path
     if let path {

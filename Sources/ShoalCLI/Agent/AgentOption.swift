@@ -13,7 +13,7 @@ extension AgentOption {
 
   /// Returns the option that a mistyped name probably means.
   static func nearest(to name: String) -> AgentOption? {
-    Spelling.nearest(to: name, among: all.map(\.name)).flatMap(named)
+    SpellingSuggestion.nearest(to: name, among: all.map(\.name)).flatMap(named)
   }
 
   /// All options as the table in `docs/CONFIGURATION.md`.

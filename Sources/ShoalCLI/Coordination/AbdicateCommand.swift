@@ -20,7 +20,8 @@ struct AbdicateCommand: AsyncParsableCommand {
 
   func run() async throws {
     let report = try await agent.ask("to abdicate", timeout: .seconds(20)) { client in try await client.abdicate() }
-    let next = report.coordinator.map { "\($0.name) coordinates under epoch \($0.epoch)" } ?? "nobody coordinates yet"
+    let next =
+      report.coordinator.map { "\($0.name) coordinates under epoch \($0.epoch)" } ?? "there is no coordinator yet"
     try StandardOutput.say(report, asJSON: json, or: "\(report.name) has abdicated: \(next).")
   }
 }

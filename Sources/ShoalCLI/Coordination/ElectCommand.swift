@@ -19,7 +19,7 @@ struct ElectCommand: AsyncParsableCommand {
   var json = false
 
   func run() async throws {
-    let report = try await agent.ask("for a new reign", timeout: .seconds(20)) { client in try await client.elect() }
+    let report = try await agent.ask("for an election", timeout: .seconds(20)) { client in try await client.elect() }
     try StandardOutput.say(
       report, asJSON: json,
       or: "\(report.reign.name) coordinates under epoch \(report.reign.epoch), for the reason \(report.reign.reason).")

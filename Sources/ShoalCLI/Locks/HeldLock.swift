@@ -78,7 +78,7 @@ final class HeldLock: Sendable {
   /// Runs a command, and ends it when the lock is about to be lost. A command whose lock was lost never has status 0.
   ///
   /// - Throws: `Lost` when too little of the lease is left to begin; `CommandFailure` when the command cannot be run.
-  func run(_ command: [String]) async throws -> CommandEnding {
+  func run(_ command: [String]) async throws -> CommandOutcome {
     guard !isLost, timeLeft > lease / 5 else { throw Lost() }
     let started = try StartedCommand(command, variable: "\(Self.variable)=\(token)") { self.timeLeft > .zero }
     state.withLock { $0.command = started }
@@ -175,7 +175,7 @@ final class HeldLock: Sendable {
       state.withLock { $0.isLost = true }
       command.send(signal)
       if signal == SIGTERM {
-        StandardError.say("The lock \(name) could not be prolonged, and others can have it soon; the command is ended.")
+        StandardError.say("The lock \(name) could not be renewed, and others can have it soon; the command is ended.")
       }
     }
   }

@@ -57,7 +57,7 @@ struct OnceCommand: AsyncParsableCommand {
   private enum Claim { case none, unconfirmed, confirmed }
 
   private func run(under held: HeldLock, startedAt start: Period.Moment, claim: inout Claim) async throws
-    -> CommandEnding
+    -> CommandOutcome
   {
     if claim != .confirmed, try await isDone(at: start, under: held) {
       guard claim == .none else {
@@ -66,7 +66,7 @@ struct OnceCommand: AsyncParsableCommand {
           status: .lockTaken)
       }
       StandardError.hint("\(lock.name) was done on another machine.")
-      return CommandEnding(status: 0)
+      return CommandOutcome(status: 0)
     }
     if neverTwice, claim != .confirmed {
       claim = .unconfirmed

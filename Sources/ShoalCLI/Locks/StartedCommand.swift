@@ -75,7 +75,7 @@ final class StartedCommand: Sendable {
   }
 
   /// Waits until the command has ended.
-  func end() async -> CommandEnding {
+  func end() async -> CommandOutcome {
     await withCheckedContinuation { continuation in
       Thread.detachNewThread { continuation.resume(returning: self.wait()) }
     }
@@ -123,9 +123,9 @@ final class StartedCommand: Sendable {
 
   // MARK: The end
 
-  private func wait() -> CommandEnding {
+  private func wait() -> CommandOutcome {
     let (started, listener) = state.withLock { ($0.group, $0.listener) }
-    guard let group = started else { return CommandEnding(status: 0) }
+    guard let group = started else { return CommandOutcome(status: 0) }
     var (status, heard): (Int32?, Int32?)
     while status == nil {
       var change: Int32 = 0
@@ -153,9 +153,9 @@ final class StartedCommand: Sendable {
   /// - Parameters:
   ///   - status: the command's status, as `waitpid` gives it.
   ///   - heard: the status of the watcher that listens in the command's group.
-  private func ending(status: Int32, heard: Int32?, group: pid_t) -> CommandEnding {
+  private func ending(status: Int32, heard: Int32?, group: pid_t) -> CommandOutcome {
     let (death, sent) = (status & 0x7F, interruption)
-    var ending = CommandEnding(status: death == 0 ? status >> 8 & 0xFF : 128 + death)
+    var ending = CommandOutcome(status: death == 0 ? status >> 8 & 0xFF : 128 + death)
     // Right after the start the watcher dies of a signal itself, or misses it.
     let signs = [(heard ?? 0) >> 8, (heard ?? 0) & 0x7F, death == SIGINT ? death : 0]
     let typed = signs.first { [SIGHUP, SIGINT, SIGQUIT].contains($0) }

@@ -46,7 +46,7 @@ struct MembersCommand: AsyncParsableCommand {
       try StandardOutput.say("\(dead.count) dead: \(dead.prefix(Self.deadShown).joined(separator: ", "))\(rest)")
     }
     if report.isolated {
-      try StandardOutput.say("isolated: this agent hears nobody, and what it says of the others may be old")
+      try StandardOutput.say("isolated: this agent hears no other member, and what it says of the others may be old")
     }
   }
 }

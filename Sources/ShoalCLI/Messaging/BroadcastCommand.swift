@@ -50,7 +50,7 @@ struct BroadcastCommand: AsyncParsableCommand {
 enum ReceiptTable {
   static func text(_ report: BroadcastReport) -> String {
     let count = report.acknowledged.count + report.missing.count
-    guard count > 0 else { return "There is nobody else to send it to." }
+    guard count > 0 else { return "There is no other member to send it to." }
     let rows =
       report.acknowledged.map { row($0, "has it", "") } + report.missing.map { row($0.node, "missing", $0.reason) }
     return MemberTable.aligned([["NAME", "ID", "RECEIPT", "WHY"]] + rows)

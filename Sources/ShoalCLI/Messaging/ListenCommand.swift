@@ -68,7 +68,7 @@ struct ListenCommand: AsyncParsableCommand {
     }
   }
 
-  private static func show(_ report: HeardReport, json: Bool) throws {
+  private static func show(_ report: ReceivedMessageReport, json: Bool) throws {
     guard !json else { return try StandardOutput.say(jsonLine(report)) }
     if report.lost > 0 {
       StandardError.say("\(report.lost) messages were lost here: they came faster than they were read.")
@@ -81,7 +81,7 @@ struct ListenCommand: AsyncParsableCommand {
         "The agent has lost its place in total order behind \(broken); from here on it goes on where the order is now.")
     }
     let topic = report.topic.map { " [\(TerminalText.line($0))]" } ?? ""
-    let cut = report.bytes > HeardReport.textLimit ? " … (\(report.bytes) bytes)" : ""
+    let cut = report.bytes > ReceivedMessageReport.textLimit ? " … (\(report.bytes) bytes)" : ""
     try StandardOutput.say(
       "\(time(report.time)) \(report.sender.label)\(topic): \(TerminalText.line(report.text))\(cut)")
   }

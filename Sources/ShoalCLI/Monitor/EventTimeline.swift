@@ -27,7 +27,7 @@ struct EventTimeline {
   mutating func tell(_ event: EventReport) {
     switch event.kind {
     case "coordinator":
-      let text = event.coordinator == nil ? "Nobody coordinates" : "coordinates"
+      let text = event.coordinator == nil ? "No coordinator" : "coordinates"
       add(event, .other, text, name: event.coordinator?.name)
     case "isolated": add(event, .warning, "The agent hears no other member")
     case "isolation ended": add(event, .other, "The agent hears other members again")

@@ -55,7 +55,7 @@ enum EventLine {
   private static func fact(_ event: EventReport) -> String {
     switch event.kind {
     case "coordinator":
-      return event.coordinator.map { "\($0.name) coordinates, epoch \($0.epoch)" } ?? "nobody coordinates"
+      return event.coordinator.map { "\($0.name) coordinates, epoch \($0.epoch)" } ?? "no coordinator"
     case "updated":
       let tags = (event.member?.tags ?? [:]).sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
       return "\(event.member?.name ?? "") updated: \(tags.joined(separator: " "))"

@@ -68,7 +68,7 @@ extension MonitorModel {
       if let loss, room > 16 { text += ": " + TerminalText.shortened(TerminalText.line(loss), width: room) }
       return TerminalColours(hasColours: hasColours)(text, .yellow)
     }
-    let coordinator = status?.coordinator.map { "★ \($0.name) coordinates" } ?? "nobody coordinates"
+    let coordinator = status?.coordinator.map { "★ \($0.name) coordinates" } ?? "no coordinator"
     var facts = ["\(livingCount) member\(livingCount == 1 ? "" : "s")", coordinator]
     if !filter.isEmpty { facts.insert("\(members.count) with \"\(filter)\"", at: 0) }
     if let status {

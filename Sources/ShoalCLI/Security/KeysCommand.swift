@@ -95,7 +95,7 @@ struct KeysCommand: ParsableCommand {
 
     private static func parse(_ text: String) throws -> ClusterKey.ID {
       guard let id = ClusterKey.ID(text) else {
-        throw ValidationError("\(text.debugDescription) is no id of a key; \"shoal keys\" shows them.")
+        throw ValidationError("\(text.debugDescription) is not a key ID; \"shoal keys\" shows them.")
       }
       return id
     }

@@ -14,7 +14,7 @@ struct Variables {
   func value(_ name: String) throws -> String? {
     let value = environment[name]?.trimmingCharacters(in: .whitespacesAndNewlines) ?? ""
     guard let first = value.first else { return nil }
-    guard !Quotes.all.contains(first) || first != value.last else {
+    guard !StrayQuotes.all.contains(first) || first != value.last else {
       throw CommandFailure(
         "The variable \(name) has quotes around its value; leave them out, as \"docker --env-file\" wants it.",
         status: .wrongUse)
@@ -30,7 +30,7 @@ struct Variables {
       .sorted().compactMap { name in
         let option = name.dropFirst(AgentOption.prefix.count).lowercased().replacing("_", with: "-")
         return AgentOption.nearest(to: option).map {
-          "the variable \(name) is not read, for it is no setting; \($0.variable) is one"
+          "the variable \(name) is ignored, since it is not a setting; \($0.variable) is one"
         }
       }
   }

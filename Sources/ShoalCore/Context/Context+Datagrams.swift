@@ -8,7 +8,7 @@ extension Context {
   mutating func send(
     _ type: DatagramType, sequence: UInt32, to index: SlotIndex,
     target: NodeID = .unknown, introducingMyself: Bool = false, tellingOf subject: SlotIndex? = nil,
-    by way: DatagramWay = .any
+    by way: DatagramPath = .any
   ) {
     guard let endpoint = members.endpoint(index) else { return }
     let start = beginDatagram(type, sequence: sequence, target: target)
@@ -61,7 +61,7 @@ extension Context {
   }
 
   mutating func endDatagram(
-    from start: Int, receiver: NodeID, endpoint: Endpoint, by way: DatagramWay = .any
+    from start: Int, receiver: NodeID, endpoint: Endpoint, by way: DatagramPath = .any
   ) {
     counters.datagramsSent += 1
     let range = start..<outbox.bytes.count

@@ -108,5 +108,5 @@ extension Context {
 
   /// Longest time from the admission of a member until this one hears of it: the wait before joins are announced, plus
   /// the usual delay of this process.
-  private var arrivalDelay: Nanoseconds { Newcomers.busyGatherTime(members: members.livingCount) + patience }
+  private var arrivalDelay: Nanoseconds { RecentJoiners.busyGatherTime(members: members.livingCount) + patience }
 }

@@ -10,7 +10,7 @@ struct Context: ~Copyable {
   /// Lets engines in one process share equal member records; nil when records are not shared.
   let interner: RecordInterner?
   /// Nil when this member has no identity.
-  let proofs: (any MemberProofs)?
+  let proofs: (any MemberAuthenticator)?
 
   var members: Members
   /// Changes of the member list that the failure detector and the other parts of the engine have yet to handle.
@@ -40,7 +40,7 @@ struct Context: ~Copyable {
 
   /// The estimated round trip time of pings within this member's region.
   var homeRoundTrip = RoundTripEstimate()
-  var farRegions = FarRegions()
+  var farRegions = RemoteRegions()
   var lateness = StallMeter()
   private var nextSequence: UInt32
 
@@ -54,7 +54,7 @@ struct Context: ~Copyable {
 
   init(
     settings: Settings, me: Record, followsSeenAddress: Bool, interner: RecordInterner?,
-    proofs: (any MemberProofs)? = nil, randomSeed: UInt64, time: Now
+    proofs: (any MemberAuthenticator)? = nil, randomSeed: UInt64, time: Now
   ) {
     self.settings = settings
     self.followsSeenAddress = followsSeenAddress

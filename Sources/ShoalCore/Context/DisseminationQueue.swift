@@ -22,7 +22,7 @@ struct DisseminationQueue {
 
   /// Adds an update about a member. It counts as sent `sends` times already, for updates that need fewer repeats.
   mutating func enqueue(_ index: SlotIndex, sends: Int = 0, in members: inout Members) {
-    let entry = Entry(index: index, token: members.nextNewsToken(index))
+    let entry = Entry(index: index, token: members.nextUpdateToken(index))
     append(entry, bucket: 2 * sends + (members.status(index) == .alive ? 1 : 0))
     if count > 2 * members.table.slotCount + 64 { compact(members.table) }
   }
@@ -39,7 +39,7 @@ struct DisseminationQueue {
     var written = 0
     filling: for bucket in buckets.indices {
       while let entry = buckets[bucket].first {
-        guard table.isOccupied(entry.index), table.newsToken(entry.index) == entry.token else {
+        guard table.isOccupied(entry.index), table.updateToken(entry.index) == entry.token else {
           removeFirst(of: bucket)
           continue
         }
@@ -81,7 +81,7 @@ struct DisseminationQueue {
   private mutating func compact(_ table: borrowing MemberTable) {
     count = 0
     for bucket in buckets.indices {
-      buckets[bucket].removeAll { !table.isOccupied($0.index) || table.newsToken($0.index) != $0.token }
+      buckets[bucket].removeAll { !table.isOccupied($0.index) || table.updateToken($0.index) != $0.token }
       count += buckets[bucket].count
     }
   }

@@ -69,7 +69,7 @@ struct Settings {
   /// The members that have probed the suspect decide first.
   let bystanderPatience = Nanoseconds.milliseconds(1_500)
   /// Wait between two pings to dead members, which find out whether these have come back. Used only without the feature
-  /// `.digestRepair`. With that feature, `HealPacing` determines the wait.
+  /// `.digestRepair`. With that feature, `ReconnectSchedule` determines the wait.
   let healInterval = Nanoseconds.seconds(5)
   /// The number of members that a leaving member tells directly that it leaves. These members tell the others.
   let farewellFanout = 16

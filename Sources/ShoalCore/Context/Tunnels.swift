@@ -1,5 +1,5 @@
 /// The ways by which a datagram is sent, or has arrived.
-enum DatagramWay: UInt8, BitwiseCopyable {
+enum DatagramPath: UInt8, BitwiseCopyable {
   /// The datagram goes over UDP.
   case datagram
   /// The datagram goes through a tunnel: a TCP connection for datagrams.

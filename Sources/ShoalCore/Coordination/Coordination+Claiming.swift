@@ -44,7 +44,7 @@ extension Coordination {
       if context.phase == .leaving { releaseLease(in: &context) }
       return
     }
-    let isNamed = named?.id == context.members.me.id || keepsReignWhileDrained(in: context)
+    let isNamed = named?.id == context.members.me.id || keepsTermWhileDrained(in: context)
     if !isSuspended, !mayCoordinate(in: context) || !isNamed { context.counters.reignsEnded += 1 }
     guard mayCoordinate(in: context) else {
       isSuspended = true
@@ -54,7 +54,7 @@ extension Coordination {
     guard !isNamed else { return }
     isSuspended = false
     releaseLease(in: &context)
-    publishReign(nil, in: &context)
+    publishTerm(nil, in: &context)
     tellNamed(in: &context)
   }
 
@@ -64,7 +64,7 @@ extension Coordination {
   mutating func pursueClaim(in context: inout Context) {
     guard wantsToClaim(in: context), hasLivingMajority(in: context), writes.claim == nil else {
       attempt.endQuery()
-      if wantsToClaim(in: context) { askForSeats(in: &context) }
+      if wantsToClaim(in: context) { askForVoters(in: &context) }
       return
     }
     // This member is asking the voters for a lease already, so there is nothing to do until they answer.
@@ -142,15 +142,15 @@ extension Coordination {
   mutating func publishRememberedClaim(in context: inout Context) {
     guard let claim = writes.takeClaim() else { return }
     guard wantsToClaim(in: context), claim.epoch > context.members.highestEpoch else { return }
-    beginReign(claim, in: &context)
+    beginCoordinating(claim, in: &context)
   }
 
-  mutating func beginReign(_ claim: TermClaim, in context: inout Context) {
+  mutating func beginCoordinating(_ claim: TermClaim, in context: inout Context) {
     isSuspended = false
     voterPlan.beginTerm()
     operators.forcedUntil = nil
     context.counters.reignsClaimed += 1
-    publishReign(claim, in: &context)
+    publishTerm(claim, in: &context)
   }
 
   /// Returns why the previous coordinator has stopped. This member gives that reason in its claim to coordinate.
@@ -171,7 +171,7 @@ extension Coordination {
 
   /// Publishes in this member's record that it coordinates, or no longer does. Only the change is sent, as a
   /// `RecordChange`.
-  mutating func publishReign(_ claim: TermClaim?, in context: inout Context) {
+  mutating func publishTerm(_ claim: TermClaim?, in context: inout Context) {
     let me = context.members.me
     context.publish(me.with(incarnation: me.incarnation + 1, reign: .some(claim)), asChange: true)
   }

@@ -30,9 +30,9 @@ extension Coordination {
     guard context.cluster.uid == nil, context.settings.keepsClusterUID, context.members.isOccupied(change.index),
       let uid = context.members.record(change.index).cluster,
       // Otherwise one stray member would give its UID to a running cluster of an earlier release.
-      !knowsReigns || vote.seats?.change ?? .max >= VoterSet.changesForUID
+      !knowsTerms || vote.seats?.change ?? .max >= VoterSet.changesForUID
     else { return }
-    let isFresh = !knowsReigns
+    let isFresh = !knowsTerms
     adopt(uid, in: &context)
     if isFresh { askForPast(also: change.index, in: &context) }
   }
@@ -45,7 +45,7 @@ extension Coordination {
       releaseLease(in: &context)
       vote.adopt(nil)
     }
-    knowsReigns = true
+    knowsTerms = true
     remember(in: &context)
   }
 

@@ -10,7 +10,7 @@ extension Coordination {
   /// Whether the cluster waits for its first list of voters, as far as this member knows.
   private func awaitsFirstVoters(in context: borrowing Context) -> Bool {
     guard case .expectedSize = context.settings.quorum, context.settings.isCoordinating else { return false }
-    return vote.seats == nil && !knowsReigns && context.phase == .admitted && !context.isDownloading
+    return vote.seats == nil && !knowsTerms && context.phase == .admitted && !context.isDownloading
   }
 
   /// Chooses the first voters, if this member has founded the cluster and enough members have joined.
@@ -29,7 +29,7 @@ extension Coordination {
     if voterQueries.countSuccession() > Self.successorPeriods {
       adoptFirst(seats, in: &context)
     } else {
-      askForSeats(in: &context)
+      askForVoters(in: &context)
     }
   }
 
@@ -44,7 +44,7 @@ extension Coordination {
     guard context.settings.keepsClusterUID else { return }
     if context.cluster.uid == nil, let uid = context.members.me.cluster { adopt(uid, in: &context) }
     // A cluster that this process has not found yet needs time to find it, before a first election.
-    if !knowsReigns { vote.abstain(until: context.now + Lease.promise(context.settings.leaseTime)) }
+    if !knowsTerms { vote.abstain(until: context.now + Lease.promise(context.settings.leaseTime)) }
     guard let seats, vote.seats == nil, isPossible(seats, in: context) else { return }
     vote.adopt(seats)
     remember(in: &context)

@@ -52,7 +52,7 @@ extension Coordination {
       return
     }
     if context.settings.election == nil { deriveCoordinator(in: &context) } else { followMandate(in: &context) }
-    followReign(in: &context)
+    followTerm(in: &context)
     watchOldEpoch(in: &context)
     let refusedEpochs = context.members.takeRefusedEpochs()
     if refusedEpochs > 0 {
@@ -75,7 +75,7 @@ extension Coordination {
     attempt.noteCandidates(in: context)
     standDownIfDue(in: &context)
     pursueClaim(in: &context)
-    reseatIfNeeded(in: &context)
+    changeVotersIfNeeded(in: &context)
   }
 
   private func coordinationInputs(in context: borrowing Context) -> Inputs {
@@ -83,7 +83,7 @@ extension Coordination {
       version: context.members.table.coordination.version, phase: context.phase, isIsolated: context.isIsolated,
       isProvingLinks: context.isProvingLinks,
       isPullingTable: context.isDownloading, isHandoverOver: terms.isHandoverOver,
-      keepsReignWhileDrained: keepsReignWhileDrained(in: context), operations: operators.version)
+      keepsTermWhileDrained: keepsTermWhileDrained(in: context), operations: operators.version)
   }
 
   /// Finds the member that should coordinate: the first living candidate in the policy's order. Compares only new
@@ -134,7 +134,7 @@ extension Coordination {
   /// Chooses the coordinator that this member follows, if several members claim to coordinate. A claim counts only if
   /// its epoch is higher than all epochs followed so far, or if it is the claim of the present coordinator. Two
   /// coordinators have equal epochs only if both sides of a split have claimed in the same millisecond.
-  private mutating func followReign(in context: inout Context) {
+  private mutating func followTerm(in context: inout Context) {
     let before = reign
     var followed: (index: SlotIndex, claim: TermClaim)?
     for index in context.members.table.coordination.claimants {
@@ -146,7 +146,7 @@ extension Coordination {
     }
     var after: Reign?
     if let followed {
-      learnSeats(from: followed.claim, in: &context)
+      learnVoters(from: followed.claim, in: &context)
       after = reign(of: followed.index, claim: followed.claim, unless: before, in: context)
     } else if let before, before.coordinator != context.members.me.id, context.members.isLiving(before.coordinator),
       !terms.isHandoverOver
@@ -160,7 +160,7 @@ extension Coordination {
     let reason = before.map { end(of: $0, then: after, in: context) }
     terms.follow(after, ending: reason, in: context)
     // While a quorum is being introduced, the coordinator may still have none.
-    if followed?.claim.seats != nil { knowsReigns = true }
+    if followed?.claim.seats != nil { knowsTerms = true }
     context.counters.coordinatorChanges += 1
     if context.settings.remembers { remember(in: &context) }
     context.outbox.events.append(.coordinatorChanged(after))

@@ -33,21 +33,21 @@ extension Coordination {
   /// coordinate, which needs their votes.
   func hasLivingMajority(in context: borrowing Context) -> Bool {
     guard context.settings.quorum != .none else { return true }
-    let (list, _) = seatsToClaim(in: context)
+    let (list, _) = votersToClaim(in: context)
     guard let list else { return false }
     return list.livingCount(in: context) >= list.majority
   }
 
   /// Returns the list of voters that this member would ask for a lease, and whether it is the first list that the
   /// cluster has ever had. The list is nil while none can be made.
-  private func seatsToClaim(in context: borrowing Context) -> (VoterSet?, isFirst: Bool) {
-    if let seats = vote.seats { return (seats, seats.change == 0 && !knowsReigns) }
-    return knowsReigns ? (nil, false) : (context.settings.voters.map { VoterSet(names: $0) }, true)
+  private func votersToClaim(in context: borrowing Context) -> (VoterSet?, isFirst: Bool) {
+    if let seats = vote.seats { return (seats, seats.change == 0 && !knowsTerms) }
+    return knowsTerms ? (nil, false) : (context.settings.voters.map { VoterSet(names: $0) }, true)
   }
 
   /// Asks the voters for a lease under a new epoch. This member's own vote, if it has one, comes first.
   mutating func seekLease(epoch: UInt64, reason: ReignReason, in context: inout Context) {
-    let (seats, isFirst) = seatsToClaim(in: context)
+    let (seats, isFirst) = votersToClaim(in: context)
     guard let seats, context.now >= attempt.notBefore else { return }
     var lease = Lease(
       epoch: epoch, reason: reason, seats: seats, isFirst: isFirst, leaseTime: context.settings.leaseTime,
@@ -63,20 +63,20 @@ extension Coordination {
       writes.holdLease()
       remember(in: &context)
     } else {
-      askSeats(in: &context)
+      askVoters(in: &context)
     }
   }
 
   mutating func beginRememberedLease(in context: inout Context) {
     guard writes.takeLease() else { return }
-    askSeats(in: &context)
+    askVoters(in: &context)
   }
 
   // MARK: Requests to the voters
 
   /// Asks all voters to grant or renew this member's lease as coordinator. This member asks itself, too, if it is a
   /// voter.
-  private mutating func askSeats(in context: inout Context) {
+  private mutating func askVoters(in context: inout Context) {
     guard var lease = self.lease else { return }
     let sequence = context.drawSequence()
     lease.beginRound(sequence: sequence, now: context.now)
@@ -92,11 +92,11 @@ extension Coordination {
       sendLease(.leaseRequest, sequence: sequence, to: index, in: &context) { request.write(to: &$0) }
     }
     armCoordination(at: lease.deadline(after: context.now), in: &context)
-    askOurSeat(request, sequence: sequence, in: &context)
+    askOwnVote(request, sequence: sequence, in: &context)
   }
 
   /// Asks for this member's own vote, by the same rules as for other voters. A changed vote is saved to disk.
-  private mutating func askOurSeat(
+  private mutating func askOwnVote(
     _ request: LeaseRequest, sequence: UInt32, in context: inout Context
   ) {
     guard verdict(on: request, by: context.members.me.id, in: context) == .granted else { return }
@@ -112,7 +112,7 @@ extension Coordination {
     guard context.settings.quorum != .none, context.phase == .admitted else { return }
     if voterQueries.asksForPast(sequence), let seats = answer.seats { return learnPast(seats, in: &context) }
     guard lease != nil else {
-      return learnSeats(answer.seats, sequence: sequence, in: &context)
+      return learnVoters(answer.seats, sequence: sequence, in: &context)
     }
     switch answer.verdict {
     case .granted:
@@ -149,10 +149,10 @@ extension Coordination {
     else { return }
     guard !lease.isHeld else {
       if lease.isSettled, let claim = context.members.me.reign, claim.seats != lease.seats {
-        publishReign(self.claim(of: lease), in: &context)
+        publishTerm(self.claim(of: lease), in: &context)
       }
-      reseatIfNeeded(in: &context)
-      if context.members.me.reign == nil { beginReignIfSettled(in: &context) }
+      changeVotersIfNeeded(in: &context)
+      if context.members.me.reign == nil { beginTermIfSettled(in: &context) }
       return
     }
     guard context.now < lease.end else { return }
@@ -164,20 +164,20 @@ extension Coordination {
     self.lease?.nextRound = context.now + Lease.renewal(context.settings.leaseTime)
     armCoordination(at: context.now + Lease.renewal(context.settings.leaseTime), in: &context)
     // A new cluster gets its UID before any member coordinates.
-    if !knowsReigns, missingUID(under: lease, in: context) != nil {
+    if !knowsTerms, missingUID(under: lease, in: context) != nil {
       voterPlan.lookAgain()
-      reseatIfNeeded(in: &context)
+      changeVotersIfNeeded(in: &context)
     } else {
-      beginReign(claim(of: lease), in: &context)
+      beginCoordinating(claim(of: lease), in: &context)
     }
   }
 
   /// Begins the first term of a new cluster, once a majority of the voters has the cluster's UID.
-  private mutating func beginReignIfSettled(in context: inout Context) {
+  private mutating func beginTermIfSettled(in context: inout Context) {
     guard let lease = self.lease, lease.isSettled, lease.lasts(at: context.now), wantsToClaim(in: context) else {
       return
     }
-    beginReign(claim(of: lease), in: &context)
+    beginCoordinating(claim(of: lease), in: &context)
   }
 
   private func claim(of lease: Lease) -> TermClaim {
@@ -194,12 +194,12 @@ extension Coordination {
 
   /// Asks other members for the list of voters. A coordinator publishes the list in its record. Without a coordinator,
   /// this member may know no list, or only an old one.
-  mutating func askForSeats(in context: inout Context) {
+  mutating func askForVoters(in context: inout Context) {
     guard context.settings.quorum != .none, !hasLivingMajority(in: context) else { return }
     let query = voterQueries.askForVoters(in: &context)
     armCoordination(at: query.againAt, in: &context)
     guard query.isNew else { return }
-    let question = seatsQuestion(in: context)
+    let question = votersQuestion(in: context)
     let holders = seats(in: context)?.names.filter { $0 != context.members.me.nameHash } ?? []
     var asked = holders.compactMap { context.members.table.livingHolder(ofName: $0) }
     for _ in 0..<VoterQueries.askedLimit {
@@ -212,7 +212,7 @@ extension Coordination {
   }
 
   /// The request by which a member without a living majority asks for the list of voters.
-  func seatsQuestion(in context: borrowing Context) -> LeaseRequest {
+  func votersQuestion(in context: borrowing Context) -> LeaseRequest {
     LeaseRequest(
       epoch: max(context.members.highestEpoch, 1), isFirst: false, isHeld: false, leaseTime: context.settings.leaseTime,
       seats: VoterSet(names: []))
@@ -220,7 +220,7 @@ extension Coordination {
 
   /// Adopts the list of voters that another member has sent on request. The list may be outdated. Then the voters that
   /// it names will send a later one.
-  private mutating func learnSeats(_ seats: VoterSet?, sequence: UInt32, in context: inout Context) {
+  private mutating func learnVoters(_ seats: VoterSet?, sequence: UInt32, in context: inout Context) {
     guard let seats, voterQueries.asksForVoters(sequence), isPossible(seats, in: context),
       // A member without a stored list of voters accepts any list, even if its configuration names voters. The
       // configured list may be outdated after the first coordinator.
@@ -233,7 +233,7 @@ extension Coordination {
   }
 
   /// Adopts the list of voters that the coordinator has published in its record.
-  mutating func learnSeats(from claim: TermClaim, in context: inout Context) {
+  mutating func learnVoters(from claim: TermClaim, in context: inout Context) {
     guard let seats = claim.seats, isPossible(seats, in: context), seats != vote.seats,
       vote.seats.map({ seats.replaces($0, isHeld: true) }) ?? true
     else { return }
@@ -256,7 +256,7 @@ extension Coordination {
       releaseLease(in: &context)
       armCoordination(at: attempt.notBefore, in: &context)
     } else if context.now >= lease.nextRound {
-      askSeats(in: &context)
+      askVoters(in: &context)
     } else {
       armCoordination(at: lease.deadline(after: context.now), in: &context)
     }
@@ -271,7 +271,7 @@ extension Coordination {
       isSuspended = true
       return
     }
-    publishReign(nil, in: &context)
+    publishTerm(nil, in: &context)
   }
 
   /// Gives up this member's lease as coordinator, and tells the voters that they may vote for another member.

@@ -13,7 +13,7 @@ extension Coordination {
   func candidacy(in context: borrowing Context) -> Candidacy {
     Candidacy(
       isWilling: context.phase == .admitted
-        && (CoordinatorCandidate.isEligible(context.members.me) || keepsReignWhileDrained(in: context)),
+        && (CoordinatorCandidate.isEligible(context.members.me) || keepsTermWhileDrained(in: context)),
       lowestEpoch: isForced ? context.members.highestEpoch &+ 1 : lowestEpoch(in: context))
   }
 
@@ -57,9 +57,9 @@ extension Coordination {
     guard mayCoordinate(in: context) else { return isSuspended = published != nil }
     if let epoch, epoch != published {
       elected.claimed = epoch
-      beginReign(TermClaim(epoch: epoch, reason: reasonToClaim(in: context)), in: &context)
+      beginCoordinating(TermClaim(epoch: epoch, reason: reasonToClaim(in: context)), in: &context)
     } else if epoch != published {
-      publishReign(nil, in: &context)
+      publishTerm(nil, in: &context)
     }
     isSuspended = false
     // The strategy may be unable to elect any other member, so an abdication also ends after a vacancy.

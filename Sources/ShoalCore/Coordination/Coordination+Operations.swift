@@ -12,7 +12,7 @@ extension Coordination {
   /// Returns for how much longer this draining member may stay coordinator; nil when it is not draining, or no longer
   /// coordinates.
   func drainTimeLeft(at now: Instant, in context: borrowing Context) -> Nanoseconds? {
-    keepsReignWhileDrained(in: context) ? operators.drainDue.map { $0.since(now) } : nil
+    keepsTermWhileDrained(in: context) ? operators.drainDue.map { $0.since(now) } : nil
   }
 
   mutating func undrain(in context: inout Context) {
@@ -45,7 +45,7 @@ extension Coordination {
 
   /// Whether this draining member stays coordinator for now, because fencing tokens that it has issued are still in use
   /// and no other member claims to coordinate.
-  func keepsReignWhileDrained(in context: borrowing Context) -> Bool {
+  func keepsTermWhileDrained(in context: borrowing Context) -> Bool {
     // This is called for each packet, so the rarest condition comes first.
     openTokens > 0 && operators.drainDue != nil && context.members.me.reign != nil
       && context.members.me.flags.contains(.draining)

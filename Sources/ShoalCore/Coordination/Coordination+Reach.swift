@@ -15,7 +15,7 @@ extension Coordination {
   /// tells a voter that holds itself back after a bad connection that its vote is needed. Called once a probe period.
   mutating func callAbsentVoters(in context: inout Context) {
     guard let seats = vote.seats, hasVote(in: context), !hasLivingMajority(in: context) else { return }
-    let question = seatsQuestion(in: context)
+    let question = votersQuestion(in: context)
     for name in seats.names where context.members.table.livingHolder(ofName: name) == nil {
       guard let index = context.members.table.deadHolder(ofName: name) else { continue }
       context.ping(index, for: .heal, timeout: context.settings.probeTimeout)
@@ -29,12 +29,12 @@ extension Coordination {
   /// - Parameter informed: a further member to ask, which knows the voters.
   mutating func askForPast(also informed: SlotIndex? = nil, in context: inout Context) {
     guard context.members.livingCount > 1 else { return }
-    if knowsReigns {
+    if knowsTerms {
       guard vote.seats == nil, context.cluster.uid != nil else { return }
     } else {
       guard case .expectedSize = context.settings.quorum, vote.seats?.change ?? 0 == 0 else { return }
     }
-    var question = seatsQuestion(in: context)
+    var question = votersQuestion(in: context)
     question.isHeld = true
     let sequence = voterQueries.askForPast(in: &context)
     for number in 0..<VoterQueries.askedLimit {
@@ -48,10 +48,10 @@ extension Coordination {
 
   /// Adopts the voters of a cluster that has had a coordinator.
   mutating func learnPast(_ seats: VoterSet, in context: inout Context) {
-    guard vote.seats == nil || !knowsReigns && vote.seats?.change == 0 && vote.seats != seats,
+    guard vote.seats == nil || !knowsTerms && vote.seats?.change == 0 && vote.seats != seats,
       isPossible(seats, in: context)
     else { return }
-    knowsReigns = true
+    knowsTerms = true
     releaseLease(in: &context)
     vote.adopt(seats)
     remember(in: &context)

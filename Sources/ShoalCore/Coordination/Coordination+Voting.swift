@@ -39,7 +39,7 @@ extension Coordination {
     guard !request.seats.names.isEmpty else {
       // A request with an empty list is no request for a vote. It only asks which voters there are.
       // With `isHeld`, it asks only for a list that a coordinator has had.
-      if vote.seats != nil, knowsReigns || !request.isHeld {
+      if vote.seats != nil, knowsTerms || !request.isHeld {
         answerLease(.otherSeats, sequence: sequence, to: index, in: &context)
       }
       return
@@ -67,7 +67,7 @@ extension Coordination {
     guard !request.seats.names.isEmpty, !context.cluster.isForeign(request.seats.cluster) else { return .notSeated }
     let listsAreDrawn = if case .expectedSize = context.settings.quorum { true } else { false }
     return vote.verdict(
-      on: request, by: claimant, seat: context.members.me.nameHash, knowsReigns: knowsReigns,
+      on: request, by: claimant, seat: context.members.me.nameHash, knowsTerms: knowsTerms,
       listsAreDrawn: listsAreDrawn,
       followed: (terms.highestEpoch, reign?.coordinator), now: context.now)
   }

@@ -6,7 +6,7 @@ struct Coordination {
   var terms: FollowedTerms
   /// With a quorum: whether this member has ever followed a coordinator that the quorum elected. If so, a list of
   /// voters exists already, and a claim with a new first list is refused.
-  var knowsReigns: Bool
+  var knowsTerms: Bool
 
   var partitions: PartitionWatch
 
@@ -43,7 +43,7 @@ struct Coordination {
   init(memory: CoordinationMemory?, hasQuorum: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
     vote = Vote(memory: memory, abstainsUntil: abstainsUntil)
     partitions = PartitionWatch(storesEpoch: hasQuorum ? memory?.storesEpoch : nil)
-    knowsReigns = memory.map { $0.hasQuorum && hasQuorum && ($0.followedEpoch > 0 || $0.cluster != nil) } ?? false
+    knowsTerms = memory.map { $0.hasQuorum && hasQuorum && ($0.followedEpoch > 0 || $0.cluster != nil) } ?? false
     terms = FollowedTerms(memory: memory, wallMilliseconds: wallMilliseconds)
   }
 
@@ -67,7 +67,7 @@ struct Coordination {
     var isProvingLinks = false
     var isPullingTable = false
     var isHandoverOver = false
-    var keepsReignWhileDrained = false
+    var keepsTermWhileDrained = false
     var operations: UInt64 = 0
   }
 

@@ -115,7 +115,7 @@ struct Lease {
   }
 
   /// Changes one name in the list of voters, changes the number of votes by one, or adds the cluster's UID.
-  mutating func reseat(_ names: [UInt64], size: Int, adding cluster: ClusterUID? = nil) {
+  mutating func changeVoters(_ names: [UInt64], size: Int, adding cluster: ClusterUID? = nil) {
     before = seats
     seats = VoterSet(
       change: seats.change + 1, epoch: epoch, size: size, names: names, cluster: seats.cluster ?? cluster)

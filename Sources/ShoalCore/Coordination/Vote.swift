@@ -1,7 +1,7 @@
 /// This member's vote for a coordinator. After it has voted, this member votes for no other one for a limited time.
 ///
 /// ```
-/// claimant ── leaseRequest (epoch, seats) ──▶ voter      no other member has the vote, and the epoch is new
+/// claimant ── leaseRequest (epoch, voters) ──▶ voter      no other member has the vote, and the epoch is new
 /// claimant ◀── leaseAnswer (granted) ──────── voter      valid for one lease and a margin for clock drift
 /// ```
 ///
@@ -33,22 +33,22 @@ struct Vote {
   ///
   /// - Parameters:
   ///   - seat: the hash of this member's name.
-  ///   - knowsReigns: whether this member has ever followed a coordinator under this quorum. If so, a list of voters
+  ///   - knowsTerms: whether this member has ever followed a coordinator under this quorum. If so, a list of voters
   ///     exists, and no candidate may bring a first one.
   ///   - listsAreDrawn: whether the first voters are the members that were admitted first, instead of configured ones.
   ///     If the clusters of two founders merge before there is a coordinator, voters hold two different first lists. A
   ///     voter that has never followed a coordinator may then change to the other list.
   ///   - followed: the highest epoch that this member has followed, and its coordinator.
   func verdict(
-    on request: LeaseRequest, by claimant: NodeID, seat: UInt64, knowsReigns: Bool, listsAreDrawn: Bool,
+    on request: LeaseRequest, by claimant: NodeID, seat: UInt64, knowsTerms: Bool, listsAreDrawn: Bool,
     followed: (epoch: UInt64, coordinator: NodeID?),
     now: Instant
   ) -> LeaseVerdict {
     guard request.seats.contains(seat) else { return .notSeated }
     if let seats {
-      let mayChange = listsAreDrawn && !knowsReigns && seats.change == 0 && request.seats.change == 0 && now >= until
+      let mayChange = listsAreDrawn && !knowsTerms && seats.change == 0 && request.seats.change == 0 && now >= until
       guard mayChange || request.seats.replaces(seats, isHeld: request.isHeld) else { return .otherSeats }
-    } else if request.isFirst, knowsReigns {
+    } else if request.isFirst, knowsTerms {
       return .otherSeats
     }
     guard now >= abstainsUntil else { return .abstains }

@@ -62,17 +62,17 @@ struct VoterPlanner {
 
   /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
   /// possible now.
-  func nextSeats(after seats: VoterSet, in context: borrowing Context) -> (names: [UInt64], size: Int)? {
+  func nextVoters(after seats: VoterSet, in context: borrowing Context) -> (names: [UInt64], size: Int)? {
     switch context.settings.quorum {
     case .none: return nil
-    case .voters: return nextSeats(after: seats, towards: context.settings.voters ?? [], in: context)
-    case .expectedSize(let size): return nextSeats(after: seats, towards: size, in: context)
+    case .voters: return nextVoters(after: seats, towards: context.settings.voters ?? [], in: context)
+    case .expectedSize(let size): return nextVoters(after: seats, towards: size, in: context)
     }
   }
 
   /// Moves the list of voters towards the configured voters. Adds a configured voter that is missing, with an
   /// additional vote. Removes a name that is no longer configured, with its vote.
-  private func nextSeats(after seats: VoterSet, towards voters: [UInt64], in context: borrowing Context) -> (
+  private func nextVoters(after seats: VoterSet, towards voters: [UInt64], in context: borrowing Context) -> (
     names: [UInt64], size: Int
   )? {
     func holds(_ name: UInt64) -> Bool {
@@ -95,7 +95,7 @@ struct VoterPlanner {
   /// Moves the list of voters towards the members that were admitted first. The next member gets a free vote, or
   /// replaces a voter that drains, leaves, has left, has been missing for `voterTimeout`, is less fit, or is in a
   /// crowded zone. Only one name changes at a time, and only if a member can take the vote.
-  private func nextSeats(after seats: VoterSet, towards size: Int, in context: borrowing Context) -> (
+  private func nextVoters(after seats: VoterSet, towards size: Int, in context: borrowing Context) -> (
     names: [UInt64], size: Int
   )? {
     if seats.size < size {

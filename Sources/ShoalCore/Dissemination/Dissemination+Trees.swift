@@ -180,12 +180,12 @@ extension Dissemination {
     guard !header.range.isWhole else { return }
     let scope = TreeScope(beginning: fields)
     let updates = fields.extracting((scope == nil ? 0 : TreeScope.fieldBytes)...)
-    let isNews = tree.noteNews(updates, at: context.now)
+    let isUpdate = tree.noteUpdate(updates, at: context.now)
     let isReplacement = Int(Exchange.attempt(of: header.sequence)) >= RangeTree.sendsToOneHead
     // A member that has just moved may get updates for its former zone. It forwards them once only, so that they cannot
     // circle among such members.
     let isStray = scope?.contains(context.members.myLocation) == false
-    guard header.members > 1, isNews || !isReplacement && !isStray else { return }
+    guard header.members > 1, isUpdate || !isReplacement && !isStray else { return }
     let parcel = tree.hold(updates)
     forward(parcel, to: header.range, of: scope, in: &context)
     tree.release(parcel)

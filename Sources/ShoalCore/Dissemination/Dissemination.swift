@@ -20,7 +20,7 @@ struct Dissemination {
   var isGossipArmed = false
 
   var updateRate = UpdateRate()
-  var repeatBudget = RepeatBudget()
+  var repeatBudget = RetransmitBudget()
   /// Limits how many broadcast trees this member starts.
   var treeAllowance = TokenBucket(perSecond: RangeTree.treesPerSecond, burst: RangeTree.treeBurst)
   /// The member that gathers all updates of a busy cluster at present.

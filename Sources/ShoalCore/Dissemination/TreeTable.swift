@@ -50,10 +50,10 @@ struct TreeTable {
   /// first.
   static let seenLimit = 256
   private static let keptCapacity = 64
-  /// How many received updates are remembered, each for `newsTime`, to recognize copies that come from another sender.
+  /// How many received updates are remembered, each for `updateTime`, to recognize copies that come from another sender.
   /// Members that are not delayed send such copies within that time.
-  static let newsLimit = 32
-  static let newsTime = Nanoseconds.seconds(2)
+  static let updateLimit = 32
+  static let updateTime = Nanoseconds.seconds(2)
 
   // Never iterated: the order of a dictionary differs from run to run, but simulated runs must be repeatable.
   private var forwards: [UInt32: TreeForward] = [:]
@@ -61,7 +61,7 @@ struct TreeTable {
   private var seen: [UInt64] = []
   private var nextSeen = 0
   private var news: [(mark: UInt64, at: Instant)] = []
-  private var nextNews = 0
+  private var nextUpdate = 0
 
   var count: Int { forwards.count }
   var isFull: Bool { forwards.count >= Self.forwardLimit }
@@ -113,14 +113,14 @@ struct TreeTable {
   }
 
   /// Remembers updates that came down a broadcast tree; false when the same bytes came a moment ago.
-  mutating func noteNews(_ fields: RawSpan, at now: Instant) -> Bool {
+  mutating func noteUpdate(_ fields: RawSpan, at now: Instant) -> Bool {
     let mark = StableHash.hash(of: fields)
-    guard !news.contains(where: { $0.mark == mark && now.since($0.at) < Self.newsTime }) else { return false }
-    if news.count < Self.newsLimit {
+    guard !news.contains(where: { $0.mark == mark && now.since($0.at) < Self.updateTime }) else { return false }
+    if news.count < Self.updateLimit {
       news.append((mark, now))
     } else {
-      news[nextNews] = (mark, now)
-      nextNews = (nextNews + 1) % Self.newsLimit
+      news[nextUpdate] = (mark, now)
+      nextUpdate = (nextUpdate + 1) % Self.updateLimit
     }
     return true
   }

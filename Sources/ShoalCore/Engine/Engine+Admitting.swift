@@ -4,7 +4,7 @@ extension Engine {
   mutating func admit(
     _ id: StreamID, peer: NodeID, versions: WireVersionRange, reader: inout ByteReader
   ) throws(WireError) {
-    guard let applicant = try Applicant.read(on: id, peer: peer, versions: versions, reader: &reader, in: &context)
+    guard let applicant = try JoinCandidate.read(on: id, peer: peer, versions: versions, reader: &reader, in: &context)
     else { return }
     if context.phase == .joining {
       // This process is searching for a cluster itself. The process that asks it may be one of its seeds, and searching
@@ -35,12 +35,12 @@ extension Engine {
   }
 
   /// Returns whether a cohort is announced by a feed. Opens a feed if the demand makes this a mass join.
-  private mutating func feeds(_ cohort: [Applicant]) -> Bool {
+  private mutating func feeds(_ cohort: [JoinCandidate]) -> Bool {
     guard let first = cohort.first, cohort.allSatisfy({ $0.isCurrent }) else {
       return false
     }
     let demand = admitter.applicants.count
-    let isMass = demand >= Newcomers.burst
+    let isMass = demand >= RecentJoiners.burst
     let recent = context.areNewcomersArriving ? context.members.newcomers.inRow : 0
     return dissemination.opensFeed(
       forBytes: isMass ? (demand + recent) * first.record.updateBytes : 0,

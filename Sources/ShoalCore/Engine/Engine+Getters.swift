@@ -275,7 +275,7 @@ extension Engine {
   package var awaitedFounder: Member? { coordination.awaitedFounder(in: context).map { context.members.member($0) } }
 
   /// The quorum's voters with their names, sorted. Empty without a quorum.
-  package var namedSeats: [Seat] { coordination.namedSeats(in: context) }
+  package var namedVoters: [Seat] { coordination.namedVoters(in: context) }
 
   /// The number of fencing tokens that this member has issued as coordinator and not got back.
   package var openTokens: Int { coordination.openTokens }

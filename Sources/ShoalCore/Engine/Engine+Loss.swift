@@ -1,4 +1,4 @@
-/// Drains this member while it loses most of its packets, or has lost TCP; see `LossWatch` and `StreamWatch`.
+/// Drains this member while it loses most of its packets, or has lost TCP; see `PacketLossDetector` and `StreamWatch`.
 extension Engine {
   /// The flags of about this many members show whether the loss is widespread.
   private static let lossSample = 512

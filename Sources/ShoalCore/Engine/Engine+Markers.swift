@@ -3,7 +3,7 @@
 extension Engine {
   /// Spreads a new marker.
   ///
-  /// - Returns: the marker's number; nil while this process is no member, is cut off, or must not refute its death yet.
+  /// - Returns: the marker's number; nil while this process is not a member, is cut off, or must not refute its death yet.
   package mutating func spreadMarker(now: Now, into outbox: inout Outbox) -> UInt64? {
     begin(at: now, &outbox)
     defer { end(&outbox) }

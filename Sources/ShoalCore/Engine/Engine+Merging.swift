@@ -1,4 +1,4 @@
-/// Merges received updates into the member list. `Precedence` decides whether an update replaces what this member
+/// Merges received updates into the member list. `UpdatePrecedence` decides whether an update replaces what this member
 /// knows. The way by which the update came makes no difference.
 ///
 /// Most received updates are known already. They are recognized before they are decoded, so that they cost no
@@ -138,7 +138,7 @@ extension Engine {
       context.counters.rejectedJump += 1
       return false
     }
-    let precedence = Precedence(status: .alive, incarnation: offered.incarnation)
+    let precedence = UpdatePrecedence(status: .alive, incarnation: offered.incarnation)
     guard precedence > context.members.table.precedence(index) else {
       mergeOlderRecord(offered, at: index, from: origin)
       context.counters.updatesStale += 1
@@ -214,7 +214,7 @@ extension Engine {
     // one itself.
     let isMadeUp = status == .dead && evidence.paths.contains(.alone) && isLiving
     guard !isMadeUp,
-      Precedence(status: status, incarnation: claim.incarnation) > context.members.table.precedence(index)
+      UpdatePrecedence(status: status, incarnation: claim.incarnation) > context.members.table.precedence(index)
     else {
       if status == .suspect, context.members.status(index) == .suspect, claim.incarnation == known {
         detector.support(index, evidence: evidence, in: &context)
@@ -255,7 +255,7 @@ extension Engine {
     let incarnation = received.claim.incarnation
     let known = context.members.incarnation(index)
     guard IncrementLimit.isAcceptable(from: known, to: incarnation),
-      Precedence(status: received.kind, incarnation: incarnation) <= context.members.table.precedence(index)
+      UpdatePrecedence(status: received.kind, incarnation: incarnation) <= context.members.table.precedence(index)
     else { return false }
     switch received.kind {
     case .alive:

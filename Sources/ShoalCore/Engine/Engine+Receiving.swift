@@ -10,7 +10,7 @@ extension Engine {
   }
 
   mutating func receive(
-    _ bytes: RawSpan, from sender: NodeID, by way: DatagramWay
+    _ bytes: RawSpan, from sender: NodeID, by way: DatagramPath
   ) {
     guard context.phase == .admitted || context.phase == .leaving else {
       if context.phase == .joining { joiner.answerCheck(bytes, from: sender, by: way, in: &context) }
@@ -130,7 +130,7 @@ extension Engine {
   }
 
   private mutating func answer(
-    _ header: DatagramHeader, from index: SlotIndex, by way: DatagramWay, hasRefuted: Bool
+    _ header: DatagramHeader, from index: SlotIndex, by way: DatagramPath, hasRefuted: Bool
   ) {
     switch header.type {
     case .ping:
@@ -183,7 +183,7 @@ extension Engine {
   /// Hands an ack to the probe or ping that waits for it. Returns true when this member has stopped because of the ack,
   /// since an earlier member with its name is alive.
   private mutating func acknowledged(
-    _ sequence: UInt32, by sender: NodeID, over way: DatagramWay
+    _ sequence: UInt32, by sender: NodeID, over way: DatagramPath
   ) -> Bool {
     if way == .datagram, detector.loss.takeAck(sequence, from: sender) { return false }
     if detector.probeAnswered(sequence, by: sender, over: way, in: &context) { return false }

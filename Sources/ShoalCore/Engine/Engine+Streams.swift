@@ -203,7 +203,7 @@ extension Engine {
       if case .alive(let caller)? = try reader.nextUpdate(), caller.id == peer, refusesTwin(caller, on: id) { return }
       antiEntropy.serveRepair(id, peer: peer, in: &context)
     case (.digest(let digest), .accepted(let peer)):
-      let fine = reader.isAtEnd ? nil : try FineDigest(from: &reader)
+      let fine = reader.isAtEnd ? nil : try BucketDigest(from: &reader)
       antiEntropy.serveRepair(id, peer: peer, digest: digest, fine: fine, in: &context)
     case (.buckets(let set), .comparing(let peer)):
       let groups = reader.isAtEnd ? GroupSet(set) : try GroupSet(from: &reader)

@@ -51,7 +51,7 @@ package struct Engine: ~Copyable {
   ///   - election: the name of the election strategy. Default nil: the built-in rule.
   package init(
     identity: LocalIdentity, configuration: CoreConfiguration, randomSeed: UInt64, interner: RecordInterner? = nil,
-    memory: CoordinationMemory? = nil, proofs: (any MemberProofs)? = nil, election: String? = nil, now: Now
+    memory: CoordinationMemory? = nil, proofs: (any MemberAuthenticator)? = nil, election: String? = nil, now: Now
   ) {
     let settings = Settings(configuration, remembers: memory != nil, election: election)
     let instant = now.monotonic

@@ -169,7 +169,7 @@ extension FailureDetector {
 
   /// Handles an ack, which may answer a probe. Returns whether a probe was waiting for it.
   mutating func probeAnswered(
-    _ sequence: UInt32, by sender: NodeID, over way: DatagramWay, in context: inout Context
+    _ sequence: UInt32, by sender: NodeID, over way: DatagramPath, in context: inout Context
   ) -> Bool {
     guard let position = probes.position(answering: sequence),
       probes[position].target == sender || probes[position].helpers.contains(sender)

@@ -55,7 +55,7 @@ extension FailureDetector {
   mutating func answerCame(from sender: NodeID, isLate: Bool = false, in context: inout Context) {
     guard let region = context.farRegion(of: sender) else { return }
     // Answers come, but after the end of their probes. So the round trip has grown, and must be measured anew.
-    if isLate, cuts[region] != nil { context.farRegions[region] = FarRegions.Entry() }
+    if isLate, cuts[region] != nil { context.farRegions[region] = RemoteRegions.Entry() }
     if cuts[region] != nil { report(CutReport(from: context.myRegion, region: region, state: .reached), in: &context) }
     reached(region, in: &context)
   }

@@ -22,7 +22,7 @@ struct FailureDetector {
   var damping: FlapDamping
   var detours = IndirectRoutes()
   var cuts = RegionCuts()
-  var loss = LossWatch()
+  var loss = PacketLossDetector()
   var streams = StreamWatch()
   /// The latest search for further victims of a mass failure; nil when there was none lately.
   var sweep: Sweep?
@@ -60,7 +60,7 @@ struct FailureDetector {
     ring = ProbeRing(region: region)
     for index in context.members.living { ring.note(index, due: context.now, in: context.members.table) }
     cuts.removeAll()
-    context.farRegions = FarRegions()
+    context.farRegions = RemoteRegions()
   }
 
   /// Takes over the probe order of a cluster that has formed already. Used by simulations.

@@ -2,8 +2,8 @@
 /// one it must probe.
 ///
 /// Members with the same ring agree on the target of each probe, so that each member is probed exactly once a period.
-/// News of a join or a departure takes a moment to reach all members. So the ring changes only at the start of a
-/// period, two whole periods after the news. Until then, a neighbour on the ring makes the missing probes
+/// An update of a join or a departure takes a moment to reach all members. So the ring changes only at the start of a
+/// period, two whole periods after the update. Until then, a neighbour on the ring makes the missing probes
 /// (`FailureDetector+StandIns`).
 ///
 /// The ring takes four bytes a member. A single change moves all members after its place. When there are many changes

@@ -29,7 +29,7 @@ extension JoinFailure {
       }
     case .stream(let failure):
       switch failure {
-      case .refused: "nobody listens at seed \(seed)"
+      case .refused: "nothing listens at seed \(seed)"
       case .timedOut: "seed \(seed) did not answer in time"
       case .unreachable: "seed \(seed) cannot be reached"
       case .unknownKey: "seed \(seed) does not hold our key"

@@ -81,10 +81,10 @@ package struct Outbox {
   // MARK: Events between the parts of a node
 
   /// Whether one part of the node has put events here that another part has yet to handle.
-  package var hasNews: Bool {
-    hasNewsOfEngine || followed.messages < messages.count || !dials.isEmpty || !routeRequests.isEmpty
+  package var hasOutput: Bool {
+    hasEngineOutput || followed.messages < messages.count || !dials.isEmpty || !routeRequests.isEmpty
   }
-  var hasNewsOfEngine: Bool { followed.events < events.count || followed.handovers < handovers.count }
+  var hasEngineOutput: Bool { followed.events < events.count || followed.handovers < handovers.count }
 
   /// The events that `nextEvent` has yet to return.
   var newEvents: ArraySlice<Event> { events[followed.events...] }

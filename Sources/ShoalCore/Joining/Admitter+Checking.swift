@@ -50,7 +50,7 @@ extension Admitter {
     applicants[id]?.step = .checking(check)
   }
 
-  private func ping(_ applicant: Applicant, sequence: UInt32, in context: inout Context) {
+  private func ping(_ applicant: JoinCandidate, sequence: UInt32, in context: inout Context) {
     guard applicant.answersChecks else { return context.pingNonMember(applicant.record, sequence: sequence) }
     let start = context.beginDatagram(.ping, sequence: sequence)
     context.endDatagram(from: start, receiver: applicant.record.id, endpoint: applicant.record.endpoint)

@@ -2,13 +2,13 @@
 extension Admitter {
   /// An applicant that will be admitted, and the earlier member of its name that it replaces.
   struct Grant {
-    let applicant: Applicant
+    let applicant: JoinCandidate
     let supersedes: NodeID?
   }
 
   /// Decides about an applicant of a cohort. Nil when it is refused, or when the member that has its name must be pinged
   /// first.
-  mutating func decide(on applicant: Applicant, in context: inout Context) -> Grant? {
+  mutating func decide(on applicant: JoinCandidate, in context: inout Context) -> Grant? {
     guard case .checked = applicant.step else { return nil }
     let (id, wanted) = (applicant.stream, applicant.record)
     guard context.members.livingCount < context.settings.memberLimit else {
@@ -33,7 +33,7 @@ extension Admitter {
     return nil
   }
 
-  private mutating func grant(_ applicant: Applicant, superseding older: NodeID?) -> Grant {
+  private mutating func grant(_ applicant: JoinCandidate, superseding older: NodeID?) -> Grant {
     remove(applicant.stream)
     return Grant(applicant: applicant, supersedes: older)
   }
@@ -77,7 +77,7 @@ extension Admitter {
   ///
   /// - Parameter feed: the start of the feed that announces the applicant; nil if datagrams announce it.
   mutating func tell(
-    _ applicant: Applicant, granted: Record, voters: VoterSet?, feed: Instant?, in context: inout Context
+    _ applicant: JoinCandidate, granted: Record, voters: VoterSet?, feed: Instant?, in context: inout Context
   ) {
     let isCurrent = applicant.isCurrent
     let sources = isCurrent ? sources.choose(for: granted, feed: feed, in: &context) : []

@@ -29,7 +29,7 @@ struct Admitter {
 
   // For look-ups only, never iterated: the order of a dictionary differs from run to run. The limit on streams bounds
   // both tables.
-  var applicants: [StreamID: Applicant] = [:]
+  var applicants: [StreamID: JoinCandidate] = [:]
   private var streamsByHandle: [UInt64: StreamID] = [:]
   /// The applicants whose checks have not begun.
   private var unchecked = Fifo<StreamID>()
@@ -44,12 +44,12 @@ struct Admitter {
   var sources = ListSources()
 
   /// The applicant whose NodeID begins with `handle`.
-  func applicant(handle: UInt64) -> Applicant? {
+  func applicant(handle: UInt64) -> JoinCandidate? {
     streamsByHandle.isEmpty ? nil : streamsByHandle[handle].flatMap { applicants[$0] }
   }
 
   /// Queues an applicant for the check of its address. Refuses the applicant if it was evicted.
-  mutating func add(_ applicant: Applicant, in context: inout Context) {
+  mutating func add(_ applicant: JoinCandidate, in context: inout Context) {
     let (id, peer) = (applicant.stream, applicant.record.id)
     let isEvicted =
       context.members.find(peer).map { context.members.table.leaveReason($0) == .evicted }
@@ -110,7 +110,8 @@ struct Admitter {
   mutating func keepsGathering(in context: inout Context) -> Bool {
     let (size, last) = (checked.count, growth ?? (since: context.now, size: 0))
     let arrivals = size - last.size + max(0, applicants.count - size)
-    guard context.uses(.batchedAnnouncements), applicants.count >= Newcomers.burst, size < Self.largestGrowingCohort,
+    guard context.uses(.batchedAnnouncements), applicants.count >= RecentJoiners.burst,
+      size < Self.largestGrowingCohort,
       context.now < last.since + Self.longestGrowth, 16 * arrivals >= size
     else {
       growth = nil
@@ -123,12 +124,12 @@ struct Admitter {
   }
 
   /// The checked applicants that are still connected.
-  var waiting: [Applicant] { checked.compactMap { applicants[$0] } }
+  var waiting: [JoinCandidate] { checked.compactMap { applicants[$0] } }
 
   /// Removes and returns the next cohort, and plans the one after it.
   ///
   /// - Parameter byteLimit: how many bytes of records can be announced now. Further applicants wait.
-  mutating func takeCohort(isFed: Bool, byteLimit: Int, in context: inout Context) -> [Applicant] {
+  mutating func takeCohort(isFed: Bool, byteLimit: Int, in context: inout Context) -> [JoinCandidate] {
     var bytes = 0
     let waiting = waiting
     let cohort = waiting.prefix { applicant in
@@ -146,8 +147,8 @@ struct Admitter {
     guard context.uses(.batchedAnnouncements) else { return 0 }
     let extra = min(context.patience, longestExtraTime)
     guard !isFed else { return extra + bounded(UInt64(members) * feedIntervalPerMember) }
-    let isMassJoin = context.members.newcomers.inRow >= Newcomers.burst && context.areNewcomersArriving
-    return extra + max(cohortInterval, isMassJoin ? Newcomers.busyGatherTime(members: members) : 0)
+    let isMassJoin = context.members.newcomers.inRow >= RecentJoiners.burst && context.areNewcomersArriving
+    return extra + max(cohortInterval, isMassJoin ? RecentJoiners.busyGatherTime(members: members) : 0)
   }
 
   private static func bounded(_ wait: Nanoseconds) -> Nanoseconds {

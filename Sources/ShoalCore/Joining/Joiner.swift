@@ -114,7 +114,7 @@ struct Joiner {
   }
 
   /// Answers the pings of the member that checks this joiner's address, and nothing else.
-  mutating func answerCheck(_ bytes: RawSpan, from sender: NodeID, by way: DatagramWay, in context: inout Context) {
+  mutating func answerCheck(_ bytes: RawSpan, from sender: NodeID, by way: DatagramPath, in context: inout Context) {
     guard case .asking(var request) = state, let checker = request.checker, checker.id == sender,
       context.streams[request.stream] != nil
     else { return }

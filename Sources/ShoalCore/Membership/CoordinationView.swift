@@ -1,5 +1,5 @@
 /// The part of the member table on which the choice of a coordinator depends: the living members that may coordinate,
-/// those that say that they do, and the numbers of their reigns (epochs). It is updated with each change of the table.
+/// those that say that they do, and the epochs of their terms. It is updated with each change of the table.
 ///
 /// ```
 /// a record changes ─▶ fingerprint   members compare it, to see whether they choose among the same candidates
@@ -30,7 +30,7 @@ struct CoordinationView {
   /// Rises with every change that matters to the choice of a coordinator.
   private(set) var version: UInt64 = 0
 
-  /// The highest epoch (number of a reign) that is always accepted. Epochs are taken from the wall clock in
+  /// The highest epoch that is always accepted. Epochs are taken from the wall clock in
   /// milliseconds, and 2^43 is the year 2248.
   ///
   /// So a coordinator whose clock is years ahead is still followed, and later epochs are counted from there. Epochs far
@@ -102,7 +102,7 @@ struct CoordinationView {
     if let claim { take(claim, at: index) }
   }
 
-  /// Records that a dead member has left for good, so that its seat in the quorum can go to another member.
+  /// Records that a dead member has left for good, so that its vote in the quorum can go to another member.
   mutating func noteDeparture() { version += 1 }
 
   /// Returns how many coordinators' epochs were refused as implausible since the last call of this function.

@@ -34,12 +34,12 @@ struct MemberChange {
   var wasLiving: Bool { before?.isLiving ?? false }
 }
 
-/// The way by which news reached this member, and its sender.
+/// The way by which an update reached this member, and its sender.
 struct UpdateOrigin {
   let source: UpdateSource
-  /// The member that sent the news; `.unknown` when there is none.
+  /// The member that sent the update; `.unknown` when there is none.
   var teller = NodeID.unknown
 
-  /// News that begins at this member.
+  /// An update that begins at this member.
   static var here: UpdateOrigin { UpdateOrigin(source: .here) }
 }

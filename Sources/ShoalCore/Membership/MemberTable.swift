@@ -10,7 +10,7 @@
 /// | | |
 /// |---|---|
 /// | reference to its record, which others in the process may share | 8 |
-/// | status, since when, and token of the latest news | 8 |
+/// | status, since when, and token of the latest update | 8 |
 /// | place among the living | 4 |
 /// | entry among the living | 4 |
 /// | arrays grow by a sixteenth | 1.5 |
@@ -202,7 +202,7 @@ struct MemberTable: ~Copyable {
   func endpoint(_ index: SlotIndex) -> Endpoint? { records[index.position]?.endpoint }
   func id(_ index: SlotIndex) -> NodeID { records[index.position]?.id ?? .unknown }
   func salt(_ index: SlotIndex) -> UInt64 { records[index.position]?.salt ?? 0 }
-  func newsToken(_ index: SlotIndex) -> UInt32 { standings[index.position].newsToken }
+  func updateToken(_ index: SlotIndex) -> UInt32 { standings[index.position].updateToken }
   func livingPosition(_ index: SlotIndex) -> Int { Int(livingPositions[index.position]) }
 
   /// The incarnation (version of the member's record) that the member's status refers to. An accusation may name a
@@ -211,8 +211,8 @@ struct MemberTable: ~Copyable {
     let own = records[index.position]?.incarnation ?? 0
     return status(index) == .alive ? own : troubles[index]?.incarnation ?? own
   }
-  func precedence(_ index: SlotIndex) -> Precedence {
-    Precedence(status: status(index), incarnation: incarnation(index))
+  func precedence(_ index: SlotIndex) -> UpdatePrecedence {
+    UpdatePrecedence(status: status(index), incarnation: incarnation(index))
   }
 
   func evidence(_ index: SlotIndex) -> Evidence? { troubles[index]?.evidence }
@@ -324,11 +324,11 @@ struct MemberTable: ~Copyable {
     free.append(index)
   }
 
-  /// Returns a new token (number) for the latest news about a member. Queued news with an older token is outdated, and
+  /// Returns a new token (number) for the latest update about a member. A queued update with an older token is outdated, and
   /// is not sent.
-  mutating func nextNewsToken(_ index: SlotIndex) -> UInt32 {
-    standings[index.position].raiseNewsToken()
-    return standings[index.position].newsToken
+  mutating func nextUpdateToken(_ index: SlotIndex) -> UInt32 {
+    standings[index.position].raiseUpdateToken()
+    return standings[index.position].updateToken
   }
 
   // MARK: Helpers

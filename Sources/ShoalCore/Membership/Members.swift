@@ -15,9 +15,9 @@ struct Members: ~Copyable {
   private(set) var myLocation: Location
   /// The dead and left members, in the order in which they died or left.
   private(set) var burials = Fifo<Tombstone>()
-  var forgottenDead = ForgottenDead()
+  var forgottenDead = DroppedTombstones()
   /// The members that were admitted a moment ago.
-  private(set) var newcomers = Newcomers()
+  private(set) var newcomers = RecentJoiners()
   /// When the view last changed.
   private(set) var lastChange: Instant
 
@@ -209,7 +209,7 @@ struct Members: ~Copyable {
     myIndex.flatMap { table.nextInRound(besides: $0, random: &random) }
   }
 
-  mutating func nextNewsToken(_ index: SlotIndex) -> UInt32 { table.nextNewsToken(index) }
+  mutating func nextUpdateToken(_ index: SlotIndex) -> UInt32 { table.nextUpdateToken(index) }
 
   // MARK: Coordination
 

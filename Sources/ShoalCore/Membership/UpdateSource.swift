@@ -1,27 +1,27 @@
-/// The way by which news reached this member. It decides how the news is passed on.
+/// The way by which an update reached this member. It decides how the update is passed on.
 package enum UpdateSource: Sendable {
-  /// The news began at this member: its own record changed, or it accused a member or declared one dead.
+  /// The update began at this member: its own record changed, or it accused a member or declared one dead.
   case here
   /// This member has admitted a newcomer.
   case admission
-  /// The news came down a broadcast tree, in which members pass it on until it has reached all.
+  /// The update came down a broadcast tree, in which members pass it on until it has reached all.
   case tree
-  /// Another member has asked this one to send the news to all members.
+  /// Another member has asked this one to send the update to all members.
   case handover
-  /// The news came along in a datagram that was sent for another reason, such as a ping. Few members may know it.
+  /// The update came along in a datagram that was sent for another reason, such as a ping. Few members may know it.
   case piggyback
-  /// The news came by gossip to random members.
+  /// The update came by gossip to random members.
   case gossip
-  /// The news came from a comparison of two members' views.
+  /// The update came from a comparison of two members' views.
   case repair
-  /// The news was in the member table that this newcomer is fetching. All other members know it.
+  /// The update was in the member table that this newcomer is fetching. All other members know it.
   case page
-  /// The news came in bulk over TCP, or this member has admitted a newcomer in a mass join.
+  /// The update came in bulk over TCP, or this member has admitted a newcomer in a mass join.
   case feed
   /// This member has given up a region that does not answer. The others around it do so on their own.
   case regionLost
 
-  /// Whether the other members may already know the news that comes from this source.
+  /// Whether the other members may already know the update that comes from this source.
   var bringsOldUpdates: Bool {
     switch self {
     case .repair, .page, .feed, .regionLost: true

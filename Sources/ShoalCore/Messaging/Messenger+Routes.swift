@@ -6,8 +6,8 @@ extension Messenger {
   /// Whether a connection leads to a member, not to a client.
   func isWithMember(_ stream: StreamID) -> Bool { slotByStream[stream].flatMap { sessions[$0] }?.isWithClient == false }
 
-  /// Handles the news that a helper may reach a peer which this node does not.
-  package mutating func detourFound(
+  /// Handles the report that a helper may reach a peer which this node does not.
+  package mutating func relayFound(
     to peer: NodeID, via helper: NodeID, isGuess: Bool, now: Instant, into outbox: inout Outbox
   ) {
     guard let slot = slotByPeer[peer], let session = sessions[slot], !session.isGone, !session.isWithClient else {

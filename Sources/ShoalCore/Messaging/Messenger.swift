@@ -24,7 +24,7 @@
 /// - **Getters** read: `nextDeadline`, `counters`, and what is occupied, to compare with the bounds.
 /// - **Perform**: `send`, `consumed`.
 /// - **Receive**: `opened`, `accepted`, `received`, `closed`, `dialFailed`, `writable`, `peerGone`, `peerLeft`,
-///   `peerReturned`, `peerForgotten`, `peerRefused`, `clientGone`, `detourFound`.
+///   `peerReturned`, `peerForgotten`, `peerRefused`, `clientGone`, `relayFound`.
 /// - **Advance**: `advance(to:)` when `nextDeadline` is reached.
 /// - **Flush** after any number of these calls: only then is anything written or dialled, so that many small messages
 ///   share a frame.

@@ -1,8 +1,8 @@
 /// Spreads metadata: a member's record carries only the version, and members that learn of a newer one pull the bytes
 /// over a stream.
 ///
-/// News of a version goes down a tree of members, and the bytes follow the same way. Each member asks the sender of the
-/// news, which answers as soon as it has the bytes. The owner thus serves only the few members that it told itself,
+/// An update of a version goes down a tree of members, and the bytes follow the same way. Each member asks the sender of the
+/// update, which answers as soon as it has the bytes. The owner thus serves only the few members that it told itself,
 /// whatever the size of the cluster.
 struct MetadataExchange {
   /// The metadata that this member holds.

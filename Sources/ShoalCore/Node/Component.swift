@@ -69,7 +69,7 @@ extension Component {
 ///
 /// Its `finished` is called only for messages that may be lost. So receivers need not acknowledge its messages at once,
 /// and do it with their next frame. It gets no `finishStep`, and cannot look members up in its context.
-package protocol RecordKeeper: Component {
+package protocol RecordPersisting: Component {
   /// Takes the records that this component had kept with `context.keep(_:under:)` before its process ended. Called
   /// after `restore(_:)`.
   mutating func restore(_ records: [[UInt8]: [UInt8]])

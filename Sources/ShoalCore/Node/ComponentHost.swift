@@ -3,7 +3,7 @@ struct ComponentHost {
   private struct Resident {
     var component: any Component
     let name: String
-    /// Whether the component is a `RecordKeeper`.
+    /// Whether the component is a `RecordPersisting`.
     let keepsRecords: Bool
     var context: ComponentContext
     /// Whether the component has had input since its last `finishStep`.
@@ -37,7 +37,7 @@ struct ComponentHost {
   /// Whether this member is the coordinator now. Each component learns it when it is called.
   var isCoordinating = false
   /// Number of the latest change of the voters that components know.
-  private(set) var seatChanges: UInt32 = 0
+  private(set) var voterChanges: UInt32 = 0
   /// This machine's clock, in milliseconds since 1970, as components see it during a call.
   var wallMilliseconds: UInt64 = 0 {
     didSet { for index in residents.indices { residents[index].context.wallMilliseconds = wallMilliseconds } }
@@ -57,13 +57,13 @@ struct ComponentHost {
       var component = component
       let memory = states?[type(of: component).name]
       if let state = memory?.state { component.restore(state) }
-      if let records = memory?.records, !records.isEmpty, var keeper = component as? any RecordKeeper {
+      if let records = memory?.records, !records.isEmpty, var keeper = component as? any RecordPersisting {
         keeper.restore(records)
         component = keeper
       }
       let number = Self.firstNumber + 1 + 2 * UInt64(index)
       return Resident(
-        component: component, name: type(of: component).name, keepsRecords: component is any RecordKeeper,
+        component: component, name: type(of: component).name, keepsRecords: component is any RecordPersisting,
         context: ComponentContext(
           nodeID: identity, randomSeed: StableHash.combine(randomSeed, number), firstNumber: number,
           stride: 2 * UInt64(components.count)))
@@ -96,7 +96,7 @@ struct ComponentHost {
 
   /// Tells components that a vote has gone to another member, which no event reports.
   mutating func follow(_ seats: SeatHolders?, after changes: UInt32) {
-    seatChanges = changes
+    voterChanges = changes
     for index in residents.indices { residents[index].context.seats = seats }
   }
 

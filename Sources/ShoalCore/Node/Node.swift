@@ -89,15 +89,15 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
           .refused(number: message.number, payloadBytes: message.payload.count, to: peer, error))
       }
     case .publish(let message, let topic):
-      let instant = noteReign(at: now)
+      let instant = noteTerm(at: now)
       broadcaster.publish(
         message.payload, message: message.number, to: topic, name: message.name, correlation: message.correlation,
         context: message.context, members: livingPeers(), now: instant, into: &broadcasts)
     case .consumed(let cost, let origin): messenger.consumed(cost: cost, from: origin)
     case .publicationsHandled(let cost):
-      broadcaster.handled(cost: cost, now: noteReign(at: now), into: &broadcasts)
+      broadcaster.handled(cost: cost, now: noteTerm(at: now), into: &broadcasts)
     case .subscribe(let topics, let gained):
-      broadcaster.subscribe(to: topics, gained: gained, now: noteReign(at: now), into: &broadcasts)
+      broadcaster.subscribe(to: topics, gained: gained, now: noteTerm(at: now), into: &broadcasts)
     case .endClient(let peer): messenger.clientGone(peer, now: now.monotonic, into: &outbox)
     }
   }
@@ -110,7 +110,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     progress: BroadcastProgress, isTakenBack: Bool
   )? {
     guard let progress = broadcaster.progress(ofMessage: message) else { return nil }
-    return (progress, broadcaster.withdraw(message: message, now: noteReign(at: now), into: &broadcasts))
+    return (progress, broadcaster.withdraw(message: message, now: noteTerm(at: now), into: &broadcasts))
   }
 
   /// Runs `body` with a component of this node and its context.
@@ -119,12 +119,12 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   package mutating func withComponent<Kind: Component, Result>(
     _ type: Kind.Type, now: Now, _ body: (inout Kind, inout ComponentContext) -> Result
   ) -> Result? {
-    components.call(type, now: noteReign(at: now), body)
+    components.call(type, now: noteTerm(at: now), body)
   }
 
   /// Notes that the state of a component is on disk, up to this version.
   package mutating func written(_ version: UInt64, of component: String, now: Now) {
-    components.written(version, of: component, now: noteReign(at: now))
+    components.written(version, of: component, now: noteTerm(at: now))
   }
 
   // MARK: Handling timeouts, and stopping
@@ -133,8 +133,8 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   package mutating func advance(to now: Now, into outbox: inout Outbox) {
     engine.advance(to: now, into: &outbox)
     messenger.advance(to: now.monotonic, into: &outbox)
-    broadcaster.advance(to: noteReign(at: now), into: &broadcasts)
-    components.advance(to: noteReign(at: now))
+    broadcaster.advance(to: noteTerm(at: now), into: &broadcasts)
+    components.advance(to: noteTerm(at: now))
   }
 
   /// Ends all sessions: each waiting message gets its outcome, and nothing is sent any more. Waiting publications get
@@ -155,7 +155,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Passes events between the parts of the node until none is left, and writes waiting messages.
   package mutating func settle(now: Now, into outbox: inout Outbox) {
-    while outbox.hasNews || hasWork {
+    while outbox.hasOutput || hasWork {
       followEngine(now: now, into: &outbox)
       followMessages(now: now, into: &outbox)
       carryOutBroadcasts(now: now, into: &outbox)
@@ -174,8 +174,8 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   /// Tells messenger, broadcaster and components which members have come and gone. Gives the messenger its new
   /// connections.
   private mutating func followEngine(now: Now, into outbox: inout Outbox) {
-    guard outbox.hasNewsOfEngine else { return }
-    let instant = noteReign(at: now)
+    guard outbox.hasEngineOutput else { return }
+    let instant = noteTerm(at: now)
     for event in outbox.newEvents { peers.follow(event) }
     while let event = outbox.nextEvent() {
       messenger.follow(event, now: instant, into: &outbox)
@@ -193,7 +193,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
         messenger.accepted(
           id, peer: peer, hello: hello.rawSpan, isClient: isClient, via: helper, now: instant, into: &outbox)
       case .detour(let peer, let helper, let isGuess):
-        messenger.detourFound(to: peer, via: helper, isGuess: isGuess, now: instant, into: &outbox)
+        messenger.relayFound(to: peer, via: helper, isGuess: isGuess, now: instant, into: &outbox)
       case .refused(let peer, _): messenger.peerRefused(peer, now: instant, into: &outbox)
       case .gone(let peer): messenger.peerUnlisted(peer, now: instant, into: &outbox)
       }
@@ -204,7 +204,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   private mutating func followMessages(now: Now, into outbox: inout Outbox) {
     let events = outbox.takeForNode()
     guard !events.isEmpty else { return }
-    let instant = noteReign(at: now)
+    let instant = noteTerm(at: now)
     for event in events {
       switch event {
       case .received(let message, let origin) where message.kind == .component:
@@ -238,7 +238,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   private mutating func carryOutBroadcasts(now: Now, into outbox: inout Outbox) {
     guard !broadcasts.isEmpty else { return }
-    let instant = noteReign(at: now)
+    let instant = noteTerm(at: now)
     let (actions, events) = broadcasts.takeAll()
     for action in actions {
       switch action {
@@ -272,16 +272,16 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   private mutating func livingPeers() -> [NodeID] { peers.current(in: engine) }
 
   /// Tells components and the broadcaster whether this member is the coordinator now. Returns the monotonic time.
-  private mutating func noteReign(at now: Now) -> Instant {
+  private mutating func noteTerm(at now: Now) -> Instant {
     let instant = now.monotonic
     if !components.isEmpty {
       components.isCoordinating = engine.ownEpoch(at: instant) != nil
-      if components.seatChanges != engine.seatChanges {
-        components.follow(engine.seatHolders, after: engine.seatChanges)
+      if components.voterChanges != engine.voterChanges {
+        components.follow(engine.seatHolders, after: engine.voterChanges)
       }
       components.wallMilliseconds = now.wallMilliseconds
     }
-    if broadcaster.isSequencing { broadcaster.noteReign(engine.ownEpoch(at: instant)) }
+    if broadcaster.isSequencing { broadcaster.noteTerm(engine.ownEpoch(at: instant)) }
     return instant
   }
 }

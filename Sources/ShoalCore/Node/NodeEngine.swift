@@ -17,7 +17,7 @@ package protocol NodeEngine: ~Copyable {
   /// Members that vote for coordinators; nil without a quorum.
   var seatHolders: SeatHolders? { get }
   /// Rises when a vote goes to another member.
-  var seatChanges: UInt32 { get }
+  var voterChanges: UInt32 { get }
   /// What this member asks of its election strategy; nil with the built-in rule.
   var candidacy: Candidacy? { get }
 
@@ -49,7 +49,7 @@ extension Engine: NodeEngine {
 
   package func isOtherLiving(_ id: NodeID) -> Bool { id != context.members.me.id && context.members.isLiving(id) }
 
-  package var seatChanges: UInt32 { coordination.vote.seats?.change ?? 0 }
+  package var voterChanges: UInt32 { coordination.vote.seats?.change ?? 0 }
 
   package var seatHolders: SeatHolders? {
     guard let seats = coordination.seats(in: context) else { return nil }
@@ -69,7 +69,7 @@ extension ClientEngine: NodeEngine {
   package func livingPeers() -> [NodeID] { [] }
   package func isOtherLiving(_ id: NodeID) -> Bool { false }
   package var seatHolders: SeatHolders? { nil }
-  package var seatChanges: UInt32 { 0 }
+  package var voterChanges: UInt32 { 0 }
   package var candidacy: Candidacy? { nil }
   package mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func clientGone(_ peer: NodeID) {}

@@ -25,9 +25,9 @@ extension AntiEntropy {
   /// Schedules the next comparison of member lists. It is dropped if another member turns out to have the same list
   /// before.
   ///
-  /// One comparison may not be enough, because the other member may have missed the same news. After a split, members
+  /// One comparison may not be enough, because the other member may have missed the same update. After a split, members
   /// must also hear that they are considered dead before they can refute it. While newcomers arrive, comparisons are
-  /// rare, because the news about them is on its way.
+  /// rare, because the update about them is on its way.
   mutating func paceComparison(in context: inout Context) {
     pace(
       isComparing: context.isComparing, isPatient: context.areNewcomersArriving,
@@ -59,7 +59,7 @@ extension AntiEntropy {
     guard change.altersView else { return }
     consecutiveMatches = 0
     if change.kind == .joined, !change.origin.source.bringsOldUpdates,
-      context.members.newcomers.inRow == Newcomers.burst
+      context.members.newcomers.inRow == RecentJoiners.burst
     {
       compareSoon(in: &context)
     }
@@ -71,7 +71,7 @@ extension AntiEntropy {
   mutating func compareSoon(in context: inout Context) {
     guard context.isComparing else { return }
     context.timers.set(
-      .compare, at: context.now + Newcomers.arrivalTime + context.random.jitter(Self.shortestInterval))
+      .compare, at: context.now + RecentJoiners.arrivalTime + context.random.jitter(Self.shortestInterval))
   }
 
   /// Puts comparisons of member lists off until `end`, and plans one for then.

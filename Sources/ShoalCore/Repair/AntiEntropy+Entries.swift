@@ -51,7 +51,7 @@ extension AntiEntropy {
   /// would keep the cluster busy. Members exchange what fits in a datagram, and the rest when the newcomers have
   /// arrived.
   private func isMassJoin(in context: borrowing Context) -> Bool {
-    context.members.livingCount > Self.fewMembers && context.members.newcomers.inRow >= Newcomers.burst
+    context.members.livingCount > Self.fewMembers && context.members.newcomers.inRow >= RecentJoiners.burst
       && context.areNewcomersArriving
   }
 

@@ -24,10 +24,10 @@ extension AntiEntropy {
   /// one is pinged regularly.
   mutating func healByTurns(in context: inout Context) {
     let elapsed = context.now.since(lastHealTurn)
-    guard elapsed >= HealPacing.pause else { return }
+    guard elapsed >= ReconnectSchedule.pause else { return }
     lastHealTurn = context.now
     guard let burial = context.members.randomDead(&context.random),
-      HealPacing.asks(
+      ReconnectSchedule.asks(
         dead: context.members.burials.count, living: context.members.livingCount, elapsed: elapsed,
         age: context.now.since(burial.buriedAt), random: &context.random),
       let endpoint = context.members.endpoint(burial.index), !context.members.holdsLiving(endpoint)

@@ -22,8 +22,8 @@ extension AntiEntropy {
     guard !context.isComparing || introduces else {
       context.streams[id] = .comparing(peer: peer)
       let salt = UInt32(truncatingIfNeeded: context.random.next())
-      let fine = FineDigest.bits(forMembers: context.members.livingCount).map { bits in
-        FineDigest(bits: bits, salt: salt) { context.members.forEachLivingRecord($0) }
+      let fine = BucketDigest.bits(forMembers: context.members.livingCount).map { bits in
+        BucketDigest(bits: bits, salt: salt) { context.members.forEachLivingRecord($0) }
       }
       context.write(.digest(context.members.table.digest.compact(salt: salt)), on: id) { fine?.write(to: &$0) }
       return
@@ -47,7 +47,7 @@ extension AntiEntropy {
   /// Exchanges member lists with a peer that has asked for it. If the peer has sent a digest (hashes of its list), only
   /// the buckets (groups of members) that differ are exchanged.
   mutating func serveRepair(
-    _ id: StreamID, peer: NodeID, digest: CompactDigest? = nil, fine: FineDigest? = nil, in context: inout Context
+    _ id: StreamID, peer: NodeID, digest: CompactDigest? = nil, fine: BucketDigest? = nil, in context: inout Context
   ) {
     guard context.phase == .admitted, context.streams.servedRepairs < Self.servingLimit else {
       context.drop(id)

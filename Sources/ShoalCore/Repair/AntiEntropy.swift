@@ -1,7 +1,7 @@
 /// Repairs differences between the member lists of two members: compares the lists, exchanges what one side lacks, and
 /// pings dead members that may be back.
 ///
-/// When two lists differ, news is usually under way, and gossip will deliver it. Repair is for what gossip has missed:
+/// When two lists differ, an update is usually under way, and gossip will deliver it. Repair is for what gossip has missed:
 /// both sides have been quiet for a while and still disagree, or no peer has agreed for long.
 struct AntiEntropy {
   let quietTime: Nanoseconds
@@ -69,7 +69,7 @@ struct AntiEntropy {
   /// Sets when this member may compare its member list with another member's again.
   ///
   /// - Parameter lateness: by how much this member runs late. On an overloaded machine, comparisons would only find
-  ///   news that is on its way.
+  ///   updates that are on their way.
   mutating func pace(
     isComparing: Bool, isPatient: Bool, members: Int, lateness: Nanoseconds, at now: Instant, random: inout PRNG
   ) {

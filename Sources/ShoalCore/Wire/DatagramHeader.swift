@@ -8,9 +8,9 @@
 /// prober ◀───────── ack ── helper ◀── ack ── target        or, when the helper hears nothing either:
 /// prober ◀──────── nack ── helper
 ///
-/// any    ── gossip ──────▶ any                             while there is fresh news
+/// any    ── gossip ──────▶ any                             while there are fresh updates
 ///
-/// parent ── tree ────────▶ head                            news, and the stretch of the ring to pass it on to
+/// parent ── tree ────────▶ head                            updates, and the stretch of the ring to pass it on to
 /// parent ◀───── treeAck ── head                            same sequence number
 ///
 /// one    ── digest ──────▶ other                           our views differ; here are 256 buckets of mine
@@ -99,7 +99,7 @@ package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
 ///
 /// A `tree` and a `treeAck` have only the first 5 bytes. A `tree` continues with the start (4) and the end (4) of a
 /// range of the ring, and the number of members that the sender knows there (varint). Equal ends ask the receiver to
-/// send the news to all members in its own name. A position on the ring is the first 4 bytes of a NodeID.
+/// send the update to all members in its own name. A position on the ring is the first 4 bytes of a NodeID.
 ///
 /// Datagrams about coordination have the first 5 bytes, the sender's full coordination fingerprint, policy included
 /// (8), and an epoch (8). So an answer is as long as its question.
@@ -117,9 +117,9 @@ package struct DatagramHeader: Equatable, Sendable, BitwiseCopyable {
   package var coordinationFingerprint: UInt32
   /// The member to ping, in a `pingRequest`; `.unknown` elsewhere.
   package var target: NodeID
-  /// The part of the ring of members to which the receiver passes the news on; only in datagrams of type `tree`.
+  /// The part of the ring of members to which the receiver passes the update on; only in datagrams of type `tree`.
   package var range = RingRange(from: 0, to: 0)
-  /// The number of members that the sender knows in `range`; only in datagrams of type `tree`. It is 1 when the news is
+  /// The number of members that the sender knows in `range`; only in datagrams of type `tree`. It is 1 when the update is
   /// for the receiver alone.
   package var members: UInt64 = 0
   /// A coordinator's epoch, in datagrams about coordination only. In these, `fingerprint` is the coordination
@@ -141,7 +141,7 @@ package struct DatagramHeader: Equatable, Sendable, BitwiseCopyable {
     self.target = target
   }
 
-  /// Creates the header of a `tree`, which carries news for several members, or of a `treeAck`, its acknowledgement.
+  /// Creates the header of a `tree`, which carries updates for several members, or of a `treeAck`, its acknowledgement.
   package init(
     tree type: DatagramType, sequence: UInt32, range: RingRange = RingRange(from: 0, to: 0), members: UInt64 = 0
   ) {

@@ -1,7 +1,7 @@
 /// The tags of the fields at the end of datagrams, frames and records. A field is a tag (1 byte), a length (varint) and
 /// the content.
 package enum FieldTag {
-  /// Field of a datagram or frame: one `Update`, which is a piece of news about a member.
+  /// Field of a datagram or frame: one `Update`, which is an update about a member.
   package static let update: UInt8 = 1
   /// Field of a datagram: one `RecordChange`, which is the difference between two versions of a member's record.
   package static let change: UInt8 = 3
@@ -47,7 +47,7 @@ package enum FieldTag {
   /// had any.
   package static let recordMetadata: UInt8 = 3
   /// Field of a member's record: its claim to be the coordinator, a `TermClaim`; absent while it does not coordinate.
-  package static let recordReign: UInt8 = 4
+  package static let recordTerm: UInt8 = 4
   /// Field of a member's record: its `MemberFlags`, in one byte; absent while none is set.
   package static let recordFlags: UInt8 = 5
   /// Field of a member's record: a hash (8 bytes) of its settings for choosing a coordinator; absent for the defaults.

@@ -41,7 +41,7 @@
 /// | 6 | repair | to a seed: field 6: the sender's address; 15: its cluster |
 /// | 7 | updates | field 1 each: updates |
 /// | 8 | done | |
-/// | 9 | digest | `CompactDigest` (516): our views differ, take this instead of a `repair`; a `FineDigest` may follow |
+/// | 9 | digest | `CompactDigest` (516): our views differ, take this instead of a `repair`; a `BucketDigest` may follow |
 /// | 10 | buckets | `BucketSet` (32): pages from here on hold only these, or only the `GroupSet` that follows |
 /// | 11 | redirect | field 2 each: a member to ask instead; sent by releases before 0.5 |
 /// | 12 | metadataRequest | owner (16), version (8), offset (4), flags (1): bit 0 may wait |

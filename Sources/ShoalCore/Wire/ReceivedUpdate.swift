@@ -1,10 +1,10 @@
-/// News about a member as received. Only the kind of news, the member and the incarnation are decoded.
+/// An update about a member as received. Only the kind of update, the member and the incarnation are decoded.
 ///
-/// These three show whether the news is known already, as most of it is. Only new news is decoded completely.
+/// These three show whether the update is known already, as most of it is. Only a new update is decoded completely.
 package struct ReceivedUpdate: ~Escapable {
   package let kind: MemberStatus
   package let claim: Update.Claim
-  /// What the news says about the member, still encoded: its record, the evidence against it, or why it has left.
+  /// What the update says about the member, still encoded: its record, the evidence against it, or why it has left.
   let rest: RawSpan
 
   @_lifetime(copy bytes)
@@ -28,7 +28,7 @@ package struct ReceivedUpdate: ~Escapable {
   /// Whether the update is a record that `speaker` has sent about itself.
   func isRecord(of speaker: NodeID) -> Bool { kind == .alive && claim.id == speaker }
 
-  /// Decodes the news completely, including the member's record or the evidence against it.
+  /// Decodes the update completely, including the member's record or the evidence against it.
   package func decoded(sharing interner: RecordInterner? = nil) throws(WireError) -> Update {
     var reader = ByteReader(rest)
     switch kind {

@@ -120,7 +120,7 @@ package struct Record: Equatable, Sendable {
     if let supersedes { body.writeField(FieldTag.recordSupersedes) { $0.write(supersedes) } }
     if !flags.isEmpty { body.writeField(FieldTag.recordFlags) { $0.write(flags.rawValue) } }
     if let metadata { body.writeField(FieldTag.recordMetadata) { metadata.write(to: &$0) } }
-    if let reign { body.writeField(FieldTag.recordReign) { reign.write(to: &$0) } }
+    if let reign { body.writeField(FieldTag.recordTerm) { reign.write(to: &$0) } }
     if marker != 0 { body.writeField(FieldTag.recordMarker) { $0.writeVarint(marker) } }
     self.init(bytes: body)
   }
@@ -342,7 +342,7 @@ extension Record {
   /// The claim of the member that this record describes to be the coordinator; nil while it does not coordinate.
   package var reign: TermClaim? {
     var found: TermClaim?
-    eachField(FieldTag.recordReign) { field throws(WireError) in found = try TermClaim(from: &field) }
+    eachField(FieldTag.recordTerm) { field throws(WireError) in found = try TermClaim(from: &field) }
     return found
   }
 

@@ -4,8 +4,8 @@
 /// |---|---|
 /// | varint | epoch, at least 1 |
 /// | 1 | `ReignReason`; an unknown value is read as `other` |
-/// | 1 | 1 where a quorum is configured, and seats follow; otherwise 0 or missing |
-/// | 14 + 8 each | the seats, a `VoterSet` |
+/// | 1 | 1 where a quorum is configured, and voters follow; otherwise 0 or missing |
+/// | 14 + 8 each | the voters, a `VoterSet` |
 ///
 /// Bytes behind these are fields of later versions and are skipped.
 package struct TermClaim: Hashable, Sendable {

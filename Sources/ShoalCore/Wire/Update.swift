@@ -1,4 +1,4 @@
-/// One piece of news about one member, as it travels in datagrams and frames.
+/// One update about one member, as it travels in datagrams and frames.
 ///
 /// | bytes | field |
 /// |---|---|

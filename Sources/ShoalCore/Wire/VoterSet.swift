@@ -1,8 +1,8 @@
-/// The seats (votes) of a quorum, and the hashes of the names of the members that have them.
+/// The votes of a quorum, and the hashes of the names of the members that have them.
 ///
 /// The first list holds the configured voters, or the names that were admitted first. After that, the coordinator
-/// changes the list step by step towards its own configuration. It changes one seat or one name at a time, and only
-/// when a majority holds the previous list. So any two majorities, of one list or of two consecutive lists, have a seat
+/// changes the list step by step towards its own configuration. It changes one vote or one name at a time, and only
+/// when a majority holds the previous list. So any two majorities, of one list or of two consecutive lists, have a voter
 /// in common (the single-server change of Raft, Ongaro 2014 §4.1). Voters can therefore be changed by restarting one
 /// agent after the other.
 package struct VoterSet: Hashable, Sendable {
@@ -45,7 +45,7 @@ package struct VoterSet: Hashable, Sendable {
 
   func contains(_ name: UInt64) -> Bool { names.contains(name) }
 
-  /// Whether this list of seats replaces the list that a member has, `other`.
+  /// Whether this list of voters replaces the list that a member has, `other`.
   ///
   /// - Parameter isHeld: whether a majority of the voters has this list.
   package func replaces(_ other: VoterSet, isHeld: Bool) -> Bool {
@@ -57,9 +57,9 @@ package struct VoterSet: Hashable, Sendable {
     return isHeld || change > 0 && epoch > other.epoch
   }
 
-  // MARK: Encoding of a list of seats
+  // MARK: Encoding of a list of voters
   // Fields, with their lengths in bytes: change (4), epoch (8), size (1), number of names (1), names (8 each), and the
-  // cluster's UID (8) if there is one. Shoal 0.1 had no free seats, and leaves the size out.
+  // cluster's UID (8) if there is one. Shoal 0.1 had no unassigned votes, and leaves the size out.
 
   init(from reader: inout ByteReader) throws(WireError) {
     change = try reader.readUInt32()

@@ -93,10 +93,10 @@ final class ResponderClient: Sendable {
 
   /// Has an element when there are questions for `nextQuestion`.
   let news: AsyncStream<Void>
-  private let noteNews: AsyncStream<Void>.Continuation
+  private let noteUpdate: AsyncStream<Void>.Continuation
   private let state = Mutex(State())
 
-  init() { (news, noteNews) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1)) }
+  init() { (news, noteUpdate) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1)) }
 
   var openQuestions: Int { state.withLock { $0.open.count } }
 
@@ -118,7 +118,7 @@ final class ResponderClient: Sendable {
           state.open[number] = Open(message: message, answer: answer)
           return nil
         }
-        if let refusal { answer.resume(throwing: refusal) } else { noteNews.yield() }
+        if let refusal { answer.resume(throwing: refusal) } else { noteUpdate.yield() }
       }
     } onCancel: {
       end(number, .failure(CancellationError()))
@@ -157,7 +157,7 @@ final class ResponderClient: Sendable {
       question.answer.resume(
         throwing: question.isSent ? NoAnswer(description: reason) : Unattended(description: reason))
     }
-    noteNews.finish()
+    noteUpdate.finish()
   }
 
   private func end(_ number: UInt64, _ result: Result<[UInt8], any Error>) {

@@ -32,7 +32,7 @@ extension Consensus {
           "without \(change.name), no majority of the voters would be running; add or start a voter first")
       }
     case .transferLeadership:
-      guard isVoter else { return .refused("\(change.name) is no voter; add it first") }
+      guard isVoter else { return .refused("\(change.name) is not a voter; add it first") }
       guard change.name != name else { return .done }
       guard let follower, log.list.voters.contains(follower.voter) else { return .pending }
       guard isFit(follower.id, in: context) else {

@@ -125,7 +125,7 @@ package struct IdentityHandshake: ~Copyable {
     if problem == nil { result.peer = peer }
     if let refusal = try takeVerdict(&reader, of: peer), problem?.isBan != true { return .fail(refusal, nil) }
     if let problem { return refuse(peer, for: problem, after: []) }
-    try takeNews(&reader)
+    try takeKeyUpdate(&reader)
     return .open(seal(verdict(0) + news))
   }
 
@@ -133,7 +133,7 @@ package struct IdentityHandshake: ~Copyable {
     guard let peer = result.peer else { throw .malformed }
     var reader = ByteReader(payload.rawSpan)
     if let refusal = try takeVerdict(&reader, of: peer) { return .fail(refusal, nil) }
-    if peer.certificate.role == .member { try takeNews(&reader) }
+    if peer.certificate.role == .member { try takeKeyUpdate(&reader) }
     return .open(nil)
   }
 
@@ -204,7 +204,7 @@ package struct IdentityHandshake: ~Copyable {
       + (keyring.version > peerKeyVersion ? keyring.encoded : [])
   }
 
-  private mutating func takeNews(_ reader: inout ByteReader) throws(WireError) {
+  private mutating func takeKeyUpdate(_ reader: inout ByteReader) throws(WireError) {
     if try reader.readUInt8() != 0 { result.policy = try TrustPolicy(from: &reader) }
     guard !reader.isAtEnd else { return }
     guard let later = Keyring(encoded: try reader.readSpan(reader.remaining)) else { throw .malformed }

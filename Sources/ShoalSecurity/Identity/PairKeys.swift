@@ -96,7 +96,7 @@ package final class PairKeys {
 }
 
 /// While identities are only accepted, every record is accepted, and relayed datagrams are sent as they are.
-extension PairKeys: MemberProofs {
+extension PairKeys: MemberAuthenticator {
   package var isRequired: Bool { trust.policy.isRequired }
 
   package func accepts(_ record: Record) -> Bool {

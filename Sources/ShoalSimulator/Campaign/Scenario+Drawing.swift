@@ -43,8 +43,8 @@ extension Scenario {
     var conditions = Self.drawConditions(isNear: isNear, random: &random)
     if regions { conditions.topology = Self.drawTopology(seed: seed, isNear: isNear, nodes: count) }
     let seeds = min(count, 1 + random.below(3))
-    var draw = FaultDraw(random: random, nodes: count, seeds: seeds, length: length)
-    let operations = FaultDraw.operations(seed: seed, nodes: count, length: length)
+    var draw = FaultGenerator(random: random, nodes: count, seeds: seeds, length: length)
+    let operations = FaultGenerator.operations(seed: seed, nodes: count, length: length)
     let faults =
       draw.faults() + operations.faults
       + Self.drawRegionFaults(conditions.topology, seed: seed, nodes: count, length: length)

@@ -6,11 +6,11 @@ struct ScenarioRun {
   let scenario: Scenario
   let world: World
   private var healedAfter: Duration?
-  private let placements: PlacementLedger
+  private let placements: PlacementChecker
 
   init(_ scenario: Scenario, checks: World.Checks) {
     self.scenario = scenario
-    placements = PlacementLedger(
+    placements = PlacementChecker(
       scenario.placement, hasQuorum: scenario.configuration.coordination.quorum != .none,
       haveClocksJumped: scenario.faults.contains { $0.fault.kind == .jumpWallClock })
     world = World(
@@ -43,7 +43,7 @@ struct ScenarioRun {
         world.callByMajority(placements.majority, until: scenario.length, random: random)
         if loss == nil {
           world.schedule(
-            MajorityLedger.drawFaults(nodes: scenario.nodeCount, until: scenario.length, random: random))
+            MajorityWriteChecker.drawFaults(nodes: scenario.nodeCount, until: scenario.length, random: random))
         }
       }
       if isOneRegister, loss == nil, !scenario.allowed.isEmpty {

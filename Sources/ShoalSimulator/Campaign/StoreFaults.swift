@@ -66,7 +66,9 @@ extension World {
     guard let map = withComponent(PlacementComponent.self, at: name, { component, _ in component.map }) else {
       return nil
     }
-    let holders = MajorityLedger.keys.map { map.partitions[map.partition(of: $0)].holders.compactMap { map.names[$0] } }
+    let holders = MajorityWriteChecker.keys.map {
+      map.partitions[map.partition(of: $0)].holders.compactMap { map.names[$0] }
+    }
     return holders.first { $0.dropFirst().contains(name) }?.filter { $0 != name }
   }
 

@@ -7,7 +7,7 @@ import ShoalCore
 /// told truly which members have its publication.
 package struct BroadcastChecker {
   private struct Entry {
-    var account: PublicationAccount
+    var account: PublicationOutcome
     /// What the publisher had received before it published to a causal topic: from each other publisher, the number of
     /// the latest publication.
     let causes: [NodeID: UInt64]
@@ -70,7 +70,7 @@ package struct BroadcastChecker {
       causes[other] = last[Place(observer: publisher, publisher: other, topic: topic)]
     }
     if publishers[topic]?.contains(publisher) != true { publishers[topic, default: []].append(publisher) }
-    entries[key] = Entry(account: PublicationAccount(payload, to: topic, members: members), causes: causes)
+    entries[key] = Entry(account: PublicationOutcome(payload, to: topic, members: members), causes: causes)
     keys.append(key)
     keyOfMessage[publisher, default: [:]][message] = key
   }

@@ -25,7 +25,7 @@ package struct OrderChecker {
 
   // Dictionaries are only looked up, never iterated, because their order differs between runs of one seed. `keys` is in
   // the order of publishing, `observers` in that of their first publications.
-  private var entries: [Key: PublicationAccount] = [:]
+  private var entries: [Key: PublicationOutcome] = [:]
   private var keys: [Key] = []
   private var places: [NodeID: Place] = [:]
   private var observers: [NodeID] = []
@@ -41,7 +41,7 @@ package struct OrderChecker {
     _ payload: [UInt8], message: UInt64, to topic: Topic, members: [NodeID], by publisher: NodeID
   ) {
     let key = Key(publisher: publisher, message: message)
-    entries[key] = PublicationAccount(payload, to: topic, members: members)
+    entries[key] = PublicationOutcome(payload, to: topic, members: members)
     keys.append(key)
   }
 

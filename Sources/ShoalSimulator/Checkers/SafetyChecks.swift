@@ -2,11 +2,11 @@ import ShoalCore
 
 /// All checks that run during a simulation: O(1) per event, and O(members) per node at a checkpoint.
 struct SafetyChecks {
-  private var shadows: [ShadowView] = []
+  private var shadows: [EventSourcedView] = []
   private var compared: [Compared] = []
-  private var ledger = RecordLedger()
-  private var reigns: [CoordinatorShadow] = []
-  private var coordinators = CoordinatorLedger()
+  private var ledger = RecordChecker()
+  private var reigns: [EventSourcedCoordinator] = []
+  private var coordinators = CoordinatorChecker()
   private(set) var violations: [Violation] = []
 
   /// Maximum number of violations that are kept. Later ones are dropped, since the first tell the most.
@@ -38,9 +38,9 @@ struct SafetyChecks {
   ///
   /// - Parameter hasQuorum: whether a coordinator needs a quorum.
   mutating func addNode(hasQuorum: Bool) {
-    shadows.append(ShadowView())
+    shadows.append(EventSourcedView())
     compared.append(Compared())
-    reigns.append(CoordinatorShadow(mayFollowAgain: hasQuorum))
+    reigns.append(EventSourcedCoordinator(mayFollowAgain: hasQuorum))
   }
 
   /// Checks one event that a node has published. `expectations` are nil while faults may make healthy nodes look dead
@@ -84,7 +84,7 @@ struct SafetyChecks {
     }
     let findings = [
       node.engine.candidacy != nil
-        ? nil : CoordinatorLedger.check(named: node.engine.namedCoordinator, among: candidates, policy: policy),
+        ? nil : CoordinatorChecker.check(named: node.engine.namedCoordinator, among: candidates, policy: policy),
       reigns[Int(node.index)].compare(node.engine.coordinator),
     ]
     for finding in findings.compactMap({ $0 }) { report(finding, at: node, about: nil, now: now) }

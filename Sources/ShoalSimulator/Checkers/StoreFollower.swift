@@ -87,8 +87,8 @@ final class StoreFollower: Sendable {
       if !waits { state.partitions[number].isAnswered = true }
       for (key, entry) in state.partitions[number].follower.take(page) {
         state.versions[key.text] = entry?.version
-        state.values[key.text] = StoreLedger.number(entry?.value)
-        if let value = entry?.value { state.seen.append((key.text, StoreLedger.number(value))) }
+        state.values[key.text] = StoreChecker.number(entry?.value)
+        if let value = entry?.value { state.seen.append((key.text, StoreChecker.number(value))) }
       }
       return true
     }
@@ -98,11 +98,11 @@ final class StoreFollower: Sendable {
 extension World {
   /// Carries out the updates that the owners of entries ask for, and requests all changes of entries, until the
   /// simulation ends.
-  func workOnStores(_ placements: PlacementLedger, random: PRNG) {
+  func workOnStores(_ placements: PlacementChecker, random: PRNG) {
     var random = random
     placements.stores.advance(to: now)
     for work in placements.stores.takeWork() {
-      var count = StoreLedger.number(work.value)
+      var count = StoreChecker.number(work.value)
       var isChanged = false
       let replies = work.updates.map { update -> [UInt8]? in
         isChanged = isChanged || update.name == "raise" || count > 0

@@ -1,6 +1,6 @@
 package import ShoalCore
 
-/// Records the details of one run for pictures: what members believe of each other, how one piece of news travels, and
+/// Records the details of one run for pictures: what members believe of each other, how one update travels, and
 /// the traffic. A recording never changes the run.
 ///
 /// Processes appear by their index in `World.nodes`. Times are seconds since the recording began.
@@ -19,7 +19,7 @@ package struct Recording: Sendable {
     case believes(Int32, of: Int32, Belief)
   }
 
-  /// What a piece of news says about its member.
+  /// What an update says about its member.
   package enum Topic: Sendable {
     case joined
     /// The member has changed its record.
@@ -30,13 +30,13 @@ package struct Recording: Sendable {
     case left
   }
 
-  /// A piece of news about one process.
+  /// An update about one process.
   package struct News: Sendable {
     package let subject: Int32
     package let topic: Topic
     package let since: Double
     fileprivate let id: NodeID
-    /// The lowest incarnation that counts as this news.
+    /// The lowest incarnation that counts as this update.
     fileprivate let incarnation: UInt64
 
     fileprivate func matches(_ id: NodeID, _ incarnation: UInt64, _ status: MemberStatus) -> Bool {
@@ -45,7 +45,7 @@ package struct Recording: Sendable {
     }
   }
 
-  /// A packet with the followed news.
+  /// A packet with the followed update.
   package struct Copy: Sendable {
     package let sender: Int32
     package let receiver: Int32
@@ -62,7 +62,7 @@ package struct Recording: Sendable {
     /// The sending process; negative for packets without content, such as handshakes.
     package fileprivate(set) var sender: Int32 = -1
     package fileprivate(set) var purpose = PacketPurpose.stream
-    /// The packet's index in `copies`; negative when it does not carry the followed news.
+    /// The packet's index in `copies`; negative when it does not carry the followed update.
     package fileprivate(set) var copy: Int32 = -1
   }
 
@@ -82,7 +82,7 @@ package struct Recording: Sendable {
   package private(set) var changes: [(time: Double, change: Change)] = []
   package private(set) var news: News?
   package private(set) var copies: [Copy] = []
-  /// When each process learned the followed news.
+  /// When each process learned the followed update.
   package private(set) var learned: [Learning?]
   /// The last change of each process's view.
   package private(set) var lastLearned: [Learning?]
@@ -104,7 +104,7 @@ package struct Recording: Sendable {
 
   private func seconds(_ time: Instant) -> Double { Double(time.since(start)) / 1e9 }
 
-  /// Follows a piece of news, unless other news is followed already.
+  /// Follows an update, unless another update is followed already.
   mutating func follow(_ topic: Topic, about subject: VirtualNode, at now: Instant) {
     guard news == nil else { return }
     let incarnation = topic == .updated || topic == .returned ? subject.engine.myself.incarnation + 1 : 0
@@ -132,12 +132,12 @@ package struct Recording: Sendable {
       $0.process == node.index && $0.time == now && $0.label.sender >= 0 ? $0.label : nil
     }
     let learning = Learning(time: time, subject: subject.index, status: member.status, packet: packet)
-    let isNews = news?.matches(member.id, member.incarnation, member.status) ?? false
+    let isUpdate = news?.matches(member.id, member.incarnation, member.status) ?? false
     lastLearned[Int(node.index)] = learning
-    if isNews, learned[Int(node.index)] == nil { learned[Int(node.index)] = learning }
+    if isUpdate, learned[Int(node.index)] == nil { learned[Int(node.index)] = learning }
     let belief: Belief =
       switch member.status {
-      case .alive: isNews && news?.topic == .updated ? .updated : .alive
+      case .alive: isUpdate && news?.topic == .updated ? .updated : .alive
       case .suspect: .suspect
       case .dead: .dead
       case .left: .left
@@ -156,10 +156,10 @@ package struct Recording: Sendable {
   }
 
   mutating func sent(datagram bytes: RawSpan, by node: VirtualNode, to receiver: Int32, at now: Instant) -> Label {
-    guard let header = CarriedUpdates.header(ofDatagram: bytes) else { return Label() }
+    guard let header = PiggybackedUpdates.header(ofDatagram: bytes) else { return Label() }
     var label = Label(sender: node.index, purpose: PacketPurpose(datagramType: header.type.rawValue))
     guard let news else { return label }
-    CarriedUpdates.forEachClaim(inDatagram: bytes) { claim, status in
+    PiggybackedUpdates.forEachClaim(inDatagram: bytes) { claim, status in
       guard news.matches(claim.id, claim.incarnation, status) else { return }
       addCopy(&label, to: receiver, isRetransmission: header.isRetransmission, at: now)
     }
@@ -168,9 +168,9 @@ package struct Recording: Sendable {
 
   mutating func sent(frame bytes: RawSpan, by node: VirtualNode, to receiver: Int32, at now: Instant) -> Label {
     var label = Label(sender: node.index)
-    // A joiner's request to be admitted holds its record, but is no news yet.
+    // A joiner's request to be admitted holds its record, but is not an update yet.
     guard let news, node.engine.phase != .joining else { return label }
-    CarriedUpdates.forEachClaim(inFrame: bytes) { claim, status in
+    PiggybackedUpdates.forEachClaim(inFrame: bytes) { claim, status in
       guard news.matches(claim.id, claim.incarnation, status) else { return }
       addCopy(&label, to: receiver, isRetransmission: false, at: now)
     }

@@ -8,9 +8,9 @@ extension World {
   /// Begins to record details for pictures. Running members must have one view.
   package func beginRecording() { recording = Recording(nodes, at: clock) }
 
-  /// Lets the recording follow the next news of this kind, unless it follows other news already. Without this call, it
+  /// Lets the recording follow the next update of this kind, unless it follows another update already. Without this call, it
   /// follows the first departure.
-  package func followNews(that name: String, _ topic: Recording.Topic) {
+  package func followUpdate(that name: String, _ topic: Recording.Topic) {
     if let node = node(named: name) { recording?.follow(topic, about: node, at: clock) }
   }
 
@@ -44,14 +44,14 @@ extension World {
   func measure(datagram bytes: Range<Int>) {
     guard measurement?.countsCopies == true else { return }
     outbox.withBytes(bytes) { span in
-      CarriedUpdates.forEachClaim(inDatagram: span) { claim, _ in measurement?.countCopy(of: claim) }
+      PiggybackedUpdates.forEachClaim(inDatagram: span) { claim, _ in measurement?.countCopy(of: claim) }
     }
   }
 
   func measure(frame bytes: Range<Int>) {
     guard measurement?.countsCopies == true else { return }
     outbox.withBytes(bytes) { span in
-      CarriedUpdates.forEachClaim(inFrame: span) { claim, _ in measurement?.countCopy(of: claim) }
+      PiggybackedUpdates.forEachClaim(inFrame: span) { claim, _ in measurement?.countCopy(of: claim) }
     }
   }
 }

@@ -183,7 +183,7 @@ struct Network {
   }
 
   /// The effect of active faults on a connection between two machines; nil for none.
-  func streamTrouble(from sender: Int32, to receiver: Int32) -> StreamTrouble? {
+  func streamTrouble(from sender: Int32, to receiver: Int32) -> StreamFault? {
     guard !rules.isEmpty else { return nil }
     for rule in rules where rule.covers(sender, receiver) {
       switch rule.effect {
@@ -197,7 +197,7 @@ struct Network {
     return nil
   }
 
-  enum StreamTrouble { case refused, reset, halfOpen, stalled }
+  enum StreamFault { case refused, reset, halfOpen, stalled }
 
   // MARK: Random choices
 

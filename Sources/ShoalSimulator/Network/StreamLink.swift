@@ -43,7 +43,7 @@ struct LinkSide {
   /// How often in a row the first segment of `inbox` was held up.
   var retries: UInt64 = 0
   /// This side's handshake and keys; nil where encryption is only simulated.
-  var secure: SecureEnd?
+  var secure: ConnectionCipher?
 
   struct Segment {
     var packet: PacketID
@@ -52,7 +52,7 @@ struct LinkSide {
 }
 
 /// The encryption state of one side of a connection. A class, since this state cannot be copied.
-final class SecureEnd {
+final class ConnectionCipher {
   var stream: SecureStream
   init(_ stream: consuming SecureStream) { self.stream = stream }
 }

@@ -75,7 +75,7 @@ package final class VirtualNode {
   // MARK: State that checkers need
 
   /// How this node counts when the world compares the views of all nodes.
-  var standing = ViewStanding.absent
+  var standing = ViewRole.absent
   /// When `standing` last changed. For a running member, this is the last change of its view.
   var standingSince = Instant.zero
   /// How many events the node has published.
@@ -124,7 +124,7 @@ package final class VirtualNode {
   func now(at instant: Instant) -> Now { clock.now(at: instant) }
 
   /// Whether the node would act as coordinator if it ran now. It may be paused.
-  func holdsReign(at instant: Instant) -> Bool { engine.isCoordinator(at: clock.now(at: instant).monotonic) }
+  func holdsTerm(at instant: Instant) -> Bool { engine.isCoordinator(at: clock.now(at: instant).monotonic) }
 
   /// Whether the node coordinates, by its own account and clock.
   func isCoordinator(at instant: Instant) -> Bool {
@@ -156,7 +156,7 @@ package enum ProcessState: Hashable, Sendable {
 }
 
 /// How a process counts when the views of all nodes are compared.
-enum ViewStanding: Equatable {
+enum ViewRole: Equatable {
   /// The process does not run, or is leaving.
   case absent
   /// The process is paused. Other members may consider it alive or dead.

@@ -37,9 +37,9 @@ extension World {
 
   /// Checks a new coordinator under a quorum: no other node may still coordinate, and none may have had this epoch
   /// before.
-  func checkNewReign(_ reign: Reign, of node: VirtualNode) {
+  func checkNewTerm(_ reign: Reign, of node: VirtualNode) {
     let others = nodes.filter {
-      $0 !== node && ($0.state == .paused || $0.state == .running) && $0.holdsReign(at: clock)
+      $0 !== node && ($0.state == .paused || $0.state == .running) && $0.holdsTerm(at: clock)
     }
     if let other = others.first {
       safety.report(

@@ -71,7 +71,7 @@ extension World {
     guard checks == .all else { return }
     safety.observe(reign, at: node, now: clock)
     if configuration.coordination.quorum != .none, let reign, reign.coordinator == node.id {
-      checkNewReign(reign, of: node)
+      checkNewTerm(reign, of: node)
     }
   }
 

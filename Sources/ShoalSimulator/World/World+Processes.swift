@@ -165,7 +165,7 @@ extension World {
 
   /// Updates the count of different views of the members after a change at one node.
   func countView(of node: VirtualNode) {
-    let standing: ViewStanding =
+    let standing: ViewRole =
       switch (node.state, node.engine.phase) {
       case (.running, .admitted): .admitted(fingerprint: node.engine.fingerprint, members: node.engine.livingCount)
       case (.running, .idle), (.running, .joining): .joining

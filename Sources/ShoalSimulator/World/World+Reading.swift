@@ -75,7 +75,7 @@ extension World {
   }
 
   /// The addresses of up to three members and of the seed nodes (`keepsOneOf`); the machine's former seeds when there
-  /// is no member.
+  /// is not a member.
   private func presentSeeds(for place: Machine) -> [SeedAddress] {
     var addresses: [SeedAddress] = []
     for node in nodes where addresses.count < 3 && node.isAdmitted && node.name != place.name {

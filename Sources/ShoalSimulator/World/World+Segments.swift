@@ -133,7 +133,7 @@ extension World {
       sendSegment(.hello, [], on: link, toDialer: false)
       return
     }
-    let end = SecureEnd(
+    let end = ConnectionCipher(
       SecureStream(
         initiator: node.id, expecting: link.expected, keyring: Keyring(key), clusterID: WorldEncryption.clusterID,
         ephemeral: sealing.drawSecret()))
@@ -159,7 +159,7 @@ extension World {
       let keyring = sealing.keyring(sealingWith: node.keyGeneration),
       sealing.isReal
     {
-      link.acceptor.secure = SecureEnd(
+      link.acceptor.secure = ConnectionCipher(
         SecureStream(
           responder: node.id, keyring: keyring, clusterID: WorldEncryption.clusterID, ephemeral: sealing.drawSecret()))
     }

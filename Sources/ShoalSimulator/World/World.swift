@@ -63,7 +63,7 @@ public final class World {
   var trace = Trace()
   package var log = EventLog()
   var safety = SafetyChecks()
-  var tally = ViewTally()
+  var tally = DistinctViewCounter()
   var seals = EncryptionChecker()
   var departures: [Departure] = []
   /// With a quorum: the member that coordinated under each epoch. Never iterated, since the order of dictionaries

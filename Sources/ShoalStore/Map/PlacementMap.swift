@@ -25,7 +25,7 @@ public struct PlacementMap: Sendable, Hashable {
 
     var next: Version { Version(epoch: epoch, coordinator: coordinator, revision: revision + 1) }
 
-    package func isSameReign(as other: Version) -> Bool { epoch == other.epoch && coordinator == other.coordinator }
+    package func isSameTerm(as other: Version) -> Bool { epoch == other.epoch && coordinator == other.coordinator }
 
     public static func < (left: Version, right: Version) -> Bool {
       (left.epoch, left.coordinator, left.revision) < (right.epoch, right.coordinator, right.revision)

@@ -8,9 +8,9 @@ package struct Entry: Sendable, Hashable {
   package var version: UInt64
   /// When the entry expires, on this member's clock; nil for never.
   package var end: Duration?
-  package var traits: EntryTraits = []
+  package var traits: EntryFlags = []
 
-  package init(value: [UInt8]?, version: UInt64, end: Duration? = nil, traits: EntryTraits = []) {
+  package init(value: [UInt8]?, version: UInt64, end: Duration? = nil, traits: EntryFlags = []) {
     (self.value, self.version, self.end, self.traits) = (value, version, end, traits)
   }
 
@@ -21,22 +21,22 @@ package struct Entry: Sendable, Hashable {
 }
 
 /// Options of an entry, or of a change to it.
-package struct EntryTraits: OptionSet, Sendable, Hashable {
+package struct EntryFlags: OptionSet, Sendable, Hashable {
   package let rawValue: UInt8
 
   package init(rawValue: UInt8) { self.rawValue = rawValue }
 
   /// The entry stays after its expiry time, and its owner then notifies the application.
-  package static let wakesOwner = EntryTraits(rawValue: 1)
+  package static let wakesOwner = EntryFlags(rawValue: 1)
   /// The entry may be removed to make room for others.
-  package static let isEvictable = EntryTraits(rawValue: 2)
+  package static let isEvictable = EntryFlags(rawValue: 2)
   /// The owner confirms the change before the other copies have it. This option is not stored with the entry.
-  package static let isAnsweredAtOnce = EntryTraits(rawValue: 4)
+  package static let isAnsweredAtOnce = EntryFlags(rawValue: 4)
   /// The entry was removed because it expired.
-  package static let hasExpired = EntryTraits(rawValue: 8)
+  package static let hasExpired = EntryFlags(rawValue: 8)
   /// The owner may confirm the change when a majority of the copies has it. This option is not stored with the entry.
   /// Calls carry it outside of the byte with the other options, since owners of earlier releases would store it.
-  package static let isAnsweredByMajority = EntryTraits(rawValue: 1 << 7)
+  package static let isAnsweredByMajority = EntryFlags(rawValue: 1 << 7)
 }
 
 /// What a call asks of a store.
@@ -45,7 +45,7 @@ package enum StoreOperation: Sendable, Hashable {
   /// Reads an entry at any complete replica, without making sure that it is the latest.
   case getNearest
   /// Sets a value; nil removes it.
-  case set([UInt8]?, life: Duration?, traits: EntryTraits = [], condition: StoreCondition)
+  case set([UInt8]?, life: Duration?, traits: EntryFlags = [], condition: StoreCondition)
   /// Runs a registered function of the application on the entry, at its owner.
   case update(StoreUpdate)
   /// Lists the entries of one partition that have changed since a position, or all entries. The call's key is the

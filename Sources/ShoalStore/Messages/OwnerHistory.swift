@@ -10,41 +10,45 @@ package struct OwnerHistory: Sendable, Hashable {
   private static let limit = 16
 
   /// Version of the partition map that made the present owner the owner. It identifies the owner's term.
-  private(set) var tenure = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
+  private(set) var ownerEpoch = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
   /// Terms of former owners with the last version that each has assigned, oldest first.
   private(set) var past: [Past] = []
 
   struct Past: Sendable, Hashable {
-    let tenure: PlacementMap.Version
+    let ownerEpoch: PlacementMap.Version
     let last: UInt64
   }
 
   /// A position in a partition's history: an owner's term, and a version that was assigned in it. Positions in later
   /// terms are higher.
   struct Place: Hashable, Comparable {
-    let tenure: PlacementMap.Version
+    let ownerEpoch: PlacementMap.Version
     let version: UInt64
 
-    static func < (left: Place, right: Place) -> Bool { (left.tenure, left.version) < (right.tenure, right.version) }
+    static func < (left: Place, right: Place) -> Bool {
+      (left.ownerEpoch, left.version) < (right.ownerEpoch, right.version)
+    }
   }
 
-  func place(of version: UInt64) -> Place { Place(tenure: tenure(of: version), version: version) }
+  func place(of version: UInt64) -> Place { Place(ownerEpoch: ownerEpoch(of: version), version: version) }
 
   /// Begins the term of another owner.
   ///
   /// - Parameter last: the latest version that the former owner has assigned.
-  mutating func begin(_ tenure: PlacementMap.Version, after last: UInt64) {
-    past.append(Past(tenure: self.tenure, last: last))
+  mutating func begin(_ ownerEpoch: PlacementMap.Version, after last: UInt64) {
+    past.append(Past(ownerEpoch: self.ownerEpoch, last: last))
     if past.count > Self.limit { past.removeFirst() }
-    self.tenure = tenure
+    self.ownerEpoch = ownerEpoch
   }
 
   /// The term of the owner that has assigned a version to a change.
-  func tenure(of version: UInt64) -> PlacementMap.Version { past.first { version <= $0.last }?.tenure ?? tenure }
+  func ownerEpoch(of version: UInt64) -> PlacementMap.Version {
+    past.first { version <= $0.last }?.ownerEpoch ?? ownerEpoch
+  }
 
   /// Whether this history contains a change, given by its version and by the term of the owner that made the change.
-  func contains(_ version: UInt64, of tenure: PlacementMap.Version) -> Bool {
-    tenure == self.tenure || past.contains { tenure == $0.tenure && version <= $0.last }
+  func contains(_ version: UInt64, of ownerEpoch: PlacementMap.Version) -> Bool {
+    ownerEpoch == self.ownerEpoch || past.contains { ownerEpoch == $0.ownerEpoch && version <= $0.last }
   }
 
   /// Whether two replicas may have had a common owner.
@@ -54,16 +58,19 @@ package struct OwnerHistory: Sendable, Hashable {
   }
 
   /// Terms of all owners, without the initial term that all partitions share.
-  private var owners: [PlacementMap.Version] { (past.map(\.tenure) + [tenure]).filter { $0.epoch > 0 } }
+  private var owners: [PlacementMap.Version] { (past.map(\.ownerEpoch) + [ownerEpoch]).filter { $0.epoch > 0 } }
 
   /// The version of the last change that two histories of a partition have in common, as far as they remember; 0 when
   /// they remember no common owner, and 1 when they have an owner but no change in common.
   func lastKnownVersion(sharedWith other: OwnerHistory) -> UInt64 {
-    (other.past + [Past(tenure: other.tenure, last: 1 << 62)]).map { part in
-      guard let last = part.tenure == tenure ? part.last : past.first(where: { $0.tenure == part.tenure })?.last else {
+    (other.past + [Past(ownerEpoch: other.ownerEpoch, last: 1 << 62)]).map { part in
+      guard
+        let last = part.ownerEpoch == ownerEpoch
+          ? part.last : past.first(where: { $0.ownerEpoch == part.ownerEpoch })?.last
+      else {
         return 0
       }
-      return max(min(part.last, last), part.tenure.epoch > 0 ? 1 : 0)
+      return max(min(part.last, last), part.ownerEpoch.epoch > 0 ? 1 : 0)
     }.max() ?? 0
   }
 
@@ -77,19 +84,19 @@ package struct OwnerHistory: Sendable, Hashable {
 
 extension OwnerHistory {
   func write(to bytes: inout [UInt8]) {
-    tenure.write(to: &bytes)
+    ownerEpoch.write(to: &bytes)
     bytes.writeVarint(UInt64(past.count))
     for part in past {
-      part.tenure.write(to: &bytes)
+      part.ownerEpoch.write(to: &bytes)
       bytes.writeVarint(part.last)
     }
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
-    tenure = try PlacementMap.Version(from: &reader)
+    ownerEpoch = try PlacementMap.Version(from: &reader)
     for _ in 0..<(try reader.readLength()) {
-      let tenure = try PlacementMap.Version(from: &reader)
-      past.append(Past(tenure: tenure, last: try readEntryVersion(&reader)))
+      let ownerEpoch = try PlacementMap.Version(from: &reader)
+      past.append(Past(ownerEpoch: ownerEpoch, last: try readEntryVersion(&reader)))
     }
   }
 }

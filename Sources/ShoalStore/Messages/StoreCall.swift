@@ -95,7 +95,7 @@ extension StoreCall {
     case .set, .remove:
       let value = kind == .set ? try readBlock(&reader) : nil
       let life = try readRest(&reader)
-      let traits = EntryTraits(rawValue: try reader.readUInt8())
+      let traits = EntryFlags(rawValue: try reader.readUInt8())
       operation = .set(value, life: life, traits: traits, condition: try Self.readCondition(&reader))
     case .update:
       let name = try readKey(&reader).text

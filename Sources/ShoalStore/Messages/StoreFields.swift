@@ -16,7 +16,7 @@ extension Entry {
     version = try readEntryVersion(&reader)
     end = try readRest(&reader)
     let flags = try reader.readUInt8()
-    traits = EntryTraits(rawValue: flags & ~Self.hasValue)
+    traits = EntryFlags(rawValue: flags & ~Self.hasValue)
     value = flags & Self.hasValue == 0 ? nil : try readBlock(&reader)
   }
 

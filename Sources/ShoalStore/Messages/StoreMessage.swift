@@ -19,7 +19,7 @@ package import ShoalCore
 package enum StoreMessage {
   case call(StoreCall)
   case answer(number: UInt64, StoreOutcome, StoreVerdict)
-  case open(partition: Int, tenure: PlacementMap.Version)
+  case open(partition: Int, ownerEpoch: PlacementMap.Version)
   case state(ReplicaStatus)
   case patch(Patch)
   /// The sender has applied patches (changed entries) up to a number. `isPrepared` tells that it would ask the other
@@ -63,10 +63,10 @@ package enum StoreMessage {
       bytes.writeVarint(number)
       Self.write(outcome, to: &bytes)
       if let sending = verdict.sending { bytes.writeVarint(sending) }
-    case .open(let partition, let tenure):
+    case .open(let partition, let ownerEpoch):
       bytes.write(Kind.open.rawValue)
       bytes.writeVarint(UInt64(partition))
-      tenure.write(to: &bytes)
+      ownerEpoch.write(to: &bytes)
     case .state(let state):
       bytes.write(Kind.state.rawValue)
       state.write(to: &bytes)
@@ -110,7 +110,7 @@ package enum StoreMessage {
         number: number, outcome, StoreVerdict(sending: reader.remaining > 0 ? try reader.readVarint() : nil))
     case .open:
       let partition = try readPartition(&reader)
-      self = .open(partition: partition, tenure: try PlacementMap.Version(from: &reader))
+      self = .open(partition: partition, ownerEpoch: try PlacementMap.Version(from: &reader))
     case .state: self = .state(try ReplicaStatus(from: &reader))
     case .patch: self = .patch(try Patch(from: &reader))
     case .have:
@@ -194,7 +194,7 @@ package struct StoreVerdict: Hashable {
 package struct ReplicaStatus {
   let partition: Int
   /// Version of the partition map that made the new owner the owner.
-  let tenure: PlacementMap.Version
+  let ownerEpoch: PlacementMap.Version
   /// Number that the reporting member has chosen for its session with the owner. The member refuses patches (changed
   /// entries) of other sessions.
   let session: UInt64
@@ -217,7 +217,7 @@ package struct ReplicaStatus {
 
   func write(to bytes: inout [UInt8]) {
     bytes.writeVarint(UInt64(partition))
-    tenure.write(to: &bytes)
+    ownerEpoch.write(to: &bytes)
     for value in [session, settled] { bytes.writeVarint(value) }
     lineage.write(to: &bytes)
     for value in [last, UInt64(changed.count)] { bytes.writeVarint(value) }
@@ -236,7 +236,7 @@ package struct ReplicaStatus {
 extension ReplicaStatus {
   init(from reader: inout ByteReader) throws(WireError) {
     partition = try readPartition(&reader)
-    tenure = try PlacementMap.Version(from: &reader)
+    ownerEpoch = try PlacementMap.Version(from: &reader)
     session = try reader.readVarint()
     settled = try reader.readVarint()
     lineage = try PlacementMap.Version(from: &reader)

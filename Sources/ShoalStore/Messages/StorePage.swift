@@ -24,7 +24,7 @@ package struct StorePage: Sendable, Hashable {
 /// How far a reader has followed the changes of a partition.
 package struct StorePosition: Sendable, Hashable {
   /// Term of the partition's owner in which the change with the number `version` was made.
-  let tenure: PlacementMap.Version
+  let ownerEpoch: PlacementMap.Version
   /// The reader has seen all changes up to this version.
   package var version: UInt64
   /// Only removals after this version are listed: the reader never saw entries that were removed before the first page.
@@ -33,13 +33,13 @@ package struct StorePosition: Sendable, Hashable {
 
 extension StorePosition {
   func write(to bytes: inout [UInt8]) {
-    tenure.write(to: &bytes)
+    ownerEpoch.write(to: &bytes)
     bytes.writeVarint(version)
     bytes.writeVarint(start)
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
-    tenure = try PlacementMap.Version(from: &reader)
+    ownerEpoch = try PlacementMap.Version(from: &reader)
     version = try readEntryVersion(&reader)
     start = try readEntryVersion(&reader)
   }

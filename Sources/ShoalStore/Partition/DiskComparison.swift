@@ -102,7 +102,7 @@ struct DiskComparison {
       // A former owner that returns has changes that no other member has. While a later owner undoes them, this member
       // still has the results of their calls.
       guard former.contains(id) || followers.contains(where: { $0.id == id && ($0.isHolder || isExact) }),
-        history.contains(place.version, of: place.tenure)
+        history.contains(place.version, of: place.ownerEpoch)
       else { return nil }
       return (id, reached, isExact)
     }

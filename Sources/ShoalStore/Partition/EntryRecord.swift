@@ -33,7 +33,7 @@ extension Entry {
     self.init(
       value: flags & Self.valueFlag == 0 ? nil : try readBlock(&record), version: version,
       end: end.map { $0 - .milliseconds(Int64(clamping: context.wallMilliseconds)) + context.now },
-      traits: EntryTraits(rawValue: flags & ~Self.valueFlag))
+      traits: EntryFlags(rawValue: flags & ~Self.valueFlag))
   }
 
   /// Reuses the record's memory for the value, so that the value is not in memory twice.

@@ -22,7 +22,7 @@ struct FollowerProgress {
   private var hasJoined = false
   private var number: UInt64 = 0
   /// The term of the latest owner, as far as the follower was told of it.
-  private var toldTenure: PlacementMap.Version?
+  private var announcedEpoch: PlacementMap.Version?
   /// The version that all copies have, as far as the follower was told.
   private(set) var toldSettled: UInt64 = 0
   /// Patches (messages with changed entries) that the follower has not confirmed.
@@ -71,13 +71,13 @@ struct FollowerProgress {
     self.isReset = isReset
     isWhole = false
     number = 0
-    toldTenure = nil
+    announcedEpoch = nil
     sent = []
     lastPart = nil
   }
 
   /// Makes the next patch (changed entries) name the owner's term once more.
-  mutating func tellTenure() { toldTenure = nil }
+  mutating func announceEpoch() { announcedEpoch = nil }
 
   /// Notes that the follower is asked to report which changes it has.
   mutating func ask(at now: Duration) { askedAt = now }
@@ -125,8 +125,8 @@ struct FollowerProgress {
     toldSettled = replica.settled
     sent.append((number, isWhole ? replica.last : nil, now))
     // The first patch of a session has the history, so that the follower can tell what it is about to lose.
-    let lineage = number == 1 || isWhole && toldTenure != replica.lineage.tenure ? replica.lineage : nil
-    if isWhole, let lineage { toldTenure = lineage.tenure }
+    let lineage = number == 1 || isWhole && announcedEpoch != replica.lineage.ownerEpoch ? replica.lineage : nil
+    if isWhole, let lineage { announcedEpoch = lineage.ownerEpoch }
     return Patch(
       partition: partition, session: session, number: number, settled: replica.settled, isReset: isReset,
       isWhole: isWhole, lineage: lineage, entries: entries, notes: notes,

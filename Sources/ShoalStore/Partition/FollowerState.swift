@@ -10,7 +10,7 @@ struct FollowerState {
   /// The owner of the partition, according to the latest map that this member knows.
   private(set) var leader: (version: PlacementMap.Version, id: NodeID)?
   /// Version of the partition map by which the present owner got the partition, as that owner has reported it.
-  private(set) var tenureOfLeader: PlacementMap.Version?
+  private(set) var leaderEpoch: PlacementMap.Version?
   /// Number of the session in which the owner sends patches (changed entries), chosen by this member; 0 for no session.
   private(set) var session: UInt64 = 0
   private var patches: UInt64 = 0
@@ -41,11 +41,11 @@ struct FollowerState {
   }
 
   /// Whether a member that acts as the owner is the latest owner known here.
-  func believes(_ owner: NodeID, tenure: PlacementMap.Version) -> Bool {
-    leader.map { tenure > $0.version || owner == $0.id } ?? true
+  func believes(_ owner: NodeID, ownerEpoch: PlacementMap.Version) -> Bool {
+    leader.map { ownerEpoch > $0.version || owner == $0.id } ?? true
   }
 
-  mutating func noteTenure(_ tenure: PlacementMap.Version) { tenureOfLeader = tenure }
+  mutating func noteOwnerEpoch(_ ownerEpoch: PlacementMap.Version) { leaderEpoch = ownerEpoch }
 
   // MARK: Patches, in which the owner sends changed entries
 
@@ -90,15 +90,15 @@ extension LocalPartition {
   static let memoryOfCalls = Duration.seconds(60)
 
   /// Reports to a new owner which changes this member has.
-  mutating func open(by owner: NodeID, tenure: PlacementMap.Version, in context: inout StoreContext) {
-    guard holder.believes(owner, tenure: tenure) else { return }
-    follow(owner, since: tenure, in: &context)
-    holder.noteTenure(tenure)
+  mutating func open(by owner: NodeID, ownerEpoch: PlacementMap.Version, in context: inout StoreContext) {
+    guard holder.believes(owner, ownerEpoch: ownerEpoch) else { return }
+    follow(owner, since: ownerEpoch, in: &context)
+    holder.noteOwnerEpoch(ownerEpoch)
     tellState(in: &context)
   }
 
   mutating func tellState(in context: inout StoreContext) {
-    guard let leader = holder.leader, let tenure = holder.tenureOfLeader else { return }
+    guard let leader = holder.leader, let ownerEpoch = holder.leaderEpoch else { return }
     // Entries on this disk stay until they are merged into the owner's, and the owner may replace them all once it gets
     // this report. Members that have a copy according to the map cannot wait: the owner needs them before it accepts any
     // changes.
@@ -110,7 +110,8 @@ extension LocalPartition {
     replica.endNaming()
     let position = replica.position
     let state = ReplicaStatus(
-      partition: number, tenure: tenure, session: holder.session, settled: position.settled, lineage: position.tenure,
+      partition: number, ownerEpoch: ownerEpoch, session: holder.session, settled: position.settled,
+      lineage: position.ownerEpoch,
       last: replica.last, changed: position.changed,
       history: records.hasGaps && replica.reach == nil ? nil : replica.lineage,
       sample: records.lives.sample(at: context.now),

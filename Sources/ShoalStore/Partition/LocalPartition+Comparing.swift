@@ -12,7 +12,7 @@ extension LocalPartition {
   private static let witnessLimit = 32
 
   mutating func compareDisks(in context: inout StoreContext) {
-    guard owner?.comparison != nil, let tenure = owner?.tenure, let followers = owner?.followers else { return }
+    guard owner?.comparison != nil, let ownerEpoch = owner?.ownerEpoch, let followers = owner?.followers else { return }
     let place = context.map.partitions[number]
     let known = followers.map(\.id)
     // Former holders that may have acknowledged a write which the present holders lack.
@@ -27,7 +27,7 @@ extension LocalPartition {
     let witnesses =
       former.filter { !known.contains($0) } + others.prefix(comparison.isOfDisks ? Self.witnessLimit : 0)
     let asked = owner?.updateComparison { $0.witnessesToAsk(among: witnesses, in: &context) }
-    for id in asked ?? [] { context.send(.open(partition: number, tenure: tenure), to: id) }
+    for id in asked ?? [] { context.send(.open(partition: number, ownerEpoch: ownerEpoch), to: id) }
     let away = place.away.filter { $0 != context.nodeID }
     guard hasHeardEnough(in: context),
       comparison.isComplete(
@@ -56,7 +56,7 @@ extension LocalPartition {
     if !records.hasGaps { replica.beginReach(at: place.version) }
     noteGaps(in: &context)
     replica.breakReach()
-    let position = StorePosition(tenure: place.tenure, version: place.version, start: place.version)
+    let position = StorePosition(ownerEpoch: place.ownerEpoch, version: place.version, start: place.version)
     context.requests.fetch = .init(
       partition: number, position: comparison.hasGaps ? nil : position, source: source)
   }
@@ -96,7 +96,7 @@ extension LocalPartition {
     }
     let complete = context.hasQuorum ? nil : state.answered?.reach.version ?? state.last
     replica.completeReach()
-    if let tenure = owner?.tenure { replica.begin(tenure, after: complete) }
+    if let ownerEpoch = owner?.ownerEpoch { replica.begin(ownerEpoch, after: complete) }
     endComparison(in: &context)
   }
 

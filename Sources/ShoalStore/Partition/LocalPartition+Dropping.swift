@@ -67,7 +67,7 @@ extension LocalPartition {
 
   /// Whether the partition has restarted without some of its entries since this replica last had an owner.
   func predatesLoss(in context: borrowing StoreContext) -> Bool {
-    context.map.partitions[number].lostAt.map { replica.lineage.tenure <= $0 } ?? false
+    context.map.partitions[number].lostAt.map { replica.lineage.ownerEpoch <= $0 } ?? false
   }
 
   /// Drops this member's copy of a partition that belongs to other members now. Patches that are still on their way are

@@ -12,11 +12,11 @@ extension LocalPartition {
       if owner != nil, entry?.traits.contains(.isEvictable) == true { context.evictables.noteUse(of: call.key) }
       return context.answer(call.number, of: caller, .found(entry), verdict)
     }
-    guard let tenure = owner?.tenure else {
+    guard let ownerEpoch = owner?.ownerEpoch else {
       return context.answer(call.number, of: caller, .notApplied(.notOwner), verdict)
     }
     // Refuses calls from before this member became the owner: another owner may have carried them out.
-    guard owner?.isServing == true || isSettledRead(call), call.map >= tenure else {
+    guard owner?.isServing == true || isSettledRead(call), call.map >= ownerEpoch else {
       // An earlier attempt of a repeated call may be on the disk of an absent replica, so its refusal is not certain.
       let isAlone = owner?.isFrozen == true && call.operation.isChange && !call.isRepeated
       return context.answer(call.number, of: caller, .notApplied(isAlone ? .tooFewCopies : .notReady), verdict)
@@ -69,7 +69,7 @@ extension LocalPartition {
   }
 
   private mutating func set(
-    _ call: StoreCall, to value: [UInt8]?, life: Duration?, traits: EntryTraits, _ condition: StoreCondition,
+    _ call: StoreCall, to value: [UInt8]?, life: Duration?, traits: EntryFlags, _ condition: StoreCondition,
     for id: CallID, in context: inout StoreContext
   ) {
     let verdict = StoreVerdict(sending: call.sending)
@@ -147,7 +147,7 @@ extension LocalPartition {
   // MARK: Changes of entries
 
   mutating func change(
-    _ key: EntryKey, to value: [UInt8]?, life: Duration?, traits: EntryTraits, for notes: [RecordedResult],
+    _ key: EntryKey, to value: [UInt8]?, life: Duration?, traits: EntryFlags, for notes: [RecordedResult],
     in context: inout StoreContext
   ) {
     let end = value == nil ? Self.endOfRemoved(at: context.now) : life.map { context.now + $0 }
@@ -251,11 +251,11 @@ extension LocalPartition {
 
   /// Begins to answer calls once all copies have this member's entries and no former owner serves any more.
   private mutating func beginToServe(in context: inout StoreContext) {
-    guard let tenure = owner?.tenure, owner?.isReadyToServe == true else { return }
+    guard let ownerEpoch = owner?.ownerEpoch, owner?.isReadyToServe == true else { return }
     let isBound = holder.isBound(besides: context.nodeID, at: context.now)
     guard !isBound else { return }
     guard let first = owner?.firstVersion else {
-      beginTerm(tenure, in: &context)
+      beginTerm(ownerEpoch, in: &context)
       return beginToServe(in: &context)
     }
     records.noteWritten(in: context.node)
@@ -272,11 +272,11 @@ extension LocalPartition {
   /// Gives this owner's term a version of its own, and writes it to the disks of all copies before a call is answered.
   /// After a restart of all members, these disks thus count as later than the disk of a member that missed the term.
   /// Otherwise, unconfirmed changes on that disk would return, although callers have been told that they were not made.
-  private mutating func beginTerm(_ tenure: PlacementMap.Version, in context: inout StoreContext) {
+  private mutating func beginTerm(_ ownerEpoch: PlacementMap.Version, in context: inout StoreContext) {
     // A coordinator's epoch follows the clock, so versions start above all that an earlier cluster may have assigned.
     // A former owner whose clock was ahead may have begun its term above the latest change here. New changes below that
     // would count as present in all copies at once.
-    let first = max(replica.end + 1, min(tenure.epoch, 1 << 50) << 10)
+    let first = max(replica.end + 1, min(ownerEpoch.epoch, 1 << 50) << 10)
     replica.noteVersion(first)
     // All copies have every change before this version, and the version itself belongs to no change.
     replica.settle(first)
@@ -314,13 +314,13 @@ extension LocalPartition {
 
   /// Asks the other members that have or get a copy which changes they have.
   mutating func openFollowers(in context: inout StoreContext) {
-    guard let tenure = owner?.tenure, let members = owner?.followersToOpen(in: &context) else { return }
-    for id in members { context.send(.open(partition: number, tenure: tenure), to: id) }
+    guard let ownerEpoch = owner?.ownerEpoch, let members = owner?.followersToOpen(in: &context) else { return }
+    for id in members { context.send(.open(partition: number, ownerEpoch: ownerEpoch), to: id) }
   }
 
   /// Handles a member's report on which changes it has, and begins to send the missing ones.
   mutating func begin(with state: ReplicaStatus, of sender: NodeID, in context: inout StoreContext) {
-    guard owner?.tenure == state.tenure else { return }
+    guard owner?.ownerEpoch == state.ownerEpoch else { return }
     if owner?.comparison != nil {
       owner?.updateComparison { $0.note(state, of: sender) }
       return compareDisks(in: &context)

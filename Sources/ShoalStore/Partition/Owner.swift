@@ -8,7 +8,7 @@ struct Owner {
   static let openInterval = Duration.milliseconds(200)
 
   /// Version of the map that made this member the owner of the partition.
-  let tenure: PlacementMap.Version
+  let ownerEpoch: PlacementMap.Version
   private(set) var followers: [FollowerProgress] = []
   /// Set while the owner checks whether other members have later entries, before it sends any of its own.
   private(set) var comparison: DiskComparison?
@@ -35,7 +35,7 @@ struct Owner {
   /// Updates by the application that wait or run, by the keys of their entries.
   private(set) var updates: [EntryKey: UpdateQueue] = [:]
 
-  init(since tenure: PlacementMap.Version) { self.tenure = tenure }
+  init(since ownerEpoch: PlacementMap.Version) { self.ownerEpoch = ownerEpoch }
 
   /// An answer to a call that is held back until all copies have a change.
   struct WaitingAnswer {
@@ -250,7 +250,7 @@ struct Owner {
   /// and they write it to disk.
   mutating func beginTerm(at version: UInt64) {
     firstVersion = version
-    for place in followers.indices { followers[place].tellTenure() }
+    for place in followers.indices { followers[place].announceEpoch() }
   }
 
   mutating func beginToServe() { isServing = true }

@@ -52,8 +52,8 @@ struct Replica {
 
   /// What a new owner has to know: the version that all copies have, the owner's term in which it was assigned, and the
   /// keys that have changed since.
-  var position: (settled: UInt64, tenure: PlacementMap.Version, changed: [EntryKey]) {
-    (settled, lineage.tenure(of: settled), log.unsettledKeys)
+  var position: (settled: UInt64, ownerEpoch: PlacementMap.Version, changed: [EntryKey]) {
+    (settled, lineage.ownerEpoch(of: settled), log.unsettledKeys)
   }
 
   mutating func put(_ entry: Entry, for key: EntryKey) {
@@ -187,8 +187,8 @@ struct Replica {
   /// Begins the term of another owner.
   ///
   /// - Parameter complete: the version up to which this copy has all changes; nil when it lacks none that count.
-  mutating func begin(_ tenure: PlacementMap.Version, after complete: UInt64? = nil) {
-    lineage.begin(tenure, after: complete ?? end)
+  mutating func begin(_ ownerEpoch: PlacementMap.Version, after complete: UInt64? = nil) {
+    lineage.begin(ownerEpoch, after: complete ?? end)
   }
 
   mutating func follow(_ lineage: OwnerHistory) { self.lineage = lineage }
@@ -246,7 +246,7 @@ struct Replica {
     of prefix: EntryKey, after position: StorePosition?, at now: Duration, withEnded hasEnded: Bool = false
   ) -> StorePage {
     let known = position.flatMap { position in
-      position.start >= forgotten && lineage.contains(position.version, of: position.tenure) ? position : nil
+      position.start >= forgotten && lineage.contains(position.version, of: position.ownerEpoch) ? position : nil
     }
     let (version, start) = (known?.version ?? 0, known?.start ?? last)
     let logged = hasEnded ? log.versions(after: version) : [:]
@@ -268,7 +268,7 @@ struct Replica {
     let seen = isWhole ? last : items.last?.entry.version ?? version
     return StorePage(
       items: items.map { StorePage.Item(key: $0.key, entry: $0.entry.leaving(at: now)) },
-      position: StorePosition(tenure: lineage.tenure(of: seen), version: seen, start: isWhole ? seen : start),
+      position: StorePosition(ownerEpoch: lineage.ownerEpoch(of: seen), version: seen, start: isWhole ? seen : start),
       isReset: known == nil, isWhole: isWhole)
   }
 

@@ -11,7 +11,7 @@ struct StoreContext {
   /// Until when to expect a new partition map that keeps more copies of each partition than the present one, since a
   /// member has joined.
   private var awaitsMapUntil = Duration.zero
-  var permission = OwnerPermission()
+  var permission = OwnerLease()
   /// Size of the entries of all partitions, in bytes.
   private(set) var byteCount = 0
   /// When the stores have something to do; nil while nothing waits.
@@ -110,7 +110,7 @@ struct StoreContext {
   mutating func setAside(_ entries: [(key: EntryKey, value: Entry)], of partition: Int) {
     guard !entries.isEmpty else { return }
     for (key, entry) in entries {
-      let kept = SetAsideEntry(key: key, entry, in: node)
+      let kept = QuarantinedEntry(key: key, entry, in: node)
       node.keep(kept.value, under: kept.recordKey)
     }
     observer?.fail(.setAside(partition: partition, entries: entries.count))
@@ -191,7 +191,7 @@ struct PartitionRequests {
 }
 
 /// A member's permission to answer as an owner. With a quorum, the coordinator has to renew it again and again.
-struct OwnerPermission {
+struct OwnerLease {
   /// Time for which an owner goes on without hearing from the coordinator, with a quorum. A partition whose copies are
   /// all away starts anew only later, since their members may have served it until then on another side of a split. The
   /// time is longer than a coordinator can stall without being declared dead.

@@ -5,7 +5,7 @@ package import ShoalCore
 /// ```
 /// members join and leave, copies are made ─▶ coordinator plans ─▶ register: all agree ─▶ all use the map, targets copy
 /// ```
-package struct PlacementComponent: RecordKeeper {
+package struct PlacementComponent: RecordPersisting {
   package static let name = "shoal.placement"
   /// Time for which changes among members are collected, so that they lead to one new partition map.
   private static let gathering = Duration.milliseconds(10)
@@ -240,7 +240,7 @@ package struct PlacementComponent: RecordKeeper {
       next.firstEpoch = 0
     }
     // A new coordinator always offers a first partition map, even without changes, so that all members have one version.
-    guard next != register.latest || !register.isOfThisReign else { return }
+    guard next != register.latest || !register.isOfThisTerm else { return }
     next.rename { members[$0]?.name }
     next.numberMoves { context.next() >> 1 | 1 }
     observer?.offer(next)

@@ -194,7 +194,7 @@ struct PlacementCoordinator {
   private func takeOwnersReports(_ map: inout PlacementMap) -> Set<Int> {
     var waiting: Set<Int> = []
     // Each partition has one owner, so the order of the reports does not matter.
-    for (owner, report) in replicaReports where hasPlanned && report.map.isSameReign(as: map.version) {
+    for (owner, report) in replicaReports where hasPlanned && report.map.isSameTerm(as: map.version) {
       for item in report.items where map.partitions.indices.contains(item.partition) {
         guard map.partitions[item.partition].owner == owner,
           changedAfter[item.partition].map({ report.map > $0 }) ?? true

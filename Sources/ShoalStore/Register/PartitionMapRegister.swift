@@ -93,11 +93,11 @@ struct PartitionMapRegister {
   /// Whether the cluster has had a partition map, even if this member lacks it.
   private var knowsOfMap: Bool { latest.version >= Self.missedVersion }
   /// Whether this coordinator has made the latest partition map.
-  var isOfThisReign: Bool { reign.map { latest.version.isSameReign(as: $0.version) } ?? false }
+  var isOfThisTerm: Bool { reign.map { latest.version.isSameTerm(as: $0.version) } ?? false }
   /// Whether a version of the partition map is certainly the latest: its map is in force, and this coordinator has made
   /// it.
   func isLatest(_ version: PlacementMap.Version) -> Bool {
-    map.version == version && reign.map { version.isSameReign(as: $0.version) } ?? false
+    map.version == version && reign.map { version.isSameTerm(as: $0.version) } ?? false
   }
   /// Members that can take partitions, as far as this coordinator has heard.
   var participants: Set<NodeID> { reign?.participants ?? [] }
@@ -194,7 +194,7 @@ struct PartitionMapRegister {
     keep(in: &context)
     let first = PlacementMap.Version(epoch: epoch, coordinator: context.nodeID)
     reign = Reign(
-      version: latest.version.isSameReign(as: first) ? latest.version : first, claimsEnd: context.now + Self.claimTime)
+      version: latest.version.isSameTerm(as: first) ? latest.version : first, claimsEnd: context.now + Self.claimTime)
     reign?.participants.insert(context.nodeID)
     reign?.lossEnd = lossTime.map { context.now + $0 }
     if latest.version.epoch == 0 { reign?.blank.insert(context.nodeID) }
@@ -261,7 +261,7 @@ struct PartitionMapRegister {
       guard map.version.epoch >= epoch, map.version >= latest.version, context.accepts(epoch: map.version.epoch) else {
         return nil
       }
-      if let reign, !map.version.isSameReign(as: reign.version) { self.reign = nil }
+      if let reign, !map.version.isSameTerm(as: reign.version) { self.reign = nil }
       if map.version != latest.version || map.version.epoch != epoch {
         epoch = map.version.epoch
         latest = map
@@ -312,7 +312,7 @@ struct PartitionMapRegister {
 
   /// Sends the latest partition map to members that have missed it.
   mutating func catchUp(in context: inout ComponentContext) {
-    guard let reign, reign.isReady, isOfThisReign, !reign.behind.isEmpty else { return }
+    guard let reign, reign.isReady, isOfThisTerm, !reign.behind.isEmpty else { return }
     let bytes = PartitionMapMessage.offer(latest, holds: !reign.isOffering).bytes
     for peer in context.peers where reign.behind.contains(peer) { context.send(bytes, to: peer) }
     self.reign?.behind = []

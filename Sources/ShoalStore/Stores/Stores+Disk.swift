@@ -48,7 +48,7 @@ extension Stores {
       var valueEnd: Int?
       do throws(WireError) {
         var (name, value) = (ByteReader(key.rawSpan), ByteReader(record.rawSpan))
-        guard SetAsideEntry(recordKey: key, value: record) == nil else { continue }
+        guard QuarantinedEntry(recordKey: key, value: record) == nil else { continue }
         guard key != DiskIdentity.recordKey else {
           disk = try DiskIdentity.read(&value, in: context.node)
           continue

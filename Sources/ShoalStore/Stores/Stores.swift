@@ -14,7 +14,7 @@ package struct Stores {
   /// Members that may have missed a message from this member, until they are asked again.
   private var unreached: Set<NodeID> = []
   /// When this member last reported to the coordinator that it runs.
-  private var reportedAt = Duration.zero - OwnerPermission.span
+  private var reportedAt = Duration.zero - OwnerLease.span
   /// When this member last looked for replicas to drop, and for copies that do not know of acknowledged changes.
   private var tidiedAt = Duration.zero
   /// The latest report on this member's replicas.
@@ -216,7 +216,8 @@ package struct Stores {
       caller.answered(number, by: sender, outcome, verdict, at: context.now)
       if caller.hasEndedMerges { merge() }
       noteCalls()
-    case .open(let partition, let tenure): at(known: partition) { $0.open(by: sender, tenure: tenure, in: &$1) }
+    case .open(let partition, let ownerEpoch):
+      at(known: partition) { $0.open(by: sender, ownerEpoch: ownerEpoch, in: &$1) }
     case .state(let state): at(known: state.partition) { $0.begin(with: state, of: sender, in: &$1) }
     case .patch(let patch): at(known: patch.partition) { $0.apply(patch, from: sender, in: &$1) }
     case .have(let partition, let session, let number, let isPrepared):
@@ -270,7 +271,7 @@ package struct Stores {
   }
 
   /// Tells the coordinator about this member's disk and about the partitions that it owns, when the report is due or
-  /// has news.
+  /// has updates.
   private mutating func reportReplicas(to coordinator: NodeID, isDue: Bool) {
     let items = partitions.indices.compactMap { number in
       partitions[number].majorityState(in: context).map { ReplicaReport.Item(partition: number, state: $0) }

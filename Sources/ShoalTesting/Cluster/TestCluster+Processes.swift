@@ -74,7 +74,7 @@ extension TestCluster {
     on member: some TestMember, _ body: @escaping @Sendable (Mesh) async throws -> Value
   ) -> Task<Value, any Error> {
     guard let machine = machine(member), let process = machine.process, let mesh = machine.mesh else {
-      let failure = Failure(description: "\(member.testMemberName) is no member, so no task can run on it")
+      let failure = Failure(description: "\(member.testMemberName) is not a member, so no task can run on it")
       fail(failure)
       return task { throw failure }
     }

@@ -339,7 +339,7 @@ import Testing
     #expect(second == .coordinationOff)
   }
 
-  @Test("a node that is no member refuses every operation")
+  @Test("a node that is not a member refuses every operation")
   func noMember() {
     var node = Self.coordinator()
     node.perform(.leave)

@@ -106,7 +106,7 @@ struct DigestTests {
 
   @Test("the dead are asked more and more rarely, but never less than every ten minutes or so")
   func healPacing() {
-    let stretches = [0, 59, 60, 119, 120, 240, 100_000].map { HealPacing.stretch(age: .seconds($0)) }
+    let stretches = [0, 59, 60, 119, 120, 240, 100_000].map { ReconnectSchedule.stretch(age: .seconds($0)) }
     #expect(stretches == [1, 1, 2, 2, 4, 8, 128])
   }
 
@@ -121,10 +121,10 @@ struct DigestTests {
     var random = PRNG(seed: 3)
     let turns = 1_000_000
     let asked = (0..<turns).count { _ in
-      HealPacing.asks(
+      ReconnectSchedule.asks(
         dead: dead, living: living, elapsed: .milliseconds(elapsed), age: .seconds(age), random: &random)
     }
-    let interval = 5_000 * HealPacing.stretch(age: .seconds(age))
+    let interval = 5_000 * ReconnectSchedule.stretch(age: .seconds(age))
     let expected = min(turns, turns * dead * min(Int(elapsed), interval) / (interval * living))
     #expect(abs(asked - expected) <= max(40, expected / 10))
   }

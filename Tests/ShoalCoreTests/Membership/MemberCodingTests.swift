@@ -19,7 +19,7 @@ import Testing
     #expect(fields["status"] as? String == "alive")
   }
 
-  @Test("what is no member is an error that names the value")
+  @Test("what is not a member is an error that names the value")
   func badInput() throws {
     var text = String(decoding: try JSONEncoder().encode(Self.member), as: UTF8.self)
     text = text.replacingOccurrences(of: "10.0.0.5:7946", with: "nowhere")

@@ -45,7 +45,7 @@ import Testing
     let topics: Set<Topic> = [Topic("plain"), Topic("causal", order: .causal), Topic("total", order: .total)]
     var now = Instant(nanoseconds: 1)
     broadcaster.subscribe(to: topics, now: now, into: &outbox)
-    broadcaster.reignChanged(SequencerTerm(epoch: 5, sequencer: publisher), now: now, into: &outbox)
+    broadcaster.termChanged(SequencerTerm(epoch: 5, sequencer: publisher), now: now, into: &outbox)
     for (number, payload) in payloads.enumerated() {
       let message = Message(
         kind, number: UInt64(number), correlation: CorrelationID(high: 0, low: 1), payload: payload)
@@ -104,6 +104,6 @@ import Testing
       Message(.publication, number: 1, correlation: CorrelationID(high: 0, low: 1), payload: bytes), from: Self.origin,
       isMember: { _ in true }, now: .zero, into: &outbox)
     #expect(broadcaster.counters.malformed == 1)
-    #expect(broadcaster.spreadCount == 0)
+    #expect(broadcaster.inFlightCount == 0)
   }
 }

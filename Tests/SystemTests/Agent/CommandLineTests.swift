@@ -298,7 +298,7 @@ struct CommandLineTests {
       #expect(output.status == 0)
       let first = try #require(output.text.split(separator: "\n").first)
       if json {
-        let report = try ReportCoding.decode(HeardReport.self, from: Data(first.utf8))
+        let report = try ReportCoding.decode(ReceivedMessageReport.self, from: Data(first.utf8))
         #expect(report.base64 == "/w==")
       } else {
         #expect(first.hasSuffix("Z b: \\xff"))
@@ -375,7 +375,7 @@ struct CommandLineTests {
       let data = try Data(contentsOf: URL(fileURLWithPath: out))
       // The last line may be incomplete.
       return try data[..<(data.lastIndex(of: 0x0A) ?? data.startIndex)].split(separator: 0x0A)
-        .map { try ReportCoding.decode(HeardReport.self, from: Data($0)) }
+        .map { try ReportCoding.decode(ReceivedMessageReport.self, from: Data($0)) }
         .map { Entry(position: $0.position ?? "none", sender: $0.sender.label, text: $0.text) }
         .filter { $0.text != beginning && $0.text != end }
     }

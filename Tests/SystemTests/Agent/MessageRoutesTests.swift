@@ -7,9 +7,9 @@ import Testing
 /// Texts and round trips over the control API.
 struct MessageRoutesTests {
   private final class Heard: Sendable {
-    private let reports = Mutex<[HeardReport]>([])
-    func note(_ report: HeardReport) { reports.withLock { $0.append(report) } }
-    var all: [HeardReport] { reports.withLock { $0 } }
+    private let reports = Mutex<[ReceivedMessageReport]>([])
+    func note(_ report: ReceivedMessageReport) { reports.withLock { $0.append(report) } }
+    var all: [ReceivedMessageReport] { reports.withLock { $0 } }
   }
 
   @Test("a text reaches a member by name or NodeID, and the receipt says whether it has it")

@@ -27,6 +27,29 @@ import Testing
     #expect(among.contains("shoal_members{status=\"alive\"} 4.0\n"))
   }
 
+  private final class MailQueue: MeshPlugin {
+    let restartRisks: [NodeID: String]
+    let healthFindings = [ClusterHealth.Finding(level: .degraded, cause: "3 mails wait.", effect: "", remedy: "")]
+    let reportedMetrics = [MeshMetric(name: "mail_waiting", kind: .gauge, help: "Mails\nthat wait.", value: 3)]
+
+    init(_ mesh: Mesh) { restartRisks = [mesh.id: "it has unsent mail"] }
+  }
+
+  @Test("the HTTP API shows a plug-in's finding and metric, and its risk holds a restart back")
+  func plugin() async throws {
+    try await AgentHarness.run { agent in
+      #expect(try await agent.waits { agent.mesh.coordinator != nil })
+      #expect(try await get("/safe", of: agent).status == 200)
+      _ = agent.mesh.pluginContext(named: "mail").plugin { MailQueue(agent.mesh) }
+      let safe = try await get("/safe", of: agent)
+      #expect(safe.status == 503 && safe.text.contains("it has unsent mail"))
+      #expect(try await get("/v1/health", of: agent).text.contains("3 mails wait."))
+      let lines = try await get("/metrics", of: agent).text.split(separator: "\n")
+      #expect(lines.contains("mail_waiting{plugin=\"mail\"} 3.0"))
+      #expect(lines.contains("# HELP mail_waiting Mails\\nthat wait."))
+    }
+  }
+
   @Test("an agent that drains lives and is not ready, and says why")
   func probes() async throws {
     try await AgentHarness.run { agent in

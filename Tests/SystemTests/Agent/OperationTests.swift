@@ -75,7 +75,7 @@ struct OperationTests {
       for await _ in agent.mesh.events where agent.mesh.isCoordinator { break }
       let error = await #expect(throws: AdminError.self) { try await agent.client.abdicate() }
       #expect(error?.code == .refused)
-      #expect(error?.message.contains("nobody else") == true)
+      #expect(error?.message.contains("no other member") == true)
     }
     try await AgentHarness.run(beside: ["b"]) { agent, others in
       let before = try await settled(agent, [agent.mesh] + others)

@@ -64,7 +64,7 @@ extension FieldTests {
         for name in Self.names { _ = try await network.ending(of: name) }
         for name in ["n2", "n3"] { try start(name) }
         try await network.until("two voters have a coordinator") {
-          try network.shoal("n2", "status").text.contains("One more, and nobody coordinates.")
+          try network.shoal("n2", "status").text.contains("One more, and there is no coordinator.")
             && network.shoal("n2", "coordinator", "--json").text.contains("\"epoch\"")
         }
       }

@@ -34,7 +34,7 @@ extension FieldTests {
         #expect(!answer.isSuccess && answer.text.contains("n3 votes, and 1 of 3 voters are away: n2"))
 
         network.signal("n3", SIGKILL)
-        let sentence = "2 of 3 voters are away: n2, n3. Nobody coordinates. Start one of them."
+        let sentence = "2 of 3 voters are away: n2, n3. There is no coordinator. Start one of them."
         try await browser.until("#findings", says: "Quorum lost. \(sentence)")
         try await browser.until("#seats", says: "quorum lost")
         try await browser.until("!document.querySelector('#seats .offer')")

@@ -16,7 +16,7 @@ enum BackupBlock {
   /// The first block: a random ID, the time in milliseconds since 1970, the number of partitions, the cluster's name.
   case begin(id: UInt64, time: UInt64, partitions: UInt64, cluster: String)
   /// The number of partitions that are complete with this block, then entries up to the end. An entry has its store,
-  /// its key, its end in milliseconds since 1970 or 0, one byte for `EntryTraits`, and its value.
+  /// its key, its end in milliseconds since 1970 or 0, one byte for `EntryFlags`, and its value.
   case entries([SavedEntry], partitionsDone: UInt64)
   /// The last block: the number of entries, the highest version, the highest epoch.
   case end(entries: UInt64, version: UInt64, epoch: UInt64)
@@ -29,7 +29,7 @@ enum BackupBlock {
   static let contentLimit = 2 << 20
   static let checksumBytes = 32
   /// The traits that a backup keeps.
-  static let savedTraits: EntryTraits = [.wakesOwner, .isEvictable]
+  static let savedTraits: EntryFlags = [.wakesOwner, .isEvictable]
 
   private enum Kind: UInt8 { case begin, entries, end, failure }
 
@@ -85,7 +85,7 @@ enum BackupBlock {
 
   private static func readEntry(_ reader: inout ByteReader) throws(WireError) -> SavedEntry {
     let (store, key) = (try reader.readString(limit: 128), try reader.readString(limit: ByteStore.keyLimit))
-    let (end, traits) = (try reader.readVarint(), EntryTraits(rawValue: try reader.readUInt8()))
+    let (end, traits) = (try reader.readVarint(), EntryFlags(rawValue: try reader.readUInt8()))
     let value = try readBytes(&reader)
     guard !store.isEmpty, !store.contains("/"), traits.isSubset(of: savedTraits), value.count <= ByteStore.valueLimit
     else { throw .malformed }

@@ -49,7 +49,7 @@ struct BackupDecoder {
   private mutating func readMark() throws(BackupError) {
     let mark = BackupBlock.fileMark
     guard mark.starts(with: unread.prefix(mark.count)) else {
-      throw BackupError(.invalidFile, "\(source) is no backup of Shoal; if it is compressed, unpack it first")
+      throw BackupError(.invalidFile, "\(source) is not a Shoal backup; if it is compressed, unpack it first")
     }
     guard unread.count > mark.count else { return }
     guard unread[mark.count] == BackupBlock.formatVersion else {

@@ -16,12 +16,12 @@ package final class BackupWriter {
     let attributes = (try? FileManager.default.attributesOfItem(atPath: target)) ?? [:]
     let (type, size) = (attributes[.type] as? FileAttributeType, attributes[.size] as? UInt64 ?? 0)
     guard !path.isEmpty, type == nil || type == .typeRegular else {
-      throw BackupError(.fileFailed, "\"\(path)\" is no ordinary file; name a file for the backup")
+      throw BackupError(.fileFailed, "\"\(path)\" is not a regular file; name a file for the backup")
     }
     // The path may be that of an agent's own store file.
     let beginning = try? FileHandle(forReadingAtPath: target)?.read(upToCount: BackupBlock.fileMark.count)
     guard size == 0 || beginning.map(Array.init) == BackupBlock.fileMark else {
-      throw BackupError(.fileFailed, "\(path) exists, and is no backup; name another file, or remove it")
+      throw BackupError(.fileFailed, "\(path) exists, and is not a backup; name another file, or remove it")
     }
     let draft = "\(target).partial-\(UUID().uuidString.prefix(8))"
     do {

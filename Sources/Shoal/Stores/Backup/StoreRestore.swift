@@ -63,7 +63,7 @@ package struct StoreRestore: Sendable {
   package func load(_ content: [UInt8], of id: UInt64) async throws(BackupError) -> Int {
     try BackupError.checkCancellation()
     guard case .entries(let entries, _)? = try? BackupBlock(content: content) else {
-      throw BackupError(.invalidFile, "this is no block of entries from a backup")
+      throw BackupError(.invalidFile, "this is not a block of entries from a backup")
     }
     try await requireNote(of: id)
     do throws(StoreError) {

@@ -39,7 +39,7 @@ final class SetAsideFiles: Sendable {
   }
 
   /// Writes entries to a new file. Returns when they are safe from a crash.
-  func write(_ entries: [SetAsideEntry]) throws {
+  func write(_ entries: [QuarantinedEntry]) throws {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
     var bytes: [UInt8] = []

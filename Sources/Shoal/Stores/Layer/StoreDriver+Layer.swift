@@ -60,7 +60,7 @@ extension StoreDriver: StoreSource {
     let regions = placement.neededByRegion.mapValues {
       "stores are bound to \($0), and take no writes with fewer than two members there"
     }
-    let partitions = placement.partitionsAtRisk.mapValues { "\($0) of its partitions are not whole at other members" }
+    let partitions = placement.partitionsAtRisk.mapValues { "\($0) of its partitions have no other in-sync replica" }
     return regions.merging(partitions) { region, _ in region }
   }
 

@@ -88,11 +88,11 @@ extension StoreDriver {
         ["key": "\(key)"])
     case .otherPartitions(let count):
       reporter.complain(
-        "this cluster has another number of partitions than this node's settings, and keeps it for its whole life",
+        "this cluster has another number of partitions than this node's settings, and keeps it permanently",
         ["partitions": "\(count)", "configured": "\(configuration.partitions)"])
     case .otherHomes:
       reporter.complain(
-        "this cluster has other homes of stores than this node's settings, and keeps them for its whole life")
+        "this cluster has other homes of stores than this node's settings, and keeps them permanently")
     case .noMap(let coordinator):
       reporter.complain(
         "keys have no places, since the coordinator does not place them; set MeshConfiguration.placement (--copies) on all members that may coordinate",

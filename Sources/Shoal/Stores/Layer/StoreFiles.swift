@@ -27,9 +27,9 @@ struct StoreFiles: RecordFiles {
   }
 
   func write(_ changes: [KeptRecord]) throws {
-    var (records, entries) = ([StoredRecord](), [SetAsideEntry]())
+    var (records, entries) = ([StoredRecord](), [QuarantinedEntry]())
     for record in changes {
-      if let entry = SetAsideEntry(recordKey: record.key, value: record.value) {
+      if let entry = QuarantinedEntry(recordKey: record.key, value: record.value) {
         entries.append(entry)
       } else {
         records.append(StoredRecord(key: record.key, value: record.value))

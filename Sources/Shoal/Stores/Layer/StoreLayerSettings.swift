@@ -24,7 +24,7 @@ extension MeshConfiguration {
 }
 
 /// The settings of a member's placement and stores.
-struct StoreLayerSettings: LayerSettings {
+struct StoreLayerSettings: LayerFactory {
   var placement: PlacementConfiguration?
   var entryStorage: (any EntryStorage)?
 

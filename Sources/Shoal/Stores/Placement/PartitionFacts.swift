@@ -99,7 +99,7 @@ extension HealthFacts {
           level: .degraded, cause: "\(keys.incomplete) of \(keys.partitions) partitions lack a replica.",
           effect: hasCoordinator
             ? "They are being copied, or wait half a minute for members that are away; do not restart a member now."
-            : "They are copied when somebody coordinates.",
+            : "They are copied when there is a coordinator.",
           remedy: "If their number does not fall, run \"shoal placement\"."))
     }
     let percentage = keys.byteLimit == 0 ? 0 : keys.usedBytes * 100 / keys.byteLimit

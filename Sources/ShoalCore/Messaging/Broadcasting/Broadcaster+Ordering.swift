@@ -1,7 +1,7 @@
 /// Total order within the broadcaster: sends the messages of `TotalOrder`, and delivers ordered publications.
 extension Broadcaster {
   /// Notes which coordinator numbers the totally ordered publications from now on; nil for none.
-  package mutating func reignChanged(_ reign: SequencerTerm?, now: Instant, into outbox: inout BroadcastOutbox) {
+  package mutating func termChanged(_ reign: SequencerTerm?, now: Instant, into outbox: inout BroadcastOutbox) {
     order.follow(reign, now: now)
     carryOutOrder(now: now, into: &outbox)
   }
@@ -20,7 +20,7 @@ extension Broadcaster {
     case .died(let member), .left(let member): peerGone(member.id, now: now, into: &outbox)
     case .reaped(let member): peerForgotten(member.id)
     case .coordinatorChanged(let reign):
-      reignChanged(reign.map { SequencerTerm(epoch: $0.epoch, sequencer: $0.coordinator) }, now: now, into: &outbox)
+      termChanged(reign.map { SequencerTerm(epoch: $0.epoch, sequencer: $0.coordinator) }, now: now, into: &outbox)
     case .updated, .metadataChanged, .suspected, .admitted, .joinFailed, .isolated, .isolationEnded, .stopped: break
     }
   }
@@ -54,7 +54,7 @@ extension Broadcaster {
 
   /// Notes this member's epoch as coordinator; nil while its lease does not hold, so that publications wait. While
   /// `isSequencing`, call this before every other call.
-  package mutating func noteReign(_ epoch: UInt64?) { order.mayGivePlaces = epoch == order.sequencer?.reign.epoch }
+  package mutating func noteTerm(_ epoch: UInt64?) { order.mayGivePlaces = epoch == order.sequencer?.reign.epoch }
 
   /// False after a change of coordinator, until this member continues in the total order under the new one. Always true
   /// for members that never took part.

@@ -66,7 +66,7 @@ extension Broadcaster {
       return
     }
     let arrival = InboundPublication(
-      envelope: envelope, hold: WindowShare(key: envelope.publication.key, cost: cost, origin: origin))
+      envelope: envelope, hold: FlowControlCredit(key: envelope.publication.key, cost: cost, origin: origin))
     inbound.take(arrival, now: now, timers: &timers, into: &outbox)
   }
 

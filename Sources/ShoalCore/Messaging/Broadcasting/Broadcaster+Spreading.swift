@@ -33,7 +33,7 @@ extension Broadcaster {
 
   // MARK: Messages that have arrived, failed or been refused
 
-  /// Handles the news that one of the broadcaster's messages has arrived or failed.
+  /// Handles the report that one of the broadcaster's messages has arrived or failed.
   package mutating func finished(
     _ number: UInt64, to peer: NodeID, _ outcome: MessageOutcome, now: Instant, into outbox: inout BroadcastOutbox
   ) {

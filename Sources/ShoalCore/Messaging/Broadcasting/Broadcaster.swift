@@ -57,7 +57,7 @@ package struct Broadcaster: ~Copyable {
   /// Number of this member's next publication. Publications to totally ordered topics are numbered separately.
   package var nextNumber: UInt64 { numbers.next }
   /// Number of publications that this member is sending or relaying.
-  package var spreadCount: Int { inFlight.count }
+  package var inFlightCount: Int { inFlight.count }
 
   mutating func takeMessageNumber() -> UInt64 {
     defer { nextMessage += 2 }

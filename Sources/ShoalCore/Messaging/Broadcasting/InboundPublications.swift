@@ -132,7 +132,7 @@ struct InboundPublications {
   ) {
     let publication = arrival.envelope.publication
     let publisher = publication.key.publisher
-    var hold: WindowShare? = arrival.hold
+    var hold: FlowControlCredit? = arrival.hold
     guard
       IncrementLimit.isAcceptable(from: series[publisher]?.next ?? arrival.envelope.first, to: publication.key.number)
     else {
@@ -143,7 +143,9 @@ struct InboundPublications {
     if series[publisher] == nil, arrival.envelope.first > 1 { outbox.events.append(.lateStart(publisher: publisher)) }
     open(publisher, first: arrival.envelope.first)
     var ready: [ReorderBuffer.Next] = []
-    let taken = inSeries(publisher, into: &outbox) { $0.take(publication, first: arrival.envelope.first, into: &ready) }
+    let taken = withReorderBuffer(publisher, into: &outbox) {
+      $0.take(publication, first: arrival.envelope.first, into: &ready)
+    }
     if taken == .late { counters.duplicates += 1 }
     hand(over: ready, hold: &hold, into: &outbox)
     // Lets the sender continue while this publication waits, because the missing publications may come from that
@@ -166,7 +168,7 @@ struct InboundPublications {
   /// Changes a publisher's `ReorderBuffer`, which puts its publications in order. Keeps `waitingCost`, the bytes of waiting
   /// publications, up to date, and reports the publications that were given up.
   @discardableResult
-  private mutating func inSeries<Result>(
+  private mutating func withReorderBuffer<Result>(
     _ publisher: NodeID, lostTopic: Topic? = nil, into outbox: inout BroadcastOutbox,
     _ body: (inout ReorderBuffer) -> Result
   ) -> Result? {
@@ -184,7 +186,7 @@ struct InboundPublications {
   }
 
   private mutating func hand(
-    over ready: [ReorderBuffer.Next], hold: inout WindowShare?, into outbox: inout BroadcastOutbox
+    over ready: [ReorderBuffer.Next], hold: inout FlowControlCredit?, into outbox: inout BroadcastOutbox
   ) {
     for next in ready {
       counters.missed &+= next.missed
@@ -203,7 +205,7 @@ struct InboundPublications {
   }
 
   private mutating func hand(
-    over next: ReorderBuffer.Next, hold: inout WindowShare?, into outbox: inout BroadcastOutbox
+    over next: ReorderBuffer.Next, hold: inout FlowControlCredit?, into outbox: inout BroadcastOutbox
   ) {
     counters.received += 1
     if let direct = hold, direct.key == next.publication.key {
@@ -216,7 +218,7 @@ struct InboundPublications {
     }
   }
 
-  private mutating func releaseCausal(hold: inout WindowShare?, into outbox: inout BroadcastOutbox) {
+  private mutating func releaseCausal(hold: inout FlowControlCredit?, into outbox: inout BroadcastOutbox) {
     for topic in waitingTopics {
       var ready: [ReorderBuffer.Next] = []
       causal[topic]?.release(into: &ready) { [series, identity] in
@@ -227,7 +229,7 @@ struct InboundPublications {
   }
 
   private mutating func handCausal(
-    over ready: [ReorderBuffer.Next], hold: inout WindowShare?, into outbox: inout BroadcastOutbox
+    over ready: [ReorderBuffer.Next], hold: inout FlowControlCredit?, into outbox: inout BroadcastOutbox
   ) {
     for next in ready {
       waitingCost -= ReorderBuffer.cost(of: next.publication)
@@ -273,7 +275,7 @@ struct InboundPublications {
     // Nothing was missing: two publications wait for each other, which only forged dependencies can cause. So the first
     // is delivered.
     var ready: [ReorderBuffer.Next] = []
-    var hold: WindowShare?
+    var hold: FlowControlCredit?
     causal[topic]?.releaseFirst(into: &ready)
     handCausal(over: ready, hold: &hold, into: &outbox)
     releaseCausal(hold: &hold, into: &outbox)
@@ -281,8 +283,8 @@ struct InboundPublications {
 
   private mutating func skipGap(of publisher: NodeID, into outbox: inout BroadcastOutbox) {
     var ready: [ReorderBuffer.Next] = []
-    var hold: WindowShare?
-    inSeries(publisher, into: &outbox) { $0.skipGap(into: &ready) }
+    var hold: FlowControlCredit?
+    withReorderBuffer(publisher, into: &outbox) { $0.skipGap(into: &ready) }
     hand(over: ready, hold: &hold, into: &outbox)
   }
 
@@ -322,10 +324,10 @@ struct InboundPublications {
       return
     }
     var ready: [ReorderBuffer.Next] = []
-    var hold: WindowShare?
+    var hold: FlowControlCredit?
     if series[publisher] == nil, first > 1 { outbox.events.append(.lateStart(publisher: publisher)) }
     open(publisher, first: first)
-    inSeries(publisher, lostTopic: lostTopic, into: &outbox) { $0.skip(to: first, into: &ready) }
+    withReorderBuffer(publisher, lostTopic: lostTopic, into: &outbox) { $0.skip(to: first, into: &ready) }
     hand(over: ready, hold: &hold, into: &outbox)
   }
 
@@ -382,11 +384,11 @@ struct InboundPublications {
 /// Received publication, with the part of its sender's flow-control window that it still takes.
 struct InboundPublication {
   let envelope: PublicationEnvelope
-  let hold: WindowShare
+  let hold: FlowControlCredit
 }
 
 /// Part of a sender's flow-control window that a publication takes until it is handled or has to wait.
-struct WindowShare {
+struct FlowControlCredit {
   let key: Publication.Key
   let cost: Int
   let origin: MessengerEvent.Origin

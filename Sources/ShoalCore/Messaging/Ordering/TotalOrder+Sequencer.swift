@@ -238,9 +238,9 @@ extension TotalOrder {
       stabilize(now: now)
     }
     guard let sequencer else { return }
-    let isNews = sequencer.stableTold < sequencer.stable
+    let isUpdate = sequencer.stableTold < sequencer.stable
     self.sequencer?.stableTold = sequencer.stable
-    for id in sequencer.members where isNews || sequencer.lacks(id, of: log.top) {
+    for id in sequencer.members where isUpdate || sequencer.lacks(id, of: log.top) {
       tell(.mark(stable: sequencer.stable, top: log.top), to: id)
     }
     if sequencer.stable < log.top { tellHeld() }

@@ -147,14 +147,14 @@ struct BroadcastNet {
   }
 
   /// Notes the epoch of a member's own reign, or nil while the reign does not hold.
-  mutating func noteReign(_ epoch: UInt64?, at index: Int) { nodes[index].broadcaster.noteReign(epoch) }
+  mutating func noteTerm(_ epoch: UInt64?, at index: Int) { nodes[index].broadcaster.noteTerm(epoch) }
 
   /// Lets members follow a reign. Its coordinator holds exactly these members alive.
   mutating func follow(_ coordinator: Int, epoch: UInt64, by nodes: [Int]) {
     views[coordinator] = nodes
     let reign = SequencerTerm(epoch: epoch, sequencer: ids[coordinator])
     for index in nodes where isAlive[index] {
-      act(index) { broadcaster, now, outbox in broadcaster.reignChanged(reign, now: now, into: &outbox) }
+      act(index) { broadcaster, now, outbox in broadcaster.termChanged(reign, now: now, into: &outbox) }
     }
   }
 
@@ -249,7 +249,7 @@ struct BroadcastNet {
     received[index].filter { $0.publication.topic.order == .total }.map { $0.publication.payload[0] }
   }
 
-  func spreads(at index: Int) -> Int { nodes[index].broadcaster.spreadCount }
+  func spreads(at index: Int) -> Int { nodes[index].broadcaster.inFlightCount }
   func malformed(at index: Int) -> UInt64 { nodes[index].broadcaster.counters.malformed }
   func unhandled(at index: Int) -> Int { nodes[index].broadcaster.unhandledCost }
   func pending(of index: Int, message: UInt64) -> [NodeID]? {

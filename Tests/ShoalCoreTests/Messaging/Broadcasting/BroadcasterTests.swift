@@ -32,7 +32,7 @@ import Testing
       var relay = Broadcaster(identity: peer, configuration: configuration)
       let origin = MessengerEvent.Origin(peer: publisher, generation: 0, lane: lane)
       relay.received(message, from: origin, isMember: { _ in true }, now: .zero, into: &outbox)
-      readers += relay.spreadCount
+      readers += relay.inFlightCount
     }
     #expect(readers == actions.count && readers >= fanOut)
     #expect(broadcaster.progress(ofMessage: 2)?.pending.count == 100_000)

@@ -117,12 +117,12 @@ import Testing
     net.follow(0, epoch: 1, by: [0, 1, 2])
     net.publish([1], by: 1, to: Self.ledger)
     net.run()
-    net.noteReign(epoch, at: 0)
+    net.noteTerm(epoch, at: 0)
     net.publish([2], by: 1, to: Self.ledger)
     net.publish([3], by: 0, to: Self.ledger)
     net.run()
     for index in 0...2 { #expect(net.order(at: index) == [1]) }
-    net.noteReign(1, at: 0)
+    net.noteTerm(1, at: 0)
     net.settle()
     for index in 0...2 { #expect(Set(net.order(at: index)) == [1, 2, 3] && net.order(at: index).count == 3) }
   }

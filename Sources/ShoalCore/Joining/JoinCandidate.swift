@@ -1,0 +1,119 @@
+/// A process that asks this member for admission, and how far its request has come.
+struct JoinCandidate {
+  enum Step {
+    /// The applicant waits until its address is checked.
+    case queued
+    /// This member checks that the applicant can be reached at its address.
+    case checking(AddressCheck)
+    /// The applicant waits for the next cohort.
+    case checked
+    /// Another member has the applicant's name, and is being pinged.
+    case contested(holder: NodeID)
+  }
+
+  let stream: StreamID
+  /// The applicant's member record. Its seniority is set at admission.
+  let record: Record
+  /// The address that the applicant believes to have. `record` may have the address that this member sees instead.
+  let ownEndpoint: Endpoint
+  /// The protocol version that the applicant and this member use.
+  let version: UInt8
+  let answersChecks: Bool
+  var step: Step
+  /// The members that had the applicant's address when the applicant answered there. Two processes cannot share a port,
+  /// so they are gone. A member that has joined there since may be the applicant's successor instead.
+  var predecessors: [NodeID] = []
+
+  /// Whether the applicant runs release 0.5 or later: it repeats its own pings, and takes sources of the member list.
+  var isCurrent: Bool { answersChecks && !record.predatesFeeds }
+}
+
+/// The progress of the check that an applicant can be reached at its address.
+struct AddressCheck {
+  /// The sequence number of the first ping. Further pings use the next numbers.
+  let exchange: UInt32
+  let startedAt: Instant
+  /// How often the check's timer has fired.
+  var attempts: UInt32 = 0
+  /// When a ping is overdue for its answer; nil until the applicant's first datagram has shown the round trip.
+  var repeatsAt: Instant?
+  /// Whether the applicant's port accepts connections, and no other process has answered there.
+  var isPortOpen = false
+
+  static let firstWait = Nanoseconds.milliseconds(20)
+  /// How many times the wait doubles from attempt to attempt. In all, an applicant has two and a half seconds to answer.
+  private static let doublings: UInt32 = 5
+  /// The number of attempts after which this member also tries a TCP connection to the applicant, 320 ms after the start.
+  static let attemptsBeforeDial: UInt32 = 4
+
+  /// How long to wait until the next attempt.
+  var wait: Nanoseconds { Self.firstWait << UInt64(min(attempts, Self.doublings)) }
+}
+
+extension JoinCandidate {
+  /// Reads a request for admission. Refuses an invalid request, and returns nil.
+  static func read(
+    on id: StreamID, peer: NodeID, versions: WireVersionRange, reader: inout ByteReader, in context: inout Context
+  ) throws(WireError) -> JoinCandidate? {
+    guard let version = versions.common(with: context.members.me.versions) else {
+      context.refuse(id, .noCommonVersion)
+      return nil
+    }
+    guard case .alive(let wanted)? = try reader.nextUpdate(), wanted.id == peer,
+      context.proofs?.accepts(wanted) != false,
+      IncrementLimit.isAcceptable(
+        from: context.members.find(peer).map { context.members.incarnation($0) } ?? 0, to: wanted.incarnation)
+    else {
+      context.refuse(id, .invalidRecord)
+      return nil
+    }
+    guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return nil }
+    guard context.sharesElection(with: wanted) else {
+      // Earlier releases know this reason, and skip the field.
+      context.refuse(id, .invalidRecord) { [name = context.settings.election ?? ""] bytes in
+        bytes.writeField(FieldTag.election) { $0.writeString(name) }
+      }
+      return nil
+    }
+    let fields = try HelloFields(from: &reader)
+    let seen = fields.isAddressSeen ? seenEndpoint(of: wanted, dialling: fields.dialled, on: id, in: context) : nil
+    return JoinCandidate(
+      stream: id, record: seen.map { wanted.with(endpoint: $0) } ?? wanted, ownEndpoint: wanted.endpoint,
+      version: version, answersChecks: fields.answersChecks,
+      step: .queued)
+  }
+
+  /// The address of an applicant that does not know its own: the one from which it has connected.
+  ///
+  /// An applicant that connects over loopback runs on this machine, so it gets this member's address.
+  ///
+  /// - Returns: nil when the connection comes from a proxy: from the load balancer that the applicant has dialled, or
+  ///   from a sidecar on this machine. The applicant's own guess is better then.
+  private static func seenEndpoint(
+    of applicant: Record, dialling dialled: Endpoint?, on id: StreamID, in context: borrowing Context
+  ) -> Endpoint? {
+    guard let path = context.streams.path(of: id) else { return nil }
+    let host =
+      path.remote.isLoopback && !context.members.me.endpoint.isLoopback ? context.members.me.endpoint : path.remote
+    let seen = host.with(port: applicant.endpoint.port)
+    return seen.canBeMembers && seen != dialled && seen != context.members.me.endpoint ? seen : nil
+  }
+}
+
+/// Options in a request for admission, besides the applicant's record.
+private struct HelloFields {
+  var isAddressSeen = false
+  /// The address at which the applicant has dialled this member.
+  var dialled: Endpoint?
+  var answersChecks = false
+
+  init(from reader: inout ByteReader) throws(WireError) {
+    while let field = try reader.nextField() {
+      if field.tag == FieldTag.seenAddress {
+        var content = ByteReader(field.bytes)
+        (isAddressSeen, dialled) = (true, try? Endpoint(from: &content))
+      }
+      if field.tag == FieldTag.answersChecks { answersChecks = true }
+    }
+  }
+}
