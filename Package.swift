@@ -248,7 +248,10 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
     tests(
       "FieldTests", shared, ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
       path: "Tests/SystemTests/Field",
-      exclude: ["consul", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/fuzz", "GRPC/load"].map {
+      exclude: [
+        "consul", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/fuzz", "GRPC/load",
+        "GRPC/operations",
+      ].map {
         "\($0).py"
       }),
     program(

@@ -50,7 +50,7 @@ struct CRDTCommand: ParsableCommand {
       return try await (spread(), sizes)
     }.wait()
     let chart = Chart("Members that have the update", over: "time since the update", lines: lines)
-    let title = "\(Text.count(nodes, "member")) in virtual time, Shoal \(ShoalVersion.current)"
+    let title = "\(ChartTextFormatter.count(nodes, "member")) in virtual time, Shoal \(ShoalVersion.current)"
     var samples = measured
     samples.add(Metric("counter_growth", "1"), Double(sizes.last) / Double(sizes.first))
     let head = ["", "median member has it", "all have it", "bytes per member, mean", "busiest member"]
@@ -61,8 +61,8 @@ struct CRDTCommand: ParsableCommand {
       \(chart.text)
       ```
 
-      \(Text.markdown([head] + rows))
-      Among three members, a counter has \(sizes.first) B after 100 restarts, and \(sizes.last) B after \(Text.grouped(restarts)).
+      \(ChartTextFormatter.markdown([head] + rows))
+      Among three members, a counter has \(sizes.first) B after 100 restarts, and \(sizes.last) B after \(ChartTextFormatter.grouped(restarts)).
       """
     try file.finish(
       Report(
@@ -76,7 +76,7 @@ struct CRDTCommand: ParsableCommand {
   }
 
   /// Measures two updates of a map with 100 entries, and then the idle cluster.
-  private func spread() async throws -> ([Line], [[String]], Samples) {
+  private func spread() async throws -> ([ChartLine], [[String]], Samples) {
     try await TestCluster.run(members: 1, seed: seed, configure: Self.configure) { cluster in
       try await withThrowingDiscardingTaskGroup { group in
         for _ in 1..<nodes { group.addTask { try await cluster.addMember() } }
@@ -92,18 +92,18 @@ struct CRDTCommand: ParsableCommand {
         let sent = zip(members, before).map { ($0.streamBytes - $1) / Double(seconds ?? 1) }
         let metric = Metric("\(name)_bytes", seconds == nil ? "B" : "B/s")
         for bytes in sent { samples.add(metric, bytes) }
-        return ["mean", "max"].map { Text.figure(samples.figures(of: metric)[$0], unit: metric.unit) }
+        return ["mean", "max"].map { ChartTextFormatter.figure(samples.figures(of: metric)[$0], unit: metric.unit) }
       }
       var before = members.map(\.streamBytes)
       try await cluster.run(for: .seconds(Self.idleSeconds))
-      var (lines, rows) = ([Line](), [["idle", "", ""] + bytes("idle", since: before, per: Self.idleSeconds)])
+      var (lines, rows) = ([ChartLine](), [["idle", "", ""] + bytes("idle", since: before, per: Self.idleSeconds)])
       for (place, name) in ["an update that opens connections", "the next update"].enumerated() {
         before = members.map(\.streamBytes)
         let curve = try await update("flag-\(place)", of: replicas, in: cluster)
         try await cluster.run(for: .milliseconds(500))
-        lines.append(Line(name, curves: [curve]))
+        lines.append(ChartLine(name, curves: [curve]))
         for time in curve.values { samples.add(Metric("update_\(place + 1)_time", "s"), time) }
-        let times = [50, 100].map { Text.figure(curve.value(percent: $0), unit: "s") }
+        let times = [50, 100].map { ChartTextFormatter.figure(curve.value(percent: $0), unit: "s") }
         rows.append(["\(Chart.letter(ofLine: place)): \(name)"] + times + bytes("update_\(place + 1)", since: before))
       }
       return (lines, rows, samples)
@@ -111,7 +111,7 @@ struct CRDTCommand: ParsableCommand {
   }
 
   private func update(_ key: String, of replicas: [Replicated<ORMap<String, Bool>>], in cluster: TestCluster)
-    async throws -> Curve
+    async throws -> ConvergenceCurve
   {
     let begin = cluster.elapsed
     try replicas[0].update { $0[key] = true }.get()
@@ -121,7 +121,7 @@ struct CRDTCommand: ParsableCommand {
       }
       return await group.reduce(into: [Duration]()) { if let time = $1 { $0.append(time) } }
     }
-    return Curve(times: times, of: nodes - 1)
+    return ConvergenceCurve(times: times, of: nodes - 1)
   }
 
   /// Returns the size of a counter after 100 restarts, and after all of them. Fails if the counter is ever wrong.

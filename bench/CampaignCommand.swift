@@ -87,12 +87,12 @@ struct CampaignCommand: ParsableCommand {
   private func summarise(_ report: CampaignReport, took elapsed: Duration) {
     print(
       "\(report.scenarios) scenarios, each played \(stores || lasting ? "once" : "twice"), \(report.eventsHandled) events, "
-        + "\(report.virtualTime.components.seconds) s of virtual time, in \(Text.time(elapsed))")
+        + "\(report.virtualTime.components.seconds) s of virtual time, in \(ChartTextFormatter.time(elapsed))")
     print("What happened in them:")
-    print(Text.table(report.faults.all.map { [$0.name, "\($0.count)"] }))
+    print(ChartTextFormatter.table(report.faults.all.map { [$0.name, "\($0.count)"] }))
     if let healing = report.healing {
       print(
-        "One view after all faults had ended: half within \(Text.time(healing.half)), all within \(Text.time(healing.slowest))"
+        "One view after all faults had ended: half within \(ChartTextFormatter.time(healing.half)), all within \(ChartTextFormatter.time(healing.slowest))"
       )
     }
     let missing = missing(in: report)

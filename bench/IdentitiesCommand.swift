@@ -67,12 +67,12 @@ struct IdentitiesCommand: ParsableCommand {
         + ["key", "padded", "identities"].enumerated().map { place, kind in
           let metric = Metric("\(kind)_\(figure.name)", figure.unit)
           for costs in results { samples.add(metric, costs[place][keyPath: figure.value]) }
-          return Text.figure(samples.figures(of: metric).p50, unit: figure.unit)
+          return ChartTextFormatter.figure(samples.figures(of: metric).p50, unit: figure.unit)
         }
     }
     let text =
-      "\(Text.count(nodes, "whole member")) in virtual time, medians of \(Text.count(runs, "run")).\n\n"
-      + Text.markdown([["", "cluster key", "cluster key, records as long", "identities"]] + rows)
+      "\(ChartTextFormatter.count(nodes, "whole member")) in virtual time, medians of \(ChartTextFormatter.count(runs, "run")).\n\n"
+      + ChartTextFormatter.markdown([["", "cluster key", "cluster key, records as long", "identities"]] + rows)
     try file.finish(
       Report(
         "identities --nodes \(nodes) --seed \(seed) --runs \(runs)", transport: .simulated, nodes: nodes, seed: seed,

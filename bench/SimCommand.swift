@@ -64,31 +64,34 @@ struct SimCommand: ParsableCommand {
 
   private func write(_ run: RecordedRun, of scenario: Scenario, _ outcome: ScenarioOutcome, timeline: [String]) throws {
     let pictures = run.pictures
-    let points = pictures.matrix?.frames.map { Line.Point(x: $0.time, percent: $0.correct * 100) } ?? []
+    let points = pictures.matrix?.frames.map { ChartLine.Point(x: $0.time, percent: $0.correct * 100) } ?? []
     let chart = Chart(
-      "Members that know exactly who runs", over: "time since the first start", lines: [Line("Shoal", points: points)])
+      "Members that know exactly who runs", over: "time since the first start",
+      lines: [ChartLine("Shoal", points: points)])
     let title = "Random faults of seed \(seed)"
     try files.write(
       page: {
         let healed =
-          outcome.healedAfter.map { $0 == .zero ? "have one view by then" : "have one view \(Text.time($0)) later" }
+          outcome.healedAfter.map {
+            $0 == .zero ? "have one view by then" : "have one view \(ChartTextFormatter.time($0)) later"
+          }
           ?? "never have one view again"
         let findings = [
           "All faults end after \(Quantity.text(scenario.length)), and the members \(healed).",
           outcome.violations.isEmpty ? "No invariant was broken." : FailureText.text(outcome),
         ]
-        var page = Page(
+        var page = HTMLReportPage(
           title: title,
           setting:
-            "\(Text.count(scenario.nodeCount, "member")), simulated, \(Text.count(scenario.faults.count, "fault"))",
+            "\(ChartTextFormatter.count(scenario.nodeCount, "member")), simulated, \(ChartTextFormatter.count(scenario.faults.count, "fault"))",
           findings: findings, chart: chart,
           command: command)
         page.pictures = pictures
         let events = timeline.compactMap { $0.wholeMatch(of: /\s*(\S+ s) +(.*)/) }.map { [String($0.1), String($0.2)] }
         page.details =
           run.slowestLearners + [
-            Page.Table("What happened", rows: [["time", "event"]] + events),
-            Page.Table("What the seed has drawn", rows: [["settings"]] + scenario.options.map { [$0] }),
+            HTMLReportPage.Table("What happened", rows: [["time", "event"]] + events),
+            HTMLReportPage.Table("What the seed has drawn", rows: [["settings"]] + scenario.options.map { [$0] }),
           ]
         return page
       }, image: { chart.svg(subtitle: "\(title): \(scenario.options[0])") },

@@ -26,7 +26,7 @@ final class ActorInstance: Sendable {
   private final class Stop: Sendable {
     let reason: DeactivationReason
     let time: MeshClock.Instant
-    /// Calls of chains that are older than this map are still taken; see `CallContext.chain`.
+    /// Calls of chains that are older than this map are still taken; see `ActorCallContext.chain`.
     let map: MapNumber
 
     init(_ reason: DeactivationReason, time: MeshClock.Instant, map: MapNumber) {
@@ -43,7 +43,7 @@ final class ActorInstance: Sendable {
     /// Calls to actors for which the methods of this instance wait; see `beginCall(of:)`.
     var waits = 0
     /// Calls that wait in `whileCallerWaits`.
-    var polls: [Int: CallContext] = [:]
+    var polls: [Int: ActorCallContext] = [:]
     /// Whether a call has come since the last search for idle actors.
     var wasUsed = true
     var isNamed = false
@@ -57,11 +57,11 @@ final class ActorInstance: Sendable {
   let identity: ActorIdentity
   let mailbox: ActorMailbox
   private let system: MeshActorSystem
-  private let type: HostedType
+  private let type: HostedActorType
   private let state = Mutex(State())
 
   /// Creates an instance, and begins to start its actor.
-  init(_ identity: ActorIdentity, of type: HostedType, in system: MeshActorSystem) {
+  init(_ identity: ActorIdentity, of type: HostedActorType, in system: MeshActorSystem) {
     (self.identity, self.type, self.system) = (identity, type, system)
     mailbox = ActorMailbox(limit: type.options.mailboxLimit)
     state.withLock { $0.stage = .starting(system.runInBackground(self) { [self] in await start() }) }
@@ -193,7 +193,7 @@ final class ActorInstance: Sendable {
   func changeWaits(by number: Int) { state.withLock { $0.waits += number } }
 
   /// Notes a wait in `whileCallerWaits`, which ends when this instance stops. Returns its number for `removePoll`.
-  func addPoll(of context: CallContext) -> Int {
+  func addPoll(of context: ActorCallContext) -> Int {
     state.withLock { state in
       state.lastNumber += 1
       state.polls[state.lastNumber] = context
@@ -287,7 +287,7 @@ final class ActorInstance: Sendable {
 }
 
 /// A type of keyed actors that this process runs.
-final class HostedType: Sendable {
+final class HostedActorType: Sendable {
   let options: ActorOptions
   let make: @Sendable (String, MeshActorSystem) throws -> any DistributedActor
 

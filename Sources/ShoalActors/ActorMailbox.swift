@@ -18,7 +18,7 @@ final class ActorMailbox: Sendable {
   /// Calls that actors make get twice the room, because the methods that fill a mailbox may wait for them.
   ///
   /// - Parameter load: the share of the member's memory for calls that is in use.
-  func add(_ call: IncomingCall, load: Double) -> Bool {
+  func add(_ call: IncomingActorCall, load: Double) -> Bool {
     let isNested = call.chain != nil
     return state.withLock { state in
       guard state.count / (isNested ? 2 : 1) < limit else { return false }
@@ -30,12 +30,12 @@ final class ActorMailbox: Sendable {
     }
   }
 
-  func remove(_ call: IncomingCall) { state.withLock { $0 = ($0.count - 1, $0.cost - call.cost) } }
+  func remove(_ call: IncomingActorCall) { state.withLock { $0 = ($0.count - 1, $0.cost - call.cost) } }
 
   /// Waits until the actor is free to begin a call. Returns false when the caller has given up meanwhile.
   ///
   /// A call cannot be taken back from the queue of a Swift actor, so calls wait here while the actor computes.
-  func waitForTurn(of actor: some DistributedActor, _ context: CallContext) async -> Bool {
+  func waitForTurn(of actor: some DistributedActor, _ context: ActorCallContext) async -> Bool {
     guard state.withLock({ $0.count > 1 }) else { return context.begin() }
     await turns.begin()
     defer { turns.end() }
@@ -45,9 +45,9 @@ final class ActorMailbox: Sendable {
 }
 
 /// A call for an actor of this process.
-struct IncomingCall: Sendable {
+struct IncomingActorCall: Sendable {
   let identity: ActorIdentity
-  /// The `CallContext.chain` of the method that has made this call; nil when no actor has made it.
+  /// The `ActorCallContext.chain` of the method that has made this call; nil when no actor has made it.
   var chain: MapNumber?
   /// The memory that a call from another process takes up, in bytes; 0 for a call from this process.
   var cost = 0

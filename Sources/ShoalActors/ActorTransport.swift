@@ -1,16 +1,16 @@
 import Shoal
 
 /// What an actor system needs of a member or a client: to send and receive messages.
-protocol ActorNode: AnyObject, MessageSender {
+protocol ActorMessageTransport: AnyObject, MessageSender {
   var handlers: MessageHandlers { get set }
 }
 
-extension Mesh: ActorNode {}
-extension MeshClient: ActorNode {}
+extension Mesh: ActorMessageTransport {}
+extension MeshClient: ActorMessageTransport {}
 
 extension MeshActorSystem {
   /// The member or client that sends and receives calls.
-  var node: any ActorNode {
+  var node: any ActorMessageTransport {
     switch reach {
     case .member(let mesh): mesh
     case .client(let client): client

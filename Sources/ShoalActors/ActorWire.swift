@@ -14,7 +14,9 @@ struct ActorCoder: MessageSerializer {
   let system: MeshActorSystem
 
   func encode(_ value: some Encodable) throws -> [UInt8] {
-    if serializer is JSONMessageSerializer, !(value is any ByteCodable), let json = (value as? any PlainJSON)?.json {
+    if serializer is JSONMessageSerializer, !(value is any ByteCodable),
+      let json = (value as? any FastJSONPrimitive)?.json
+    {
       return json
     }
     return try serializer.encode(value)
@@ -24,7 +26,9 @@ struct ActorCoder: MessageSerializer {
     guard serializer is JSONMessageSerializer, !(type is any ByteCodable.Type) else {
       return try serializer.decode(type, from: bytes)
     }
-    if let plain = (type as? any PlainJSON.Type)?.init(json: bytes), let value = plain as? Value { return value }
+    if let plain = (type as? any FastJSONPrimitive.Type)?.init(json: bytes), let value = plain as? Value {
+      return value
+    }
     let decoder = JSONDecoder()
     decoder.userInfo[.actorSystemKey] = system
     return try decoder.decode(type, from: Data(bytes))
@@ -42,12 +46,12 @@ struct ActorCoder: MessageSerializer {
 ///
 /// A call that an actor makes has its chain among the substitutions, in a form that Shoal 0.3 skips. Only the answer to
 /// a call with a chain can have a fifth part: the member at which a former instance of the actor runs.
-struct WireCall {
+struct SerializedActorCall {
   /// The text with which the chain begins.
-  private static let chainPrefix = WireType.mark + "chain="
+  private static let chainPrefix = WireTypeNameMapper.mark + "chain="
 
   let identity: ActorIdentity
-  /// See `IncomingCall.chain`.
+  /// See `IncomingActorCall.chain`.
   let chain: MapNumber?
   let method: String
   /// The types that the call of a generic method uses for its type parameters. A type that this program lacks is left
@@ -62,7 +66,7 @@ struct WireCall {
     self.identity = identity
     method = String(decoding: parts[1], as: UTF8.self)
     let words = String(decoding: parts[2], as: UTF8.self).split(separator: " ")
-    substitutions = words.compactMap { WireType.find(String($0)) }
+    substitutions = words.compactMap { WireTypeNameMapper.find(String($0)) }
     chain = words.last.flatMap {
       $0.hasPrefix(Self.chainPrefix) ? MapNumber($0.dropFirst(Self.chainPrefix.count)) : nil
     }
@@ -71,10 +75,10 @@ struct WireCall {
 
   /// Encodes a call. Throws an error when an argument cannot be encoded.
   static func bytes(
-    _ invocation: ActorInvocation, of method: String, as call: IncomingCall, by coder: ActorCoder
+    _ invocation: ActorInvocation, of method: String, as call: IncomingActorCall, by coder: ActorCoder
   ) throws -> [UInt8] {
     var types = try invocation.substitutions.map { type in
-      guard let name = WireType.name(of: type) else {
+      guard let name = WireTypeNameMapper.name(of: type) else {
         throw ActorArguments.Unreadable(description: "\(type) is private, so that other processes cannot find it")
       }
       return name
@@ -87,7 +91,7 @@ struct WireCall {
 }
 
 /// Converts between types and the names under which they are sent, so that another process finds the same type.
-enum WireType {
+enum WireTypeNameMapper {
   /// This text in a mangled name shows that the name contains a memory address, as the names of private types do.
   fileprivate static let mark = "yXZ"
 
@@ -100,7 +104,7 @@ enum WireType {
   static func find(_ name: String) -> (any Any.Type)? { name.contains(mark) ? nil : _typeByName(name) }
 }
 
-extension CallOutcome {
+extension ActorCallOutcome {
   /// The code under which `ActorCallError.isOverloaded` travels. Shoal 0.3 reads it as `.failed`, and so does not repeat
   /// the call.
   private static let overloaded = "overloaded"
@@ -108,7 +112,7 @@ extension CallOutcome {
   /// Encodes the outcome of a call, as the answer to the process that made the call.
   ///
   /// - Parameter errorName: returns the name by which the caller finds the type of an error.
-  func bytes(by coder: ActorCoder, errorName: (any Any.Type) -> String? = WireType.name(of:)) -> [UInt8] {
+  func bytes(by coder: ActorCoder, errorName: (any Any.Type) -> String? = WireTypeNameMapper.name(of:)) -> [UInt8] {
     switch self {
     case .answered(let bytes): return Parts.join([[0], bytes])
     case .returned(nil): return Parts.join([[0], []])
@@ -138,7 +142,7 @@ extension CallOutcome {
     switch (parts.first, parts.count) {
     case ([0], 2): self = .answered(parts[1])
     case ([1], 4):
-      let type = WireType.find(text(1)) as? any (Error & Decodable).Type
+      let type = WireTypeNameMapper.find(text(1)) as? any (Error & Decodable).Type
       let error = type.flatMap { try? coder.decode($0, from: parts[2]) as any Error }
       self = error.map { .threw($0) } ?? .failed(ActorCallError(.failed, text(3), mayHaveRun: true))
     case ([2], 4) where text(1) == Self.overloaded: self = .failed(.overloaded(text(3)))

@@ -15,7 +15,8 @@ extension MeshActorSystem {
   public func withCalls<Result>(
     timeout: Duration = defaultTimeout, mayRunTwice: Bool = false, _ body: () async throws -> Result
   ) async rethrows -> Result {
-    try await CallLimits.$current.withValue(CallLimits(timeout: timeout, mayRunTwice: mayRunTwice), operation: body)
+    try await ActorCallLimits.$current.withValue(
+      ActorCallLimits(timeout: timeout, mayRunTwice: mayRunTwice), operation: body)
   }
 
   /// Runs `body` in a method of an actor, and cancels it when the method's caller gives up or the actor stops.
@@ -31,7 +32,7 @@ extension MeshActorSystem {
   public func whileCallerWaits<Result: Sendable>(
     _ body: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {
-    guard let context = CallContext.running else { return try await body() }
+    guard let context = ActorCallContext.running else { return try await body() }
     let poll = context.instance?.addPoll(of: context)
     defer { if let poll { context.instance?.removePoll(poll) } }
     return try await withThrowingTaskGroup(of: Result?.self) { group in
@@ -52,7 +53,7 @@ extension MeshActorSystem {
   }
 
   /// Calls a method of an actor, and returns the outcome.
-  func call(_ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation) async -> CallOutcome {
+  func call(_ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation) async -> ActorCallOutcome {
     guard let observer else { return await repeating(identity, method, invocation) }
     return await observer.observe(identity.type, method) { await repeating(identity, method, invocation) }
   }
@@ -60,14 +61,15 @@ extension MeshActorSystem {
   /// Makes a call, and repeats it until the timeout if its method has certainly not run, or may run twice.
   private func repeating(
     _ identity: ActorIdentity, _ method: String, _ invocation: ActorInvocation
-  ) async -> CallOutcome {
+  ) async -> ActorCallOutcome {
     // The start of a unit test's member does not count against the timeout.
     if isStandalone, let placement, !owns(identity.key) {
       _ = await placement.maps.contains { _ in owns(identity.key) }
     }
-    let (limits, context) = (CallLimits.current, CallContext.running)
-    var attempts = Attempts(timeout: limits?.timeout ?? Self.defaultTimeout, clock: clock)
-    let call = IncomingCall(identity: identity, chain: context?.chain, deadline: limits == nil ? nil : attempts.end)
+    let (limits, context) = (ActorCallLimits.current, ActorCallContext.running)
+    var attempts = RetryBackoff(timeout: limits?.timeout ?? Self.defaultTimeout, clock: clock)
+    let call = IncomingActorCall(
+      identity: identity, chain: context?.chain, deadline: limits == nil ? nil : attempts.end)
     var mayHaveRun = false
     context?.beginChange()
     var isWaiting = context?.isLate == false
@@ -90,7 +92,7 @@ extension MeshActorSystem {
       if error.formerOwner != nil, limits == nil, context?.hasEffects == true,
         attempts.timeLeft < Self.defaultTimeout / 2
       {
-        attempts = Attempts(timeout: Self.defaultTimeout, clock: clock)
+        attempts = RetryBackoff(timeout: Self.defaultTimeout, clock: clock)
       }
       let isRepeated =
         error.mayPass || error.code == .lost && limits?.mayRunTwice == true
@@ -104,8 +106,8 @@ extension MeshActorSystem {
   }
 
   private func attempt(
-    _ call: IncomingCall, _ method: String, _ invocation: ActorInvocation, until end: MeshClock.Instant
-  ) async -> CallOutcome {
+    _ call: IncomingActorCall, _ method: String, _ invocation: ActorInvocation, until end: MeshClock.Instant
+  ) async -> ActorCallOutcome {
     let process: NodeID
     if let node = call.identity.node {
       process = node
@@ -127,18 +129,18 @@ extension MeshActorSystem {
   static func messageName(of type: String) -> String { "actor \(type)" }
 
   private func deliver(
-    _ call: IncomingCall, _ method: String, _ invocation: ActorInvocation, to process: NodeID,
+    _ call: IncomingActorCall, _ method: String, _ invocation: ActorInvocation, to process: NodeID,
     until end: MeshClock.Instant
-  ) async -> CallOutcome {
+  ) async -> ActorCallOutcome {
     if process == id, !isStandalone {
       return await run(
         method, ActorArguments(.values(invocation.arguments), substitutions: invocation.substitutions), as: call)
     }
     let bytes: [UInt8]
-    do { bytes = try WireCall.bytes(invocation, of: method, as: call, by: coder) } catch {
+    do { bytes = try SerializedActorCall.bytes(invocation, of: method, as: call, by: coder) } catch {
       return .failed(ActorCallError(.notCodable, "an argument for \(call.identity) cannot be encoded: \(error)"))
     }
-    if process == id, let wire = WireCall(bytes) { return await runEncoded(wire, bytes.count, as: call) }
+    if process == id, let wire = SerializedActorCall(bytes) { return await runEncoded(wire, bytes.count, as: call) }
     sentCalls.add(1, ordering: .relaxed)
     defer { sentCalls.subtract(1, ordering: .relaxed) }
     guard call.chain != nil || leaveState.withLock({ $0 }) < .refusingLocalCalls else {
@@ -147,13 +149,15 @@ extension MeshActorSystem {
     var options = SendOptions()
     options.name = Self.messageName(of: call.identity.type)
     do throws(MessageError) {
-      return CallOutcome(
+      return ActorCallOutcome(
         try await node.request(bytes, to: process, timeout: end - clock.now, options: options), by: coder)
     } catch { return .failed(ActorCallError(error, of: call.identity)) }
   }
 
   /// Runs a call of this process with the encoding and the size limit of calls between processes.
-  private func runEncoded(_ wire: WireCall, _ size: Int, as call: IncomingCall) async -> CallOutcome {
+  private func runEncoded(_ wire: SerializedActorCall, _ size: Int, as call: IncomingActorCall) async
+    -> ActorCallOutcome
+  {
     let limit = MessagingConfiguration().messageLimit
     guard size <= limit else {
       return .failed(ActorCallError(.notCodable, "the arguments for \(call.identity) have more than \(limit) bytes"))
@@ -163,7 +167,7 @@ extension MeshActorSystem {
       return .failed(
         ActorCallError(.failed, "the result of \(call.identity) has more than \(limit) bytes", mayHaveRun: true))
     }
-    return CallOutcome(answer, by: coder)
+    return ActorCallOutcome(answer, by: coder)
   }
 }
 

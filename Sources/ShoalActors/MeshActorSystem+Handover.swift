@@ -48,7 +48,7 @@ extension MeshActorSystem {
     if running.stopped(identity).contains(where: \.isHandingOver) { throw .handingOver(identity, at: id) }
     let partition = mesh.placement.partition(of: identity.key)
     var asked: Set<NodeID> = [id]
-    func mustAsk(_ owner: FormerOwners.Owner) -> Bool {
+    func mustAsk(_ owner: FormerPartitionOwners.Owner) -> Bool {
       guard let member = mesh.member(owner.id), member.status.isLiving else { return false }
       return (clock.now - owner.since < limit || member.flags.contains(.leaving)) && asked.insert(owner.id).inserted
     }
@@ -66,7 +66,7 @@ extension MeshActorSystem {
 
   /// Asks a former owner about an actor. Returns the reason why the actor cannot start yet; nil when it can.
   private func ask(
-    _ owner: FormerOwners.Owner, about identity: ActorIdentity, in partition: Int, of mesh: Mesh
+    _ owner: FormerPartitionOwners.Owner, about identity: ActorIdentity, in partition: Int, of mesh: Mesh
   ) async -> ActorCallError? {
     var options = SendOptions()
     options.name = Self.handoverName

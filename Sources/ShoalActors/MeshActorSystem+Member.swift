@@ -2,7 +2,7 @@ package import Shoal
 import Synchronization
 
 /// Stops actors when they are idle, when their keys move, and when their member leaves, is cut off or stops.
-extension MeshActorSystem: MeshLayer {
+extension MeshActorSystem: FeatureLayer {
   /// How far the graceful leave of the member has come. Calls that actors make are taken until the last phase.
   enum LeaveState: Comparable {
     case staying

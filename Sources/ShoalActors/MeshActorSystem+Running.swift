@@ -31,24 +31,26 @@ extension MeshActorSystem {
   /// Answers the calls that other processes make to actors of a type.
   func answerCalls(to type: any Any.Type) {
     node.handlers.onRequestUntilStopped(named: Self.messageName(of: ActorName.of(type))) { [self] message in
-      guard let wire = WireCall(message.bytes) else {
-        return CallOutcome.failed(ActorCallError(.notCodable, "the call cannot be understood")).bytes(by: coder)
+      guard let wire = SerializedActorCall(message.bytes) else {
+        return ActorCallOutcome.failed(ActorCallError(.notCodable, "the call cannot be understood")).bytes(by: coder)
       }
       // The timeout arrives in whole milliseconds, rounded down. The deadline must not come before the caller's.
-      let call = IncomingCall(
+      let call = IncomingActorCall(
         identity: wire.identity, chain: wire.chain, cost: ReceivedMessage.runningCost(of: message.bytes.count),
         deadline: message.timeout.map { clock.now + $0 + .milliseconds(1) })
-      return await run(wire, as: call).bytes(by: coder) { RenamedTypes.name(of: $0, thrownBy: type, for: wire.method) }
+      return await run(wire, as: call).bytes(by: coder) {
+        ActorTypeNameAliases.name(of: $0, thrownBy: type, for: wire.method)
+      }
     }
   }
 
   /// Runs a call whose arguments are encoded.
-  func run(_ wire: WireCall, as call: IncomingCall) async -> CallOutcome {
+  func run(_ wire: SerializedActorCall, as call: IncomingActorCall) async -> ActorCallOutcome {
     await run(wire.method, ActorArguments(.encoded(wire.arguments, coder), substitutions: wire.substitutions), as: call)
   }
 
   /// Runs a method of an actor of this process, and starts the actor if necessary.
-  func run(_ method: String, _ arguments: ActorArguments, as call: IncomingCall) async -> CallOutcome {
+  func run(_ method: String, _ arguments: ActorArguments, as call: IncomingActorCall) async -> ActorCallOutcome {
     await visit(call) { [self] actor in
       let begin = clock.runtime.stopwatch(isExact: false)
       defer { slowCalls.note(call.identity.type, method, since: begin) }
@@ -61,13 +63,13 @@ extension MeshActorSystem {
   /// This returns early when the present task is cancelled, or at the deadline of a call from this process. `body` then
   /// runs to its end if it has begun, and not at all otherwise.
   func visit(
-    _ call: IncomingCall, _ body: @escaping @Sendable (any DistributedActor) async -> CallOutcome
-  ) async -> CallOutcome {
+    _ call: IncomingActorCall, _ body: @escaping @Sendable (any DistributedActor) async -> ActorCallOutcome
+  ) async -> ActorCallOutcome {
     // The map's number is read before the actor is found, so that it is lower than that of a map that stops the actor.
     let chain = min(call.chain ?? .max, formerOwners.mapNumber)
     let receiver: Receiver
     do throws(ActorCallError) { receiver = try admit(call) } catch { return .failed(error) }
-    let context = CallContext(
+    let context = ActorCallContext(
       call.identity, on: receiver.instance, chain: chain, isLate: receiver.isLate, deadline: call.deadline, clock: clock
     )
     // A caller in another process has a timer of its own.
@@ -89,13 +91,13 @@ extension MeshActorSystem {
 
   /// Runs a hook or a timer callback of an actor, which has no caller.
   ///
-  /// - Parameter chain: see `CallContext.chain`. Default: the oldest, since a hook may run long after its instance
+  /// - Parameter chain: see `ActorCallContext.chain`. Default: the oldest, since a hook may run long after its instance
   ///   has stopped.
   @discardableResult
   func runInBackground(
     _ instance: ActorInstance, chain: MapNumber = 0, _ body: @escaping @Sendable () async -> Void
   ) -> Task<Void, Never> {
-    let context = CallContext(instance.identity, on: instance, chain: chain, clock: clock)
+    let context = ActorCallContext(instance.identity, on: instance, chain: chain, clock: clock)
     return methods.start(context, isDetached: true) {
       await body()
       return .returned(nil)
@@ -103,7 +105,7 @@ extension MeshActorSystem {
   }
 
   /// Puts a call into the mailbox of its actor.
-  private func admit(_ call: IncomingCall) throws(ActorCallError) -> Receiver {
+  private func admit(_ call: IncomingActorCall) throws(ActorCallError) -> Receiver {
     let refusal: LeaveState = call.chain != nil ? .finished : call.cost > 0 ? .refusingRemoteCalls : .refusingLocalCalls
     if leaveState.withLock({ $0 }) >= refusal {
       throw ActorCallError(call.identity.node == nil ? .unavailable : .ended, "the member of \(call.identity) leaves")
@@ -116,7 +118,7 @@ extension MeshActorSystem {
     return receiver
   }
 
-  private func receiver(of call: IncomingCall) throws(ActorCallError) -> Receiver {
+  private func receiver(of call: IncomingActorCall) throws(ActorCallError) -> Receiver {
     let identity = call.identity
     if identity.node != nil {
       guard let (actor, mailbox) = anchored.find(identity) else {
@@ -137,9 +139,9 @@ extension MeshActorSystem {
 
   /// Waits until the actor has started and is free, and runs `body`.
   private static func serve(
-    _ call: IncomingCall, at receiver: Receiver, _ context: CallContext,
-    _ body: @Sendable (any DistributedActor) async -> CallOutcome
-  ) async -> CallOutcome {
+    _ call: IncomingActorCall, at receiver: Receiver, _ context: ActorCallContext,
+    _ body: @Sendable (any DistributedActor) async -> ActorCallOutcome
+  ) async -> ActorCallOutcome {
     let actor: any DistributedActor
     do throws(ActorCallError) { actor = try await receiver.actor() } catch {
       var error = error
@@ -152,7 +154,8 @@ extension MeshActorSystem {
     }
     // The limits that the caller has set do not apply to the calls of the method.
     let outcome =
-      CallLimits.current == nil ? await body(actor) : await CallLimits.$current.withValue(nil) { await body(actor) }
+      ActorCallLimits.current == nil
+      ? await body(actor) : await ActorCallLimits.$current.withValue(nil) { await body(actor) }
     guard outcome.hasThrown, let obstacle = context.obstacle else { return outcome }
     return .failed(ActorCallError(.unavailable, obstacle))
   }

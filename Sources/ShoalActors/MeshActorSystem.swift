@@ -52,21 +52,21 @@ public final class MeshActorSystem: DistributedActorSystem {
   let placement: Placement?
   let clock: MeshClock
   let running = RunningActors()
-  let methods: RunningMethods
-  let formerOwners = FormerOwners()
-  let slowCalls: SlowCalls
+  let methods: RunningActorTasks
+  let formerOwners = FormerPartitionOwners()
+  let slowCalls: SlowActorCallStats
   let anchored = UnkeyedActors()
-  let receptionist: Receptionist
+  let receptionist: NamedActorRegistry
   /// Why keyed actors cannot be called from this process at present, for instance because too few voters of the quorum
   /// are present; nil when they can.
   let outage = Mutex<ActorCallError?>(nil)
-  let observer: CallObserver?
+  let observer: ActorCallTelemetry?
   /// The number of calls of this process that wait for the answer of another one.
   let sentCalls = Atomic(0)
   let leaveState = Mutex(LeaveState.staying)
   /// Whether `local()` has made this system. Its calls are then encoded like calls between processes.
   let isStandalone: Bool
-  private let hosted = Mutex<[String: HostedType]>([:])
+  private let hosted = Mutex<[String: HostedActorType]>([:])
 
   /// The member or client through which an actor system reaches actors in other processes.
   enum ActorTransport: Sendable {
@@ -86,10 +86,10 @@ public final class MeshActorSystem: DistributedActorSystem {
     case .client(let client):
       (id, placement, clock, messaging) = (client.id, nil, client.clock, MessagingConfiguration())
     }
-    methods = RunningMethods(costLimit: messaging.receiveLimitInAll, runtime: clock.runtime)
-    slowCalls = SlowCalls(clock.runtime)
-    observer = CallObserver(tracer, metrics, runtime: clock.runtime)
-    receptionist = Receptionist(of: id)
+    methods = RunningActorTasks(costLimit: messaging.receiveLimitInAll, runtime: clock.runtime)
+    slowCalls = SlowActorCallStats(clock.runtime)
+    observer = ActorCallTelemetry(tracer, metrics, runtime: clock.runtime)
+    receptionist = NamedActorRegistry(of: id)
   }
 
   /// Creates the actor system of a member. A member has one.
@@ -158,14 +158,14 @@ public final class MeshActorSystem: DistributedActorSystem {
     _ make: @escaping @Sendable (_ key: String, _ actors: MeshActorSystem) throws -> Act
   ) where Act.ActorSystem == MeshActorSystem {
     let name = ActorName.of(type)
-    hosted.withLock { $0[name] = HostedType(options: options) { try make($0, $1) } }
+    hosted.withLock { $0[name] = HostedActorType(options: options) { try make($0, $1) } }
     answerCalls(to: type)
     if type is any RemindedActor.Type, let mesh {
       takeReminders(of: name, in: mesh, limit: options.maxConcurrentReminders)
     }
   }
 
-  func hostedType(named name: String) -> HostedType? { hosted.withLock { $0[name] } }
+  func hostedType(named name: String) -> HostedActorType? { hosted.withLock { $0[name] } }
 
   /// Returns a reference to the actor with this key. It needs no network: the actor starts with its first call.
   ///

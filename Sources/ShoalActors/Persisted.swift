@@ -121,7 +121,7 @@ public final class Persisted<Value: Codable & Sendable>: Sendable {
   /// Waits for earlier updates. The caller must end its turn, unless this throws.
   private func waitForTurn() async throws {
     // A method whose caller gave up earlier has done work of its own since it began, so it goes on.
-    let call = CallContext.running.flatMap { $0.isAbandoned ? nil : $0 }
+    let call = ActorCallContext.running.flatMap { $0.isAbandoned ? nil : $0 }
     await turns.begin()
     guard let call, call.isAbandoned, !call.hasBegunChange else { return }
     turns.end()
@@ -142,7 +142,7 @@ public final class Persisted<Value: Codable & Sendable>: Sendable {
   /// Makes a change in the store. If its failure may mean that this instance of the actor is outdated, the instance
   /// gets no more calls.
   private func changing<Answer>(_ change: () async throws(StoreError) -> Answer) async throws(StoreError) -> Answer {
-    do throws(StoreError) { return try await CallContext.noting(change) } catch {
+    do throws(StoreError) { return try await ActorCallContext.noting(change) } catch {
       if error.mayBeApplied || error.mayPass { instance?.noteOutdated() }
       throw error
     }

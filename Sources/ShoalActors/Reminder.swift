@@ -42,7 +42,7 @@ extension MeshActorSystem {
       throw StoreError(.invalidInput, "only keyed actors have reminders, and \(identity) is none")
     }
     let reminders = Self.reminders(of: identity.type, in: mesh)
-    try await CallContext.noting { () throws(StoreError) in
+    try await ActorCallContext.noting { () throws(StoreError) in
       guard let span else { return try await reminders.remove(identity.key) }
       try await reminders.set(identity.key, true, dueAfter: span)
     }
@@ -71,17 +71,17 @@ extension MeshActorSystem {
     mesh.store("reminders of \(type)", of: Bool.self)
   }
 
-  private func wake(_ identity: ActorIdentity) async -> CallOutcome {
-    await visit(IncomingCall(identity: identity)) { [self] actor in
+  private func wake(_ identity: ActorIdentity) async -> ActorCallOutcome {
+    await visit(IncomingActorCall(identity: identity)) { [self] actor in
       guard let actor = actor as? any RemindedActor else { return .returned(nil) }
       return await remind(actor)
     }
   }
 
-  private func remind(_ actor: some RemindedActor) async -> CallOutcome {
+  private func remind(_ actor: some RemindedActor) async -> ActorCallOutcome {
     do {
       try await actor.whenLocal { actor in try await actor.reminded() }
       return .returned(nil)
-    } catch { return CallOutcome(error, of: RemoteCallTarget("reminded()")) }
+    } catch { return ActorCallOutcome(error, of: RemoteCallTarget("reminded()")) }
   }
 }

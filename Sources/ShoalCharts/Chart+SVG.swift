@@ -12,7 +12,7 @@ extension Chart {
 
   /// - Parameter subtitle: what was measured; shown below the title.
   package func svg(subtitle: String = "") -> String {
-    let axis = Axis(for: lines)
+    let axis = ChartAxis(for: lines)
     let subtitles = Self.wrapped(subtitle)
     let top = 52 + 19 * Double(subtitles.count)
     let bottom = top + Self.plotHeight
@@ -20,7 +20,7 @@ extension Chart {
     func x(_ value: Double) -> Double { Self.left + axis.position(of: value) * (Self.right - Self.left) }
     func y(_ percent: Double) -> Double { bottom - percent / 100 * Self.plotHeight }
     /// The corners of steps, from the left edge to the right one.
-    func corners(_ points: [Line.Point]) -> [String] {
+    func corners(_ points: [ChartLine.Point]) -> [String] {
       var corners = [(Self.left, bottom)]
       for point in points { corners += [(x(point.x), corners[corners.count - 1].1), (x(point.x), y(point.percent))] }
       corners.append((Self.right, corners[corners.count - 1].1))
@@ -37,7 +37,7 @@ extension Chart {
     let centred = #"text-anchor="middle""#
     for tick in axis.ticks {
       parts.append(#"<path class="grid" d="M\#(Self.number(x(tick))) \#(top)V\#(bottom + 5)"/>"#)
-      parts.append(Self.label(Text.short(tick, unit: unit), x: x(tick), y: bottom + 21, centred))
+      parts.append(Self.label(ChartTextFormatter.short(tick, unit: unit), x: x(tick), y: bottom + 21, centred))
     }
     parts.append(Self.label(caption(for: axis), x: (Self.left + Self.right) / 2, y: bottom + 42, centred))
     for (place, line) in lines.enumerated() {
@@ -59,7 +59,7 @@ extension Chart {
     }
     return """
       <svg xmlns="http://www.w3.org/2000/svg" class="chart" viewBox="0 0 \(Int(Self.width)) \(Int(height))" role="img" \
-      aria-label="\(Text.markup(title)), over \(Text.markup(axisTitle))">
+      aria-label="\(ChartTextFormatter.markup(title)), over \(ChartTextFormatter.markup(axisTitle))">
       <style>
       \(Self.style)
       </style>
@@ -69,18 +69,18 @@ extension Chart {
       """
   }
 
-  private func legend(of line: Line) -> String {
+  private func legend(of line: ChartLine) -> String {
     guard let slowest = line.spread?.slowest else { return line.name }
     let worst = slowest.first { $0.percent == 100 }?.x
-    return "\(line.name): 100 % at \(Text.figure(line.x(atPercent: 100), unit: unit)), "
-      + "worst run \(Text.figure(worst, unit: unit))"
+    return "\(line.name): 100 % at \(ChartTextFormatter.figure(line.x(atPercent: 100), unit: unit)), "
+      + "worst run \(ChartTextFormatter.figure(worst, unit: unit))"
   }
 
   private static func label(_ text: String, x: Double, y: Double, _ attributes: String = "") -> String {
-    #"<text x="\#(number(x))" y="\#(number(y))" \#(attributes)>\#(Text.markup(text))</text>"#
+    #"<text x="\#(number(x))" y="\#(number(y))" \#(attributes)>\#(ChartTextFormatter.markup(text))</text>"#
   }
 
-  private static func number(_ value: Double) -> String { Text.plain((value * 10).rounded() / 10) }
+  private static func number(_ value: Double) -> String { ChartTextFormatter.plain((value * 10).rounded() / 10) }
 
   /// Breaks a text into lines that fit the image.
   private static func wrapped(_ text: String) -> [String] {

@@ -4,11 +4,11 @@ package struct Chart: Sendable {
   package let title: String
   /// What the horizontal axis counts, as in "time since the update".
   package let axisTitle: String
-  /// The unit of the horizontal axis, as `Text.figure` takes it.
+  /// The unit of the horizontal axis, as `ChartTextFormatter.figure` takes it.
   package let unit: String
-  package var lines: [Line]
+  package var lines: [ChartLine]
 
-  package init(_ title: String, over axisTitle: String, unit: String = "s", lines: [Line] = []) {
+  package init(_ title: String, over axisTitle: String, unit: String = "s", lines: [ChartLine] = []) {
     self.title = title
     self.axisTitle = axisTitle
     self.unit = unit
@@ -18,7 +18,7 @@ package struct Chart: Sendable {
   /// The letter that marks a line in text.
   package static func letter(ofLine place: Int) -> String { String(Unicode.Scalar(UInt8(65 + place % 26))) }
 
-  func caption(for axis: Axis) -> String { axisTitle + (axis.isLogarithmic ? " (log scale)" : "") }
+  func caption(for axis: ChartAxis) -> String { axisTitle + (axis.isLogarithmic ? " (log scale)" : "") }
 }
 
 /// Draws a chart for a terminal of 80 columns.
@@ -27,11 +27,11 @@ extension Chart {
   private static let rows = 10
 
   package var text: String {
-    let axis = Axis(for: lines)
+    let axis = ChartAxis(for: lines)
     var grid = Array(repeating: Array(repeating: " ", count: Self.columns), count: Self.rows)
     // The small addition keeps rounding errors from pushing a point into the next column.
     let edges = (1...Self.columns).map { axis.value(at: (Double($0) + 1e-6) / Double(Self.columns)) }
-    func heights(_ points: [Line.Point]) -> [Int] { edges.map { Int(points.percent(at: $0)) * Self.rows / 100 } }
+    func heights(_ points: [ChartLine.Point]) -> [Int] { edges.map { Int(points.percent(at: $0)) * Self.rows / 100 } }
     var legend: [String] = []
     if lines.count == 1 {
       let line = lines[0]
@@ -65,12 +65,12 @@ extension Chart {
   }
 
   /// The horizontal axis and its labels.
-  private func scale(_ axis: Axis) -> [String] {
+  private func scale(_ axis: ChartAxis) -> [String] {
     var rule = Array("└" + String(repeating: "─", count: Self.columns))
     var labels = ""
     for tick in axis.ticks {
       let column = Int((axis.position(of: tick) * Double(Self.columns)).rounded())
-      let label = Text.short(tick, unit: unit)
+      let label = ChartTextFormatter.short(tick, unit: unit)
       let start = 8 + column - label.count / 2
       if column > 0 { rule[column] = "┬" }
       if start > labels.count { labels = pad(labels, start, left: false) + label }

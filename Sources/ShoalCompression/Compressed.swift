@@ -27,7 +27,7 @@ public struct Compressed<Value: Codable & Sendable>: ByteCodable, Sendable {
   ///
   /// - Throws: `DecodingError` when the bytes are damaged, or decompress to more than 16 MiB.
   public init(encodedBytes bytes: [UInt8]) throws {
-    guard let text = bytes.first == 0 ? Array(bytes.dropFirst()) : Zlib.expand(bytes, limit: Self.limit) else {
+    guard let text = Self.text(of: bytes) else {
       let reason = "the bytes are not a compressed value of at most \(Self.limit) bytes"
       throw DecodingError.dataCorrupted(.init(codingPath: [], debugDescription: reason))
     }
@@ -43,8 +43,24 @@ public struct Compressed<Value: Codable & Sendable>: ByteCodable, Sendable {
       let reason = "the value has \(text.count) bytes, but may have \(Self.limit)"
       throw EncodingError.invalidValue(value, .init(codingPath: [], debugDescription: reason))
     }
-    guard text.count >= Self.least, let compressed = Zlib.compress(text) else { return [0] + text }
-    return compressed
+    return Self.bytes(of: text)
+  }
+
+  private static func text(of bytes: [UInt8]) -> [UInt8]? {
+    bytes.first == 0 ? Array(bytes.dropFirst()) : Zlib.expand(bytes, limit: limit)
+  }
+
+  private static func bytes(of text: [UInt8]) -> [UInt8] {
+    (text.count >= least ? Zlib.compress(text) : nil) ?? [0] + text
+  }
+}
+
+extension Compressed: EmbeddedJSON {
+  package func add(to next: [UInt8], unknownFieldsOf stored: [UInt8], _ former: Any) -> [UInt8]? {
+    guard let text = Self.text(of: next) else { return nil }
+    let whole = JSONMessageSerializer().add(
+      to: text, of: value, unknownFieldsOf: Self.text(of: stored), (former as? Self)?.value)
+    return whole == text || whole.count > Self.limit ? nil : Self.bytes(of: whole)
   }
 }
 

@@ -50,7 +50,7 @@ package enum TransportOption: String, ExpressibleByArgument, CaseIterable {
 }
 
 /// The value of `--policy`.
-package struct PolicyOption: ExpressibleByArgument {
+package struct CoordinatorPolicyOption: ExpressibleByArgument {
   package let policy: CoordinatorPolicy
 
   init(policy: CoordinatorPolicy) { self.policy = policy }
@@ -84,7 +84,7 @@ package struct TagOption: ExpressibleByArgument {
 }
 
 /// The value of `--identities`.
-package enum IdentitiesOption: String, CaseIterable, ExpressibleByArgument {
+package enum CertificateModeOption: String, CaseIterable, ExpressibleByArgument {
   case require, accept
 }
 #endif

@@ -35,7 +35,7 @@ package struct MemberOptions: ParsableArguments {
   @Option(
     name: .customLong("seed-header"), parsing: .singleValue,
     help: ArgumentHelp("HTTP header for all discovery sources that are URLs; repeatable.", valueName: "key=value"))
-  package var seedHeaders: [HeaderOption] = []
+  package var seedHeaders: [HTTPHeaderOption] = []
 
   @Option(
     help: ArgumentHelp(
@@ -67,7 +67,7 @@ package struct MemberOptions: ParsableArguments {
     help: ArgumentHelp(
       "With --identity: require (the default), or accept while a running cluster moves to identities.",
       valueName: "mode"))
-  package var identities: IdentitiesOption?
+  package var identities: CertificateModeOption?
 
   @Option(help: "Either member or observer. Observers take part only in failure detection.")
   package var role = RoleOption.member
@@ -93,7 +93,7 @@ package struct MemberOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Start a new cluster if no seed has answered for this many seconds. Default: never; keep looking.",
-      valueName: "seconds"), transform: Units.seconds)
+      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
   package var foundAloneAfter: Double?
 
   @OptionGroup package var coordination: CoordinationOptions
@@ -110,7 +110,7 @@ package struct MemberOptions: ParsableArguments {
       With --copies: this agent's memory limit for key-value stores: MiB, or a size such as 1GB. Set it on all agents \
       with --copies or none. Default: no stores.
       """,
-      valueName: "size"), transform: Units.mebibytes)
+      valueName: "size"), transform: DurationAndSizeParser.mebibytes)
   package var storeLimit: Double?
 
   @Option(
@@ -125,7 +125,8 @@ package struct MemberOptions: ParsableArguments {
       With --store-file: seconds to wait when all replicas of a partition are down, before restarting it without \
       their data. The value "never" leaves the restart to an operator. Values below 30 count as 30. Default 3600.
       """,
-      valueName: "seconds"), transform: { $0.lowercased() == "never" ? .infinity : try Units.seconds($0) })
+      valueName: "seconds"),
+    transform: { $0.lowercased() == "never" ? .infinity : try DurationAndSizeParser.seconds($0) })
   package var lostPartitionWait: Double?
 
   @Option(
@@ -138,14 +139,14 @@ package struct MemberOptions: ParsableArguments {
     help: ArgumentHelp(
       "With --copies: keep all replicas in one region (bound:REGION), or only the owners (preferred:REGION). Default: all regions are equal.",
       valueName: "home"))
-  package var sharedHome: HomeOption?
+  package var sharedHome: HomeRegionOption?
 
   @Option(
     name: .customLong("store-home"), parsing: .singleValue,
     help: ArgumentHelp(
       "With --store-limit: a home for one store, as in orders=bound:eu-west; a final * matches several stores. Fixed for the cluster's lifetime; repeatable.",
       valueName: "store=home"))
-  package var storeHomes: [StoreHomeOption] = []
+  package var storeHomes: [StoreHomeRegionOption] = []
 
   @Option(
     help: ArgumentHelp(
@@ -153,19 +154,19 @@ package struct MemberOptions: ParsableArguments {
       Seconds before an unresponsive machine is declared dead, 0.1 to 60. Raise it if your machines often freeze \
       briefly. Default: set by the preset, 2 for lan.
       """,
-      valueName: "seconds"), transform: Units.seconds)
+      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
   package var toleratedFreeze: Double?
 
   @Option(
     help: ArgumentHelp(
       "Seconds before a paused process is declared dead, if its machine still answers. Default: set by the preset, 10 for lan.",
-      valueName: "seconds"), transform: Units.seconds)
+      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
   package var toleratedPause: Double?
 
   @Option(
     help: ArgumentHelp(
       "Seconds before the members of another region are declared dead, if that whole region is silent. 0.1 to 3600. Default 10.",
-      valueName: "seconds"), transform: Units.seconds)
+      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
   package var crossRegionTimeout: Double?
 
   @Flag(help: "Compress messages and store entries above 1 KiB if both members set this option. For slow links.")
@@ -178,7 +179,7 @@ package struct MemberOptions: ParsableArguments {
 
   package func validate() throws {
     for (option, text) in [("name", name), ("cluster", cluster)] + coordination.voters.map({ ("voter", $0) }) {
-      if let text, let fault = StrayQuotes.fault(in: text) {
+      if let text, let fault = StrayQuoteDetector.fault(in: text) {
         throw ValidationError("The value '\(text)' is invalid for '--\(option)': it \(fault); leave that out.")
       }
     }

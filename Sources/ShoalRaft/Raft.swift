@@ -1,10 +1,10 @@
 public import Shoal
+import Synchronization
 
 extension Mesh {
   /// Returns this member's access to a Raft group. `MeshConfiguration.components` must have a `RaftGroup` of the type.
   public func raft<Machine: RaftStateMachine>(_ machine: Machine.Type) -> Raft<Machine> {
-    let plugin = pluginContext(named: RaftGroup<Machine>.name).plugin { Waiters<Machine>(self) }
-    return Raft(mesh: self, waiters: plugin as? Waiters<Machine>)
+    Raft(mesh: self, plugin: .of(self))
   }
 }
 
@@ -17,7 +17,7 @@ public struct Raft<Machine: RaftStateMachine>: Sendable {
 
   fileprivate let mesh: Mesh
   /// Nil if another type of state machine has taken the name.
-  fileprivate let waiters: Waiters<Machine>?
+  fileprivate let plugin: RaftPlugin<Machine>?
 
   /// Applies a command, never twice, and returns its output when a majority of the voters has the command on disk.
   ///
@@ -50,7 +50,12 @@ public struct Raft<Machine: RaftStateMachine>: Sendable {
   public func readLocal<Value: Sendable>(_ query: @escaping @Sendable (Machine) -> Value) async throws(RaftError)
     -> Value
   {
-    try await withGroup { group, _ in query(group.machine) }
+    try await withGroup { group, _ throws(RaftError) in
+      guard !group.consensus.checks.hasDiverged else {
+        throw RaftError(.halted, "this replica differs from the majority, and waits for a repair; try again")
+      }
+      return query(group.machine)
+    }
   }
 
   /// Starts a session for commands that a client may repeat, one after the other. Returns the ID of its first command.
@@ -85,8 +90,11 @@ public struct Raft<Machine: RaftStateMachine>: Sendable {
     guard !Task.isCancelled else { throw RaftError(.cancelled, "the task was cancelled") }
     let (outcomes, waiter) = AsyncStream.makeStream(of: RaftOutcome<Machine.Output>.self)
     let call = try await withGroup { group, context throws(RaftError) in
+      if isWrite, plugin?.isClosed.load(ordering: .acquiring) == true {
+        throw RaftError(.stopped, "the member is leaving; call another member")
+      }
       let call = try begin(&group, &context)
-      waiters?.add(waiter, for: call)
+      plugin?.add(waiter, for: call)
       return call
     }
     for await outcome in outcomes { return try outcome.result.get() }
@@ -98,7 +106,7 @@ public struct Raft<Machine: RaftStateMachine>: Sendable {
   private func withGroup<Value: Sendable>(
     _ body: @escaping @Sendable (inout Group, inout ComponentContext) throws(RaftError) -> Value
   ) async throws(RaftError) -> Value {
-    guard waiters != nil else {
+    guard plugin != nil else {
       throw RaftError(.invalidConfiguration, "two state machines are named \(Machine.name); give each its own name")
     }
     let result = await mesh.withComponent(Group.self) { group, context -> Result<Value, RaftError> in

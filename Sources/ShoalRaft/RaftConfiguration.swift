@@ -25,7 +25,7 @@ public struct RaftConfiguration: Sendable {
   /// Creates the default settings.
   public init(initialVoters: Set<String>) { self.initialVoters = initialVoters }
 
-  func validate(name: String) throws(RaftError) {
+  func validate(name: String, version: Int) throws(RaftError) {
     func require(_ condition: Bool, _ setting: String, _ value: Any, _ rule: String) throws(RaftError) {
       guard condition else { throw RaftError(.invalidConfiguration, "\(setting) is \(value), but must be \(rule)") }
     }
@@ -43,6 +43,7 @@ public struct RaftConfiguration: Sendable {
     try require(
       electionTimeout >= heartbeatInterval * 3 && electionTimeout <= .seconds(600), "electionTimeout", electionTimeout,
       "three heartbeats to 10 min")
+    try require((0...Int(Int32.max)).contains(version), "machineVersion", version, "0 to \(Int32.max)")
     try require(snapshotThreshold > 0, "snapshotThreshold", snapshotThreshold, "positive")
     try require((1...512 << 10).contains(batchSize), "batchSize", batchSize, "1 byte to 512 KiB")
   }

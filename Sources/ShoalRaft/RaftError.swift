@@ -17,7 +17,8 @@ public struct RaftError: Error, Sendable, Hashable, CustomStringConvertible {
     case refused
     /// A setting is invalid, or the member has no `RaftGroup` for the state machine.
     case invalidConfiguration
-    /// This replica cannot decode a committed command or a snapshot, and has halted.
+    /// This replica cannot decode a committed command or a snapshot, and has halted. For `readLocal`, also: it waits
+    /// for a repair.
     case halted
     /// The member has stopped.
     case stopped

@@ -1,4 +1,5 @@
 public import Shoal
+import Synchronization
 
 /// The end of a call of a `RaftGroup`, which the group emits as a component's result.
 public struct RaftOutcome<Output: Sendable>: Sendable {
@@ -15,26 +16,34 @@ public struct RaftOutcome<Output: Sendable>: Sendable {
 ///
 /// The methods of this type are for the simulator's `World`, and for components that contain a group. Each call returns
 /// a number, and ends with a `RaftOutcome`.
-public struct RaftGroup<Machine: RaftStateMachine>: Component {
+public struct RaftGroup<Machine: RaftStateMachine>: PluginComponent {
   public static var name: String { "raft." + Machine.name }
   public static var needsStateFile: Bool { true }
 
   var consensus: Consensus
-  private(set) var applied: AppliedState<Machine>
-  private var calls = Calls()
+  var applied: AppliedState<Machine>
+  var calls = Calls()
+  /// Runs jobs and publishes reports; nil in the simulator.
+  var host: RaftHost<Machine>?
+  var isJobRunning = false
+  /// The state at the latest blank entry, until its checksum is computed.
+  var pendingCheck: AppliedState<Machine>?
   /// Why this replica has halted. Skipping a command would let the replicas diverge.
   private(set) var failure: String?
   /// For `RaftElection`: the term in which this replica last asked for an epoch, and when it may ask again.
   var epochRequest: (term: Int, repeatAt: Duration)?
 
-  /// The most entries that are applied before other work on the event loop runs.
-  private static var applyLimit: Int { 2_048 }
+  /// The most entries, and about the most bytes, that are applied before other work on the event loop runs.
+  private static var applyLimit: (count: Int, size: Int) { (2_048, 256 << 10) }
 
   /// Creates a replica.
   ///
-  /// - Parameter machine: the state before the first command. It must be equal on all members, and at every start.
+  /// - Parameter machine: the state before the first command. Give all initial voters the same. The first leader's
+  ///   state is replicated, and other members' is not used.
   public init(_ machine: Machine, configuration: RaftConfiguration) {
-    (consensus, applied) = (Consensus(configuration), AppliedState(machine, configuration))
+    (consensus, applied) = (
+      Consensus(configuration, version: Machine.machineVersion), AppliedState(machine, configuration)
+    )
   }
 
   /// Creates a replica with the default settings; see `RaftConfiguration.initialVoters`.
@@ -64,7 +73,12 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
     guard let key = id == nil ? CallKey(session: context.nodeID, sequence: calls.nextNumber) : id?.key else {
       throw RaftError(.invalidCommand, "the command's ID is invalid; get one from openSession()")
     }
-    return try begin(.command(bytes, key, since: id?.since), timeout: timeout, in: context)
+    let version = Machine.machineVersion(for: command)
+    guard version >= 0, version <= Machine.machineVersion else {
+      throw RaftError(
+        .invalidCommand, "the command's machineVersion is \(version), but must be 0 to \(Machine.machineVersion)")
+    }
+    return try begin(.command(bytes, key, since: id?.since, version: version), timeout: timeout, in: context)
   }
 
   /// Begins a linearizable read. After its outcome, `machine` has all commands that were committed before this call.
@@ -99,11 +113,14 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
   // MARK: Component
 
   public mutating func restore(log records: [[UInt8]]) throws {
-    try consensus.configuration.validate(name: Machine.name)
+    try consensus.configuration.validate(name: Machine.name, version: Machine.machineVersion)
     try consensus.log.restore(records)
     consensus.commit = consensus.log.commit
-    if consensus.log.snapshot.index > 0 { try applied.restore(consensus.log.snapshot) }
+    if consensus.log.snapshot.index > 0 { consensus.checks.own = try applied.restore(consensus.log.snapshot) }
+    if consensus.log.lastIndex == 0 { consensus.founding.state = try? applied.encode() }
   }
+
+  public static func startPlugin(in mesh: Mesh) { _ = RaftPlugin<Machine>.of(mesh, hasGroup: true) }
 
   public mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {
     consensus.follow(event, in: &context)
@@ -120,6 +137,7 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
   public mutating func wake(in context: inout ComponentContext) { if isActive { consensus.wake(in: &context) } }
 
   public mutating func finishStep(in context: inout ComponentContext) {
+    defer { host?.report.withLock { $0 = report(in: context) } }
     guard failure == nil else { return }
     for (call, mayBeApplied) in calls.expire(at: context.now) {
       end(call, .failure(RaftError(.timedOut, timeoutReason(in: context), mayBeApplied: mayBeApplied)), in: &context)
@@ -130,20 +148,21 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
     for answer in exchange(&consensus.answers, with: []) {
       if let error = calls.take(answer) { end(answer.call, .failure(error), in: &context) }
     }
-    do { try applyCommitted(in: &context) } catch { return halt(because: error, in: &context) }
-    for call in calls.complete(upTo: applied.index) { end(call, .success(nil), in: &context) }
-    do {
-      if let snapshot = try applied.snapshotIfDue(of: consensus.log) {
-        consensus.log.compact(to: snapshot, in: &context)
-      }
-    } catch { context.warn("the state machine cannot make a snapshot, so the Raft log keeps growing: \(error)") }
-    let hasWork = applied.index < consensus.commit || calls.hasSendable && consensus.leader != nil
+    restoreIfDue(in: &context)
+    if isServing {
+      do { try applyCommitted(in: &context) } catch { halt(because: error, in: &context) }
+      for call in calls.complete(upTo: applied.index) { end(call, .success(nil), in: &context) }
+    }
+    guard failure == nil else { return }
+    consensus.appliedVersion = applied.version
+    encodeIfDue(in: &context)
+    let hasWork = isServing && applied.index < consensus.commit || calls.hasSendable && consensus.leader != nil
     let deadlines = [calls.due, isActive ? consensus.nextDeadline : nil, hasWork ? .zero : nil]
     if let due = deadlines.compactMap(\.self).min() { context.wake(after: max(due - context.now, .microseconds(1))) }
   }
 
   /// Whether this replica looks for the leader. In an election group, members without a vote do so only for a call.
-  private var isActive: Bool {
+  var isActive: Bool {
     failure == nil && !consensus.name.isEmpty
       && (consensus.isWilling == nil || consensus.mayStand || consensus.leader != nil || !calls.isEmpty)
   }
@@ -151,15 +170,12 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
   /// Whether this replica can decode a forwarded command. Otherwise one member with a newer program would halt all others.
   private func admits(_ bytes: [UInt8], from sender: NodeID, in context: inout ComponentContext) -> Bool {
     guard let proposal = try? Proposal(bytes) else { return false }
-    do { _ = try consensus.configuration.serializer.decode(Machine.Command.self, from: proposal.command) } catch {
-      let reason = "the Raft leader cannot decode a command; upgrade all members before proposing it"
-      context.warn(reason)
-      if proposal.key.session == sender {
-        consensus.send(.answer(Message.Answer(call: proposal.key.sequence, refusal: reason)), to: sender, in: &context)
-      }
-      return false
-    }
-    return true
+    let command = try? consensus.configuration.serializer.decode(Machine.Command.self, from: proposal.command)
+    guard command == nil || proposal.version > Machine.machineVersion else { return true }
+    let reason = "the Raft leader cannot decode a command; upgrade all members before proposing it"
+    context.warn(reason)
+    if let answer = proposal.refusal(reason, for: sender) { consensus.send(.answer(answer), to: sender, in: &context) }
+    return false
   }
 
   private mutating func endTransfers(in context: inout ComponentContext) {
@@ -172,16 +188,16 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
   }
 
   private mutating func applyCommitted(in context: inout ComponentContext) throws {
-    if applied.index < consensus.log.snapshot.index {
-      try applied.restore(consensus.log.snapshot)
-      // The snapshot may hide commands of this replica. Their repetitions get the outputs from the sessions.
-      calls.repeatAll()
-    }
-    for index in (applied.index + 1..<consensus.commit + 1).prefix(Self.applyLimit) {
+    let limit = applied.growth + Self.applyLimit.size
+    for index in (applied.index + 1..<consensus.commit + 1).prefix(Self.applyLimit.count) {
+      guard applied.growth < limit else { return }
       if case .voters(let list) = consensus.log[index].content, let key = list.request, key.session == context.nodeID {
         calls.complete(change: key.sequence, at: index)
       }
-      guard let (key, output) = try applied.apply(consensus.log[index]) else { continue }
+      guard let (key, output) = try applied.apply(consensus.log[index]) else {
+        if index == consensus.log.lastBlank { requestChecksum(in: &context) }
+        continue
+      }
       for call in calls.complete(key) {
         let expired = "the session has expired or gone on to a later command; read the state, and open a new session"
         end(
@@ -191,7 +207,7 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
     }
   }
 
-  private mutating func halt(because error: any Error, in context: inout ComponentContext) {
+  mutating func halt(because error: any Error, in context: inout ComponentContext) {
     let reason =
       "this Raft replica has halted, since it cannot decode what follows entry \(applied.index); "
       + "restart it with a version of the program that can: \(error)"
@@ -206,6 +222,7 @@ public struct RaftGroup<Machine: RaftStateMachine>: Component {
     if consensus.isDiskStalled(at: context.now) {
       return "this member cannot write the log of the Raft group \(Machine.name); mesh.stateFailure says why"
     }
+    if consensus.checks.hasDiverged { return "this replica of the Raft group \(Machine.name) waits for a repair" }
     guard let leader = consensus.leader.flatMap({ context.member($0.id) }) else {
       return
         "the Raft group \(Machine.name) has no leader that this member reaches; \(consensus.leaderAdvice(in: context))"

@@ -16,6 +16,8 @@
   public let isLeader: Bool
   public let commitIndex: Int
   public let appliedIndex: Int
+  /// Whether the replicas' checksums have shown a difference.
+  public let hasDiverged: Bool
 
   public var term: Int { log.term }
   /// The indexes of the entries that are in memory.
@@ -28,6 +30,6 @@ extension RaftGroup {
   @_spi(Testing) public var inspection: RaftInspection {
     RaftInspection(
       log: consensus.log, isLeader: consensus.leadership != nil, commitIndex: consensus.commit,
-      appliedIndex: applied.index)
+      appliedIndex: applied.index, hasDiverged: consensus.checks.hasDiverged || consensus.checks.group.isDisputed)
   }
 }

@@ -83,7 +83,7 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
     _ name: String, on mesh: Mesh, of type: Value.Type, timeToLive life: Duration, localCapacity limit: Int = 1_000,
     timeout: Duration = .milliseconds(100)
   ) {
-    let isAllowed = name.utf8.count <= 100 && !name.contains("/") && CacheKey.isAllowed(name)
+    let isAllowed = name.utf8.count <= 100 && !name.utf8.contains(UInt8(ascii: "/")) && CacheKey.isAllowed(name)
     var entries = mesh.store("cache.\(isAllowed ? name : CacheKey.hash(of: name))", of: type)
     entries.bytes.isEvictable = true
     self.mesh = mesh

@@ -110,7 +110,7 @@ private struct LocalClock {
   /// Reads the zone's rules again each time, so that an update of the system needs no restart. Returns nil for an
   /// unknown zone.
   init?(zone name: String, in folder: String?) {
-    if let file = ZoneFile(named: name, in: folder) {
+    if let file = TimeZoneRulesFile(named: name, in: folder) {
       rules = file.offset
     } else if let zone = TimeZone(identifier: name) {
       rules = { zone.secondsFromGMT(for: Date(timeIntervalSince1970: Double($0))) }

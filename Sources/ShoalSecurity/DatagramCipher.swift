@@ -75,7 +75,7 @@ struct DatagramCipher {
 /// The key of one datagram: a cluster key, or the key that two members derive from it and from their shared secret.
 struct DatagramKey {
   let cluster: ClusterKey
-  var pair: PairKeys.Pair?
+  var pair: PairwisePeerKeys.Pair?
 
   /// Calls `body` with the 32 bytes of the key.
   fileprivate func withPointer(_ body: (UnsafePointer<UInt8>) -> Int32) -> Int32 {

@@ -7,7 +7,7 @@ package import ShoalCore
 /// a random number, which a process draws at its start and whenever it may have been copied. Packets of known
 /// senders cause no allocations, and are decrypted in place.
 ///
-/// Where identities are required, each pair of members has its own key; see `PairKeys`. A message then ends with the
+/// Where identities are required, each pair of members has its own key; see `PairwisePeerKeys`. A message then ends with the
 /// first bytes of the digest of its sender's `TrustPolicy`.
 package struct SealedDatagram: ~Copyable {
   /// What sealing adds to a datagram, in bytes.
@@ -16,8 +16,8 @@ package struct SealedDatagram: ~Copyable {
   /// packet size of IPv6.
   package static let digestBytes = 3
   /// The largest number of senders whose packets are remembered, to reject replays. Further senders are refused; see
-  /// `SenderTable`.
-  package static let senderLimit = SenderTable.limit
+  /// `SenderReplayTable`.
+  package static let senderLimit = SenderReplayTable.limit
   /// The most challenges (requests to a sender to prove itself) that are sent per second, and the most that are
   /// answered.
   package static let challengesPerSecond: UInt64 = 50
@@ -41,8 +41,8 @@ package struct SealedDatagram: ~Copyable {
   /// The answer to the datagram opened last, when `open` said `.answered`.
   package private(set) var reply: [UInt8] = []
 
-  private var senders = SenderTable()
-  private var receivers = RecentReceivers()
+  private var senders = SenderReplayTable()
+  private var receivers = RecentDatagramRecipients()
   private var challenges = ChallengeTable()
   private var answered = AnsweredChallenges()
   private var challengeBucket = TokenBucket(
@@ -52,7 +52,7 @@ package struct SealedDatagram: ~Copyable {
   private var cipher: DatagramCipher
   private var random: RandomSource
   /// Nil for a member without an identity.
-  private var pairs: PairKeys?
+  private var pairs: PairwisePeerKeys?
 
   package init(
     identity: NodeID, clusterID: String, key: ClusterKey, salt: UInt64, random: RandomSource = .system
@@ -61,7 +61,7 @@ package struct SealedDatagram: ~Copyable {
   }
 
   package init(
-    identity: NodeID, clusterID: String, keyring: Keyring, salt: UInt64, pairs: PairKeys? = nil,
+    identity: NodeID, clusterID: String, keyring: Keyring, salt: UInt64, pairs: PairwisePeerKeys? = nil,
     random: RandomSource = .system
   ) {
     self.pairs = pairs
@@ -112,7 +112,7 @@ package struct SealedDatagram: ~Copyable {
   /// - Parameter record: finds a member's record by its handle, the first half of its NodeID.
   /// - Returns: how many bytes were written; 0 when the receiver has no valid identity.
   package mutating func seal(
-    _ plaintext: RawSpan, pairedWith receiver: NodeID, now: Now, record: (UInt64) -> Record?,
+    _ plaintext: RawSpan, pairedWith receiver: NodeID, now: CurrentClockReadings, record: (UInt64) -> MemberRecord?,
     into output: UnsafeMutableRawBufferPointer
   ) -> Int {
     let length = plaintext.byteCount + Self.digestBytes
@@ -152,7 +152,8 @@ package struct SealedDatagram: ~Copyable {
   ///   - known: finds a member by its handle, the first half of its NodeID.
   ///   - record: finds a member's record by its handle, for members with identities.
   package mutating func open(
-    _ datagram: UnsafeMutableRawBufferPointer, now: Now, record: (UInt64) -> Record?, known: (UInt64) -> Peer?
+    _ datagram: UnsafeMutableRawBufferPointer, now: CurrentClockReadings, record: (UInt64) -> MemberRecord?,
+    known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     guard datagram.count >= Self.overhead else { return reject(\.rejectedTooShort) }
     guard let envelope = unsafe DatagramEnvelope(UnsafeRawBufferPointer(datagram)) else {
@@ -179,7 +180,9 @@ package struct SealedDatagram: ~Copyable {
   }
 
   /// Opens a datagram in place, for a member without an identity.
-  package mutating func open(_ datagram: UnsafeMutableRawBufferPointer, now: Now, known: (UInt64) -> Peer?) -> Opened {
+  package mutating func open(
+    _ datagram: UnsafeMutableRawBufferPointer, now: CurrentClockReadings, known: (UInt64) -> DatagramSenderInfo?
+  ) -> Opened {
     unsafe open(datagram, now: now, record: { _ in nil }, known: known)
   }
 
@@ -187,7 +190,7 @@ package struct SealedDatagram: ~Copyable {
 
   /// Takes a sender's credential. A recording does no harm, because a credential is public and causes no answer.
   private mutating func openIntroduction(
-    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: CurrentClockReadings
   ) -> Opened {
     guard let pairs else { return reject(\.rejectedUnknownVersion) }
     guard let range = unsafe cipher.open(datagram, key: key, receiver: identity) else {
@@ -199,8 +202,9 @@ package struct SealedDatagram: ~Copyable {
   }
 
   private mutating func openData(
-    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now,
-    known: (UInt64) -> Peer?
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey,
+    now: CurrentClockReadings,
+    known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     let verdict = senders.verdict(handle: envelope.handle, salt: envelope.salt, counter: envelope.counter)
     if case .replayed = verdict { return reject(\.rejectedReplayed) }
@@ -237,7 +241,7 @@ package struct SealedDatagram: ~Copyable {
   /// Asks the sender of an authentic datagram to prove itself when the process or salt is unknown. The datagram may be
   /// a recording.
   private mutating func challenge(
-    _ envelope: DatagramEnvelope, pair: PairKeys.Pair?, datagramBytes: Int, now: Now
+    _ envelope: DatagramEnvelope, pair: PairwisePeerKeys.Pair?, datagramBytes: Int, now: CurrentClockReadings
   ) -> Opened {
     // The answer is never longer than the datagram, so that it cannot amplify traffic.
     guard Self.overhead + Self.proofBytes <= datagramBytes else { return reject(\.rejectedUnproven) }
@@ -253,8 +257,9 @@ package struct SealedDatagram: ~Copyable {
 
   /// Answers a challenge with proof that this process is there now. Only members and recent receivers get an answer.
   private mutating func openChallenge(
-    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now,
-    known: (UInt64) -> Peer?
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey,
+    now: CurrentClockReadings,
+    known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     let verdict = senders.verdict(handle: envelope.handle, salt: envelope.salt, counter: envelope.counter)
     if case .replayed = verdict { return reject(\.rejectedReplayed) }
@@ -273,8 +278,9 @@ package struct SealedDatagram: ~Copyable {
   }
 
   private mutating func openEcho(
-    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now,
-    known: (UInt64) -> Peer?
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey,
+    now: CurrentClockReadings,
+    known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     guard let range = unsafe cipher.open(datagram, key: key, receiver: identity), range.count == Self.proofBytes
     else { return reject(\.rejectedForged) }
@@ -316,7 +322,7 @@ package struct SealedDatagram: ~Copyable {
   }
 
   private mutating func answer(
-    _ token: UInt64, channel: DatagramEnvelope.Channel, receiver: NodeID, pair: PairKeys.Pair?,
+    _ token: UInt64, channel: DatagramEnvelope.Channel, receiver: NodeID, pair: PairwisePeerKeys.Pair?,
     counting kind: WritableKeyPath<SecurityCounters, UInt64>
   ) -> Opened {
     var plaintext: [UInt8] = []
@@ -334,7 +340,7 @@ package struct SealedDatagram: ~Copyable {
 
   /// Replaces the content of `sealed` by a sealed datagram.
   private mutating func seal(
-    _ plaintext: [UInt8], channel: DatagramEnvelope.Channel, for receiver: NodeID, pair: PairKeys.Pair?,
+    _ plaintext: [UInt8], channel: DatagramEnvelope.Channel, for receiver: NodeID, pair: PairwisePeerKeys.Pair?,
     into sealed: inout [UInt8]
   ) {
     sealed.removeAll(keepingCapacity: true)
@@ -347,7 +353,7 @@ package struct SealedDatagram: ~Copyable {
 
   private mutating func seal(
     _ plaintext: UnsafeRawBufferPointer, channel: DatagramEnvelope.Channel, for receiver: NodeID,
-    pair: PairKeys.Pair?, into output: UnsafeMutableRawBufferPointer
+    pair: PairwisePeerKeys.Pair?, into output: UnsafeMutableRawBufferPointer
   ) -> Int {
     guard output.count >= plaintext.count + Self.overhead else { return 0 }
     // 2^64 packets under one salt are out of reach. If the counter did run out, a new salt would keep the nonces

@@ -16,7 +16,7 @@ package import ShoalCore
 /// operator. Lengths are two bytes. Each direction changes its key every `rekeyInterval` messages.
 ///
 /// The version selects the cipher: 1 is ChaCha20-Poly1305, 2 is AES-256-GCM. Initiators use 2 only when they know that
-/// the other side supports it. Versions 3 and 4 select the same ciphers, and the `IdentityHandshake` instead.
+/// the other side supports it. Versions 3 and 4 select the same ciphers, and the `MutualAuthHandshake` instead.
 package struct SecureStream: ~Copyable {
   package enum StreamEvent: Sendable, Equatable {
     /// Both sides have proved that they have the cluster's key. The peer has this NodeID.
@@ -74,10 +74,10 @@ package struct SecureStream: ~Copyable {
   private var receiving: NoiseCipher?
   package private(set) var peer = NodeID.unknown
   /// This side's identity, and the time at which it checks the other side's; nil for a stream without identities.
-  private let trust: (trust: Trust, now: Now)?
-  private var identifying: IdentityHandshake?
+  private let trust: (trust: NodeTrustConfiguration, now: CurrentClockReadings)?
+  private var identifying: MutualAuthHandshake?
   /// What a handshake with identities has shown. Read it once the stream is open, or has failed.
-  package private(set) var identified: IdentityHandshake.Result?
+  package private(set) var identified: MutualAuthHandshake.Result?
   private var inbox: [UInt8] = []
   private var consumed = 0
   /// Where in `inbox` the plaintext of the last received frame is.
@@ -92,7 +92,8 @@ package struct SecureStream: ~Copyable {
   ///   - ephemeral: the handshake's secret, for simulations only; drawn from the system otherwise.
   package init(
     initiator identity: NodeID, expecting expected: NodeID, keyring: Keyring, clusterID: String,
-    cipher: NoiseCipher.Function = .chaChaPoly, trust: (trust: Trust, now: Now)? = nil, ephemeral: [UInt8]? = nil
+    cipher: NoiseCipher.Function = .chaChaPoly,
+    trust: (trust: NodeTrustConfiguration, now: CurrentClockReadings)? = nil, ephemeral: [UInt8]? = nil
   ) {
     self.trust = trust
     self.cipher = cipher
@@ -106,7 +107,8 @@ package struct SecureStream: ~Copyable {
 
   /// Creates the side that accepts a connection. The side that dials chooses one of the keys, and the handshake.
   package init(
-    responder identity: NodeID, keyring: Keyring, clusterID: String, trust: (trust: Trust, now: Now)? = nil,
+    responder identity: NodeID, keyring: Keyring, clusterID: String,
+    trust: (trust: NodeTrustConfiguration, now: CurrentClockReadings)? = nil,
     ephemeral: [UInt8]? = nil
   ) {
     self.trust = trust
@@ -245,12 +247,12 @@ package struct SecureStream: ~Copyable {
     guard let cipher = NoiseCipher.Function(streamVersion: preamble[4] - (hasIdentity ? Self.identityVersions : 0)),
       cipher.isAvailable
     else {
-      output.append(StreamStatus.noCommonVersion)
+      output.append(HandshakeStatusCode.noCommonVersion)
       return fail(.noCommonVersion, arrival: &arrival)
     }
     let keyID = preamble[5...].reduce(0) { $0 << 8 | UInt32($1) }
     guard let key = keyring.key(keyID) else {
-      output.append(StreamStatus.unknownKey)
+      output.append(HandshakeStatusCode.unknownKey)
       return fail(.unknownKey, arrival: &arrival)
     }
     self.cipher = cipher
@@ -258,11 +260,11 @@ package struct SecureStream: ~Copyable {
       identifying = identityHandshake(.responder, preamble, key: key)
       phase = .identifying
       guard identifying == nil else { return true }
-      output.append(StreamStatus.noIdentity)
+      output.append(HandshakeStatusCode.noIdentity)
       return fail(.closedByPeer, arrival: &arrival)
     }
     guard trust?.trust.policy.isRequired != true else {
-      output.append(StreamStatus.identityRequired)
+      output.append(HandshakeStatusCode.identityRequired)
       return fail(
         .identity("the other process has no identity; start it with --identity and --ca-file"), arrival: &arrival)
     }
@@ -280,7 +282,7 @@ package struct SecureStream: ~Copyable {
     identified = identifying?.result
     switch step {
     case .send(let next):
-      if isFirst { output.append(StreamStatus.accepted) }
+      if isFirst { output.append(HandshakeStatusCode.accepted) }
       Self.append(next, to: &output)
       return true
     case .open(let last):
@@ -300,11 +302,11 @@ package struct SecureStream: ~Copyable {
     _ message: [UInt8], output: inout [UInt8], arrival: inout Arrival?
   ) -> Bool {
     guard let ids = introduced(handshake?.readFirst(message)) else {
-      output.append(StreamStatus.handshakeFailed)
+      output.append(HandshakeStatusCode.handshakeFailed)
       return fail(.wrongCluster, arrival: &arrival)
     }
     guard ids.expected == .unknown || ids.expected == identity else {
-      output.append(StreamStatus.wrongPeer)
+      output.append(HandshakeStatusCode.wrongPeer)
       return fail(.wrongPeer, arrival: &arrival)
     }
     var answer: [UInt8] = []
@@ -313,10 +315,10 @@ package struct SecureStream: ~Copyable {
     answer += news
     defer { Sodium.wipe(&answer) }
     guard let second = handshake?.writeSecond(payload: answer) else {
-      output.append(StreamStatus.handshakeFailed)
+      output.append(HandshakeStatusCode.handshakeFailed)
       return fail(.reset, arrival: &arrival)
     }
-    output.append(StreamStatus.accepted)
+    output.append(HandshakeStatusCode.accepted)
     Self.append(second, to: &output)
     peer = ids.own
     split()
@@ -328,8 +330,8 @@ package struct SecureStream: ~Copyable {
     guard bufferedBytes >= 1 else { return false }
     let status = inbox[consumed]
     consumed += 1
-    guard status == StreamStatus.accepted else {
-      return fail(StreamStatus.failure(status, hasIdentity: trust != nil), arrival: &arrival)
+    guard status == HandshakeStatusCode.accepted else {
+      return fail(HandshakeStatusCode.failure(status, hasIdentity: trust != nil), arrival: &arrival)
     }
     phase = trust == nil ? .awaitingSecond : .identifying
     return true
@@ -407,10 +409,10 @@ package struct SecureStream: ~Copyable {
   }
 
   private func identityHandshake(_ role: NoiseHandshake.Role, _ preamble: [UInt8], key: ClusterKey)
-    -> IdentityHandshake?
+    -> MutualAuthHandshake?
   {
     guard let (trust, now) = trust else { return nil }
-    return IdentityHandshake(
+    return MutualAuthHandshake(
       role, cipher, prologue: preamble + Array(clusterID.utf8), key: key, keyring: keyring, trust: trust,
       expecting: expected, now: now)
   }

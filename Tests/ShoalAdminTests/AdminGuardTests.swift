@@ -4,12 +4,12 @@ import Testing
 struct AdminGuardTests {
   private let token = AdminToken.random()
 
-  private func loopback(_ request: AdminGuard.Request) -> AdminGuard.Refusal? {
-    AdminGuard(isLoopback: true, tokens: AdminTokens(token)).refusal(for: request)
+  private func loopback(_ request: AdminRequestAuthorizer.Request) -> AdminRequestAuthorizer.Refusal? {
+    AdminRequestAuthorizer(isLoopback: true, tokens: AdminTokens(token)).refusal(for: request)
   }
 
-  private func beyond(_ request: AdminGuard.Request) -> AdminGuard.Refusal? {
-    AdminGuard(isLoopback: false, tokens: AdminTokens(token)).refusal(for: request)
+  private func beyond(_ request: AdminRequestAuthorizer.Request) -> AdminRequestAuthorizer.Refusal? {
+    AdminRequestAuthorizer(isLoopback: false, tokens: AdminTokens(token)).refusal(for: request)
   }
 
   @Test(
@@ -32,7 +32,7 @@ struct AdminGuardTests {
 
   @Test("a request from a web page is refused before anything else", arguments: AccessRole.allCases)
   func origin(role: AccessRole) {
-    let request = AdminGuard.Request(
+    let request = AdminRequestAuthorizer.Request(
       role: role, host: "localhost", origin: "http://evil.example", authorization: token.bearer)
     #expect(loopback(request) == .origin)
     #expect(beyond(request) == .origin)

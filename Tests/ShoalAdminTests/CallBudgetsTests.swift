@@ -5,7 +5,7 @@ import Testing
 struct CallBudgetsTests {
   @Test("waits that have used up their budgets leave room for all other calls, and give their places back")
   func budgets() throws {
-    let budgets = CallBudgets(ordinary: 2, connections: 16, logger: LogLines().logger)
+    let budgets = APIConcurrencyLimits(ordinary: 2, connections: 16, logger: LogLines().logger)
     var places = try (0..<8).map { _ in try budgets.admit(.acquireLock) }
     places += try (0..<2).map { _ in try budgets.admit(.awaitChange) }
     let refused = ClientOperation.allCases.filter { operation in

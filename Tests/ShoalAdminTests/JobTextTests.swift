@@ -26,7 +26,7 @@ struct JobTextTests {
       #""\ude00""#, #""\ud83d\u0041""#, #"1,"interval":5"#, "-true", "1e\"", nested(129), nested(100_000),
     ].enumerated().map { Sample(id: $0, text: $1) })
   private func invalid(sample: Sample) {
-    #expect(throws: JobText.Invalid.self) { try JobText(Array(sample.text.utf8)) }
+    #expect(throws: ValidatedJobJSON.Invalid.self) { try ValidatedJobJSON(Array(sample.text.utf8)) }
   }
 
   private struct Sample: CustomTestStringConvertible {
@@ -36,15 +36,15 @@ struct JobTextTests {
   }
 
   @Test("bytes that are not UTF-8 are refused")
-  func encoding() { #expect(throws: JobText.Invalid.self) { try JobText([0x22, 0xFF, 0x22]) } }
+  func encoding() { #expect(throws: ValidatedJobJSON.Invalid.self) { try ValidatedJobJSON([0x22, 0xFF, 0x22]) } }
 
   @Test("a worker gets the bytes that were planned, also in later runs", arguments: [nil, Duration.seconds(5)])
   func kept(interval: Duration?) async throws {
     try await TestCluster.run(members: 1) { cluster in
-      let jobs = JobScheduler("list", on: cluster[0], of: JobText.self)
+      let jobs = JobScheduler("list", on: cluster[0], of: ValidatedJobJSON.self)
       let dispatcher = JobDispatcher(jobs)
       for text in Self.valid {
-        try await jobs.schedule("one", try JobText(Array(text.utf8)), every: interval)
+        try await jobs.schedule("one", try ValidatedJobJSON(Array(text.utf8)), every: interval)
         let taken = try #require(try await dispatcher.take(for: .seconds(60), waiting: .seconds(60)))
         #expect(taken.job.bytes == Array(text.utf8))
         // Planning a repeated job again changes nothing, so its worker keeps it.
@@ -58,7 +58,7 @@ struct JobTextTests {
   func shared() async throws {
     try await TestCluster.run(members: 1) { cluster in
       let typed = JobScheduler("list", on: cluster[0], of: [String: Int].self)
-      let raw = JobScheduler("list", on: cluster[0], of: JobText.self)
+      let raw = JobScheduler("list", on: cluster[0], of: ValidatedJobJSON.self)
       try await typed.schedule("one", ["a": 1], every: .seconds(5))
       let first = try #require(try await JobDispatcher(raw).take(for: .seconds(60), waiting: .seconds(60)))
       #expect(first.job.bytes == Array(#"{"a":1}"#.utf8))

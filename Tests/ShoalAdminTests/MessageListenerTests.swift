@@ -7,7 +7,7 @@ import Testing
 struct MessageListenerTests {
   private static func report(_ number: Int, bytes: Int = 1) -> ReceivedMessageReport {
     ReceivedMessageReport(
-      [UInt8](repeating: 0x61, count: bytes), from: RecordReport.Node(id: "1", name: nil),
+      [UInt8](repeating: 0x61, count: bytes), from: MemberRecordReport.Node(id: "1", name: nil),
       correlation: CorrelationID(high: 0, low: 0), at: UInt64(number))
   }
 

@@ -14,7 +14,7 @@ struct RecordSentencesTests {
         "metadataVersion": 0, "self": \(isSelf)},
         "suspectedHere": false, "statusSince": \(Self.now - 10_000)\(details)}
       """
-    return try ReportCoding.decode(RecordReport.self, from: Data(text.utf8)).sentences(now: Self.now)
+    return try ReportCoding.decode(MemberRecordReport.self, from: Data(text.utf8)).sentences(now: Self.now)
   }
 
   @Test("a healthy member is alive since a time, and nobody has suspected it")

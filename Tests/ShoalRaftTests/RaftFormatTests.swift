@@ -17,11 +17,13 @@ import Testing
   @Test("a torn last write of a log is dropped, and damage before it is an error that leaves the file alone")
   func damage() async throws {
     try await withPath { url in
-      func open() -> LogFile { LogFile(path: url.path, on: SystemDisk()) }
+      func open() -> WriteAheadLogFile { WriteAheadLogFile(path: url.path, on: SystemDisk()) }
       let log = open()
-      for records: [[UInt8]] in [[[1], []], [[2]]] { try log.write(LogChange(records: records, replacesLog: false)) }
+      for records: [[UInt8]] in [[[1], []], [[2]]] {
+        try log.write(ComponentLogAppend(records: records, replacesLog: false))
+      }
       let lastStart = try Data(contentsOf: url).count
-      try log.write(LogChange(records: [[3], [4]], replacesLog: false))
+      try log.write(ComponentLogAppend(records: [[3], [4]], replacesLog: false))
       let whole = try Data(contentsOf: url)
       #expect(try open().load() == [[1], [], [2], [3], [4]])
       for place in whole.indices {
@@ -36,7 +38,7 @@ import Testing
             continue
           }
           #expect(try log.load() == [[1], [], [2]])
-          try log.write(LogChange(records: [[5]], replacesLog: false))
+          try log.write(ComponentLogAppend(records: [[5]], replacesLog: false))
           #expect(try open().load() == [[1], [], [2], [5]])
         }
       }

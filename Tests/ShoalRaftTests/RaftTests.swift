@@ -148,7 +148,7 @@ extension TestCluster {
       #expect(try await learner.propose("first", id: copy, timeout: .seconds(60)) == 1)
       #expect(try await learner.propose("second", id: id.next) == 101)
       #expect(await failure { try await learner.propose("first", id: id) }?.code == .sessionExpired)
-      #expect(try await learner.status().snapshotIndex > 0)
+      #expect(try await learner.status().snapshotIndex > 1)
     }
   }
 
@@ -298,15 +298,28 @@ extension TestCluster {
       #expect(await failure { try await cluster[2].raft(OlderJournal.self).read { _ in 0 } }?.code == .halted)
       #expect(try await cluster.journal(1).propose("b") == 2)
       #expect(cluster.timeline.contains { $0.contains("has halted") })
+      try await cluster.run(for: .seconds(2))
+      #expect(cluster.members.map(\.health.level) == [.degraded, .degraded, .failing])
     }
   }
 
   @Test("two groups that were founded under one name stay apart")
   func twoGroups() async throws {
     try await withJournal(members: 4) {
-      if $0.name == "node-3" { $0.components = [RaftGroup(Journal(), initialVoters: ["node-3"])] }
+      if $0.name == "node-3" { $0.components = [] }
     } test: { cluster in
+      await cluster.crash(3)
+      cluster.partition([3], from: [0, 1, 2])
+      try await cluster.restart(3) {
+        ($0.components, $0.seeds) = ([RaftGroup(Journal(), initialVoters: ["node-3"])], [])
+      }
       try await cluster.journal(3).propose("other")
+      await cluster.crash(3)
+      cluster.heal()
+      try await cluster.restart(3) { [seed = cluster[0].myself.endpoint] in
+        ($0.components, $0.seeds) = ([RaftGroup(Journal(), initialVoters: ["node-3"])], ["\(seed)"])
+      }
+      try await cluster.settle()
       #expect(await failure { try await cluster.journal(0).perform(.addVoter("node-3")) }?.code == .timedOut)
       #expect(try await cluster.journal(3).read(\.lines) == ["other"])
       #expect(cluster.timeline.contains { $0.contains("belongs to another Raft group") })

@@ -12,7 +12,7 @@ struct IdentityHandshakeTests {
   /// What one side has learned in a handshake.
   private struct Side {
     var events: [SecureStream.StreamEvent] = []
-    var result: IdentityHandshake.Result?
+    var result: MutualAuthHandshake.Result?
     var sent: [UInt8] = []
 
     var isOpen: Bool { events.contains { if case .opened = $0 { true } else { false } } }
@@ -21,7 +21,8 @@ struct IdentityHandshakeTests {
 
   /// - Parameter damage: the position of a byte to change, in all bytes of both directions.
   private func shake(
-    _ dialler: Trust?, _ listener: Trust?, at now: Now = TestAuthority.now, expecting: NodeID = .unknown,
+    _ dialler: NodeTrustConfiguration?, _ listener: NodeTrustConfiguration?,
+    at now: CurrentClockReadings = TestAuthority.now, expecting: NodeID = .unknown,
     keyrings: (Keyring, Keyring)? = nil, damage: Int = -1
   ) -> (dialler: Side, listener: Side) {
     var initiator = SecureStream(

@@ -6,14 +6,14 @@ import Testing
 struct PairKeyTests {
   /// The datagrams of one member, which knows some records.
   private final class Member {
-    let pairs: PairKeys
+    let pairs: PairwisePeerKeys
     var sealed: SealedDatagram
-    var records: [Record] = []
+    var records: [MemberRecord] = []
     var id: NodeID { pairs.trust.own.nodeID }
 
     /// - Parameter id: the NodeID that the member claims.
-    init(_ trust: Trust, as id: NodeID? = nil) throws {
-      pairs = PairKeys(trust)
+    init(_ trust: NodeTrustConfiguration, as id: NodeID? = nil) throws {
+      pairs = PairwisePeerKeys(trust)
       sealed = SealedDatagram(
         identity: id ?? trust.own.nodeID, clusterID: "test", keyring: Keyring(try Identities.key()), salt: 1,
         pairs: pairs)
@@ -30,13 +30,13 @@ struct PairKeyTests {
       return Array(output[..<count])
     }
 
-    func open(_ datagram: [UInt8], at now: Now = TestAuthority.now) -> Sealer.Outcome {
+    func open(_ datagram: [UInt8], at now: CurrentClockReadings = TestAuthority.now) -> Sealer.Outcome {
       var bytes = datagram
       let records = records
-      func record(_ handle: UInt64) -> Record? { records.first { $0.id.handle == handle } }
+      func record(_ handle: UInt64) -> MemberRecord? { records.first { $0.id.handle == handle } }
       return unsafe bytes.withUnsafeMutableBytes { buffer in
         let opened = unsafe sealed.open(buffer, now: now, record: record) { handle in
-          record(handle).map { Peer(id: $0.id, salt: 1, isLiving: true, isNeverForgotten: true) }
+          record(handle).map { DatagramSenderInfo(id: $0.id, salt: 1, isLiving: true, isNeverForgotten: true) }
         }
         return switch opened {
         case .message(let id, let range): .message(id, unsafe Array(buffer[range]))

@@ -6,8 +6,8 @@ struct Sealer: ~Copyable {
   var sealed: SealedDatagram
   let id: NodeID
   let salt: UInt64
-  var known: [UInt64: Peer] = [:]
-  var now = Now(monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_000)
+  var known: [UInt64: DatagramSenderInfo] = [:]
+  var now = CurrentClockReadings(monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_000)
 
   init(_ id: NodeID, key: ClusterKey, salt: UInt64 = 1, clusterID: String = "test") {
     self.init(id, keyring: Keyring(key), salt: salt, clusterID: clusterID)
@@ -20,7 +20,7 @@ struct Sealer: ~Copyable {
   }
 
   mutating func knows(_ id: NodeID, salt: UInt64, isLiving: Bool = true, isNeverForgotten: Bool = true) {
-    known[id.handle] = Peer(id: id, salt: salt, isLiving: isLiving, isNeverForgotten: isNeverForgotten)
+    known[id.handle] = DatagramSenderInfo(id: id, salt: salt, isLiving: isLiving, isNeverForgotten: isNeverForgotten)
   }
 
   mutating func seal(_ plaintext: [UInt8], for receiver: NodeID) -> [UInt8] {

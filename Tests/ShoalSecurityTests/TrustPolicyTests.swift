@@ -118,14 +118,14 @@ struct TrustPolicyTests {
 
   @Test("the longest record with an identity fits its limit")
   func longestRecord() throws {
-    let name = String(repeating: "n", count: RecordLimits.nameBytes)
+    let name = String(repeating: "n", count: MemberRecordSizeLimits.nameBytes)
     let trust = try TestAuthority().process(TestAuthority().identity(name, validity: 1 << 34...1 << 34))
-    let tags = ["k": String(repeating: "v", count: RecordLimits.tagBytesWithIdentity - 5)]
-    try RecordLimits.validate(tags, hasIdentity: true)
+    let tags = ["k": String(repeating: "v", count: MemberRecordSizeLimits.tagBytesWithIdentity - 5)]
+    try MemberRecordSizeLimits.validate(tags, hasIdentity: true)
     #expect(throws: ConfigurationError.self) {
-      try RecordLimits.validate(tags.mapValues { $0 + "v" }, hasIdentity: true)
+      try MemberRecordSizeLimits.validate(tags.mapValues { $0 + "v" }, hasIdentity: true)
     }
-    let record = Record(
+    let record = MemberRecord(
       id: Identities.alice, incarnation: 1, seniority: 1 << 40, role: .member, versions: .current, salt: 1,
       endpoint: try #require(Endpoint("[2001:db8::1]:1")), name: name, tags: tags, supersedes: Identities.bob,
       flags: .draining, metadata: MetadataStamp(version: 1 << 32, of: Array(repeating: 0, count: 65_536)),
@@ -135,8 +135,8 @@ struct TrustPolicyTests {
       change: VoterSet.changeLimit - 1, epoch: 1 << 45, size: Quorum.seatLimit,
       names: (1...Quorum.seatLimit).map(UInt64.init), cluster: ClusterUID(1))
     let longest = record.with(reign: TermClaim(epoch: 1 << 45, reason: .forced, seats: seats)).with(origin: 1)
-      .with(cluster: ClusterUID(1)).with(partitions: PartitionSummary(.hasStores, firstEpoch: 1 << 45)).shortened()
-    #expect(longest.body.count <= Record.bodyLimit && longest.reign != nil && longest.credential != nil)
+      .with(cluster: ClusterUID(1)).with(partitions: PartitionMapSummary(.hasStores, firstEpoch: 1 << 45)).shortened()
+    #expect(longest.body.count <= MemberRecord.bodyLimit && longest.reign != nil && longest.credential != nil)
   }
 
   @Test(

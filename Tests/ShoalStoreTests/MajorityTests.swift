@@ -29,7 +29,7 @@ import Testing
     cutOff(2, in: &table)
     let (quick, usual) = (table.call(Self.change(2), at: 0), table.set(3, on: "box/other", at: 0))
     let update = table.call(
-      .update(StoreUpdate(name: "add", argument: [1], isAnsweredByMajority: true)), on: "box/count", at: 1)
+      .update(StoreReadModifyWrite(name: "add", argument: [1], isAnsweredByMajority: true)), on: "box/count", at: 1)
     let time = table.run(for: .seconds(1)) { $0.isDone(quick) && $0.isDone(update) }
     #expect(time.map { $0 < .milliseconds(60) } == true)
     table.run(for: .seconds(1))

@@ -23,7 +23,7 @@ struct RebalancingTests {
       }
     }
 
-    func publish(_ map: PlacementMap, moves: [MoveKey], at member: NodeID) -> Bool { false }
+    func publish(_ map: PlacementMap, moves: [PartitionMoveID], at member: NodeID) -> Bool { false }
     func fail(_ failure: PlacementFailure) {}
     func finished(_ call: UInt64, _ outcome: StoreOutcome) {}
   }

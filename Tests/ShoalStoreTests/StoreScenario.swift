@@ -113,7 +113,7 @@ extension StoreScenario {
   }
 
   private mutating func add() {
-    let update = StoreUpdate(name: "add", argument: [1], isAnsweredByMajority: random.below(4) > 0)
+    let update = StoreReadModifyWrite(name: "add", argument: [1], isAnsweredByMajority: random.below(4) > 0)
     call(.update(update), on: Self.counter, for: .add)
   }
 

@@ -12,7 +12,7 @@ final class Outcomes: PlacementObserver {
 
   subscript(call: UInt64) -> StoreOutcome? { outcomes.withLock { $0[call] } }
 
-  func publish(_ map: PlacementMap, moves: [MoveKey], at member: NodeID) -> Bool { false }
+  func publish(_ map: PlacementMap, moves: [PartitionMoveID], at member: NodeID) -> Bool { false }
   func fail(_ failure: PlacementFailure) { failures.withLock { _ = $0.insert(failure) } }
   func finished(_ call: UInt64, _ outcome: StoreOutcome) { outcomes.withLock { $0[call] = outcome } }
 }

@@ -10,12 +10,12 @@ struct StoreTable {
   /// Keeps the outcomes of calls, and the updates that are to be carried out.
   private final class Listener: StoreObserver {
     private let outcomes = Mutex<[UInt64: StoreOutcome]>([:])
-    private let works = Mutex<[UpdateWork]>([])
+    private let works = Mutex<[EntryUpdateBatch]>([])
 
     func fail(_ failure: PlacementFailure) {}
-    func update(_ work: UpdateWork) { works.withLock { $0.append(work) } }
+    func update(_ work: EntryUpdateBatch) { works.withLock { $0.append(work) } }
     var hasWorks: Bool { works.withLock { !$0.isEmpty } }
-    func takeWorks() -> [UpdateWork] {
+    func takeWorks() -> [EntryUpdateBatch] {
       works.withLock { works in
         defer { works = [] }
         return works
@@ -26,11 +26,11 @@ struct StoreTable {
   }
 
   private struct Member {
-    var stores: Stores
+    var stores: KeyValueStoreEngine
     var node: ComponentContext
     var isRunning = true
 
-    mutating func act(_ body: (inout Stores, inout ComponentContext) -> Void) { body(&stores, &node) }
+    mutating func act(_ body: (inout KeyValueStoreEngine, inout ComponentContext) -> Void) { body(&stores, &node) }
   }
 
   private static let coordinator = NodeID(high: 1, low: 1)
@@ -81,7 +81,7 @@ struct StoreTable {
     node.time = Instant(nanoseconds: Nanoseconds(now))
     node.wallMilliseconds = wallMilliseconds
     node.coordinator = Reign(epoch: 1, coordinator: Self.coordinator, name: "coordinator", reason: .first)
-    var stores = Stores(map: map, configuration, observer: listener, in: node)
+    var stores = KeyValueStoreEngine(map: map, configuration, observer: listener, in: node)
     var records = disks[number].sorted { $0.key.lexicographicallyPrecedes($1.key) }.map {
       (key: $0.key, value: $0.value)
     }
@@ -95,7 +95,7 @@ struct StoreTable {
   ///
   /// - Parameters:
   ///   - side: the members that get the map, on one side of a split; nil for all.
-  ///   - majority: the members of the `MajoritySet`; nil for the holders.
+  ///   - majority: the members of the `WriteQuorumReplicaSet`; nil for the holders.
   ///   - copies: 1 lets a single holder go on alone.
   mutating func place(
     _ holders: [Int], moves: [Int] = [], away: [Int] = [], partitions: Int? = nil, on side: Set<Int>? = nil,
@@ -114,7 +114,7 @@ struct StoreTable {
         away: away.map(id))
       let set = majority ?? holders
       if hasQuorum, set.count > 2 {
-        map.partitions[number].majority = MajoritySet(members: set.map(id), lag: (set.count - 1) / 2)
+        map.partitions[number].majority = WriteQuorumReplicaSet(members: set.map(id), lag: (set.count - 1) / 2)
       }
     }
     for number in members.indices where members[number].isRunning && side?.contains(number) ?? true {
@@ -166,7 +166,7 @@ struct StoreTable {
 
   /// Adds to a value of one byte. Updates that come while others are carried out are carried out together.
   mutating func add(_ change: Int8, on key: EntryKey = "box/key", at number: Int) -> UInt64 {
-    let update = StoreUpdate(name: "add", argument: [UInt8(bitPattern: change)])
+    let update = StoreReadModifyWrite(name: "add", argument: [UInt8(bitPattern: change)])
     return call(.update(update), on: key, at: number)
   }
 
@@ -225,7 +225,7 @@ struct StoreTable {
         value &+= update.argument.first ?? 0
         return [value] + [UInt8](repeating: 0, count: replyLength - 1)
       }
-      let result = UpdateResult(value: [value], life: nil, replies: replies, isChanged: true)
+      let result = EntryUpdateResult(value: [value], life: nil, replies: replies, isChanged: true)
       members[number].act { $0.updated(work.key, ticket: work.ticket, result, in: &$1) }
     }
   }

@@ -215,4 +215,59 @@ import Testing
     #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == ["backup"])
     #expect(try Data(contentsOf: URL(fileURLWithPath: path)) == older)
   }
+
+  @Test(
+    "a backup of durable topics in use has their earlier publications, and consumers skip none of the later ones",
+    .enabled(if: isOptimised))
+  func topicsInUse() async throws {
+    @Sendable func topics(_ mesh: Mesh) -> [DurableTopic<[UInt8]>] {
+      (0..<8).map { DurableTopic("\($0)", on: mesh, of: [UInt8].self) }
+    }
+    try await withStores(3) { [path] cluster in
+      @Sendable func work() async throws {
+        for topic in topics(cluster[0]) {
+          try await topic.publish(Array(repeating: 1, count: 2_000))
+          try await topic.consumer("a").acknowledge(#require(try await topic.consumer("a").fetch()).token)
+        }
+      }
+      for _ in 0..<3 { try await work() }
+      let working = cluster.task { while !Task.isCancelled { try await work() } }
+      cluster.delayLinks(of: 1, by: .milliseconds(20))
+      try await cluster[1].backup(to: path)
+      working.cancel()
+      _ = await working.result
+    }
+    try await withStores(1) { [path] cluster in
+      try await cluster[0].restore(from: path)
+      for topic in topics(cluster[0]) {
+        let status = try #require(try await topic.status())
+        #expect(try await topic.read(limit: 1_000).map(\.offset) == Array(1..<status.offsets.upperBound))
+        try await topic.publish([2])
+        #expect(try await topic.consumer("a").fetch(waiting: .seconds(60))?.isReset == false)
+      }
+    }
+  }
+
+  @Test("while a loss is not acknowledged, a backup replaces no older one")
+  func afterLoss() async throws {
+    try await withStores(3, copies: 1) { [path] cluster in
+      for key in Self.keys { try await cluster[0].store("s").set(key, [1]) }
+      try await cluster[0].backup(to: path)
+      let good = FileManager.default.contents(atPath: path)
+      await cluster.crash(2)
+      try await cluster.wait { cluster[0].health.findings.contains { $0.cause.contains("have restarted") } }
+      await #expect(throws: BackupError.self) { try await cluster[0].backup(to: path) }
+      #expect(FileManager.default.contents(atPath: path) == good)
+      try await cluster[0].backup(to: path + "-2")
+      try await cluster[0].placement.acknowledgeLosses()
+      #expect(try await cluster[0].backup(to: path).entries < Self.keys.count)
+    }
+  }
+
+  @Test("a store's name cannot hide a slash before a combining accent")
+  func hiddenSlash() async throws {
+    try await withStores(1) { cluster in
+      await #expect(throws: StoreError.self) { try await cluster[0].store("a/\u{301}").set("key", [1]) }
+    }
+  }
 }

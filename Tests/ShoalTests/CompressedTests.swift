@@ -67,4 +67,15 @@ struct CompressedTests {
       #expect(try #require(size) < 1_000)
     }
   }
+
+  @Test("an update keeps the fields of a compressed value that its type does not know", arguments: [1, 5_000])
+  func unknownFields(length: Int) throws {
+    struct Page: Codable { var text: String }
+    let serializer = JSONMessageSerializer()
+    let stored = try serializer.encode(Compressed(["text": "old", "note": String(repeating: "n", count: length)]))
+    let former = try serializer.decode(Compressed<Page>.self, from: stored)
+    let next = try serializer.encode(Compressed(Page(text: "new")), inPlaceOf: stored, former)
+    let fields = try serializer.decode(Compressed<[String: String]>.self, from: next).value
+    #expect(fields["text"] == "new" && fields["note"]?.count == length)
+  }
 }

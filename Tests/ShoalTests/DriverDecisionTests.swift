@@ -13,13 +13,13 @@ import Testing
   @Test("a node follows its machine's address, but not through a translator")
   func address() {
     let (first, second) = (Self.endpoint("10.0.0.4:0"), Self.endpoint("10.0.0.44:0"))
-    var direct = AddressWatch()
+    var direct = LocalAddressMonitor()
     direct.begin(from: first)
     let advertised = Self.endpoint("10.0.0.4:7946")
     #expect(direct.verdict(current: nil, advertised: advertised) == .unchanged)
     #expect(direct.verdict(current: first, advertised: advertised) == .unchanged)
     #expect(direct.verdict(current: second, advertised: advertised) == .follow(Self.endpoint("10.0.0.44:7946")))
-    var translated = AddressWatch()
+    var translated = LocalAddressMonitor()
     translated.begin(from: first)
     let outside = Self.endpoint("203.0.113.7:7946")
     #expect(translated.verdict(current: first, advertised: outside) == .unchanged)
@@ -38,10 +38,10 @@ import Testing
 
   @Test("lines that cannot be written are dropped and counted, and nobody waits for them")
   func stalledLog() async {
-    let relay = LogRelay()
+    let relay = BackgroundLogWriter()
     let gate = DispatchSemaphore(value: 0)
     relay.submit { _ in gate.wait() }
-    for _ in 0..<LogRelay.limit + 10 { relay.submit { _ in } }
+    for _ in 0..<BackgroundLogWriter.limit + 10 { relay.submit { _ in } }
     #expect(relay.dropped == 11)
     let lost = Mutex<UInt64>(0)
     gate.signal()

@@ -1,6 +1,7 @@
 import Shoal
 import ShoalRecipes
 import ShoalTesting
+import Synchronization
 import TestSupport
 import Testing
 
@@ -178,6 +179,74 @@ import Testing
       for _ in 0..<3 { try await topic.publish(longest) }
       let read = try await DurableTopic("log", on: cluster[1], of: Int.self).read()
       #expect(read.count == 2 && (try? read[0].value) == nil)
+    }
+  }
+
+  @Test("living workers keep their leases, so each slow task runs once; a crashed worker's batch returns")
+  func renewal() async throws {
+    try await withTopic { cluster, topic in
+      for _ in 0..<200 { try await topic.publish([1]) }
+      let runs = Mutex<[UInt64]>([])
+      for member in 0..<3 {
+        cluster.task(on: member) { mesh in
+          try await DurableTopic("log", on: mesh, of: [UInt8].self).consumer("a").run { batch in
+            for publication in batch.publications {
+              try await mesh.clock.sleep(for: .seconds(1))
+              runs.withLock { $0.append(publication.offset) }
+            }
+          }
+        }
+      }
+      try await cluster.run(for: .seconds(300))
+      #expect(runs.withLock(\.self) == Array(1...200))
+
+      let consumer = topic.consumer("b")
+      let token = try #require(try await consumer.fetch()).token
+      for _ in 0..<3 {
+        try await cluster.run(for: .seconds(20))
+        #expect(try await consumer.renew(token))
+        #expect(try await consumer.fetch() == nil)
+      }
+      let again = try #require(try await consumer.fetch(waiting: .seconds(40)))
+      #expect(try await !consumer.renew(token))
+      #expect(try await consumer.renew(again.token))
+      try await consumer.release(again.token)
+      #expect(try await !consumer.renew(again.token))
+      #expect(offsets(try await consumer.fetch()) == Array(1...100))
+    }
+  }
+
+  @Test("only the publication that fails by itself moves to the dead-letter topic, after its attempts")
+  func deadLetters() async throws {
+    try await withTopic { cluster, topic in
+      for byte: UInt8 in 1...5 { try await topic.publish([byte]) }
+      var (consumer, batches) = (topic.consumer("a"), [[UInt64]]())
+      (consumer.deadLetterTopic, consumer.maxAttempts) = ("dead", 2)
+      while batches.count < 20, let batch = try await consumer.fetch() {
+        batches.append(batch.publications.map(\.offset))
+        if batches.last?.contains(3) == true {
+          try await consumer.release(batch.token)
+        } else {
+          try await consumer.acknowledge(batch.token)
+        }
+      }
+      #expect(batches == [[1, 2, 3, 4, 5], [1], [2], [3], [3], [4], [5]])
+      #expect(try await DurableTopic("dead", on: cluster[1], of: [UInt8].self).read().map(\.bytes) == [[3]])
+      consumer.deadLetterTopic = "log"
+      let looping = consumer
+      await #expect(throws: StoreError.self) { _ = try await looping.fetch() }
+    }
+  }
+
+  @Test("a full store still lets consumers fetch and acknowledge, and grants locks")
+  func fullStore() async throws {
+    try await TestCluster.run(members: 1, configure: { $0.placement?.storeMemoryLimit = 64 << 10 }) { cluster in
+      let topic = DurableTopic("log", on: cluster[0], of: [UInt8].self)
+      try await topic.publish([1])
+      var count = 0
+      while (try? await cluster[0].store("s").set("\(count)", [])) != nil { count += 1 }
+      try await topic.consumer("a").acknowledge(#require(try await topic.consumer("a").fetch()).token)
+      #expect(try await ClusterLock("report", on: cluster[0]).withLock { _ in true })
     }
   }
 }

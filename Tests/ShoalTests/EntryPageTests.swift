@@ -49,7 +49,7 @@ import Testing
     try await withStores(2) { cluster in
       let (store, keys) = (cluster[0].store("s"), (0..<300).map { "\($0)" } + Self.twins)
       for key in keys { try await store.set(key, []) }
-      let listing = EntryListing(of: store, under: "") { _ in (digest: (), bytes: 0) }
+      let listing = StoreEntryPaginator(of: store, under: "") { _ in (digest: (), bytes: 0) }
       var listed: [[UInt8]] = []
       var token: String?
       repeat {

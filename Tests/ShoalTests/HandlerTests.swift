@@ -24,13 +24,13 @@ struct HandlerTests {
       ("Swift.Dictionary<Swift.String, Shop.Quote>", "Dictionary<String, Quote>"),
       ("(extension in Shop):Swift.Array<Swift.Int>.Page", "Array<Int>.Page"), ("Quote", "Quote"),
     ])
-  func portableNames(reflected: String, name: String) { #expect(MessageName.portable(reflected) == name) }
+  func portableNames(reflected: String, name: String) { #expect(MessageTypeName.portable(reflected) == name) }
 
   @Test("private and generic types have names, and a type may state its own")
   func names() {
-    #expect(MessageName.of(Secret.self) == "Secret")
-    #expect(MessageName.of(Page<Secret>.Line.self) == "Page<Secret>.Line")
-    #expect(MessageName.of(Quote.self) == "shop.quote")
+    #expect(MessageTypeName.of(Secret.self) == "Secret")
+    #expect(MessageTypeName.of(Page<Secret>.Line.self) == "Page<Secret>.Line")
+    #expect(MessageTypeName.of(Quote.self) == "shop.quote")
   }
 
   @Test(

@@ -6,9 +6,9 @@ import Testing
 /// The report of a member about its cluster's health, from plain facts.
 struct HealthTests {
   private static func health(
-    _ change: (inout HealthFacts) -> Void, keys changeKeys: (inout PartitionFacts) -> Void = { _ in }
+    _ change: (inout ClusterHealthInputs) -> Void, keys changeKeys: (inout PartitionFacts) -> Void = { _ in }
   ) -> ClusterHealth {
-    var (facts, keys) = (HealthFacts(name: "db-1"), PartitionFacts(partitions: 256, copies: 2))
+    var (facts, keys) = (ClusterHealthInputs(name: "db-1"), PartitionFacts(partitions: 256, copies: 2))
     (facts.living, facts.quorum, keys.byteLimit) = (5, .init(size: 3, missing: []), 1_000)
     change(&facts)
     changeKeys(&keys)

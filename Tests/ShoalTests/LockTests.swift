@@ -177,12 +177,12 @@ import Testing
     }
   }
 
-  @Test("a lock throws where the members have no more room")
+  @Test("a lock throws where the members have no more room, even in the reserve for locks")
   func full() async throws {
     try await withStores(3, copies: 3) {
       $0.placement?.storeMemoryLimit = 100_000
     } test: { cluster in
-      let fill = cluster[0].store("fill")
+      let fill = cluster[0].store("locks")
       var error: StoreError?
       for number in 0..<10_000 where error == nil {
         do throws(StoreError) { try await fill.set("\(number)", []) } catch let refusal { error = refusal }

@@ -5,7 +5,7 @@ import Testing
 struct MemberLogSummaryTests {
   @Test("a hundred members that join at once are told in a few lines, and later ones have lines of their own again")
   func crowd() {
-    var news = MemberLogSummary()
+    var news = MassEventLogSummarizer()
     func at(_ seconds: UInt64) -> Instant { Instant(nanoseconds: .seconds(seconds)) }
     let told = (0..<120).filter { news.admit("member joined", about: "n\($0)", at: at(1)) }
     #expect(told == Array(0..<5))

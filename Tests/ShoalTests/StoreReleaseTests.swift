@@ -213,4 +213,51 @@ import Testing
       #expect(await changes.next() == .removed("mail"))
     }
   }
+
+  @Test(
+    "elements of an array keep their unknown fields when the array changes, and a new element gets none",
+    arguments: [
+      (#"[{"a":1,"b":1,"x":1}]"#, #"[{"a":1,"b":1}]"#, #"[{"a":1,"b":2}]"#, #"[{"a":1,"b":2,"x":1}]"#),
+      (
+        #"[{"a":1,"x":1},{"a":2,"x":2}]"#, #"[{"a":1},{"a":2}]"#, #"[{"a":3},{"a":2}]"#,
+        #"[{"a":3},{"a":2,"x":2}]"#
+      ),
+      (#"[{"a":1,"x":1},{"a":2,"x":2}]"#, #"[{"a":1},{"a":2}]"#, #"[{"a":2},{"a":3}]"#, #"[{"a":2,"x":2},{"a":3}]"#),
+      (#"[{"a":1,"x":1},{"a":2,"x":2}]"#, #"[{"a":2},{"a":1}]"#, #"[{"a":1}]"#, #"[{"a":1,"x":1}]"#),
+      (
+        #"[{"a":1,"x":1},{"a":1}]"#, #"[{"a":1},{"a":1}]"#, #"[{"a":0},{"a":1},{"a":1}]"#,
+        #"[{"a":0},{"a":1,"x":1},{"a":1}]"#
+      ),
+      (
+        #"[{"id":1,"a":1,"x":1}]"#, #"[{"id":1,"a":1}]"#, #"[{"id":2,"a":1},{"id":1,"a":5}]"#,
+        #"[{"id":2,"a":1},{"id":1,"a":5,"x":1}]"#
+      ),
+      (
+        #"["k",{"a":1,"x":1},"l",{"a":1}]"#, #"["l",{"a":1},"k",{"a":1}]"#, #"["l",{"a":1},"k",{"a":2}]"#,
+        #"["l",{"a":1},"k",{"a":2,"x":1}]"#
+      ),
+      (
+        #"{"l":[{"n":0,"m":[{"a":1,"x":1}]}]}"#, #"{"l":[{"n":0,"m":[{"a":1}]}]}"#,
+        #"{"l":[{"n":0,"m":[{"a":1},{"a":2}]}]}"#,
+        #"{"l":[{"n":0,"m":[{"a":1,"x":1},{"a":2}]}]}"#
+      ),
+    ])
+  func arrays(stored: String, known: String, next: String, expected: String) throws {
+    let whole = try #require(UnknownFields(in: Array(stored.utf8), known: Array(known.utf8))).added(
+      to: Array(next.utf8))
+    #expect(JSONFields.isEqual(whole[...], ArraySlice(expected.utf8)), "\(String(decoding: whole, as: UTF8.self))")
+  }
+
+  @Test("a checksum ignores order, tells values and their places apart, and is nil for damaged JSON")
+  func checksums() {
+    func checksum(_ text: String) -> UInt64? { UnknownFields.checksum(ofJSON: Array(text.utf8)) }
+    #expect(checksum(#"{"a":[1,2],"b":"x,\"]"}"#) == checksum(#"{ "b": "x,\"]", "a": [2, 1] }"#))
+    let different = [
+      #"{"a":70,"b":30}"#, #"{"a":30,"b":70}"#, #"{"a":"70","b":30}"#, "{}", "[]", "[[]]", "[1,1]", "[1]", "[[1],1]",
+    ]
+    #expect(Set(different.compactMap(checksum)).count == different.count)
+    for text in ["", "7", "[", #"{"a"#, "[}", "[]x", "[,]", String(repeating: "[", count: 100_000)] {
+      #expect(checksum(text) == nil)
+    }
+  }
 }

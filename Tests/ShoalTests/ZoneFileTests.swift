@@ -25,7 +25,7 @@ struct ZoneFileTests {
 
   @Test("listed changes come first, and the rule follows them")
   func changes() throws {
-    let zone = try #require(ZoneFile(bytes: file(rule: "<+0545>-5:45")))
+    let zone = try #require(TimeZoneRulesFile(bytes: file(rule: "<+0545>-5:45")))
     #expect([-1, 999, 1_000, 1_999, 2_000, 1 << 40].map(zone.offset) == [0, 0, 3_600, 3_600, 20_700, 20_700])
   }
 
@@ -44,7 +44,7 @@ struct ZoneFileTests {
       ("EST5EDT,0/0,J365/25", "2027-01-01T05:00", -240, -240),
     ])
   func rules(rule: String, change: String, minutesBefore: Int, minutesAfter: Int) throws {
-    let (zone, change) = (try #require(ZoneFile(bytes: file(rule: rule))), try moment(change))
+    let (zone, change) = (try #require(TimeZoneRulesFile(bytes: file(rule: rule))), try moment(change))
     #expect([change - 1, change].map(zone.offset) == [minutesBefore * 60, minutesAfter * 60])
   }
 
@@ -52,10 +52,10 @@ struct ZoneFileTests {
   func damage() {
     let bytes = file(rule: "CET-1CEST,M3.5.0,M10.5.0/3")
     for place in bytes.indices {
-      #expect(ZoneFile(bytes: Array(bytes[..<place])) == nil)
+      #expect(TimeZoneRulesFile(bytes: Array(bytes[..<place])) == nil)
       var damaged = bytes
       damaged[place] ^= 0xFF
-      _ = ZoneFile(bytes: damaged)?.offset(at: 1_800_000_000)
+      _ = TimeZoneRulesFile(bytes: damaged)?.offset(at: 1_800_000_000)
     }
   }
 

@@ -58,7 +58,7 @@ protocol Cluster: AnyObject {
   func timeToOneView(lasting calm: Duration, limit: Duration) throws -> Duration?
   /// When each member got its present view, counted from the beginning of the last wait for one view. The curve is empty
   /// while views differ.
-  var viewCurve: Curve { get }
+  var viewCurve: ConvergenceCurve { get }
   /// When other members suspected a crashed or paused member, and declared it dead.
   func verdicts(on name: String) -> Verdicts
   /// How the published updates have spread; waits for `limit` at most until all members know all of them.
@@ -103,8 +103,8 @@ struct JoinProgress {
   }
 
   /// The curve reaches 100 % when all members have one view, since full lists may still differ in their records.
-  func curve(of nodes: Int, oneViewAfter end: Duration?) -> Curve {
-    Curve(times: times + (end.map { Array(repeating: $0, count: nodes - times.count) } ?? []), of: nodes)
+  func curve(of nodes: Int, oneViewAfter end: Duration?) -> ConvergenceCurve {
+    ConvergenceCurve(times: times + (end.map { Array(repeating: $0, count: nodes - times.count) } ?? []), of: nodes)
   }
 }
 

@@ -5,7 +5,8 @@ import ShoalCore
 extension Mesh {
   /// The bytes that this member has sent, with the IPv4 and UDP headers of its datagrams.
   var sentBytes: Double {
-    counter("datagrams_written") * Double(DatagramLimits.headerBytes) + counter("datagram_bytes_written") + streamBytes
+    counter("datagrams_written") * Double(DatagramOverheadBytes.headerBytes) + counter("datagram_bytes_written")
+      + streamBytes
   }
 
   /// The bytes that this member has sent on streams, with handshakes and encryption, and without TCP headers.

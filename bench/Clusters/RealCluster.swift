@@ -166,7 +166,8 @@ final class RealCluster: Cluster {
 
   func form() throws {
     guard try converge(over: .zero, limit: Self.limit) != nil else {
-      throw StepFailure("After \(Text.time(Self.limit)) there was not yet one view of \(running.count) nodes.")
+      throw StepFailure(
+        "After \(ChartTextFormatter.time(Self.limit)) there was not yet one view of \(running.count) nodes.")
     }
     // Within twenty probe periods, all updates of the joins have spread.
     run(for: plan.configuration.detection.probeInterval * 20)
@@ -195,11 +196,11 @@ final class RealCluster: Cluster {
     return nil
   }
 
-  var viewCurve: Curve {
+  var viewCurve: ConvergenceCurve {
     let times = (recorder?.viewChanges ?? []).map {
       Machine.duration(from: viewsAwaitedSince, to: max(viewsAwaitedSince, $0))
     }
-    return Curve(times: recorder?.oneView == nil ? [] : times, of: times.count)
+    return ConvergenceCurve(times: recorder?.oneView == nil ? [] : times, of: times.count)
   }
 
   // MARK: Faults

@@ -26,7 +26,7 @@ final class Recorder: Sendable {
   }
 
   private struct Update {
-    let claim: ShoalCore.Update.Claim
+    let claim: ShoalCore.MembershipUpdate.Claim
     let since: UInt64
     var copies = 0
     var knowers: Set<Int> = []
@@ -43,7 +43,7 @@ final class Recorder: Sendable {
     var updates: [Update] = []
     /// Members that have crashed or stood still. Declaring them dead is no error.
     var afflicted: Set<String> = []
-    var falseDeaths: Set<ShoalCore.Update.Claim> = []
+    var falseDeaths: Set<ShoalCore.MembershipUpdate.Claim> = []
   }
 
   private let state = Mutex(State())
@@ -69,7 +69,7 @@ final class Recorder: Sendable {
   }
 
   func watchUpdate(of id: NodeID, incarnation: UInt64) {
-    let claim = ShoalCore.Update.Claim(id: id, incarnation: incarnation)
+    let claim = ShoalCore.MembershipUpdate.Claim(id: id, incarnation: incarnation)
     state.withLock { $0.updates.append(Update(claim: claim, since: Machine.now)) }
   }
 
@@ -123,7 +123,7 @@ final class Recorder: Sendable {
 
   // MARK: Reports of members
 
-  fileprivate func stepped(_ number: Int, _ events: [Event], _ engine: borrowing Engine) {
+  fileprivate func stepped(_ number: Int, _ events: [MembershipEngineEvent], _ engine: borrowing Engine) {
     let (fingerprint, own) = (engine.fingerprint, engine.myself.id)
     state.withLock { state in
       if state.nodes[number].fingerprint != fingerprint {
@@ -151,11 +151,11 @@ final class Recorder: Sendable {
     state.unsuspected.removeAll { $0 == name }
   }
 
-  private static func take(_ event: Event, of number: Int, own: NodeID, in state: inout State) {
+  private static func take(_ event: MembershipEngineEvent, of number: Int, own: NodeID, in state: inout State) {
     switch event {
     case .died(let member):
       if !state.afflicted.contains(member.name) {
-        state.falseDeaths.insert(ShoalCore.Update.Claim(id: member.id, incarnation: member.incarnation))
+        state.falseDeaths.insert(ShoalCore.MembershipUpdate.Claim(id: member.id, incarnation: member.incarnation))
       }
       // When a port refuses connections, a member is suspected and declared dead at the same moment.
       noteSuspicion(of: member.name, in: &state)
@@ -178,7 +178,7 @@ final class Recorder: Sendable {
   /// Whether copies of an update are counted, for which all datagrams and frames have to be searched.
   fileprivate var countsCopies: Bool { state.withLock { !$0.updates.isEmpty } }
 
-  fileprivate func sends(_ claims: [ShoalCore.Update.Claim]) {
+  fileprivate func sends(_ claims: [ShoalCore.MembershipUpdate.Claim]) {
     state.withLock { state in
       for place in state.updates.indices where claims.contains(state.updates[place].claim) {
         state.updates[place].copies += 1
@@ -197,18 +197,20 @@ final class NodeObserver: DriverObserver {
     self.number = number
   }
 
-  func stepped(_ events: [Event], _ engine: borrowing Engine) { recorder.stepped(number, events, engine) }
+  func stepped(_ events: [MembershipEngineEvent], _ engine: borrowing Engine) {
+    recorder.stepped(number, events, engine)
+  }
 
   func sends(datagram: RawSpan) {
     guard recorder.countsCopies else { return }
-    var claims: [Update.Claim] = []
+    var claims: [MembershipUpdate.Claim] = []
     PiggybackedUpdates.forEachClaim(inDatagram: datagram) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 
   func sends(frame: RawSpan) {
     guard recorder.countsCopies else { return }
-    var claims: [Update.Claim] = []
+    var claims: [MembershipUpdate.Claim] = []
     PiggybackedUpdates.forEachClaim(inFrame: frame) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }

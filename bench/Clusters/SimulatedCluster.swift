@@ -35,7 +35,7 @@ final class SimulatedCluster: Cluster {
     random = PRNG(seed: StableHash.combine(seed, 0x62656E6368))
   }
 
-  var measured: Measurement { world.measurement ?? Measurement() }
+  var measured: SimulationMeasurements { world.measurement ?? SimulationMeasurements() }
 
   func run(for duration: Duration) {
     guard let onChange else { return world.run(for: duration) }
@@ -168,7 +168,7 @@ final class SimulatedCluster: Cluster {
     for name in names { if let node = world.node(named: name) { world.measurement?.afflicted.insert(node.index) } }
   }
 
-  private func watch(of name: String) -> MemberWatch? { places[name].map { measured.members[$0] } }
+  private func watch(of name: String) -> FailureDetectionTimings? { places[name].map { measured.members[$0] } }
 
   func waitUntilGone(_ name: String, limit: Duration) -> Duration? {
     guard let place = places[name] else { return nil }
@@ -187,9 +187,9 @@ final class SimulatedCluster: Cluster {
     return nil
   }
 
-  var viewCurve: Curve {
+  var viewCurve: ConvergenceCurve {
     let times = world.lastViewChanges.map { max(.zero, $0.time - viewsAwaitedSince) }
-    return Curve(times: world.isOneView ? times : [], of: times.count)
+    return ConvergenceCurve(times: world.isOneView ? times : [], of: times.count)
   }
 
   func verdicts(on name: String) -> Verdicts {

@@ -95,7 +95,8 @@ struct MessageCommand: ParsableCommand {
       for time in try cluster.broadcasts(Int(40 * seconds) + 5, bytes: smallBytes) { samples.add(metric, time) }
     }
     return Report(
-      "message", command: "message --rounds \(rounds) --duration \(Text.plain(seconds)) --beside \(rival)",
+      "message",
+      command: "message --rounds \(rounds) --duration \(ChartTextFormatter.plain(seconds)) --beside \(rival)",
       transport: .loopback,
       nodes: 2,
       runs: rounds, figures: metrics(beside: rival).map { ($0, samples.figures(of: $0)) })

@@ -28,7 +28,8 @@ enum MessageRival: String, ExpressibleByArgument, CaseIterable {
 
   /// Runs the rival's program, which measures each of `count` figures for `seconds`.
   func measure(_ count: Int, seconds: Double) throws -> [Double] {
-    let child = try Children.run(program.path, [Text.plain(seconds), Self.certificate, Self.key], label: rawValue)
+    let child = try Children.run(
+      program.path, [ChartTextFormatter.plain(seconds), Self.certificate, Self.key], label: rawValue)
     guard let values = try? JSONDecoder().decode([Double].self, from: child.output), values.count == count else {
       throw StepFailure("'\(program.path)' has failed: \(child.errors)")
     }

@@ -25,12 +25,12 @@ extension MicroOperation {
 
   private static let crowd = Crowd(count: 64)
 
-  private static func ping(carrying count: Int) -> (header: DatagramHeader, news: [Update]) {
+  private static func ping(carrying count: Int) -> (header: DatagramHeader, news: [MembershipUpdate]) {
     let header = DatagramHeader(type: .ping, sequence: 1, age: 255, fingerprint: 2, coordinationFingerprint: 3)
     return (header, crowd.members.prefix(count).map { .alive($0) })
   }
 
-  private static func write(_ header: DatagramHeader, _ news: [Update], to bytes: inout [UInt8]) {
+  private static func write(_ header: DatagramHeader, _ news: [MembershipUpdate], to bytes: inout [UInt8]) {
     header.write(to: &bytes)
     for update in news { bytes.writeField(FieldTag.update) { update.write(to: &$0) } }
   }
@@ -46,7 +46,7 @@ extension MicroOperation {
         guard try DatagramHeader(from: &reader) == header else { return }
         var found = 0
         while let field = try reader.nextField() {
-          guard case .alive = try Update(from: field.bytes) else { return }
+          guard case .alive = try MembershipUpdate(from: field.bytes) else { return }
           found += 1
         }
         if found == count { successes += 1 }
@@ -89,7 +89,7 @@ extension MicroOperation {
     let key = try ClusterKey.generate()
     let sender = MicroSealer(crowd.seed, key: key)
     let receiver = MicroSealer(crowd.newcomer, key: key)
-    let peer = Peer(id: crowd.seed.id, salt: crowd.seed.salt, isLiving: true, isNeverForgotten: true)
+    let peer = DatagramSenderInfo(id: crowd.seed.id, salt: crowd.seed.salt, isLiving: true, isNeverForgotten: true)
     var plaintext: [UInt8] = []
     write(ping(carrying: 0).header, [], to: &plaintext)
     var packets = PacketStore()

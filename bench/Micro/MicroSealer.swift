@@ -5,9 +5,10 @@ import ShoalSecurity
 /// Encrypts and decrypts the datagrams of one process. A class, so that the steps of a measurement can share it.
 final class MicroSealer {
   private var sealed: SealedDatagram
-  private let now = Now(monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_700_000_000_000)
+  private let now = CurrentClockReadings(
+    monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_700_000_000_000)
 
-  init(_ record: Record, key: ClusterKey) {
+  init(_ record: MemberRecord, key: ClusterKey) {
     sealed = SealedDatagram(identity: record.id, clusterID: "bench", key: key, salt: record.salt)
   }
 
@@ -19,7 +20,7 @@ final class MicroSealer {
   /// Decrypts a datagram in place. Returns the sender and the range of the plaintext; nil for a datagram that is
   /// invalid or has no message.
   func open(
-    _ datagram: UnsafeMutableRawBufferPointer, known: (UInt64) -> Peer?
+    _ datagram: UnsafeMutableRawBufferPointer, known: (UInt64) -> DatagramSenderInfo?
   ) -> (sender: NodeID, range: Range<Int>)? {
     guard case .message(let sender, let range) = unsafe sealed.open(datagram, now: now, known: known) else {
       return nil

@@ -62,7 +62,7 @@ struct NetworkOptions: ParsableArguments, Sendable {
   /// The network in words: its latency, loss and bandwidth.
   var facts: [String] {
     let (shortest, longest) = (conditions.latency, conditions.latency + conditions.jitter)
-    let lost = "\(Text.number(loss * 100)) % loss\(lossPattern == .bursts ? " in bursts" : "")"
+    let lost = "\(ChartTextFormatter.number(loss * 100)) % loss\(lossPattern == .bursts ? " in bursts" : "")"
     return [
       "latency \(Quantity.text(shortest))\(Quantity.text(longest) != Quantity.text(shortest) ? " to \(Quantity.text(longest))" : "")",
       loss > 0 ? lost : "no loss",

@@ -32,7 +32,7 @@ struct PictureFiles: ParsableArguments, Sendable {
   func begin() throws { for path in paths { try Terminal.checkWritable(path) } }
 
   /// Writes the files that were asked for. The others are not made.
-  func write(page: () throws -> Page, image: () -> String, samples: () -> String) throws {
+  func write(page: () throws -> HTMLReportPage, image: () -> String, samples: () -> String) throws {
     if let html { try Terminal.write(Data(try page().html().utf8), to: html) }
     if let svg { try Terminal.write(Data(image().utf8), to: svg) }
     if let csv { try Terminal.write(Data(samples().utf8), to: csv) }

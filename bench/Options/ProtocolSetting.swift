@@ -125,7 +125,7 @@ extension Bool: SettingValue {
 
 extension CoordinatorPolicy: SettingValue {
   fileprivate static func read(_ text: String) throws -> Self {
-    guard let option = PolicyOption(argument: text) else {
+    guard let option = CoordinatorPolicyOption(argument: text) else {
       throw ValidationError("write oldest, highestID, lowestID or rendezvous=KEY")
     }
     return option.policy

@@ -28,12 +28,12 @@ enum Quantity {
     return Double(match.1).flatMap { number in units[String(match.2)].map { number * $0 } }
   }
 
-  static func text(_ duration: Duration) -> String { Text.short(duration / .seconds(1), unit: "s") }
+  static func text(_ duration: Duration) -> String { ChartTextFormatter.short(duration / .seconds(1), unit: "s") }
 
   static func text(bytesPerSecond: Int) -> String {
     let bits = Double(bytesPerSecond) * 8
     let (size, prefix) = [(1e9, "G"), (1e6, "M")].first { bits >= $0.0 } ?? (1e3, "k")
-    return "\(Text.number(bits / size)) \(prefix)bit/s"
+    return "\(ChartTextFormatter.number(bits / size)) \(prefix)bit/s"
   }
 }
 #endif

@@ -1,6 +1,7 @@
 #if Tools
 import ArgumentParser
 import Foundation
+import Shoal
 import ShoalCharts
 import ShoalCore
 
@@ -100,7 +101,7 @@ struct RegionOptions: ParsableArguments, Sendable {
     guard let latencies = topology?.regionLatencies else { return facts }
     let (shortest, longest) = (Quantity.text(latencies.lowerBound), Quantity.text(latencies.upperBound))
     facts.insert("\(sizes.count) regions, \(shortest == longest ? "" : "\(shortest) to ")\(longest) apart", at: 0)
-    return facts + (regionLoss > 0 ? ["\(Text.number(regionLoss * 100)) % loss between regions"] : [])
+    return facts + (regionLoss > 0 ? ["\(ChartTextFormatter.number(regionLoss * 100)) % loss between regions"] : [])
   }
 }
 
@@ -110,10 +111,11 @@ struct TopologyFile: Sendable {
   let rows: [(name: String, members: Int, latencies: [Duration])]
 
   init(_ path: String) throws {
-    guard let text = try? String(contentsOfFile: path, encoding: .utf8) else {
-      throw ValidationError("the file cannot be read as text; check its path")
+    let text: String
+    do { text = try TextFile.read(path) } catch {
+      throw ValidationError("the file cannot be read: \(FileErrorFormatter.reason(for: error))")
     }
-    let lines = text.trimmingPrefix("\u{FEFF}").split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
       .map { $0.prefix { $0 != "#" }.split(whereSeparator: \.isWhitespace).map(String.init) }
       .enumerated().filter { !$1.isEmpty }
     guard !lines.isEmpty else { throw ValidationError("the file names no region; write lines as: eu-west 30 0 40ms") }

@@ -10,7 +10,7 @@ struct BeliefMatrix {
   private static let groups = 100
   /// Number of frames at equal distances in time, and of further frames at equal distances in the list of changes.
   private static let (evenFrames, busyFrames) = (60, 140)
-  /// The state of all cells in the row of a member that does not run. Other states are values of `Recording.Belief`.
+  /// The state of all cells in the row of a member that does not run. Other states are values of `SimulationRecording.Belief`.
   private static let stopped: UInt8 = 6
   private static let stateCount = 8
 
@@ -32,7 +32,7 @@ struct BeliefMatrix {
   /// The cells of the picture in its last frame.
   private var shown: [UInt8]
 
-  static func picture(of recording: Recording, length: Double) -> Pictures.Matrix {
+  static func picture(of recording: SimulationRecording, length: Double) -> InteractiveChartData.Matrix {
     let changes = recording.changes
     let busy = changes.isEmpty ? [] : (1...busyFrames).map { changes[($0 * changes.count - 1) / busyFrames].time }
     let times = Set((0...evenFrames).map { length * Double($0) / Double(evenFrames) } + busy).sorted()
@@ -46,10 +46,10 @@ struct BeliefMatrix {
     }
     // The page opens in the middle of the action.
     let first = busy.isEmpty ? 0 : times.firstIndex(of: busy[busyFrames * 2 / 5]) ?? 0
-    return Pictures.Matrix(labels: matrix.labels, groupSize: matrix.groupSize, frames: frames, first: first)
+    return InteractiveChartData.Matrix(labels: matrix.labels, groupSize: matrix.groupSize, frames: frames, first: first)
   }
 
-  private init(_ recording: Recording) {
+  private init(_ recording: SimulationRecording) {
     let sides = Self.sides(of: recording)
     let names = sides.flatMap(\.self)
     let places = Dictionary(uniqueKeysWithValues: names.enumerated().map { ($1, $0) })
@@ -72,7 +72,7 @@ struct BeliefMatrix {
     for row in 0..<size {
       for column in 0..<size {
         if running[row] >= 0 {
-          cells[row * size + column] = (running[column] >= 0 ? Recording.Belief.alive : .unknown).rawValue
+          cells[row * size + column] = (running[column] >= 0 ? SimulationRecording.Belief.alive : .unknown).rawValue
         }
         counts[countIndex(row, column)] += 1
       }
@@ -81,7 +81,7 @@ struct BeliefMatrix {
 
   /// The names of all members in two parts: those that the first member never held dead, and the others. So each side
   /// of a network partition is one block of the picture.
-  private static func sides(of recording: Recording) -> [[String]] {
+  private static func sides(of recording: SimulationRecording) -> [[String]] {
     var (dead, seen) = (Set<String>(), Set<String>())
     for case .believes(0, let subject, .dead) in recording.changes.lazy.map(\.change) {
       dead.insert(recording.names[Int(subject)])
@@ -92,7 +92,7 @@ struct BeliefMatrix {
 
   // MARK: Changes
 
-  private mutating func apply(_ change: Recording.Change) {
+  private mutating func apply(_ change: SimulationRecording.Change) {
     switch change {
     case .started(let process): replace(member[Int(process)], by: process)
     case .ended(let process): if running[member[Int(process)]] == process { replace(member[Int(process)], by: -1) }
@@ -112,7 +112,7 @@ struct BeliefMatrix {
     running[member] = process
     for row in 0..<size { mistakes[row] += mistake(row, member) }
     for column in 0..<size {
-      set(member, column, to: process < 0 ? Self.stopped : Recording.Belief.unknown.rawValue)
+      set(member, column, to: process < 0 ? Self.stopped : SimulationRecording.Belief.unknown.rawValue)
       processes[member * size + column] = -1
     }
     mistakes[member] = running.count { $0 >= 0 }
@@ -121,7 +121,7 @@ struct BeliefMatrix {
   /// 1 if a cell is wrong about whether its member runs, and 0 if it is right.
   private func mistake(_ row: Int, _ column: Int) -> Int {
     let isHeldLiving =
-      switch Recording.Belief(rawValue: cells[row * size + column]) {
+      switch SimulationRecording.Belief(rawValue: cells[row * size + column]) {
       case .alive, .suspect, .updated: true
       case .unknown, .dead, .left, nil: false
       }
@@ -140,7 +140,7 @@ struct BeliefMatrix {
 
   // MARK: Frames
 
-  private mutating func frame(at time: Double) -> Pictures.Matrix.Frame {
+  private mutating func frame(at time: Double) -> InteractiveChartData.Matrix.Frame {
     var (changes, last) = ([Int](), 0)
     for place in shown.indices {
       let value = value(at: place)
@@ -150,13 +150,13 @@ struct BeliefMatrix {
     }
     let rows = (0..<size).filter { running[$0] >= 0 }
     let correct = Double(rows.count { mistakes[$0] == 0 }) / Double(max(1, rows.count))
-    return Pictures.Matrix.Frame(time: time, correct: correct, changes: changes)
+    return InteractiveChartData.Matrix.Frame(time: time, correct: correct, changes: changes)
   }
 
   /// The state that a pair of groups shows, with its share of their cells. It is the most frequent state besides alive,
   /// so that a single death shows.
   private func value(at place: Int) -> UInt8 {
-    let (start, alive) = (place * Self.stateCount, Int(Recording.Belief.alive.rawValue))
+    let (start, alive) = (place * Self.stateCount, Int(SimulationRecording.Belief.alive.rawValue))
     var (state, most, all) = (alive, Int32(0), Int32(0))
     for candidate in 0..<Self.stateCount {
       all += counts[start + candidate]

@@ -6,7 +6,7 @@ import ShoalSimulator
 /// The details of one simulated run, from which the pictures of a page are made.
 struct RecordedRun: Sendable {
   let seed: UInt64
-  private let recording: Recording
+  private let recording: SimulationRecording
   /// The length of the recording, in seconds.
   private let length: Double
   /// When the wait for one view began, in seconds of the recording.
@@ -26,26 +26,27 @@ struct RecordedRun: Sendable {
     running = Set(world.admitted)
   }
 
-  var pictures: Pictures {
-    Pictures(
+  var pictures: InteractiveChartData {
+    InteractiveChartData(
       tree: NewsTree(recording)?.picture, matrix: BeliefMatrix.picture(of: recording, length: length), traffic: traffic)
   }
 
   /// Adds the pictures of this run to a page, and the members that were slowest in it.
-  func illustrate(_ page: inout Page, _ question: Question, runs: Int) {
+  func illustrate(_ page: inout HTMLReportPage, _ question: Question, runs: Int) {
     page.pictures = pictures
     page.runNote = runs > 1 ? "The rest of this page shows the worst run, which has --seed \(seed)." : ""
     if question.goal == .view, viewsAwaited > 0 {
-      page.runNote += " In the matrix and the traffic, \(question.origin) is at \(Text.short(viewsAwaited, unit: "s"))."
+      page.runNote +=
+        " In the matrix and the traffic, \(question.origin) is at \(ChartTextFormatter.short(viewsAwaited, unit: "s"))."
     }
     page.details = question.goal == .view ? [slowestViews] : slowestLearners
   }
 
   /// The members that were the last to learn the followed update; no table when no update was followed.
-  var slowestLearners: [Page.Table] {
+  var slowestLearners: [HTMLReportPage.Table] {
     NewsTree(recording).map { tree in
       [
-        Page.Table(
+        HTMLReportPage.Table(
           "The last members to learn that \(tree.news)",
           rows: [["member", "after", "why"]] + tree.slowest(Self.slowestShown))
       ]
@@ -53,21 +54,21 @@ struct RecordedRun: Sendable {
   }
 
   /// The members that were the last to have the converged view, each with the last piece of it.
-  private var slowestViews: Page.Table {
+  private var slowestViews: HTMLReportPage.Table {
     let late = zip(recording.names, recording.lastLearned).compactMap { name, learning in
       learning.flatMap { running.contains(name) && $0.time > viewsAwaited ? (name: name, learning: $0) : nil }
     }
     let rows = late.sorted { $0.learning.time > $1.learning.time }.prefix(Self.slowestShown).map { name, learning in
       let news = "\(recording.names[Int(learning.subject)]) \(learning.status.words)"
       return [
-        name, Text.figure(learning.time - viewsAwaited, unit: "s"),
+        name, ChartTextFormatter.figure(learning.time - viewsAwaited, unit: "s"),
         "Last to arrive: \(news), \(recording.way(of: learning.packet)).",
       ]
     }
-    return Page.Table("The last members to converge", rows: [["member", "after", "why"]] + rows)
+    return HTMLReportPage.Table("The last members to converge", rows: [["member", "after", "why"]] + rows)
   }
 
-  private var traffic: Pictures.Traffic? {
+  private var traffic: InteractiveChartData.Traffic? {
     let log = recording.traffic
     let members = recording.founders.isEmpty ? Set(recording.names).count : recording.founders.count
     guard !log.intervals.isEmpty else { return nil }
@@ -82,11 +83,11 @@ struct RecordedRun: Sendable {
       }
     }
     let rates = log.intervals.map { $0.map { Int((Double($0) / log.interval / Double(members)).rounded()) } }
-    return Pictures.Traffic(interval: log.interval, kinds: kinds, rates: rates)
+    return InteractiveChartData.Traffic(interval: log.interval, kinds: kinds, rates: rates)
   }
 }
 
-extension Recording {
+extension SimulationRecording {
   /// How an update came to a member, as in "from node-3, by gossip".
   func way(of packet: Label?) -> String {
     guard let packet else { return "by its own decision" }

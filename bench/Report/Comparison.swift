@@ -13,15 +13,16 @@ struct Comparison {
     /// The value of each run; nil in reports of earlier releases.
     let byRun: [Double?]?
 
-    var medianText: String { Text.figure(median, unit: unit) }
-    var worstText: String { Text.figure(worst, unit: unit) }
+    var medianText: String { ChartTextFormatter.figure(median, unit: unit) }
+    var worstText: String { ChartTextFormatter.figure(worst, unit: unit) }
 
     func difference(from other: Entry) -> Difference? {
       byRun.flatMap { own in other.byRun.map { Difference(own, $0) } }
     }
 
     func ratio(to other: Entry) -> String {
-      Text.figure(other.median.flatMap { base in median.flatMap { base == 0 ? nil : $0 / base } }, unit: "1")
+      ChartTextFormatter.figure(
+        other.median.flatMap { base in median.flatMap { base == 0 ? nil : $0 / base } }, unit: "1")
     }
   }
 

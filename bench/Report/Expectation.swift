@@ -59,7 +59,7 @@ package struct Expectation: Sendable {
   /// The bound as text, as in `≤ 2.700 s`.
   var boundText: String {
     let signs = ["<=": "≤", ">=": "≥", "==": "="]
-    return "\(signs[comparison] ?? comparison) \(Text.figure(bound, unit: metric.unit))"
+    return "\(signs[comparison] ?? comparison) \(ChartTextFormatter.figure(bound, unit: metric.unit))"
   }
 }
 #endif

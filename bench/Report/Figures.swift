@@ -61,13 +61,13 @@ package struct Samples: Sendable {
   private var values: [Metric: [Double]] = [:]
   private var missing: [Metric: Int] = [:]
   /// When each member came to know what the scenario waits for.
-  private(set) var curves: [Curve] = []
+  private(set) var curves: [ConvergenceCurve] = []
 
-  mutating func add(_ curve: Curve) { curves.append(curve) }
+  mutating func add(_ curve: ConvergenceCurve) { curves.append(curve) }
 
   /// Adds how an update has spread among `members` members: its curve, and the times to 50, 99 and 100 %.
   mutating func add(spread learnedAfter: [Duration], among members: Int) {
-    let curve = Curve(times: learnedAfter, of: members)
+    let curve = ConvergenceCurve(times: learnedAfter, of: members)
     add(curve)
     for (metric, percent) in [(Metric.t50, 50), (.t99, 99), (.t100, 100)] {
       if let time = curve.value(percent: percent) { add(metric, time) } else { add(metric, nil) }

@@ -113,7 +113,7 @@ package struct Report: Codable, Sendable {
     let ratios = names.filter { $0.contains(marker) }
     let rival = ratios.first.flatMap { $0.components(separatedBy: marker).last }
     func text(_ name: String, _ figure: String) -> String {
-      metrics[name].map { Text.figure($0[figure], unit: $0.unit) } ?? "-"
+      metrics[name].map { ChartTextFormatter.figure($0[figure], unit: $0.unit) } ?? "-"
     }
     guard let rival else {
       return [["metric", "n"] + Figures.names]
@@ -173,7 +173,7 @@ package struct Report: Codable, Sendable {
     expectations.filter { !$0.isMet(by: metrics[$0.metric.name]) }.map { expectation in
       let value = metrics[expectation.metric.name]?[expectation.figure]
       return
-        "\(expectation[keyPath: subject]) is \(Text.figure(value, unit: expectation.metric.unit)), "
+        "\(expectation[keyPath: subject]) is \(ChartTextFormatter.figure(value, unit: expectation.metric.unit)), "
         + "expected \(expectation.boundText)"
     }
   }

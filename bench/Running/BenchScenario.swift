@@ -117,8 +117,8 @@ extension BenchScenario {
     let needed = isSimulated ? SimulatedCluster.memory(nodes: nodes) : RealCluster.memory(nodes: nodes)
     guard needed <= memory else {
       throw ValidationError(
-        "--nodes \(nodes) takes about \(Text.figure(Double(needed), unit: "B")) of memory, and there is "
-          + Text.figure(Double(memory), unit: "B"))
+        "--nodes \(nodes) takes about \(ChartTextFormatter.figure(Double(needed), unit: "B")) of memory, and there is "
+          + ChartTextFormatter.figure(Double(memory), unit: "B"))
     }
     try checkOptions()
     let voters = try options.configuration.coordination.quorum.seatCount

@@ -47,9 +47,9 @@ package struct Experiment: Sendable {
   var facts: [String] {
     let options = scenario.options
     let isSimulated = options.transport == .simulated
-    return [Text.count(scenario.nodes, "member")]
+    return [ChartTextFormatter.count(scenario.nodes, "member")]
       + (isSimulated ? ["simulated"] + options.network.facts : ["real, on sockets of 127.0.0.1"]) + options.settingFacts
-      + [Text.count(scenario.runs, "run")]
+      + [ChartTextFormatter.count(scenario.runs, "run")]
   }
 
   /// Plays all runs. In virtual time, several run at once, which changes no figure.
@@ -109,7 +109,7 @@ package struct Experiment: Sendable {
     var failure: (run: Int, error: StepFailure)?
 
     /// Keeps a run if it is the slowest so far. Of two equal runs it keeps the lower seed, whichever has finished first.
-    mutating func offer(_ run: RecordedRun, curves: [Curve]) {
+    mutating func offer(_ run: RecordedRun, curves: [ConvergenceCurve]) {
       let time = curves.map { $0.value(percent: 100) ?? .infinity }.max() ?? 0
       if let slowest, (time, slowest.run.seed) < (slowest.time, run.seed) { return }
       slowest = (time, run)

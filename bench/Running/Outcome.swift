@@ -6,11 +6,11 @@ struct Outcome {
   let experiment: Experiment
   let report: Report
   /// The curves of each run, in the order of the seeds. A run has several when it follows several updates or crashes.
-  let curves: [[Curve]]
+  let curves: [[ConvergenceCurve]]
   /// The details of the slowest run; nil when none were recorded.
   let slowest: RecordedRun?
 
-  var line: Line { Line(experiment.name, curves: Array(curves.joined())) }
+  var line: ChartLine { ChartLine(experiment.name, curves: Array(curves.joined())) }
 
   /// Says when all members knew, and how many healthy members were declared dead where a scenario counts these.
   var convergenceSentence: String {
@@ -18,19 +18,21 @@ struct Outcome {
     let count = curves.joined().count
     let unit = count == curves.count ? "run" : "sample"
     let falseDeaths = report.metrics[Metric.falseDeaths.name].flatMap(\.max).map { most in
-      most == 0 ? "; no healthy member was declared dead" : "; false deaths: up to \(Text.number(most)) in a run"
+      most == 0
+        ? "; no healthy member was declared dead"
+        : "; false deaths: up to \(ChartTextFormatter.number(most)) in a run"
     }
     guard let median = line.x(atPercent: 100) else {
       let which = count > 1 ? "the median \(unit)" : "this run"
       return "In \(which), only \(Int(line.points.last?.percent ?? 0)) % of the members \(question.knowledge) "
         + "when the time limit is reached\(falseDeaths ?? "")."
     }
-    func after(_ time: Double) -> String { Text.figure(time, unit: "s") }
+    func after(_ time: Double) -> String { ChartTextFormatter.figure(time, unit: "s") }
     var sentence =
       "All members \(question.knowledge) \(median == 0 ? "at" : "\(after(median)) after") \(question.origin)"
     if let slowest = line.spread?.slowest {
       let worst = slowest.first { $0.percent == 100 }.map { "takes \(after($0.x))" } ?? "never gets there"
-      sentence += " (median); the worst of \(Text.count(count, unit)) \(worst)"
+      sentence += " (median); the worst of \(ChartTextFormatter.count(count, unit)) \(worst)"
     }
     return "\(sentence)\(falseDeaths ?? "")."
   }

@@ -29,7 +29,7 @@ final class Progress: Sendable {
   private func show() {
     let (done, finished) = state.withLock { ($0.going.values.reduce(Double($0.finished), +), $0.finished) }
     let (share, elapsed) = (done / Double(runs), (ContinuousClock.now - began) / .seconds(1))
-    var line = "\(label)\(finished) of \(Text.count(runs, "run")) done, \(Int(share * 100)) %"
+    var line = "\(label)\(finished) of \(ChartTextFormatter.count(runs, "run")) done, \(Int(share * 100)) %"
     if elapsed >= 1, share >= 0.01 {
       let left = Int((elapsed * (1 - share) / share).rounded(.up))
       line += ", about \(left < 100 ? "\(left) s" : "\((left + 30) / 60) min") left"

@@ -50,7 +50,7 @@ struct Study {
     let rows = isSweep ? comparison.rows : outcomes[0].report.rows
     let finding = isSweep ? comparison.finding(about: scenario.question.metric) : scenario.finding(in: outcomes[0])
     var remarks = failures + outcomes.flatMap(\.report.remarks) + comparison.remarks
-    let table = Text.table(rows, leftAligned: isSweep ? [1, rows[0].count - 1] : [])
+    let table = ChartTextFormatter.table(rows, leftAligned: isSweep ? [1, rows[0].count - 1] : [])
     show(([chart.text, table] + [(remarks + [finding]).joined(separator: "\n")]).joined(separator: "\n\n"))
 
     if wantsClassic {
@@ -62,10 +62,10 @@ struct Study {
     }
     try files.write(
       page: {
-        var page = Page(
+        var page = HTMLReportPage(
           title: title, setting: setting, findings: [finding] + remarks, chart: chart,
           command: words.withoutFiles.shellCommand)
-        page.figures = Page.Table("Figures", rows: rows)
+        page.figures = HTMLReportPage.Table("Figures", rows: rows)
         outcomes[0].slowest?.illustrate(&page, scenario.question, runs: scenario.runs)
         if outcomes[0].curves[0].count > 1 {
           page.runNote += " The tree follows the first of several events in the run."

@@ -52,7 +52,7 @@ final class StandInCluster {
     self.subject = subject
     standIns.noteJoin()
     nextProbe = clock + .seconds(1)
-    let command = Command.join(seeds: [.endpoint(seed.identity.endpoint)], formerPeers: [])
+    let command = NodeCommand.join(seeds: [.endpoint(seed.identity.endpoint)], formerPeers: [])
     step(subject) { node, now, outbox in node.engine.perform(command, now: now, into: &outbox) }
   }
 
@@ -85,8 +85,8 @@ final class StandInCluster {
     return true
   }
 
-  private static func now(at clock: Instant) -> Now {
-    Now(
+  private static func now(at clock: Instant) -> CurrentClockReadings {
+    CurrentClockReadings(
       monotonic: clock, wallMilliseconds: 1_800_000_000_000 + clock.nanoseconds / 1_000_000,
       wallFraction: clock.nanoseconds % 1_000_000)
   }
@@ -117,7 +117,7 @@ final class StandInCluster {
   private func drawBranch() -> Int {
     var size = seed.node.engine.livingCount
     repeat {
-      size = max(1, (size - 1 + standIns.random.below(RangeTree.fanOut)) / RangeTree.fanOut)
+      size = max(1, (size - 1 + standIns.random.below(RingBroadcastTree.fanOut)) / RingBroadcastTree.fanOut)
     } while standIns.random.below(size) > 0
     return size
   }
@@ -166,7 +166,8 @@ final class StandInCluster {
 
   /// - Parameter speaker: the stand-in in whose name the seed answers the subject.
   private func step(
-    _ host: TimedNode, as speaker: NodeID? = nil, _ body: (inout Node<Engine>, Now, inout Outbox) -> Void
+    _ host: TimedNode, as speaker: NodeID? = nil,
+    _ body: (inout Node<Engine>, CurrentClockReadings, inout NodeIOOutbox) -> Void
   ) {
     let now = Self.now(at: clock)
     let (output, time) = host.step(at: now) { body(&$0, now, &$1) }
@@ -202,11 +203,14 @@ final class StandInCluster {
   }
 
   /// Every stream of the subject leads to the seed. There it has the next number, because inbound streams are even.
-  private func perform(_ action: Outbox.StreamAction, of host: TimedNode, bytes: [UInt8]) {
+  private func perform(_ action: NodeIOOutbox.StreamAction, of host: TimedNode, bytes: [UInt8]) {
     guard let subject else { return }
     let other = host === seed ? subject : seed
     func far(_ id: StreamID) -> StreamID { StreamID(host === seed ? id.raw &- 1 : id.raw &+ 1) }
-    func arrive(at end: TimedNode, bytes: Int = 0, _ body: @escaping (inout Node<Engine>, Now, inout Outbox) -> Void) {
+    func arrive(
+      at end: TimedNode, bytes: Int = 0,
+      _ body: @escaping (inout Node<Engine>, CurrentClockReadings, inout NodeIOOutbox) -> Void
+    ) {
       send(bytes: bytes) { [unowned self] in step(end, body) }
     }
     switch action {

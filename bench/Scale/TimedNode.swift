@@ -4,15 +4,15 @@ import ShoalCore
 
 /// The real state machines of one member, with an account of the CPU time that they take.
 final class TimedNode {
-  let identity: LocalIdentity
+  let identity: LocalMemberInfo
   private(set) var node: Node<Engine>
-  private var outbox = Outbox()
+  private var outbox = NodeIOOutbox()
   /// CPU time of all steps so far.
   private(set) var cpuTime: Nanoseconds = 0
   private(set) var longestStep: Nanoseconds = 0
 
   /// - Parameter members: the size of the cluster. The limit of members is raised if it is lower.
-  init(_ identity: LocalIdentity, members: Int, randomSeed: UInt64, now: Now) {
+  init(_ identity: LocalMemberInfo, members: Int, randomSeed: UInt64, now: CurrentClockReadings) {
     self.identity = identity
     var configuration = CoreConfiguration.lan
     configuration.membership.memberLimit = max(configuration.membership.memberLimit, members)
@@ -21,7 +21,9 @@ final class TimedNode {
   }
 
   /// Runs one step as a driver would. Returns its output, and the CPU time that it took.
-  func step(at now: Now, _ body: (inout Node<Engine>, inout Outbox) -> Void) -> (output: Outbox, time: Nanoseconds) {
+  func step(at now: CurrentClockReadings, _ body: (inout Node<Engine>, inout NodeIOOutbox) -> Void) -> (
+    output: NodeIOOutbox, time: Nanoseconds
+  ) {
     let time = Self.cpuTime {
       body(&node, &outbox)
       node.settle(now: now, into: &outbox)

@@ -51,7 +51,8 @@ struct Anomaly: SimulatedScenario {
 
   var question: Question {
     .death(
-      "One member crashes while \(blocked) others stand still for \(Text.plain(duration)) s at a time", length: 130)
+      "One member crashes while \(blocked) others stand still for \(ChartTextFormatter.plain(duration)) s at a time",
+      length: 130)
   }
 
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
@@ -85,7 +86,7 @@ struct Anomaly: SimulatedScenario {
     samples.add(.firstSuspect, cluster.verdicts(on: victim).firstSuspected)
     samples.add(.firstDead, verdicts(world).first)
     samples.add(.deadEverywhere, found)
-    samples.add(Curve(times: verdicts(world), of: healthy))
+    samples.add(ConvergenceCurve(times: verdicts(world), of: healthy))
     return samples
   }
 

@@ -60,7 +60,7 @@ struct Churn: BenchScenario {
     // it dead.
     for verdicts in victims.map(cluster.verdicts) {
       samples.add(.deadEverywhere, settled == nil ? nil : verdicts.lastDead)
-      samples.add(Curve(times: settled == nil ? [] : verdicts.goneAfter, of: verdicts.goneAfter.count))
+      samples.add(ConvergenceCurve(times: settled == nil ? [] : verdicts.goneAfter, of: verdicts.goneAfter.count))
     }
     samples.add(.falseDeaths, cluster.falseDeaths())
     samples.add(.timeToOneView, settled)

@@ -44,7 +44,7 @@ struct Detect: BenchScenario {
     samples.add(.firstDead, last(verdicts.map(\.firstDead)))
     samples.add(.deadEverywhere, victims == 1 || known.contains(nil) ? last(known) : last(verdicts.map(\.lastDead)))
     samples.add(.falseDeaths, cluster.falseDeaths())
-    samples.add(Curve(times: verdicts.flatMap(\.goneAfter), of: victims * (cluster.plan.nodes - victims)))
+    samples.add(ConvergenceCurve(times: verdicts.flatMap(\.goneAfter), of: victims * (cluster.plan.nodes - victims)))
     return samples
   }
 }

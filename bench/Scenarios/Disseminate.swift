@@ -31,7 +31,8 @@ struct Disseminate: BenchScenario {
 
   var question: Question {
     Question(
-      event: rate == 0 ? "One update spreads" : "\(Text.count(rate, "update")) a second for \(duration) s",
+      event: rate == 0
+        ? "One update spreads" : "\(ChartTextFormatter.count(rate, "update")) a second for \(duration) s",
       knowledge: "have the update", origin: "its publication", metric: .t100, length: Double(2 * duration))
   }
 

@@ -27,7 +27,7 @@ struct Leave: BenchScenario {
     // Members that have missed a goodbye declare its sender dead within this time.
     try cluster.run(for: .seconds(10))
     samples.add(.falseDeaths, cluster.falseDeaths())
-    samples.add(Curve(times: cluster.verdicts(on: name).goneAfter, of: cluster.plan.nodes - 1))
+    samples.add(ConvergenceCurve(times: cluster.verdicts(on: name).goneAfter, of: cluster.plan.nodes - 1))
     return samples
   }
 }

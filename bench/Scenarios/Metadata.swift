@@ -22,7 +22,8 @@ struct Metadata: SimulatedScenario {
 
   var question: Question {
     Question(
-      event: "One member publishes \(Text.count(bytes, "byte")) of metadata", knowledge: "have the metadata",
+      event: "One member publishes \(ChartTextFormatter.count(bytes, "byte")) of metadata",
+      knowledge: "have the metadata",
       origin: "its publication", metric: .t100, length: 1)
   }
 

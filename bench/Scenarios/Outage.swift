@@ -31,7 +31,9 @@ struct Outage: SimulatedScenario {
 
   var question: Question {
     let subject = uplink.map { "The uplink of \($0)" } ?? "The whole network"
-    return .view("\(subject) fails for \(Text.plain(duration)) s", since: "the outage's end", length: duration + 90)
+    return .view(
+      "\(subject) fails for \(ChartTextFormatter.plain(duration)) s", since: "the outage's end", length: duration + 90
+    )
   }
 
   func simulate(in cluster: SimulatedCluster) throws -> Samples {

@@ -22,7 +22,7 @@ struct Pause: BenchScenario {
 
   var question: Question {
     .view(
-      "One member\(kind == .process ? "'s process pauses" : "'s machine freezes") for \(Text.plain(duration)) s",
+      "One member\(kind == .process ? "'s process pauses" : "'s machine freezes") for \(ChartTextFormatter.plain(duration)) s",
       since: "the pause's end", length: duration + 90)
   }
 

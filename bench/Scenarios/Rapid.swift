@@ -74,7 +74,7 @@ struct Rapid: SimulatedScenario {
     // A healthy member counts from its verdict on the last of the troubled members.
     let verdicts = Dictionary(grouping: measured.members.flatMap(\.deadAt), by: \.process)
     let times = healthy.compactMap { verdicts[$0.index] }.filter { $0.count == names.count }
-    samples.add(Curve(times: times.compactMap { $0.map(\.after).max() }, of: healthy.count))
+    samples.add(ConvergenceCurve(times: times.compactMap { $0.map(\.after).max() }, of: healthy.count))
     return samples
   }
 

@@ -30,8 +30,8 @@ struct Steady: BenchScenario {
 
   func finding(in outcome: Outcome) -> String {
     let bytes = outcome.report.figures(.bytesPerNodeSecond)
-    return "A member sends \(Text.figure(bytes.mean, unit: bytes.unit)) on average, "
-      + "and the busiest one \(Text.figure(bytes.max, unit: bytes.unit))."
+    return "A member sends \(ChartTextFormatter.figure(bytes.mean, unit: bytes.unit)) on average, "
+      + "and the busiest one \(ChartTextFormatter.figure(bytes.max, unit: bytes.unit))."
   }
 
   func measure(in cluster: any Cluster) throws -> Samples {
@@ -42,7 +42,7 @@ struct Steady: BenchScenario {
     var samples = Samples()
     let traffic = try cluster.sentByNode().sorted { $0.key < $1.key }.map { $1.since(before[$0] ?? Traffic()) }
     for sent in traffic { samples.add(sent, seconds: duration) }
-    samples.add(Curve(traffic.map { Double($0.bytes) / Double(duration) }, of: traffic.count))
+    samples.add(ConvergenceCurve(traffic.map { Double($0.bytes) / Double(duration) }, of: traffic.count))
     return samples
   }
 }

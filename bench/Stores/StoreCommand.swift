@@ -95,7 +95,9 @@ struct StoreCommand: ParsableCommand {
     if let faults {
       let scenario = FaultScenario(seconds: faults, onDisk: beside.contains(.disk))
       let (samples, text) = try Self.inFolder { try await scenario.play(in: $0) }
-      try finish("--faults \(Text.plain(faults))\(scenario.onDisk ? " --beside disk" : "")", nodes: 5, samples, text)
+      try finish(
+        "--faults \(ChartTextFormatter.plain(faults))\(scenario.onDisk ? " --beside disk" : "")", nodes: 5, samples,
+        text)
       if samples.figures(of: FaultScenario.wrong).max != 0 { throw ExitCode.failure }
     } else if load {
       let (samples, text) = try Self.inFolder { try await LoadScenario().play(in: $0) }
@@ -138,7 +140,7 @@ struct StoreCommand: ParsableCommand {
     let tables = StoreTables(
       systems: Array(zip(systems, titles)), confirmation: confirmation.value, pause: pause, samples: samples)
     let options =
-      "--rounds \(rounds) --seconds \(Text.plain(seconds)) --bytes \(bytes) --pause \(Text.plain(pause))"
+      "--rounds \(rounds) --seconds \(ChartTextFormatter.plain(seconds)) --bytes \(bytes) --pause \(ChartTextFormatter.plain(pause))"
       + (confirmation == .all ? "" : " --confirmation \(confirmation.rawValue)")
       + beside.map { " --beside \($0.rawValue)" }.joined()
     try finish(
@@ -168,16 +170,16 @@ struct StoreCommand: ParsableCommand {
     }
     var samples = Samples()
     let rows = zip(backup, results).map { count, values in
-      [Text.grouped(count)]
+      [ChartTextFormatter.grouped(count)]
         + zip(BackupScenario.columns, values).map { column, value in
           samples.add(Metric("\(column.name)_\(count)", column.unit), value)
-          return Text.figure(value, unit: column.unit)
+          return ChartTextFormatter.figure(value, unit: column.unit)
         }
     }
     try finish(
       backup.map { "--backup \($0) " }.joined() + "--bytes \(bytes)", nodes: 5, samples,
       "Five agents are backed up and three restored, with three replicas and values of \(bytes) B.\n\n"
-        + Text.markdown([["entries"] + BackupScenario.columns.map(\.title)] + rows))
+        + ChartTextFormatter.markdown([["entries"] + BackupScenario.columns.map(\.title)] + rows))
     if results.contains(where: { $0.last != 0 }) { throw ExitCode.failure }
   }
 

@@ -14,14 +14,15 @@ struct StoreTables {
     let guarantees = [[""] + StoreSystem.guaranteeTitles] + systems.map { [$1] + $0.guarantees(confirmation) }
     let figures = [[""] + systems.map(\.system.name)] + speedRows + faultRows
     let ratios = [["writes a second, 64 in flight", "median of the rounds", "greatest"]] + ratioRows
-    return [guarantees, figures, ratios].filter { $0.count > 1 }.map(Text.markdown).joined(separator: "\n")
+    return [guarantees, figures, ratios].filter { $0.count > 1 }.map(ChartTextFormatter.markdown).joined(
+      separator: "\n")
   }
 
   private func row(_ title: String, _ name: String, _ unit: String) -> [String] {
     [title]
       + systems.map { system, _ in
         let metric = system.metric(name, unit)
-        return samples.has(metric) ? Text.figure(samples.figures(of: metric).p50, unit: unit) : "-"
+        return samples.has(metric) ? ChartTextFormatter.figure(samples.figures(of: metric).p50, unit: unit) : "-"
       }
   }
 
@@ -42,7 +43,7 @@ struct StoreTables {
   }
 
   private var faultRows: [[String]] {
-    let paused = "owner paused for \(Text.plain(pause)) s"
+    let paused = "owner paused for \(ChartTextFormatter.plain(pause)) s"
     return [
       row("\(paused): acknowledged writes", "acknowledged", "1"), row("\(paused): lost of these", "lost", "1"),
       row("owner killed: failover time", "failover", "s"),
@@ -53,7 +54,8 @@ struct StoreTables {
     StoreSystem.pairs.compactMap { own, rival in
       let ratio = samples.figures(of: own.metric("over_\(rival.rawValue)", "1"))
       guard ratio.n > 0 else { return nil }
-      return ["\(own.name) / \(rival.name)"] + [ratio.p50, ratio.max].map { Text.figure($0, unit: "1") }
+      return ["\(own.name) / \(rival.name)"]
+        + [ratio.p50, ratio.max].map { ChartTextFormatter.figure($0, unit: "1") }
     }
   }
 }

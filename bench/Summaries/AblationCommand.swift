@@ -70,7 +70,7 @@ struct AblationCommand: ParsableCommand {
           reports[command] = report
           let value = report.figures(column.metric)[column.figure]
           if let value { samples.add(Metric("\(title): \(column.title)", column.metric.unit), value) }
-          row.append(Text.figure(value, unit: column.metric.unit))
+          row.append(ChartTextFormatter.figure(value, unit: column.metric.unit))
         } catch let failure as StepFailure {
           // Reports a scenario that fails without a feature, and goes on: the failure is a result, too.
           Terminal.note("shoal-bench \(command): \(failure)")
@@ -81,8 +81,9 @@ struct AblationCommand: ParsableCommand {
       rows.append(row)
     }
     let commands = Self.columns.map { "- \($0.title): `shoal-bench \(complete($0.command))`" }
-    let text = ([Text.markdown(rows), "The commands, to which each row adds its feature:\n"] + commands).joined(
-      separator: "\n")
+    let text =
+      ([ChartTextFormatter.markdown(rows), "The commands, to which each row adds its feature:\n"] + commands).joined(
+        separator: "\n")
     try file.finish(
       Report(
         complete("ablation") + without.map { " --without \($0.name)" }.joined(), transport: .simulated, nodes: nodes,

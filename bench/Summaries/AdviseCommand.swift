@@ -44,7 +44,7 @@ struct AdviseCommand: ParsableCommand {
     private var isPreset: Bool { toleratedFreeze == preset.configuration.detection.toleratedFreeze }
     /// A pause of the process must be tolerated at least as long as a freeze of the machine.
     private var raisesPause: Bool { toleratedFreeze > preset.configuration.detection.toleratedPause }
-    private var seconds: String { Text.plain(toleratedFreeze / .seconds(1)) }
+    private var seconds: String { ChartTextFormatter.plain(toleratedFreeze / .seconds(1)) }
     private var names: [String] { isPreset ? [] : ["toleratedFreeze"] + (raisesPause ? ["toleratedPause"] : []) }
 
     var name: String { "preset \(preset), tolerated freeze \(seconds) s" }
@@ -101,8 +101,12 @@ struct AdviseCommand: ParsableCommand {
 
   func run() throws {
     try file.begin()
-    let facts = network.facts + ["freezes of \(Quantity.text(longestFreeze))", "\(Text.count(runCount, "run")) each"]
-    file.say("Settings for \(Text.count(nodes, "simulated member")): \(facts.joined(separator: ", "))\n")
+    let facts =
+      network.facts + [
+        "freezes of \(Quantity.text(longestFreeze))", "\(ChartTextFormatter.count(runCount, "run")) each",
+      ]
+    file.say(
+      "Settings for \(ChartTextFormatter.count(nodes, "simulated member")): \(facts.joined(separator: ", "))\n")
     var rows = [["setting", "detection", "worst", "false deaths", "idle traffic"]]
     var (results, failures) = ([Result](), [StepFailure]())
     for (place, candidate) in candidates.enumerated() {
@@ -111,15 +115,16 @@ struct AdviseCommand: ParsableCommand {
         let (result, detection) = (Result(candidate: candidate, report: report), report.figures(.deadEverywhere))
         results.append(result)
         rows.append([
-          candidate.name, Text.figure(detection.p50, unit: "s"), Text.figure(detection.max, unit: "s"),
-          "\(result.falseDeaths)", Text.figure(result.traffic, unit: "B/s"),
+          candidate.name, ChartTextFormatter.figure(detection.p50, unit: "s"),
+          ChartTextFormatter.figure(detection.max, unit: "s"),
+          "\(result.falseDeaths)", ChartTextFormatter.figure(result.traffic, unit: "B/s"),
         ])
       } catch let failure as StepFailure {
         failures.append(failure)
         rows.append([candidate.name, "no stable cluster"])
       }
     }
-    file.say(Text.table(rows))
+    file.say(ChartTextFormatter.table(rows))
     if let path = file.json { try Terminal.write(Report.json(of: results.map(\.report)), to: path) }
     if results.isEmpty, let failure = failures.last {
       throw StepFailure("No setting gives a stable cluster. \(failure)")
@@ -135,7 +140,7 @@ struct AdviseCommand: ParsableCommand {
     let isDefault = best.candidate.yaml == ["preset: lan"]
     file.say(
       "Recommended: \(best.candidate.name)\(isDefault ? ", which is the default" : ""). All members know of a crash after "
-        + "\(Text.figure(best.detection, unit: "s")), and no healthy member was declared dead.")
+        + "\(ChartTextFormatter.figure(best.detection, unit: "s")), and no healthy member was declared dead.")
     for (title, lines) in [("agent.yaml", best.candidate.yaml), ("Swift", best.candidate.swift)] {
       file.say("\nIn \(title):\n" + lines.map { "  \($0)" }.joined(separator: "\n"))
     }

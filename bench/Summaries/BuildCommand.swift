@@ -55,7 +55,7 @@ struct BuildCommand: ParsableCommand {
     let steps = log.split(separator: "── Times\n").dropFirst().last.map { "\n\n```\n\($0)```" } ?? ""
     let text =
       "`\(job.command)`\(job == .baseline ? " of release 0.4.0" : "") takes \(Int(time) / 60) min \(Int(time) % 60) s "
-      + "in a clean clone, and \(Text.grouped(Int(used))) s of CPU time.\(steps)"
+      + "in a clean clone, and \(ChartTextFormatter.grouped(Int(used))) s of CPU time.\(steps)"
     try file.finish(Report("build \(job.rawValue)", transport: .loopback, nodes: 0, samples: samples, markdown: text))
   }
 

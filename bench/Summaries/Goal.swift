@@ -60,7 +60,8 @@ package struct Goal: Decodable, Sendable {
       }
     }
     let outcome: Verdict.Outcome = found == nil ? .notMeasured : expectation.isMet(by: found) ? .met : .missed
-    let result = found.map { $0[expectation.figure].map { Text.figure($0, unit: metric.unit) } ?? "never" } ?? "-"
+    let result =
+      found.map { $0[expectation.figure].map { ChartTextFormatter.figure($0, unit: metric.unit) } ?? "never" } ?? "-"
     let release = source.flatMap { reports[$0]?.version }.flatMap { $0 == ShoalVersion.current ? nil : " in \($0)" }
     return Verdict(
       goal: self, outcome: outcome,

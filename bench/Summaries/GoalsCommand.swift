@@ -50,7 +50,9 @@ struct GoalsCommand: ParsableCommand {
     }
     let verdicts = try goals.map { try verdict(on: $0, figures) }
     let missed = verdicts.filter { $0.outcome != .met }
-    file.say(Text.markdown([Goal.Verdict.head + ["command"]] + zip(verdicts, commands).map { $0.cells + [$1] }))
+    file.say(
+      ChartTextFormatter.markdown([Goal.Verdict.head + ["command"]] + zip(verdicts, commands).map { $0.cells + [$1] })
+    )
     file.say("\(verdicts.count - missed.count) of \(verdicts.count) goals met.")
     try file.finish(report(of: figures))
     let lost = try missed.filter { verdict in try earlier.map(verdict.goal.verdict)?.outcome == .met }

@@ -27,7 +27,9 @@ struct ReportCommand: ParsableCommand {
       Terminal.say("\(name): \(report.command ?? report.scenario), version \(report.version), \(report.machine)")
     }
     let comparison = Comparison([("A", a), ("B", b)])
-    Terminal.say(([Text.table(comparison.pairRows, leftAligned: [6])] + comparison.remarks).joined(separator: "\n"))
+    Terminal.say(
+      ([ChartTextFormatter.table(comparison.pairRows, leftAligned: [6])] + comparison.remarks).joined(separator: "\n")
+    )
   }
 }
 #endif

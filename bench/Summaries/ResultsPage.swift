@@ -46,7 +46,7 @@ package struct ResultsPage {
       let entry = SeriesEntry.results.first { $0.name == name && reports[$0.name] != nil }
       return [entry.map { "[\(title)](#\(Self.anchor($0.title)))" } ?? title] + verdict.cells.dropFirst()
     }
-    return Text.markdown([Goal.Verdict.head] + rows)
+    return ChartTextFormatter.markdown([Goal.Verdict.head] + rows)
   }
 
   /// What the compared systems guarantee, and how to read a report, by its name.
@@ -87,7 +87,7 @@ package struct ResultsPage {
         entry.name == Goal.simulatedReport
         ? [Goal.Verdict.head + ["command"]] + simulated.map { $0.cells + ["`shoal-bench \($0.goal.command ?? "")`"] }
         : report.titledRows
-      let body = (report.markdown ?? Text.markdown(rows)).trimmingCharacters(in: .newlines)
+      let body = (report.markdown ?? ChartTextFormatter.markdown(rows)).trimmingCharacters(in: .newlines)
       let paragraphs: [String?] = [facts.compactMap(\.self).joined(separator: ", "), Self.terms[entry.name], body]
       text += paragraphs.compactMap(\.self).map { "\n\($0)\n" }.joined()
     }

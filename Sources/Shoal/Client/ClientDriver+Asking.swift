@@ -15,7 +15,7 @@ extension ClientDriver {
   func ask<Answer: Sendable>(
     _ name: String, _ payload: [UInt8], timeout: Duration, patience: Duration?, _ read: ([UInt8], Member) -> Answer?
   ) async throws(MessageError) -> Answer? {
-    let draft = MessageGate.Draft(kind: .request, peer: .unknown, name: name, payload: payload)
+    let draft = EventLoopMessageBridge.Draft(kind: .request, peer: .unknown, name: name, payload: payload)
     return try await ask(draft, timeout: timeout, patience: patience, read)
   }
 
@@ -25,10 +25,10 @@ extension ClientDriver {
   ///   - draft: the request. Its receiver does not matter.
   ///   - preferred: the member to ask first. Default: the client's home, which tells it about the other members.
   func ask<Answer: Sendable>(
-    _ draft: MessageGate.Draft, preferring preferred: NodeID? = nil, timeout: Duration, patience: Duration?,
+    _ draft: EventLoopMessageBridge.Draft, preferring preferred: NodeID? = nil, timeout: Duration, patience: Duration?,
     _ read: ([UInt8], Member) -> Answer?
   ) async throws(MessageError) -> Answer? {
-    var attempts = Attempts(timeout: timeout, clock: clock)
+    var attempts = RetryBackoff(timeout: timeout, clock: clock)
     var unable: Set<NodeID> = []
     repeat {
       guard let member = try helper(besides: unable, preferring: preferred) else { continue }

@@ -2,7 +2,7 @@ import ShoalCore
 import ShoalStore
 
 /// The calls of a client to stores. Members make these calls for the client.
-extension ClientDriver: StoreNode {
+extension ClientDriver: StoreAccessProvider {
   /// How long a member may take to read an entry. Then another member is asked.
   private static let patience = Duration.seconds(2)
   /// Shortest time between two polls for changes when the first poll finds none.
@@ -15,13 +15,13 @@ extension ClientDriver: StoreNode {
   func call(
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration
   ) async throws(StoreError) -> StoreOutcome {
-    let call = ClientCall(operation, on: key, partition: partition, of: store)
+    let call = ProxiedStoreRequest(operation, on: key, partition: partition, of: store)
     let owner = directOwner(of: key, partition: partition, of: store)
     // The call runs in a task of its own, so that it ends with a known outcome even when the caller is cancelled.
     return try await runtime.task { await self.carryOut(call, at: owner, timeout: timeout) }.value.get()
   }
 
-  private func carryOut(_ call: ClientCall, at owner: NodeID?, timeout: Duration) async -> Result<
+  private func carryOut(_ call: ProxiedStoreRequest, at owner: NodeID?, timeout: Duration) async -> Result<
     StoreOutcome, StoreError
   > {
     let begun = clock.now
@@ -33,7 +33,8 @@ extension ClientDriver: StoreNode {
     }
     var refusal = StoreOutcome.notApplied(.noOwner)
     do throws(MessageError) {
-      let request = MessageGate.Draft(kind: .request, peer: .unknown, name: ClientRequest.store, payload: call.bytes)
+      let request = EventLoopMessageBridge.Draft(
+        kind: .request, peer: .unknown, name: ClientRequest.store, payload: call.bytes)
       let answer = try await ask(request, preferring: owner, timeout: timeout - (clock.now - begun), patience: patience)
       {
         answer, member -> Result<StoreOutcome, StoreError>? in

@@ -11,7 +11,7 @@ extension ClientDriver {
 
   /// Fetches publications for the handlers of this client until it is closed.
   func followTopics() async {
-    var progress = TopicProgress(client: nodeID)
+    var progress = PublicationDeduplicator(client: nodeID)
     for await _ in follower.signals {
       while let round = follower.nextRound() {
         guard let source = follower.source ?? newSource() else {
@@ -34,13 +34,13 @@ extension ClientDriver {
           }
         }
       }
-      for member in follower.takeIdleMembers() { _ = await ask(member, TopicQuery(isReserve: true, topics: [])) }
+      for member in follower.takeIdleMembers() { _ = await ask(member, TopicPollRequest(isReserve: true, topics: [])) }
     }
   }
 
   /// Chooses the member that passes publications on to this client, if possible the one from which the client knows the
   /// other members. Returns nil while there is none.
-  private func newSource() -> TopicFollower.Source? {
+  private func newSource() -> ClientTopicSubscriber.Source? {
     do throws(MessageError) { return try helper(besides: follower.unable).map { follower.setSource($0.id) } } catch {
       if error.code == .noHandler, follower.admitsNotice() {
         logger.notice("no member passes publications on to this client; update the members")
@@ -51,21 +51,23 @@ extension ClientDriver {
 
   // MARK: Asking members
 
-  private func ask(_ source: TopicFollower.Source, for round: TopicFollower.Round) async -> TopicFollower.Answer {
-    let query = TopicQuery(
+  private func ask(_ source: ClientTopicSubscriber.Source, for round: ClientTopicSubscriber.Round) async
+    -> ClientTopicSubscriber.Answer
+  {
+    let query = TopicPollRequest(
       position: source.position, longest: messageLimit, topics: round.topics, newTopics: round.newTopics)
     let question = runtime.task { await self.ask(source.member, query) }
     follower.waits(question, for: round)
     return await question.value
   }
 
-  private func ask(_ member: NodeID, _ query: TopicQuery) async -> TopicFollower.Answer {
+  private func ask(_ member: NodeID, _ query: TopicPollRequest) async -> ClientTopicSubscriber.Answer {
     // The request travels in the flow of replies, because busy handlers cannot delay that flow.
-    let draft = MessageGate.Draft(
+    let draft = EventLoopMessageBridge.Draft(
       kind: .request, peer: member, lane: .replies, name: ClientRequest.topics, payload: query.bytes)
     do throws(MessageError) {
       let answer = try await gate.ask(draft, timeout: Self.answerTimeout)
-      guard let page = try? TopicPage(answer) else {
+      guard let page = try? TopicPollResponse(answer) else {
         throw MessageError(.notDecodable, "node \(member) has answered with something else than publications")
       }
       return .success(page)
@@ -80,22 +82,22 @@ extension ClientDriver {
 
   /// Has a second member keep the same publications, ready to replace the first one. Asks it from time to time for the
   /// number of its latest publication.
-  private func renewReserve(for round: TopicFollower.Round) {
+  private func renewReserve(for round: ClientTopicSubscriber.Round) {
     guard let members = follower.beginRenewal() else { return }
     runtime.task { [self] in
       let reserve = members.reserve?.member ?? (try? helper(besides: follower.unable.union([members.source])))?.id
       guard let reserve else { return follower.endRenewal(nil) }
-      let query = TopicQuery(
+      let query = TopicPollRequest(
         isReserve: true, position: members.reserve?.position ?? 0, longest: messageLimit, topics: round.topics,
         newTopics: round.newTopics)
       let page = try? await ask(reserve, query).get()
       follower.endRenewal(
-        page.map { TopicFollower.Source(member: reserve, position: $0.position) }, news: page?.news ?? [])
+        page.map { ClientTopicSubscriber.Source(member: reserve, position: $0.position) }, news: page?.news ?? [])
     }
   }
 
   /// Passes publications, and reports of gaps, to the handlers of this client.
-  private func hand(over news: [TopicPage.News]) async {
+  private func hand(over news: [TopicPollResponse.News]) async {
     guard !news.isEmpty else { return }
     var arrivals = MessageReceiver.Arrivals()
     for one in news {

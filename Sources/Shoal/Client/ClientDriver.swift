@@ -10,14 +10,14 @@ import ShoalStore
 final class ClientDriver: @unchecked Sendable {
   let loop: NodeLoop<ClientEngine>
   let configuration: MeshClientConfiguration
-  let failedCalls: FailedCalls
-  let follower: TopicFollower
+  let failedCalls: RecentlyFailedPeers
+  let follower: ClientTopicSubscriber
   /// The partitions of the key space with their owners, as members have told them last.
   let placements: PlacementView
-  let partitionMapAge: PartitionMapAge
-  let directOwners = DirectOwners()
+  let partitionMapAge: PartitionMapCacheAge
+  let directOwners = ReachableKeyOwners()
   let unreadableEntries = UnreadableEntries()
-  let publisher: Publisher
+  let publisher: EventAndCounterPublisher
 
   private var listDiffer = MemberListDiffer()
   private var knownHome: NodeID?
@@ -28,7 +28,7 @@ final class ClientDriver: @unchecked Sendable {
 
   init(
     _ configuration: MeshClientConfiguration, id: NodeID, keyring: Keyring, trust: NodeTrust?, port: any TransportPort,
-    reporter: Reporter
+    reporter: NodeLoggerAndCounters
   ) {
     let (runtime, clusterID) = (reporter.runtime, configuration.clusterID)
     var messaging = configuration.messaging
@@ -36,31 +36,32 @@ final class ClientDriver: @unchecked Sendable {
     let engine = ClientEngine(
       identity: id, configuration: configuration.client, messaging: configuration.messaging,
       randomSeed: runtime.randomNumber())
-    let keys = NodeKeys(keyring, store: nil, trust: trust, reporter: reporter)
+    let keys = NodeKeyring(keyring, store: nil, trust: trust, reporter: reporter)
     loop = NodeLoop(
       Node(engine, identity: id, configuration: messaging, randomSeed: runtime.randomNumber(), isClient: true),
-      connections: Connections(
+      connections: PeerConnectionManager(
         port, nodeID: id, clusterID: clusterID, keys: keys, compression: configuration.compression, reporter: reporter),
       messages: MessageDriver(
-        nodeID: id, messaging, handlers: HandlerRegistry(configuration.handlers, topicLimit: TopicQuery.topicLimit),
+        nodeID: id, messaging,
+        handlers: HandlerRegistry(configuration.handlers, topicLimit: TopicPollRequest.topicLimit),
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery(), reporter: reporter))
     self.configuration = configuration
-    publisher = Publisher(startedAt: runtime.now.wallMilliseconds)
-    failedCalls = FailedCalls(runtime)
-    follower = TopicFollower(clock: runtime.clock)
+    publisher = EventAndCounterPublisher(startedAt: runtime.now.wallMilliseconds)
+    failedCalls = RecentlyFailedPeers(runtime)
+    follower = ClientTopicSubscriber(clock: runtime.clock)
     placements = PlacementView(PlacementConfiguration()) { runtime.monotonic }
-    partitionMapAge = PartitionMapAge(clock: runtime.clock)
+    partitionMapAge = PartitionMapCacheAge(clock: runtime.clock)
   }
 
   var nodeID: NodeID { messages.nodeID }
-  var reporter: Reporter { loop.reporter }
+  var reporter: NodeLoggerAndCounters { loop.reporter }
   var eventLoop: any EventLoop { reporter.eventLoop }
-  var runtime: any Runtime { reporter.runtime }
+  var runtime: any ClockTaskDiskProvider { reporter.runtime }
   var clock: MeshClock { runtime.clock }
   var logger: Logger { reporter.logger }
   var messages: MessageDriver { loop.messages }
-  var gate: MessageGate { messages.gate }
+  var gate: EventLoopMessageBridge { messages.gate }
   var messageLimit: Int { configuration.messaging.messageLimit }
 
   // MARK: Methods that any task can call
@@ -141,7 +142,7 @@ final class ClientDriver: @unchecked Sendable {
   private func askHome() {
     guard let (query, home, patience) = loop.change({ node, _ in node.engine.takeQuery() }) else { return }
     // The request travels in the flow of replies, because busy handlers cannot delay that flow.
-    let draft = MessageGate.Draft(
+    let draft = EventLoopMessageBridge.Draft(
       kind: .request, peer: home, lane: .replies, name: Message.membersName, payload: query.bytes)
     runtime.task { [self] in
       let answer = try? await gate.ask(draft, timeout: .nanoseconds(Int64(clamping: patience)))
@@ -173,10 +174,10 @@ final class ClientDriver: @unchecked Sendable {
 }
 
 /// A client's part in the work of its loop.
-extension ClientDriver: NodeLoopOwner {
-  func send(_ outbox: inout Outbox) { messages.take(outbox.handovers) }
+extension ClientDriver: NodeLoopDelegate {
+  func send(_ outbox: inout NodeIOOutbox) { messages.take(outbox.handovers) }
 
-  func resolve(_ id: ResolveID, host: String, port: UInt16) {
+  func resolve(_ id: DNSLookupID, host: String, port: UInt16) {
     loop.seeds.lookUp(host, port: port).whenSuccess { endpoints in
       self.loop.step { node, now, outbox in
         node.engine.resolved(id, endpoints: endpoints ?? [], now: now.monotonic, into: &outbox)
@@ -184,7 +185,7 @@ extension ClientDriver: NodeLoopOwner {
     }
   }
 
-  func report(_ events: [Event], _ notices: [Notice], addressQuery: Endpoint?) {
+  func report(_ events: [MembershipEngineEvent], _ notices: [OperatorWarning], addressQuery: Endpoint?) {
     for case .joinFailed(let failure) in events {
       logger.warning("this client reaches no member at a seed", metadata: ["reason": "\(failure.explanation)"])
     }

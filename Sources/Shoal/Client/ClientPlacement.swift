@@ -73,13 +73,13 @@ extension ClientDriver {
     _ = partitionMapAge.begin(for: configuration.client.refreshInterval) { await self.askForPlacement() }
   }
 
-  private func askForPlacement() async -> PartitionMapAge.Outcome {
+  private func askForPlacement() async -> PartitionMapCacheAge.Outcome {
     let known = placements.map.version
     do throws(MessageError) {
       let answer = try await ask(
         ClientRequest.placement, Array(known.description.utf8), timeout: Self.lookUpTimeout,
         patience: Self.lookUpPatience
-      ) { answer, _ in try? PlacementAnswer(answer) }
+      ) { answer, _ in try? PartitionMapResponse(answer) }
       guard let answer else {
         return .failure(MeshError(.unreachable, "no member has told which members have which keys; try again"))
       }
@@ -94,7 +94,7 @@ extension ClientDriver {
 }
 
 /// Remembers when a client last learned the map of partitions, so that one question to a member serves many look-ups.
-final class PartitionMapAge: Sendable {
+final class PartitionMapCacheAge: Sendable {
   /// Whether the cluster has stores, or why no member has answered.
   typealias Outcome = Result<Bool, MeshError>
 

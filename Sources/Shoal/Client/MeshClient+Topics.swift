@@ -26,7 +26,7 @@ extension MeshClient {
   ) async throws(MessageError) -> BroadcastReceipt {
     guard topic != .everybody, topic.isValid, !topic.isFilter else { throw .badTopic(topic) }
     let publication = ClientPublication(waitsForRoom: options.whenFull == .wait, topic: topic, payload: bytes)
-    var draft = MessageGate.Draft(
+    var draft = EventLoopMessageBridge.Draft(
       kind: .request, peer: .unknown, correlation: options.correlation ?? ReceivedMessage.currentCorrelation,
       name: ClientRequest.publish, payload: publication.bytes)
     // The span is named after the topic. The requests that carry the publication have no topic, and each attempt gets a
@@ -41,7 +41,9 @@ extension MeshClient {
     }
   }
 
-  private func publish(_ draft: MessageGate.Draft, timeout: Duration) async throws(MessageError) -> BroadcastReceipt {
+  private func publish(_ draft: EventLoopMessageBridge.Draft, timeout: Duration) async throws(MessageError)
+    -> BroadcastReceipt
+  {
     let outcome: ClientPublication.Outcome?
     do throws(MessageError) {
       // The member that passes publications on is asked first. It knows what this client has seen, which sets the order

@@ -18,18 +18,18 @@ public import ShoalSecurity
 ///
 /// The client can publish and subscribe to topics, use the cluster's stores, and look up which members own which keys:
 /// see `publish(_:to:timeout:options:)`, `subscribe(to:)`, `store(_:of:)` and `placement`.
-public final class MeshClient: MessageSender, ClockedSender {
+public final class MeshClient: MessageSender, MessageSenderWithClock {
   /// The identity of this client. Each `MeshClient` gets a new random one.
   public let id: NodeID
   /// This client's clock. Code that sleeps and measures with it runs in virtual time in a `TestCluster`.
   public var clock: MeshClock { driver.clock }
-  let outlet: MessageOutlet
+  let outlet: OutboundMessageSubmitter
   let driver: ClientDriver
 
   private init(driver: ClientDriver) {
     self.driver = driver
     id = driver.nodeID
-    outlet = MessageOutlet(
+    outlet = OutboundMessageSubmitter(
       nodeID: driver.nodeID, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { peer in driver.read { $0.member(peer) != nil } },
       isStopped: { driver.read { $0.phase == .stopped } }, lookUp: { await driver.refresh() },
@@ -58,10 +58,11 @@ public final class MeshClient: MessageSender, ClockedSender {
       throw MeshError(.invalidConfiguration, "seeds is empty, but a client needs the HOST:PORT of one member at least")
     }
     let topicCount = configuration.handlers.subscriptions.count
-    guard topicCount <= TopicQuery.topicLimit else {
+    guard topicCount <= TopicPollRequest.topicLimit else {
       throw MeshError(
         .invalidConfiguration,
-        "handlers subscribe to \(topicCount) topics, but a client can follow \(TopicQuery.topicLimit); remove some")
+        "handlers subscribe to \(topicCount) topics, but a client can follow \(TopicPollRequest.topicLimit); remove some"
+      )
     }
     let addresses = try configuration.discovery(seeds: seeds).addresses()
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
@@ -70,10 +71,10 @@ public final class MeshClient: MessageSender, ClockedSender {
       try NodeTrust(
         identity, of: .init(clusterID: configuration.clusterID, name: nil),
         paths: identity.trustFile.map { [$0] } ?? [],
-        reporter: Reporter(configuration.logger, runtime: configuration.runtime, on: loop))
+        reporter: NodeLoggerAndCounters(configuration.logger, runtime: configuration.runtime, on: loop))
     }
     let id = trust?.current.own.nodeID ?? configuration.runtime.randomID()
-    let reporter = Reporter(
+    let reporter = NodeLoggerAndCounters(
       configuration.logger, metadata: ["client": "\(id.short)"], runtime: configuration.runtime, on: loop)
     let port = try await configuration.transport.open(at: nil, reporter: reporter)
     let driver = ClientDriver(configuration, id: id, keyring: keyring, trust: trust, port: port, reporter: reporter)
@@ -123,7 +124,7 @@ public final class MeshClient: MessageSender, ClockedSender {
   /// - Parameter tags: tags that the member must have.
   /// - Returns: the chosen member; nil when no member matches.
   public func pick(_ rule: PickRule = .roundRobin, tagged tags: [String: String] = [:]) -> Member? {
-    let dice = outlet.dice { [self] in home.map { Proximity(origin: $0.location) } }
+    let dice = outlet.dice { [self] in home.map { MemberProximityOrder(origin: $0.location) } }
     return driver.publisher.pools.pick(
       rule, among: .init(tags: tags, excluded: nil), avoiding: driver.failedCalls.avoided, with: dice,
       living: { driver.members }, member: { id in driver.read { $0.member(id) } })

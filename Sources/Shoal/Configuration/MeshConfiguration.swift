@@ -110,16 +110,16 @@ public struct MeshConfiguration: Sendable {
   /// Addresses of members from before a restart. They are asked for admission beside the seeds.
   package var formerPeers: [Endpoint] = []
   /// Makes the requests of sources of seeds over TLS. With nil, `https://` seeds fail.
-  package var secureSender: WebClient.SecureSender?
+  package var secureSender: SeedDiscoveryHTTPClient.SecureSender?
   /// A shell command that enters this member into a registry, and removes it.
   package var registerCommand: String?
   /// Tags that a file has, but that were not read from it. The member logs them when it starts.
   package var ignoredTags: [String] = []
   /// The member's clock, threads, random numbers and disk.
-  package var runtime: any Runtime = SystemRuntime()
+  package var runtime: any ClockTaskDiskProvider = SystemRuntime()
 
   /// The settings of the layers that start with the member, one value of each type.
-  var layers: [any LayerSettings] = builtInLayers
+  var layers: [any FeatureLayerSettings] = builtInLayers
 
   var discovery: SeedSettings {
     SeedSettings(
@@ -186,7 +186,7 @@ public struct MeshConfiguration: Sendable {
     }
     _ = try discovery.addresses()
     // The member's endpoint is not known yet, so any valid one stands in for it while the other values are checked.
-    let draft = LocalIdentity(
+    let draft = LocalMemberInfo(
       id: .unknown, name: name, endpoint: Endpoint(v4: 0x7F00_0001, port: 1), salt: 0, role: role, tags: tags,
       metadata: metadata, credential: identity == nil ? nil : [])
     do { try draft.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }

@@ -9,10 +9,10 @@ struct ConsulService: SeedProvider {
 
   private let server: URL
   private let name: String
-  private let client: WebClient
+  private let client: SeedDiscoveryHTTPClient
 
-  init?(_ text: String, web: WebClient) {
-    guard text.hasPrefix(Self.prefix), let url = WebClient.url(String(text.dropFirst("consul:".count))),
+  init?(_ text: String, web: SeedDiscoveryHTTPClient) {
+    guard text.hasPrefix(Self.prefix), let url = SeedDiscoveryHTTPClient.url(String(text.dropFirst("consul:".count))),
       url.pathComponents.count > 1, url.query == nil
     else { return nil }
     (server, name, client) = (url.deletingLastPathComponent(), url.lastPathComponent, web)

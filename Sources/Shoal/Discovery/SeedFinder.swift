@@ -11,16 +11,16 @@ final class SeedFinder: @unchecked Sendable {
   /// Most addresses without a port that are taken from one answer of a provider.
   private static let bareHostLimit = 64
 
-  let answers = SeedAnswers()
-  private let reporter: Reporter
-  private let keys: NodeKeys
+  let answers = SeedJoinResponses()
+  private let reporter: NodeLoggerAndCounters
+  private let keys: NodeKeyring
   private let clusterID: String
   private let discovery: SeedSettings
   /// By multicast group, the sockets that answer processes which search the network for members.
   private var beacons: [Endpoint: any Channel] = [:]
   private var isClosed = false
 
-  init(clusterID: String, keys: NodeKeys, discovery: SeedSettings, reporter: Reporter) {
+  init(clusterID: String, keys: NodeKeyring, discovery: SeedSettings, reporter: NodeLoggerAndCounters) {
     (self.clusterID, self.keys, self.discovery, self.reporter) = (clusterID, keys, discovery, reporter)
   }
 
@@ -36,11 +36,13 @@ final class SeedFinder: @unchecked Sendable {
   /// Answers other processes that look for members in the multicast group of `search`.
   ///
   /// - Parameter member: returns this member's address, and the number of living members.
-  func beFound(by search: NetworkSearch, as member: @escaping @Sendable () -> (endpoint: Endpoint, livingCount: Int)) {
+  func beFound(
+    by search: MulticastDiscovery, as member: @escaping @Sendable () -> (endpoint: Endpoint, livingCount: Int)
+  ) {
     if let beacon = beacons[search.group], beacon.isActive { return search.joinNetworks(with: beacon) }
     search.listen(on: reporter.eventLoop) { [self] in
       let (endpoint, livingCount) = member()
-      return NetworkSearch.Presence(
+      return MulticastDiscovery.Presence(
         endpoint: endpoint, livingCount: livingCount, cluster: cluster, runtime: reporter.runtime)
     }.whenComplete { [self] result in
       switch result {
@@ -68,7 +70,7 @@ final class SeedFinder: @unchecked Sendable {
   }
 
   private func find(_ host: String, port: UInt16, on eventLoop: any EventLoop) -> EventLoopFuture<[Endpoint]?> {
-    if port == 0, let search = NetworkSearch(host) { return search.ask(cluster, on: eventLoop).map { $0 } }
+    if port == 0, let search = MulticastDiscovery(host) { return search.ask(cluster, on: eventLoop).map { $0 } }
     if port == 0, let provider = discovery.provider(named: host) {
       let (promise, runtime) = (eventLoop.makePromise(of: [Endpoint]?.self), reporter.runtime)
       runtime.task {
@@ -82,7 +84,9 @@ final class SeedFinder: @unchecked Sendable {
   /// Asks a provider for its addresses, and resolves host names. Begins no look-up after `providerPatience`.
   ///
   /// - Throws: the reason when there are no addresses.
-  private static func endpoints(from provider: any SeedProvider, on runtime: any Runtime) async throws -> [Endpoint] {
+  private static func endpoints(from provider: any SeedProvider, on runtime: any ClockTaskDiskProvider) async throws
+    -> [Endpoint]
+  {
     let addresses = try await runtime.attempt(within: providerPatience) { try await provider.addresses() }
     // Words without a port come last, since they may be no host names at all.
     let ordered = addresses.filter { $0.contains(":") } + addresses.filter { !$0.contains(":") }.prefix(bareHostLimit)

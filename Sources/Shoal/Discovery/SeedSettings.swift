@@ -6,23 +6,23 @@ struct SeedSettings: Sendable {
   var providers: [any SeedProvider] = []
   var headers: [String: String] = [:]
   var formerPeers: [Endpoint] = []
-  var secureSender: WebClient.SecureSender?
+  var secureSender: SeedDiscoveryHTTPClient.SecureSender?
   var registerCommand: String?
 
   /// The seeds as the engine knows them. A provider is a host name with port 0, which `provider(named:)` finds.
   ///
   /// - Throws: `MeshError` for an invalid seed or header.
   func addresses() throws(MeshError) -> [SeedAddress] {
-    guard headers.allSatisfy({ WebClient.isHeader($0, $1) }) else {
+    guard headers.allSatisfy({ SeedDiscoveryHTTPClient.isHeader($0, $1) }) else {
       throw MeshError(.invalidConfiguration, "seedHeaders has a name or a value that HTTP does not allow")
     }
     return try seeds.map(address) + providers.indices.map { .host(name(ofProvider: $0), port: 0) }
   }
 
   private func address(_ seed: String) throws(MeshError) -> SeedAddress {
-    if provider(named: seed) != nil || NetworkSearch(seed) != nil { return .host(seed, port: 0) }
+    if provider(named: seed) != nil || MulticastDiscovery(seed) != nil { return .host(seed, port: 0) }
     let form =
-      if seed.hasPrefix(NetworkSearch.prefix) {
+      if seed.hasPrefix(MulticastDiscovery.prefix) {
         "multicast:GROUP:PORT with an IPv4 group, as in multicast:239.255.79.46:7948"
       } else if seed.hasPrefix(ConsulService.prefix) || seed.hasPrefix("consul:") && seed.contains("/") {
         "consul:URL/SERVICE, as in consul:http://127.0.0.1:8500/shoal"
@@ -45,11 +45,11 @@ struct SeedSettings: Sendable {
     var all: [(name: String, provider: any SeedProvider)] = []
     for seed in seeds { if let service = ConsulService(seed, web: web) { all.append((seed, service)) } }
     for (number, provider) in providers.enumerated() { all.append((name(ofProvider: number), provider)) }
-    if let registerCommand { all.append(("command", RegisterCommand(command: registerCommand, cluster: cluster))) }
+    if let registerCommand { all.append(("command", ShellSeedRegistrar(command: registerCommand, cluster: cluster))) }
     return all
   }
 
-  private var web: WebClient { WebClient(headers: headers, secureSender: secureSender) }
+  private var web: SeedDiscoveryHTTPClient { SeedDiscoveryHTTPClient(headers: headers, secureSender: secureSender) }
 
   private func name(ofProvider number: Int) -> String { "provider \(number + 1) (\(type(of: providers[number])))" }
 }

@@ -9,7 +9,7 @@ package enum SeedSource: SeedProvider {
   /// A shell command that prints addresses.
   case command(String)
   /// A web page that lists addresses: as lines, as a JSON list of texts, or as services of Consul's catalogue.
-  case web(URL, WebClient)
+  case web(URL, SeedDiscoveryHTTPClient)
   /// The name of a DNS service record, whose servers are the addresses.
   case service(String)
 
@@ -21,7 +21,7 @@ package enum SeedSource: SeedProvider {
   static let patience = 5
 
   /// Parses a source of seeds, such as `file:PATH`; returns nil for a plain `HOST:PORT`.
-  package init?(_ text: String, web: WebClient = WebClient()) {
+  package init?(_ text: String, web: SeedDiscoveryHTTPClient = SeedDiscoveryHTTPClient()) {
     func rest(_ prefix: String) -> String? {
       text.hasPrefix(prefix) && text.utf8.count > prefix.utf8.count ? String(text.dropFirst(prefix.count)) : nil
     }
@@ -31,7 +31,7 @@ package enum SeedSource: SeedProvider {
       self = .command(command)
     } else if let name = rest("srv:") {
       self = .service(name)
-    } else if let url = WebClient.url(text) {
+    } else if let url = SeedDiscoveryHTTPClient.url(text) {
       self = .web(url, web)
     } else {
       return nil
@@ -44,7 +44,7 @@ package enum SeedSource: SeedProvider {
     switch self {
     case .file(let path):
       do { return try await HostResolver.threads.runIfActive { try TextFile.read(path) } } catch {
-        throw SeedFailure("the file cannot be read: \(FileFailure.reason(for: error))")
+        throw SeedFailure("the file cannot be read: \(FileErrorFormatter.reason(for: error))")
       }
     case .command(let command):
       let (output, failure) = try await ShellCommand.run(command)

@@ -51,7 +51,7 @@ enum ShellCommand {
 }
 
 /// Registers a member by an operator's command, which learns from its environment what to do.
-struct RegisterCommand: SeedProvider {
+struct ShellSeedRegistrar: SeedProvider {
   let command: String
   let cluster: String
 

@@ -17,18 +17,18 @@ import Darwin
 /// can use it.
 package final class StateFile: Sendable {
   /// The votes, epochs and past coordinators that the file had when it was opened; empty when there was no file.
-  let memory: CoordinationMemory
+  let memory: DurableVoteState
   let path: String
   private let cluster: String
   private let name: String
-  private let disk: any Disk
+  private let disk: any StateFileSystem
   /// Releases the file lock that keeps other processes out; nil after `release()`.
   private let unlock: Mutex<(@Sendable () -> Void)?>
   private let hasSpareUID = Atomic(false)
 
   /// - Throws: `MeshError` with code `.invalidConfiguration` when the file cannot be read or written, belongs to
   ///   another member, or is in use; `.diskFailed` when the disk is full or damaged.
-  init(path: String, cluster: String, name: String, on disk: any Disk) throws(MeshError) {
+  init(path: String, cluster: String, name: String, on disk: any StateFileSystem) throws(MeshError) {
     // Symbolic links are resolved only here, so that the files of components are created beside the real state file.
     let path = disk.target(of: path)
     (self.path, self.cluster, self.name, self.disk) = (path, cluster, name, disk)
@@ -52,7 +52,7 @@ package final class StateFile: Sendable {
   deinit { release() }
 
   /// Writes the state of coordination to the file. Returns when it is safe from a crash.
-  func save(_ memory: CoordinationMemory) throws(MeshError) {
+  func save(_ memory: DurableVoteState) throws(MeshError) {
     try Self.write(StoredCoordination(memory, cluster: cluster, name: name), to: path, on: disk)
     guard let uid = memory.cluster, let oldest = memory.history.first, !hasSpareUID.load(ordering: .relaxed) else {
       return
@@ -67,11 +67,14 @@ package final class StateFile: Sendable {
   static let uidEnding = "+uid"
 
   /// Reads the second copy of the UID, unless the state file was replaced since then. That shows in its oldest term.
-  private static func spareUID(beside path: String, for memory: CoordinationMemory, on disk: any Disk) -> ClusterUID? {
+  private static func spareUID(beside path: String, for memory: DurableVoteState, on disk: any StateFileSystem)
+    -> ClusterUID?
+  {
     let words = String(decoding: (try? disk.read(path + uidEnding, limit: 128)) ?? [], as: UTF8.self)
       .split(whereSeparator: \.isWhitespace).map(String.init)
     guard words.count == 2, memory.hasQuorum, memory.seats != nil,
-      memory.history.first?.reign.coordinator.description == words[1] || memory.history.count >= CoordinatorLog.limit
+      memory.history.first?.reign.coordinator.description == words[1]
+        || memory.history.count >= RecentCoordinatorHistory.limit
     else { return nil }
     return ClusterUID(words[0])
   }
@@ -80,7 +83,7 @@ package final class StateFile: Sendable {
   static let copyMark = "+copy"
 
   /// Marks a state file as the copy of a running member's, so that it never takes that member's place.
-  static func markAsCopy(_ path: String, on disk: any Disk) {
+  static func markAsCopy(_ path: String, on disk: any StateFileSystem) {
     try? disk.replace(disk.target(of: path) + copyMark, with: Array("The state file is a copy.\n".utf8))
   }
 
@@ -91,7 +94,7 @@ package final class StateFile: Sendable {
         + "to start anew, or remove \(path)\(copyMark) if the original is gone for good")
   }
 
-  static func lock(_ path: String, on disk: any Disk) throws(MeshError) -> @Sendable () -> Void {
+  static func lock(_ path: String, on disk: any StateFileSystem) throws(MeshError) -> @Sendable () -> Void {
     let unlock: (@Sendable () -> Void)?
     do { unlock = try disk.lock(path + ".lock") } catch { throw failure(path, error) }
     guard let unlock else {
@@ -103,11 +106,11 @@ package final class StateFile: Sendable {
   }
 
   private static func load(
-    _ path: String, cluster: String, name: String, from disk: any Disk
-  ) throws(MeshError) -> CoordinationMemory {
+    _ path: String, cluster: String, name: String, from disk: any StateFileSystem
+  ) throws(MeshError) -> DurableVoteState {
     let content: [UInt8]?
     do { content = try disk.read(path, limit: StoredCoordination.byteLimit) } catch { throw failure(path, error) }
-    guard let bytes = content else { return CoordinationMemory() }
+    guard let bytes = content else { return DurableVoteState() }
     guard let stored = try? JSONDecoder().decode(StoredCoordination.self, from: Data(bytes)), let memory = stored.memory
     else {
       throw MeshError(
@@ -124,7 +127,9 @@ package final class StateFile: Sendable {
     return memory
   }
 
-  private static func write(_ stored: StoredCoordination, to path: String, on disk: any Disk) throws(MeshError) {
+  private static func write(_ stored: StoredCoordination, to path: String, on disk: any StateFileSystem)
+    throws(MeshError)
+  {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
     guard let data = try? encoder.encode(stored) else {
@@ -139,7 +144,7 @@ package final class StateFile: Sendable {
     let remedy =
       isDisk
       ? "free some space, or mend the disk"
-      : FileFailure.ownerRemedy(path) ?? "give one in a folder that is there and that this user may write to"
+      : FileErrorFormatter.ownerRemedy(path) ?? "give one in a folder that is there and that this user may write to"
     return MeshError(
       isDisk ? .diskFailed : .invalidConfiguration, "the state file \(path) \(failure.what) (\(reason)); \(remedy)",
       mayPass: true)

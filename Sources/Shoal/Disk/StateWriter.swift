@@ -7,7 +7,7 @@ import ShoalCore
 /// A failed write is repeated, merged with any later version. Work that depends on the write waits until it succeeds. A
 /// disk that has not answered for 2 s counts as failed. Everything except the writing itself runs on the event loop.
 final class StateWriter<Content: Sendable>: @unchecked Sendable {
-  private unowned let owner: any StateOwner
+  private unowned let owner: any StateWriterDelegate
   private let eventLoop: any EventLoop
   /// A text for the log: what the member cannot do while the disk fails.
   private let consequence: String
@@ -36,7 +36,7 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
   ///   - written: called with each version that has been written.
   ///   - release: releases the file for other processes.
   init(
-    owner: any StateOwner, consequence: String, save: @escaping @Sendable (Content) throws -> Void,
+    owner: any StateWriterDelegate, consequence: String, save: @escaping @Sendable (Content) throws -> Void,
     combine: @escaping (_ earlier: Content, _ later: Content) -> Content = { $1 }, written: @escaping (UInt64) -> Void,
     release: @escaping @Sendable () -> Void = {}
   ) {

@@ -50,7 +50,7 @@ struct StoredCoordination: Codable {
     var end: String?
   }
 
-  init(_ memory: CoordinationMemory, cluster: String, name: String) {
+  init(_ memory: DurableVoteState, cluster: String, name: String) {
     format = Self.currentFormat
     self.cluster = cluster
     self.name = name
@@ -73,9 +73,9 @@ struct StoredCoordination: Codable {
   }
 
   /// The coordination state that the file describes; nil when the file has another format or an impossible value.
-  var memory: CoordinationMemory? {
+  var memory: DurableVoteState? {
     guard format == Self.currentFormat else { return nil }
-    var memory = CoordinationMemory()
+    var memory = DurableVoteState()
     memory.highestEpoch = highestEpoch
     memory.grantedEpoch = grantedEpoch
     memory.followedEpoch = followedEpoch

@@ -3,7 +3,7 @@ import ShoalCore
 
 /// Publishes and logs what the engine has found out.
 extension EngineDriver {
-  func report(_ events: [Event], _ notices: [Notice], addressQuery: Endpoint?) {
+  func report(_ events: [MembershipEngineEvent], _ notices: [OperatorWarning], addressQuery: Endpoint?) {
     reportGaps(after: events, notices)
     var changed: [NodeID] = []
     if engine.suspectsRevision != suspectsRevision {
@@ -21,7 +21,7 @@ extension EngineDriver {
     observer?.stepped(events, engine)
   }
 
-  private func publish(_ events: [Event]) {
+  private func publish(_ events: [MembershipEngineEvent]) {
     let now = events.isEmpty ? .zero : runtime.monotonic
     for event in events { times.observe(event, at: now) }
     publisher.publish(events.isEmpty ? [] : events.map { MeshEvent($0, judged: judged) }) { state in
@@ -77,7 +77,7 @@ extension EngineDriver {
   }
 }
 
-extension EngineDriver: MemberServices {
+extension EngineDriver: MemberOnlyMessageHooks {
   func noteSilence(of peer: NodeID, _ isSilent: Bool) {
     tellResponsiveness(of: responsiveness.noteSilence(of: peer, isSilent) ? [peer] : [])
   }
@@ -94,7 +94,7 @@ extension EngineDriver: MemberServices {
 
   var isFetchingMembers: Bool { engine.isFetchingMembers }
   func knows(_ id: NodeID) -> Bool { engine.knows(id) }
-  func memberListPage(for query: MemberListQuery) -> [UInt8]? { engine.memberListPage(for: query) }
+  func memberListPage(for query: MemberListPageRequest) -> [UInt8]? { engine.memberListPage(for: query) }
   func serve(_ request: MessageReceiver.Item) -> Bool {
     layers?.configured.contains { $0.serve(ClientRequest(item: request)) } ?? false
   }

@@ -27,8 +27,8 @@ extension EngineDriver: TransportReceiver {
 }
 
 /// A member's part in the work of its loop.
-extension EngineDriver: NodeLoopOwner {
-  func willStep(at now: Now) {
+extension EngineDriver: NodeLoopDelegate {
+  func willStep(at now: CurrentClockReadings) {
     if let lag = loop.deadline.map(now.monotonic.since), lag > StallGuard.tolerance,
       lag > Nanoseconds(configuration.detection.probeInterval)
     {
@@ -38,7 +38,7 @@ extension EngineDriver: NodeLoopOwner {
     loop.change { $0.engine.perform(.renewSalt(salt), now: now, into: &$1) }
   }
 
-  func send(_ outbox: inout Outbox) {
+  func send(_ outbox: inout NodeIOOutbox) {
     // A method of the outbox would copy all of it for each datagram.
     let bytes = outbox.bytes
     for transmit in outbox.transmits {
@@ -61,8 +61,8 @@ extension EngineDriver: NodeLoopOwner {
     for result in outbox.pingResults { pings.finish(result) }
   }
 
-  func resolve(_ id: ResolveID, host: String, port: UInt16) {
-    let search = NetworkSearch(host)
+  func resolve(_ id: DNSLookupID, host: String, port: UInt16) {
+    let search = MulticastDiscovery(host)
     if let search { loop.seeds.beFound(by: search) { [self] in (engine.myself.endpoint, engine.livingCount) } }
     loop.seeds.lookUp(host, port: port).whenSuccess { found in
       self.step { node, now, outbox in

@@ -5,10 +5,10 @@ import ShoalCore
 extension EngineDriver {
   /// Tells subscribers of the publications that failed members, or the death of this member, may have cost them. Call it
   /// before `responsiveness` follows the events.
-  func reportGaps(after events: [Event], _ notices: [Notice]) {
+  func reportGaps(after events: [MembershipEngineEvent], _ notices: [OperatorWarning]) {
     for event in events {
       messages.follow(event) { member in
-        // Releases before 0.5 send no `TopicSources.end`. They deliver their publications before they leave, if they can.
+        // Releases before 0.5 send no `TopicsByPublisher.end`. They deliver their publications before they leave, if they can.
         let isOlder = member.release.map { $0.hasPrefix("0.3.") || $0.hasPrefix("0.4.") } ?? true
         return member.id == identity.id
           || isOlder && member.leaveReason == .left && responsiveness.isResponsive(member.id)
@@ -22,10 +22,10 @@ extension EngineDriver {
     guard let peers = messages.blockingPeers(at: now, among: { loop.node.messenger.blockedPublications }) else {
       return
     }
-    var facts = BackpressureFacts(members: peers.map(name(of:)))
+    var facts = SlowSubscriberStatus(members: peers.map(name(of:)))
     let waitingLimit = configuration.messaging.reorderLimit
     if loop.node.messenger.blocksPublications || loop.node.broadcaster.unhandledCost > waitingLimit {
-      facts.ownTopics = messages.receiver.topics(busyFor: BackpressureWatch.patience, at: now)
+      facts.ownTopics = messages.receiver.topics(busyFor: SlowSubscriberDetector.patience, at: now)
     }
     for name in facts.members {
       reporter.complain(

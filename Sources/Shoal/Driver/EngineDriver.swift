@@ -8,32 +8,32 @@ import ShoalSecurity
 /// All methods run on the event loop unless they say otherwise. Constants can be read from any thread.
 final class EngineDriver: @unchecked Sendable {
   let loop: NodeLoop<Engine>
-  let datagrams: Datagrams
-  let publisher: Publisher
-  let identity: LocalIdentity
+  let datagrams: DatagramEncryptionLayer
+  let publisher: EventAndCounterPublisher
+  let identity: LocalMemberInfo
   let configuration: MeshConfiguration
   let executor: LoopExecutor
   /// The tasks that wait for answers to pings over UDP.
   let pings = PingWaiters()
   let tokens = FencingTokenIssuer()
-  let responsiveness = Responsiveness()
+  let responsiveness = UnresponsiveMembers()
   /// Watches this member for measurements; nil in production.
   let observer: (any DriverObserver)?
-  let log: MemberLog
+  let log: MembershipEventLogger
   let outcome: JoinOutcome
   /// Writes the state that survives restarts; nil without a state file.
-  private(set) var files: MemberFiles?
+  private(set) var files: MemberStatePersistence?
   /// Nil before the start and after the stop.
-  private(set) var layers: Layers?
+  private(set) var layers: MemberFeatureLayers?
   /// Whether the checks run that follow a failure of the disk or the service.
   var isWatchingSelf = false
   /// Set after a stall, until the waiting datagrams have been read. Meanwhile the engine does not advance.
   var catchUp: StallRecovery?
-  var addressWatch = AddressWatch()
+  var addressWatch = LocalAddressMonitor()
   /// Limits how often a rejected datagram or connection is traced to a member.
   var rejectionChecks = TokenBucket(perSecond: 10, burst: 10)
   /// Figures about suspicions and timers, for monitoring.
-  var times = ObservedTimes()
+  var times = SuspicionAndTimerStats()
   /// The revision of the engine's list of suspects from which `responsiveness` was last updated.
   var suspectsRevision: UInt64 = 0
 
@@ -48,57 +48,57 @@ final class EngineDriver: @unchecked Sendable {
   ///   - records: keeps the records of one of them on disk.
   /// - Throws: `MeshError` when the files cannot be used.
   init(
-    _ configuration: MeshConfiguration, identity: LocalIdentity, trust: NodeTrust?, port: any TransportPort,
-    reporter: Reporter,
-    components: [any Component], records: (any RecordFiles)?, observer: (any DriverObserver)?
+    _ configuration: MeshConfiguration, identity: LocalMemberInfo, trust: NodeTrust?, port: any TransportPort,
+    reporter: NodeLoggerAndCounters,
+    components: [any Component], records: (any ComponentRecordStorage)?, observer: (any DriverObserver)?
   ) throws(MeshError) {
     let (runtime, keyring, clusterID) = (reporter.runtime, try configuration.keyring(), configuration.clusterID)
     var stateFile: StateFile?
-    var (components, logs) = (components, [String: LogFile]())
-    var states: [String: ComponentMemory]?
+    var (components, logs) = (components, [String: WriteAheadLogFile]())
+    var states: [String: PersistedComponentData]?
     if let path = configuration.stateFile {
       let file = try StateFile(path: path, cluster: clusterID, name: configuration.name, on: runtime.disk)
       stateFile = file
-      states = try MemberFiles.load(
+      states = try MemberStatePersistence.load(
         components.map { type(of: $0).name }, beside: file.path, records: records, from: runtime.disk)
-      logs = try MemberFiles.restoreLogs(of: &components, beside: file.path, from: runtime.disk)
+      logs = try MemberStatePersistence.restoreLogs(of: &components, beside: file.path, from: runtime.disk)
     }
     var messaging = configuration.messaging
     messaging.offersCompression = configuration.compression != nil
-    let pairs = trust.map { PairKeys($0.current) }
+    let pairs = trust.map { PairwisePeerKeys($0.current) }
     let engine = Engine(
       identity: identity, configuration: configuration.settings, randomSeed: runtime.randomNumber(),
       memory: stateFile?.memory, proofs: pairs, election: components.electionName, now: runtime.now)
-    let keys = NodeKeys(keyring, store: configuration.persistKeys, trust: trust, reporter: reporter)
+    let keys = NodeKeyring(keyring, store: configuration.persistKeys, trust: trust, reporter: reporter)
     loop = NodeLoop(
       Node(
         engine, identity: identity.id, configuration: messaging, randomSeed: runtime.randomNumber(),
         components: components, states: states),
-      connections: Connections(
+      connections: PeerConnectionManager(
         port, nodeID: identity.id, clusterID: clusterID, keys: keys, compression: configuration.compression,
         reporter: reporter),
       messages: MessageDriver(
         nodeID: identity.id, messaging, handlers: HandlerRegistry(configuration.handlers),
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery, reporter: reporter))
-    datagrams = Datagrams(
+    datagrams = DatagramEncryptionLayer(
       port, identity: identity, clusterID: clusterID, keyring: keyring, pairs: pairs, reporter: reporter)
-    publisher = Publisher(startedAt: runtime.now.wallMilliseconds)
+    publisher = EventAndCounterPublisher(startedAt: runtime.now.wallMilliseconds)
     executor = LoopExecutor(reporter.eventLoop, afterwards: runtime.executor)
-    log = MemberLog(reporter, name: identity.name, tracer: configuration.tracer)
+    log = MembershipEventLogger(reporter, name: identity.name, tracer: configuration.tracer)
     outcome = JoinOutcome(promise: reporter.eventLoop.makePromise())
     (self.configuration, self.identity, self.observer) = (configuration, identity, observer)
-    files = stateFile.map { MemberFiles($0, records: records, logs: logs, owner: self) }
+    files = stateFile.map { MemberStatePersistence($0, records: records, logs: logs, owner: self) }
   }
 
-  var reporter: Reporter { loop.reporter }
+  var reporter: NodeLoggerAndCounters { loop.reporter }
   var eventLoop: any EventLoop { reporter.eventLoop }
-  var runtime: any Runtime { reporter.runtime }
+  var runtime: any ClockTaskDiskProvider { reporter.runtime }
   var logger: Logger { reporter.logger }
   var messages: MessageDriver { loop.messages }
-  var gate: MessageGate { messages.gate }
+  var gate: EventLoopMessageBridge { messages.gate }
   var handlers: HandlerRegistry { messages.handlers }
-  var keys: NodeKeys { loop.connections.keys }
+  var keys: NodeKeyring { loop.connections.keys }
   var engine: Engine { _read { yield loop.node.engine } }
 
   // MARK: Starting and stopping the member
@@ -108,7 +108,7 @@ final class EngineDriver: @unchecked Sendable {
   ///
   /// - Parameter node: the member as handlers see it.
   func start(
-    seeds: [SeedAddress], as node: any ReceivingNode, layers: Layers
+    seeds: [SeedAddress], as node: any MessageHandlerNode, layers: MemberFeatureLayers
   ) -> EventLoopFuture<JoinOutcome.Result> {
     eventLoop.preconditionInEventLoop()
     self.layers = layers
@@ -116,7 +116,7 @@ final class EngineDriver: @unchecked Sendable {
     datagrams.port?.start(self)
     messages.serve(as: self, node: node)
     loop.start(for: self)
-    let join = Command.join(seeds: seeds, formerPeers: configuration.formerPeers)
+    let join = NodeCommand.join(seeds: seeds, formerPeers: configuration.formerPeers)
     step { node, now, outbox in node.engine.perform(join, now: now, into: &outbox) }
     // The search for seeds may wait for a silent name server, but the caller of `Mesh.start` should not.
     eventLoop.assumeIsolated().scheduleTask(in: Self.startPatience) { [outcome] in outcome.roundEnded() }
@@ -150,7 +150,9 @@ final class EngineDriver: @unchecked Sendable {
 
   // MARK: Running the protocol state machine
 
-  func step(_ body: @escaping (inout Node<Engine>, Now, inout Outbox) -> Void) { loop.step(body) }
+  func step(_ body: @escaping (inout Node<Engine>, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
+    loop.step(body)
+  }
 
   /// Calls a component of this member, a state machine beside membership. Returns nil when the member has no component
   /// of that type.
@@ -201,7 +203,7 @@ final class EngineDriver: @unchecked Sendable {
   }
 }
 
-extension EngineDriver: StateOwner {
+extension EngineDriver: StateWriterDelegate {
   func memoryWritten(_ version: UInt64) {
     step { node, now, outbox in node.engine.perform(.memoryKept(version), now: now, into: &outbox) }
   }

@@ -15,7 +15,7 @@ final class JoinOutcome {
 
   init(promise: EventLoopPromise<Result>) { self.promise = promise }
 
-  func observe(_ event: Event) {
+  func observe(_ event: MembershipEngineEvent) {
     guard !isSettled else { return }
     switch event {
     case .admitted: settle(.admitted)

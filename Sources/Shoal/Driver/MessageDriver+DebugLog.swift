@@ -3,13 +3,13 @@ import ShoalCore
 
 /// Writes the lines of the log topic `messages`.
 extension MessageDriver {
-  func log(sent submissions: [MessageGate.Submission]) {
+  func log(sent submissions: [EventLoopMessageBridge.Submission]) {
     for submission in submissions {
       log(submission.message, "sent", from: nodeID, peer: submission.peer, topic: submission.topic)
     }
   }
 
-  func log(received messages: [MessengerEvent], _ publications: [BroadcastEvent]) {
+  func log(received messages: [MessengerEvent], _ publications: [PubSubEvent]) {
     for case .received(let message, let origin) in messages {
       log(message, "received", from: origin.peer, peer: origin.peer, topic: nil)
     }

@@ -24,11 +24,11 @@ extension MessageDriver {
       do throws(MeshError) { number = try handlers.add(loop, to: topic) } catch { refuse(error) }
       guard let number else {
         inbox.finish()
-        return .init(loop: TopicLoop(inbox) {})
+        return .init(loop: SubscriptionLifetimeGuard(inbox) {})
       }
       noteTopics()
       return .init(
-        loop: TopicLoop(inbox) { [self] in
+        loop: SubscriptionLifetimeGuard(inbox) { [self] in
           handlers.removeLoop(number, from: topic)
           noteTopics()
         })

@@ -4,12 +4,12 @@ import ShoalCore
 import ShoalSecurity
 
 /// The loop that runs the `Node` for a `MessageDriver`.
-protocol MessageLoop: AnyObject {
+protocol MessageDriverHost: AnyObject {
   /// Passes commands of the application to the `Node`.
   func perform(_ commands: [MessageCommand])
   /// Stops waiting for the members that have not acknowledged a publication yet. Returns the publication's progress;
   /// nil when it has already ended, or does not exist.
-  func giveUp(publication: UInt64) -> (progress: BroadcastProgress, isTakenBack: Bool)?
+  func giveUp(publication: UInt64) -> (progress: PublicationDeliveryProgress, isTakenBack: Bool)?
   /// Takes over the cluster's encryption keys as another process has them, if they are newer than the present ones.
   func adopt(_ later: Keyring)
   /// Takes over the later decisions in a member's policy.
@@ -17,7 +17,7 @@ protocol MessageLoop: AnyObject {
 }
 
 /// What only members do about messages, and clients do not.
-protocol MemberServices: AnyObject {
+protocol MemberOnlyMessageHooks: AnyObject {
   /// Records that a peer is silent although this process waits for it, or that it has answered again.
   func noteSilence(of peer: NodeID, _ isSilent: Bool)
   /// A member's name, or the first digits of the NodeID of any other process.
@@ -31,7 +31,7 @@ protocol MemberServices: AnyObject {
   /// Whether this member has just been admitted, and still fetches the list of members.
   var isFetchingMembers: Bool { get }
   /// Returns the answer to a query for members; nil for a malformed query.
-  func memberListPage(for query: MemberListQuery) -> [UInt8]?
+  func memberListPage(for query: MemberListPageRequest) -> [UInt8]?
   /// Carries out a request of a client that is meant for this member itself, and replies later. Returns false for
   /// requests to the application.
   func serve(_ request: MessageReceiver.Item) -> Bool
@@ -41,24 +41,24 @@ protocol MemberServices: AnyObject {
 /// ones to handlers and waiting tasks. Confined to the event loop, except for the constants.
 final class MessageDriver: @unchecked Sendable {
   let nodeID: NodeID
-  let reporter: Reporter
+  let reporter: NodeLoggerAndCounters
   /// Passes messages between any task and the event loop.
-  let gate: MessageGate
+  let gate: EventLoopMessageBridge
   let handlers: HandlerRegistry
   let tracing: MessageTracing
   let receiver: MessageReceiver
-  let firstRelease = FirstReleaseMembers()
-  private let keys: NodeKeys
+  let firstRelease = LegacyVersionMembers()
+  private let keys: NodeKeyring
   private let link = Link()
   /// Nil before `start` and after `stop`.
-  private var loop: (any MessageLoop)?
-  private var member: (any MemberServices)?
+  private var loop: (any MessageDriverHost)?
+  private var member: (any MemberOnlyMessageHooks)?
   private var topicsVersion: UInt64 = 0
   private var deadlines = RequestDeadlines()
   /// The reasons why members refuse this client. An entry is removed when the member accepts the client.
   private var refusals: [NodeID: Refusal] = [:]
-  private(set) var sources = TopicSources()
-  private var backpressure = BackpressureWatch()
+  private(set) var sources = TopicsByPublisher()
+  private var backpressure = SlowSubscriberDetector()
   private var absence = MissedPublicationDetector()
 
   /// Leads from the gate to this driver while it runs. A weak reference would slow down every retain and release.
@@ -68,10 +68,10 @@ final class MessageDriver: @unchecked Sendable {
 
   init(
     nodeID: NodeID, _ configuration: MessagingConfiguration, handlers: HandlerRegistry, tracing: MessageTracing,
-    keys: NodeKeys, reporter: Reporter
+    keys: NodeKeyring, reporter: NodeLoggerAndCounters
   ) {
     (self.nodeID, self.handlers, self.tracing, self.keys, self.reporter) = (nodeID, handlers, tracing, keys, reporter)
-    gate = MessageGate(configuration, runtime: reporter.runtime) { [link, eventLoop = reporter.eventLoop] in
+    gate = EventLoopMessageBridge(configuration, runtime: reporter.runtime) { [link, eventLoop = reporter.eventLoop] in
       eventLoop.execute { link.driver?.takeIntake() }
     }
     receiver = MessageReceiver(
@@ -82,12 +82,12 @@ final class MessageDriver: @unchecked Sendable {
   /// Makes this the driver of a member. Call it before `start`.
   ///
   /// - Parameter node: the member that handlers can send from.
-  func serve(as member: any MemberServices, node: any ReceivingNode) {
+  func serve(as member: any MemberOnlyMessageHooks, node: any MessageHandlerNode) {
     self.member = member
     receiver.connect(to: node)
   }
 
-  func start(on loop: any MessageLoop) {
+  func start(on loop: any MessageDriverHost) {
     self.loop = loop
     link.driver = self
     takeIntake()
@@ -113,7 +113,7 @@ final class MessageDriver: @unchecked Sendable {
 
   /// Returns the commands with which the `Node` sends and publishes what tasks have submitted, and frees the room of
   /// handled messages.
-  private func commands(for intake: MessageGate.Intake) -> [MessageCommand] {
+  private func commands(for intake: EventLoopMessageBridge.Intake) -> [MessageCommand] {
     if reporter.debug.isOn(.messages) { log(sent: intake.submissions) }
     var commands = subscription()
     commands.reserveCapacity(intake.submissions.count + intake.handled.consumed.count)
@@ -147,15 +147,17 @@ final class MessageDriver: @unchecked Sendable {
   /// more.
   private func release(_ cost: Int, from origin: MessengerEvent.Origin, by commands: inout [MessageCommand]) {
     if origin.peer == nodeID {
-      gate.finish([MessageGate.Finished(number: 0, peer: origin.peer, cost: cost, error: nil)])
+      gate.finish([EventLoopMessageBridge.Finished(number: 0, peer: origin.peer, cost: cost, error: nil)])
     } else {
       commands.append(.consumed(cost: cost, from: origin))
     }
   }
 
   /// Delivers a message from this member to itself, as if another member had sent it.
-  private func loopBack(_ submission: MessageGate.Submission) -> [MessageCommand] {
-    gate.finish([MessageGate.Finished(number: submission.message.number, peer: submission.peer, cost: 0, error: nil)])
+  private func loopBack(_ submission: EventLoopMessageBridge.Submission) -> [MessageCommand] {
+    gate.finish([
+      EventLoopMessageBridge.Finished(number: submission.message.number, peer: submission.peer, cost: 0, error: nil)
+    ])
     let origin = MessengerEvent.Origin(peer: submission.peer, generation: 0, lane: submission.lane)
     // Replies of inline handlers follow in a later turn of the event loop, because they must not overtake messages that
     // were submitted together with this one.
@@ -170,12 +172,12 @@ final class MessageDriver: @unchecked Sendable {
   ///   replies follow in a later turn of the event loop.
   /// - Returns: the commands that follow for the `Node`.
   func take(
-    _ messages: [MessengerEvent], _ publications: [BroadcastEvent], holdsIntake: Bool = true
+    _ messages: [MessengerEvent], _ publications: [PubSubEvent], holdsIntake: Bool = true
   ) -> [MessageCommand] {
     if reporter.debug.isOn(.messages) { log(received: messages, publications) }
     var commands: [MessageCommand] = []
     var arrivals = MessageReceiver.Arrivals()
-    var finished: [MessageGate.Finished] = []
+    var finished: [EventLoopMessageBridge.Finished] = []
     var ended: [NodeID] = []
     for event in publications { take(event, &arrivals) }
     for event in messages {
@@ -183,7 +185,7 @@ final class MessageDriver: @unchecked Sendable {
       case .received(let message, let origin): sort(message, origin, &arrivals, &commands)
       case .finished(let number, let bytes, let peer, let outcome):
         finished.append(
-          MessageGate.Finished(
+          EventLoopMessageBridge.Finished(
             number: number, peer: peer, cost: ChunkLimits.cost(of: bytes),
             error: MessageError(outcome, peer: peer, refusal: refusals[peer])))
       case .refused(let number, let bytes, let peer, let refusal):
@@ -193,7 +195,7 @@ final class MessageDriver: @unchecked Sendable {
             ["receiver": "\(name(of: peer))", "bytes": "\(bytes)"])
         }
         finished.append(
-          MessageGate.Finished(
+          EventLoopMessageBridge.Finished(
             number: number, peer: peer, cost: ChunkLimits.cost(of: bytes), error: MessageError(refusal, peer: peer)))
       case .broken(let peer, let generation, let end):
         reporter.logger.info(
@@ -236,7 +238,7 @@ final class MessageDriver: @unchecked Sendable {
     }
   }
 
-  private func take(_ event: BroadcastEvent, _ arrivals: inout MessageReceiver.Arrivals) {
+  private func take(_ event: PubSubEvent, _ arrivals: inout MessageReceiver.Arrivals) {
     switch event {
     case .received(let publication, let missed, let cost, let origin):
       let previous = sources.note(publication)
@@ -278,7 +280,7 @@ final class MessageDriver: @unchecked Sendable {
       if message.kind == .send || member?.serve(item) != true { arrivals.append(.message(item)) }
       return
     case .reply, .failure:
-      let reply: MessageGate.Reply =
+      let reply: EventLoopMessageBridge.Reply =
         if message.name == Message.tooLongName {
           .failure(.replyTooLong(origin.peer))
         } else if message.kind == .reply {
@@ -302,7 +304,7 @@ final class MessageDriver: @unchecked Sendable {
   /// the caller times out.
   private func answer(_ request: Message, with payload: [UInt8], to asker: NodeID) {
     try? gate.submit(
-      MessageGate.Draft(
+      EventLoopMessageBridge.Draft(
         kind: .reply, peer: asker, lane: .replies, correlation: request.correlation, request: request.number,
         payload: payload))
   }
@@ -329,7 +331,9 @@ final class MessageDriver: @unchecked Sendable {
     var reader = ByteReader(question.rawSpan)
     // A malformed query for the list of members gets no answer. Neither does any query to a process that does not know
     // the members.
-    guard let query = try? MemberListQuery(from: &reader), let page = member?.memberListPage(for: query) else { return }
+    guard let query = try? MemberListPageRequest(from: &reader), let page = member?.memberListPage(for: query) else {
+      return
+    }
     answer(request, with: page, to: asker)
   }
 
@@ -366,7 +370,7 @@ final class MessageDriver: @unchecked Sendable {
   // MARK: Lost and blocked publications
 
   /// Tells the subscribers of a publisher's topics of a gap, if the event is about the failure of that publisher.
-  func follow(_ event: Event, hasDelivered: (Member) -> Bool) {
+  func follow(_ event: MembershipEngineEvent, hasDelivered: (Member) -> Bool) {
     guard let (publisher, gaps) = sources.follow(event, hasDelivered: hasDelivered) else { return }
     handlers.clientTopics.keep(.failed(publisher: publisher))
     report(gaps)

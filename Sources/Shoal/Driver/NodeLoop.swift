@@ -4,16 +4,16 @@ import ShoalSecurity
 import Synchronization
 
 /// What a member and a client do differently while their `NodeLoop` runs. Confined to the event loop.
-protocol NodeLoopOwner: LoopTimerOwner {
+protocol NodeLoopDelegate: LoopTimerOwner {
   /// Called before the state machine gets input.
-  func willStep(at now: Now)
+  func willStep(at now: CurrentClockReadings)
   /// Carries out the output that comes before writes to streams, such as datagrams. Must not change the outbox, which
   /// is `inout` only to spare a copy.
-  func send(_ outbox: inout Outbox)
+  func send(_ outbox: inout NodeIOOutbox)
   /// Looks up the addresses of a seed, and passes them to the engine.
-  func resolve(_ id: ResolveID, host: String, port: UInt16)
+  func resolve(_ id: DNSLookupID, host: String, port: UInt16)
   /// Publishes and logs what the engine has found out. Called after each round of output, mostly with nothing.
-  func report(_ events: [Event], _ notices: [Notice], addressQuery: Endpoint?)
+  func report(_ events: [MembershipEngineEvent], _ notices: [OperatorWarning], addressQuery: Endpoint?)
   /// Returns the commands about messages that are meant for the state machine.
   func admit(_ commands: [MessageCommand]) -> [MessageCommand]
   /// Called at the end of each round of output.
@@ -24,7 +24,7 @@ protocol NodeLoopOwner: LoopTimerOwner {
   func cipher(for peer: NodeID) -> NoiseCipher.Function
   func distance(to peer: NodeID) -> Distance?
   func keysChanged(to keyring: Keyring)
-  func trustChanged(to trust: Trust)
+  func trustChanged(to trust: NodeTrustConfiguration)
   /// Whether every living member has an identity.
   var haveAllIdentities: Bool { get }
   func lacksIdentity(_ peer: NodeID) -> Bool
@@ -36,14 +36,14 @@ protocol NodeLoopOwner: LoopTimerOwner {
 }
 
 /// The defaults are those of a client, which sends no datagrams and probes no member.
-extension NodeLoopOwner {
-  func willStep(at now: Now) {}
+extension NodeLoopDelegate {
+  func willStep(at now: CurrentClockReadings) {}
   func prepareTimer() -> Bool { true }
   /// Returns the cipher that every member supports.
   func cipher(for peer: NodeID) -> NoiseCipher.Function { .chaChaPoly }
   func distance(to peer: NodeID) -> Distance? { nil }
   func keysChanged(to keyring: Keyring) {}
-  func trustChanged(to trust: Trust) {}
+  func trustChanged(to trust: NodeTrustConfiguration) {}
   var haveAllIdentities: Bool { true }
   func lacksIdentity(_ peer: NodeID) -> Bool { false }
   func banned(_ reason: String) {}
@@ -60,8 +60,8 @@ extension NodeLoopOwner {
 /// All methods except `read` run on that event loop. The `Node` changes under a lock, which is never held while
 /// waiting.
 final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @unchecked Sendable {
-  let reporter: Reporter
-  let connections: Connections
+  let reporter: NodeLoggerAndCounters
+  let connections: PeerConnectionManager
   let messages: MessageDriver
   let seeds: SeedFinder
   private(set) var node: Node<Membership>
@@ -69,9 +69,9 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   private(set) var deadline: Instant?
   private(set) var isClosed = false
   private let lock = Mutex<Void>(())
-  private var outbox = Outbox()
+  private var outbox = NodeIOOutbox()
   /// Nil before `start` and after `close`. Not a weak reference, which would slow down every retain and release.
-  private var owner: (any NodeLoopOwner)?
+  private var owner: (any NodeLoopDelegate)?
   private var timer: LoopTimer?
   /// True while the output of the `Node` is carried out.
   private var isRunning = false
@@ -84,7 +84,9 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   /// How many times in a row the output is carried out before other work on the event loop runs.
   private static var roundLimit: Int { 4 }
 
-  init(_ node: consuming Node<Membership>, connections: Connections, messages: MessageDriver, seeds: SeedFinder) {
+  init(
+    _ node: consuming Node<Membership>, connections: PeerConnectionManager, messages: MessageDriver, seeds: SeedFinder
+  ) {
     self.node = node
     self.connections = connections
     self.messages = messages
@@ -94,7 +96,7 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
 
   // MARK: Starting and stopping
 
-  func start(for owner: any NodeLoopOwner) {
+  func start(for owner: any NodeLoopDelegate) {
     self.owner = owner
     timer = reporter.runtime.timer(for: owner, on: reporter.eventLoop)
     connections.connect(to: self)
@@ -157,12 +159,12 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
 
   /// Changes the `Node`. Its output waits for `carryOut()`.
   @discardableResult
-  func change<Result>(_ body: (inout Node<Membership>, inout Outbox) -> Result) -> Result {
+  func change<Result>(_ body: (inout Node<Membership>, inout NodeIOOutbox) -> Result) -> Result {
     lock.withLock { _ in body(&node, &outbox) }
   }
 
   /// Runs `body` on the `Node`, and carries out the output. A call from within a step runs after that step.
-  func step(_ body: @escaping (inout Node<Membership>, Now, inout Outbox) -> Void) {
+  func step(_ body: @escaping (inout Node<Membership>, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
     guard let owner else { return }
     guard !isRunning else {
       let deferred = UncheckedSendable(body)
@@ -186,7 +188,7 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   }
 
   /// Carries out the output that the `Node` has now. Returns whether more has come up.
-  private func carryOutOnce(for owner: any NodeLoopOwner) -> Bool {
+  private func carryOutOnce(for owner: any NodeLoopDelegate) -> Bool {
     isRunning = true
     change { $0.settle(now: reporter.runtime.now, into: &$1) }
     owner.send(&outbox)
@@ -210,7 +212,7 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   }
 
   /// Dials, writes to and closes connections, as the engine asks. Returns those that were written to.
-  private func performStreamActions(for owner: any NodeLoopOwner) -> [StreamID] {
+  private func performStreamActions(for owner: any NodeLoopDelegate) -> [StreamID] {
     var written: [StreamID] = []
     for action in outbox.streamActions {
       switch action {
@@ -244,7 +246,7 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   }
 }
 
-extension NodeLoop: ConnectionsOwner, MessageLoop where Membership: ~Copyable {
+extension NodeLoop: ConnectionEventDelegate, MessageDriverHost where Membership: ~Copyable {
   func cipher(for peer: NodeID) -> NoiseCipher.Function { owner?.cipher(for: peer) ?? .chaChaPoly }
   func distance(to peer: NodeID) -> Distance? { owner?.distance(to: peer) }
   func adopt(_ later: Keyring) { if connections.keys.adopt(later) { owner?.keysChanged(to: later) } }
@@ -309,7 +311,7 @@ extension NodeLoop: ConnectionsOwner, MessageLoop where Membership: ~Copyable {
     step { node, now, outbox in for command in commands { node.perform(command, now: now, into: &outbox) } }
   }
 
-  func giveUp(publication: UInt64) -> (progress: BroadcastProgress, isTakenBack: Bool)? {
+  func giveUp(publication: UInt64) -> (progress: PublicationDeliveryProgress, isTakenBack: Bool)? {
     lock.withLock { _ in node.giveUp(publication: publication, now: reporter.runtime.now) }
   }
 }

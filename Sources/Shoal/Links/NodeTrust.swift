@@ -20,14 +20,14 @@ final class NodeTrust: Sendable {
     fileprivate(set) var ban: String?
   }
 
-  private let trust: Mutex<Trust>
+  private let trust: Mutex<NodeTrustConfiguration>
   /// The policy that this process has last written to its file.
   private let kept = Mutex<TrustPolicy?>(nil)
   private let notes = Mutex(Troubles())
   private let load: IdentityConfiguration.Loader
-  private let file: TrustFile?
+  private let file: TrustPolicyFile?
   private let holder: Holder
-  private let reporter: Reporter
+  private let reporter: NodeLoggerAndCounters
 
   /// The process for which a certificate must have been issued.
   struct Holder {
@@ -40,10 +40,11 @@ final class NodeTrust: Sendable {
   ///
   /// - Parameter paths: the files from which the policy is read. It is written to the first one.
   /// - Throws: `MeshError` with code `.invalidConfiguration` when other members would refuse the identity.
-  init(_ configuration: IdentityConfiguration, of holder: Holder, paths: [String], reporter: Reporter) throws(MeshError)
+  init(_ configuration: IdentityConfiguration, of holder: Holder, paths: [String], reporter: NodeLoggerAndCounters)
+    throws(MeshError)
   {
     let runtime = reporter.runtime
-    let files = paths.map { TrustFile(path: $0, clusterID: holder.clusterID, disk: runtime.disk) }
+    let files = paths.map { TrustPolicyFile(path: $0, clusterID: holder.clusterID, disk: runtime.disk) }
     (load, file, self.holder, self.reporter) = (configuration.load, files.first, holder, reporter)
     var policy = TrustPolicy(isRequired: configuration.isRequired)
     for file in files {
@@ -59,14 +60,16 @@ final class NodeTrust: Sendable {
     trust = Mutex(try Self.checked(loaded, of: holder, policy: policy, secret: secret, now: runtime.now))
   }
 
-  var current: Trust { trust.withLock { $0 } }
+  var current: NodeTrustConfiguration { trust.withLock { $0 } }
   var troubles: Troubles { notes.withLock { $0 } }
 
   func noteRefusal(_ reason: String) { notes.withLock { $0.refusal = (reason, reporter.runtime.monotonic) } }
   func noteBan(_ reason: String) { notes.withLock { $0.ban = reason } }
 
   /// Throws what a start with this identity would throw.
-  static func check(_ configuration: IdentityConfiguration, of holder: Holder, now: Now) throws(MeshError) {
+  static func check(_ configuration: IdentityConfiguration, of holder: Holder, now: CurrentClockReadings)
+    throws(MeshError)
+  {
     _ = try checked(try loaded(by: configuration.load), of: holder, now: now)
   }
 
@@ -168,8 +171,8 @@ final class NodeTrust: Sendable {
   /// Checks an identity as other members will. A ban is left to them, since it may have been lifted.
   private static func checked(
     _ loaded: Loaded, of holder: Holder, policy: TrustPolicy = TrustPolicy(isRequired: true),
-    secret: [UInt8] = Array(repeating: 1, count: 32), now: Now
-  ) throws(MeshError) -> Trust {
+    secret: [UInt8] = Array(repeating: 1, count: 32), now: CurrentClockReadings
+  ) throws(MeshError) -> NodeTrustConfiguration {
     let certificate = loaded.identity.certificate
     guard certificate.clusterID.utf8.elementsEqual(holder.clusterID.utf8) else {
       throw MeshError(
@@ -182,9 +185,10 @@ final class NodeTrust: Sendable {
         .invalidConfiguration,
         "the certificate is for the name \"\(certificate.name)\", not \"\(name)\"; give each member its own identity")
     }
-    let trust: Trust
+    let trust: NodeTrustConfiguration
     do {
-      trust = try Trust(loaded.identity, authorities: loaded.authorities, policy: policy, processSecret: secret)
+      trust = try NodeTrustConfiguration(
+        loaded.identity, authorities: loaded.authorities, policy: policy, processSecret: secret)
     } catch {
       throw MeshError(.invalidConfiguration, error.message)
     }

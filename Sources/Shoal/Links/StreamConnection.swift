@@ -13,8 +13,8 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   /// Why the handshake with identities has failed, if this connection tries again with the cluster key alone.
   let earlierFailure: StreamFailure?
   /// The local and the remote address of the connection; nil before it is made.
-  private(set) var path: StreamPath?
-  private let connections: Connections
+  private(set) var path: StreamEndpoints?
+  private let connections: PeerConnectionManager
   private var secure: SecureStream
   /// Nil after the transport has closed the stream.
   private var stream: (any TransportStream)?
@@ -32,7 +32,7 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   private var isDone = false
   /// How often the handshake got more time, because this process itself was late.
   private var excuses = 0
-  private var reporter: Reporter { connections.reporter }
+  private var reporter: NodeLoggerAndCounters { connections.reporter }
 
   /// Whether the other end of the connection is a helper that relays it.
   private enum Relay {
@@ -53,7 +53,7 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   init(
     id: StreamID, dialling dialled: Endpoint?, identifying: NodeID? = nil, after earlierFailure: StreamFailure? = nil,
     secure: consuming SecureStream,
-    among connections: Connections
+    among connections: PeerConnectionManager
   ) {
     (self.identifying, self.earlierFailure) = (identifying, earlierFailure)
     self.id = id
@@ -74,10 +74,10 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   /// The process at the other end, once the connection is authenticated.
   var peer: NodeID { secure.peer }
   /// What the handshake with identities has shown; nil after a handshake with the cluster key alone.
-  var identified: IdentityHandshake.Result? { secure.identified }
+  var identified: MutualAuthHandshake.Result? { secure.identified }
 
   /// Whether the connection may stay: its peers are not banned or expired, and have identities if these are required.
-  func isAllowed(by trust: Trust, now: Now) -> Bool {
+  func isAllowed(by trust: NodeTrustConfiguration, now: CurrentClockReadings) -> Bool {
     guard isAuthenticated else { return true }
     func isValid(_ certificate: MeshCertificate) -> Bool {
       trust.problem(withTermsOf: certificate, now: now) == nil && !trust.hasExpired(at: now)
@@ -168,7 +168,7 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
 
   private func notePath() {
     guard let remote = stream?.remoteEndpoint, let local = stream?.localEndpoint else { return }
-    path = StreamPath(remote: remote, local: local)
+    path = StreamEndpoints(remote: remote, local: local)
   }
 
   private func armDeadline(_ patience: TimeAmount) {

@@ -23,7 +23,7 @@ public struct AvailableMembers: AsyncSequence, Sendable {
   public typealias Element = [Member]
   public typealias Failure = Never
 
-  let publisher: Publisher
+  let publisher: EventAndCounterPublisher
   let tags: [String: String]
   let living: @Sendable () -> [Member]
 
@@ -32,7 +32,7 @@ public struct AvailableMembers: AsyncSequence, Sendable {
   /// Reads the lists one by one. The subscription ends when the iterator is released.
   public struct Iterator: AsyncIteratorProtocol, Sendable {
     fileprivate let lists: AvailableMembers
-    fileprivate let mailbox: Mailbox
+    fileprivate let mailbox: MemberEventMailbox
     fileprivate var last: [Member]?
 
     public mutating func next() async -> [Member]? {

@@ -99,7 +99,7 @@ extension Mesh {
 
   // MARK: Spreading a decision
 
-  private func requiredTrust() throws(MeshError) -> Trust {
+  private func requiredTrust() throws(MeshError) -> NodeTrustConfiguration {
     let trust = try ownTrust()
     guard trust.policy.isRequired else {
       throw MeshError(

@@ -31,7 +31,7 @@ extension Mesh {
   func hasClient(_ id: NodeID) -> Bool { driver.read { $0.isClient(id) } }
 
   /// Names the last publication that this member has got from each publisher to these topics.
-  func earlierPublications(in topics: Set<Topic>) async -> [TopicPage.News] {
+  func earlierPublications(in topics: Set<Topic>) async -> [TopicPollResponse.News] {
     let numbers = try? await driver.eventLoop.submit { [driver] in driver.messages.sources.lastNumbers(in: topics) }
       .get()
     return numbers?.map { .earlier($0.series, number: $0.number) } ?? []

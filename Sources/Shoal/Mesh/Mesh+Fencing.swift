@@ -90,7 +90,7 @@ extension Mesh {
 
   /// - Parameter backoff: the shortest and longest wait after an error of `body`; nil to throw the error.
   private func followTerms(
-    _ body: @escaping @Sendable (FencingToken) async throws -> Void, as job: Publisher.Job,
+    _ body: @escaping @Sendable (FencingToken) async throws -> Void, as job: EventAndCounterPublisher.Job,
     backoff: ClosedRange<Duration>?
   ) async throws {
     let events = driver.publisher.subscribe()
@@ -146,7 +146,8 @@ extension Mesh {
   /// Runs the body of `whileCoordinating`. Returns true when it ended by itself, and false when this member's term
   /// ended or the body got no token.
   private func run(
-    _ body: @escaping @Sendable (FencingToken) async throws -> Void, during token: FencingToken, as job: Publisher.Job
+    _ body: @escaping @Sendable (FencingToken) async throws -> Void, during token: FencingToken,
+    as job: EventAndCounterPublisher.Job
   ) async throws -> Bool {
     driver.tokensChanged(by: 1)
     defer { driver.tokensChanged(by: -1) }
@@ -183,14 +184,16 @@ extension Mesh {
     while reigns(under: epoch), await events.nextOfService() != nil {}
   }
 
-  private func noteJobFailure(_ error: any Error, of job: Publisher.Job) {
+  private func noteJobFailure(_ error: any Error, of job: EventAndCounterPublisher.Job) {
     changeJobFailures { $0 = $0.filter { $0.job != job } + [.init(job: job, error: "\(error)")] }
   }
 
-  private func clearJobFailure(of job: Publisher.Job) { changeJobFailures { $0.removeAll { $0.job == job } } }
+  private func clearJobFailure(of job: EventAndCounterPublisher.Job) {
+    changeJobFailures { $0.removeAll { $0.job == job } }
+  }
 
   /// Changes the list of failed jobs, and tells the other members when it becomes empty or ceases to be.
-  private func changeJobFailures(_ change: (inout [Publisher.JobFailure]) -> Void) {
+  private func changeJobFailures(_ change: (inout [EventAndCounterPublisher.JobFailure]) -> Void) {
     var isUpdate = false
     driver.publisher.publish([]) { state in
       let wasEmpty = state.jobFailures.isEmpty

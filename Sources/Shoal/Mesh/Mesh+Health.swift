@@ -11,7 +11,7 @@ extension Mesh {
   }
 
   /// The processes of other clusters that this member has met lately.
-  var foreignContacts: [ForeignContact] {
+  var foreignContacts: [ForeignClusterContact] {
     let now = driver.runtime.monotonic
     return driver.read { $0.foreignContacts(at: now) }
   }
@@ -49,9 +49,9 @@ extension Mesh {
   private static let longVacancyMilliseconds: UInt64 = 7_000
 
   /// The facts for `health`, without those of the layers.
-  var membershipFacts: HealthFacts {
+  var membershipFacts: ClusterHealthInputs {
     let (living, departed) = (members, departed)
-    var facts = HealthFacts(name: myself.name)
+    var facts = ClusterHealthInputs(name: myself.name)
     if phase != .admitted {
       facts.joinFailure = joinFailure ?? (phase == .joining ? "no seed has answered" : "it is \(phase)")
     }
@@ -105,9 +105,9 @@ extension Mesh {
     return facts
   }
 
-  private var applicationFacts: ApplicationFacts {
+  private var applicationFacts: ApplicationHealthInputs {
     let (backpressure, error) = driver.publisher.read { ($0.backpressure, $0.jobFailures.last?.error) }
-    var facts = ApplicationFacts(backpressure: backpressure, lowEpoch: driver.read { $0.lowEpoch })
+    var facts = ApplicationHealthInputs(backpressure: backpressure, lowEpoch: driver.read { $0.lowEpoch })
     facts.serviceFailure = driver.publisher.read { $0.serviceFailure }
     if let member = coordinator.flatMap({ member($0.coordinator) }), member.hasFailedJob {
       facts.failedJob = (member.name, member.id == id ? error : nil)
@@ -116,12 +116,13 @@ extension Mesh {
   }
 
   /// The regions whose members were declared dead together, while none of them is back.
-  var lostRegions: [RegionCut] {
+  var lostRegions: [UnreachableRegion] {
     let present = Set(members.map(\.location.region))
     let absent = departed.filter { $0.status == .dead && !present.contains($0.location.region) }
     let lost = driver.read { engine in absent.filter { engine.explanation($0.id)?.cut != nil } }
     return Dictionary(grouping: lost, by: \.region).map { region, members in
-      RegionCut(ours: myself.region, theirs: region, memberCount: Set(members.map(\.name)).count, isBypassed: false)
+      UnreachableRegion(
+        ours: myself.region, theirs: region, memberCount: Set(members.map(\.name)).count, isBypassed: false)
     }.sorted { $0.description < $1.description }
   }
 }

@@ -79,7 +79,7 @@ extension Mesh {
     return try await setIdentities(isRequired: false)
   }
 
-  func ownTrust() throws(MeshError) -> Trust {
+  func ownTrust() throws(MeshError) -> NodeTrustConfiguration {
     guard phase != .stopped else { throw MeshError(.stopped, "the node has stopped already") }
     guard let trust = driver.keys.trust else {
       throw MeshError(.operationRefused, "\(myself.name) has no identity; start it with --identity and --ca-file")

@@ -2,10 +2,10 @@ import Logging
 import NIOCore
 package import ShoalCore
 
-/// What a member does with all of its layers; see `MeshLayer`.
+/// What a member does with all of its layers; see `FeatureLayer`.
 extension Mesh {
   /// Adds a layer to the running member, which keeps it until it stops.
-  package func attach(_ layer: any MeshLayer) { layers.attach(layer) }
+  package func attach(_ layer: any FeatureLayer) { layers.attach(layer) }
 
   /// The members that some layer needs now, each with the reason.
   package var restartRisks: [NodeID: String] {

@@ -55,7 +55,9 @@ extension Mesh {
     let hasPublished = driver.gate.closeTopics()
     await driver.gate.waitUntilEmpty(for: timeLeft())
     // A subscriber that sees the leave without this last publication reports a gap.
-    if hasPublished { _ = try? await publish([UInt8](), to: TopicSources.end, timeout: min(timeLeft(), .seconds(1))) }
+    if hasPublished {
+      _ = try? await publish([UInt8](), to: TopicsByPublisher.end, timeout: min(timeLeft(), .seconds(1)))
+    }
     let events = publisher.subscribe()
     driver.eventLoop.execute { [driver] in
       driver.step { node, now, outbox in node.engine.perform(.leave, now: now, into: &outbox) }
@@ -106,7 +108,7 @@ extension Mesh {
       metadata: leftBehind.merging(["vote": "\(hasVoteToHandOver)"]) { $1 })
   }
 
-  private static func waitForStop(_ events: Mailbox) async {
+  private static func waitForStop(_ events: MemberEventMailbox) async {
     while let event = await events.next() {
       if case .stopped = event { return }
     }

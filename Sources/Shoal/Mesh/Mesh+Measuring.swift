@@ -16,7 +16,7 @@ extension Mesh {
   }
 
   /// Adds members that exist only as records, for tests of large clusters. No other member is told of them.
-  package func addStandIns(_ records: [Record]) async {
+  package func addStandIns(_ records: [MemberRecord]) async {
     eventLoop.execute { [driver] in
       driver.step { node, now, outbox in node.engine.add(records, now: now, into: &outbox) }
     }
@@ -42,7 +42,7 @@ package struct NodeFigures: Sendable, Codable {
   /// The number of received updates about members, new or not.
   package let updates: UInt64
 
-  init(transport: TransportCounters, engine: Counters) {
+  init(transport: TransportCounters, engine: ProtocolEngineCounters) {
     datagrams = transport.datagramsWritten
     datagramBytes = transport.datagramBytesWritten
     streams = transport.streamsDialled + transport.streamsAccepted

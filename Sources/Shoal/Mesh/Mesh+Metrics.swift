@@ -74,7 +74,7 @@ extension Mesh {
     ]
       + counted.filter { $0.name != "clients" && !$0.name.hasPrefix(faultPrefix) && !$0.name.hasPrefix(distancePrefix) }
       .map { name, value in
-        MeshMetric(name, .counter, CounterHelp.texts[name] ?? name, Double(value))
+        MeshMetric(name, .counter, MetricHelpTexts.texts[name] ?? name, Double(value))
       }
   }
 }

@@ -109,7 +109,7 @@ extension Mesh {
     }
   }
 
-  func perform(_ operation: ShoalCore.Operation) async throws(MeshError) {
+  func perform(_ operation: ShoalCore.OperatorRequest) async throws(MeshError) {
     let refusal: OperationRefusal?
     do {
       refusal = try await driver.eventLoop.flatSubmit { [driver] in

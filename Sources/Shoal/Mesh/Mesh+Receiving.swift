@@ -1,6 +1,6 @@
 public import ShoalCore
 
-extension Mesh: ReceivingNode, ClockedSender {}
+extension Mesh: MessageHandlerNode, MessageSenderWithClock {}
 
 extension ReceivedMessage {
   /// The member that received the message, to send or publish from a handler. Nil in the handlers of a client, and in a

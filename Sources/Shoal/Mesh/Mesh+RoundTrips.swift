@@ -15,7 +15,7 @@ package struct RoundTripMatrix: Codable, Sendable, Hashable {
 
     package var title: String {
       let names = [region, zone].compactMap(\.self)
-      return names.isEmpty ? RegionCut.unnamed : names.joined(separator: "/")
+      return names.isEmpty ? UnreachableRegion.unnamed : names.joined(separator: "/")
     }
   }
 
@@ -71,7 +71,8 @@ extension Mesh {
       }
     }
     return RoundTripMatrix(
-      places: places, omitted: all.count - groups.count, lost: lostRegions.map { $0.theirs ?? RegionCut.unnamed })
+      places: places, omitted: all.count - groups.count,
+      lost: lostRegions.map { $0.theirs ?? UnreachableRegion.unnamed })
   }
 
   /// The shortest round trip from this member to each group of members, in milliseconds.

@@ -29,7 +29,7 @@ extension Mesh {
   ) async throws(MeshError) -> Mesh {
     try configuration.validate()
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
-    let reporter = Reporter(
+    let reporter = NodeLoggerAndCounters(
       configuration.logger, metadata: ["self": "\(configuration.name)"], runtime: configuration.runtime, on: loop)
     let ignored = configuration.ignoredTags.filter { configuration.tags[$0] == nil }
     if !ignored.isEmpty {
@@ -52,7 +52,7 @@ extension Mesh {
     let (mesh, seeds): (Mesh, [SeedAddress])
     do throws(MeshError) {
       let bound = port.endpoint ?? address
-      let identity: LocalIdentity
+      let identity: LocalMemberInfo
       (identity, seeds) = try await introduce(configuration, as: trust?.current.own, bound: bound, on: loop)
       mesh = try Mesh(
         configuration, identity: identity, trust: trust, port: port, boundEndpoint: bound, reporter: reporter,
@@ -66,6 +66,9 @@ extension Mesh {
       await mesh.announcer.stop(within: .seconds(5))
       throw error
     }
+    for case let component as any PluginComponent in configuration.components {
+      type(of: component).startPlugin(in: mesh)
+    }
     MetricsReporter.begin(for: mesh, factory: configuration.metrics)
     configuration.healthCheck?.run(on: configuration.runtime) { mesh.driver.noteServiceFailure($0) }
     return mesh
@@ -74,10 +77,10 @@ extension Mesh {
   /// Returns the identity of a member that listens at `bound`, and its seeds.
   private static func introduce(
     _ configuration: MeshConfiguration, as credential: Credential?, bound: Endpoint, on loop: any EventLoop
-  ) async throws(MeshError) -> (LocalIdentity, [SeedAddress]) {
+  ) async throws(MeshError) -> (LocalMemberInfo, [SeedAddress]) {
     let seeds = try configuration.discovery.addresses()
     let advertised = try await advertisedEndpoint(configuration, bound: bound, seeds: seeds, on: loop)
-    let identity = LocalIdentity(
+    let identity = LocalMemberInfo(
       id: credential?.nodeID ?? configuration.runtime.randomID(), name: configuration.name, endpoint: advertised,
       followsSeenAddress: configuration.advertise == nil && bound.isUnspecified,
       salt: configuration.runtime.randomNumber(), role: configuration.role, tags: configuration.tags,

@@ -21,34 +21,34 @@ public final class Mesh: MessageSender {
   public var clusterUID: String? { driver.read { $0.clusterUID }?.description }
   /// This member's clock. Code that sleeps and measures with it runs in virtual time in a `TestCluster`.
   public var clock: MeshClock { driver.runtime.clock }
-  let outlet: MessageOutlet
+  let outlet: OutboundMessageSubmitter
   let driver: EngineDriver
-  let layers: Layers
+  let layers: MemberFeatureLayers
   let announcer: SeedAnnouncer
   let plugins: RunningPlugins
-  var publisher: Publisher { driver.publisher }
+  var publisher: EventAndCounterPublisher { driver.publisher }
 
   /// Creates a member and the layers of its configuration, and reads their files.
   init(
-    _ configuration: MeshConfiguration, identity: LocalIdentity, trust: NodeTrust?, port: any TransportPort,
-    boundEndpoint: Endpoint, reporter: Reporter, observer: (any DriverObserver)?
+    _ configuration: MeshConfiguration, identity: LocalMemberInfo, trust: NodeTrust?, port: any TransportPort,
+    boundEndpoint: Endpoint, reporter: NodeLoggerAndCounters, observer: (any DriverObserver)?
   ) throws(MeshError) {
-    let prepared = configuration.layers.compactMap { ($0 as? any LayerFactory)?.prepare(for: configuration) }
+    let prepared = configuration.layers.compactMap { ($0 as? any FeatureLayerFactory)?.prepare(for: configuration) }
     let driver = try EngineDriver(
       configuration, identity: identity, trust: trust, port: port, reporter: reporter,
       components: configuration.components + prepared.flatMap(\.components),
       records: prepared.compactMap(\.records).first, observer: observer)
     (self.driver, self.boundEndpoint, plugins) = (driver, boundEndpoint, RunningPlugins(clock: driver.runtime.clock))
-    layers = Layers(prepared.map { $0.make(driver) } + [plugins])
+    layers = MemberFeatureLayers(prepared.map { $0.make(driver) } + [plugins])
     announcer = SeedAnnouncer(
       driver.configuration.discovery.registries(of: driver.configuration.clusterID), reporter: driver.reporter)
-    outlet = MessageOutlet(
+    outlet = OutboundMessageSubmitter(
       nodeID: driver.identity.id, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { [id = driver.identity.id] peer in
         driver.read { peer == id && $0.phase == .admitted || $0.isLivingPeer(peer) || $0.isClient(peer) }
       },
       isStopped: { driver.publisher.read { $0.isStopped } }, lookUp: nil, firstRelease: driver.messages.firstRelease,
-      failedCalls: FailedCalls(driver.runtime), receiver: driver.messages.receiver)
+      failedCalls: RecentlyFailedPeers(driver.runtime), receiver: driver.messages.receiver)
   }
 
   // MARK: What this member knows now
@@ -101,7 +101,7 @@ public final class Mesh: MessageSender {
   }
 
   /// Totals of how suspicions have ended, and of how late timers were.
-  var observedTimes: ObservedTimes.Totals { publisher.read { $0.times } }
+  var observedTimes: SuspicionAndTimerStats.Totals { publisher.read { $0.times } }
 
   /// Returns the living member with this name.
   public func member(named name: String) -> Member? {
@@ -195,7 +195,7 @@ public final class Mesh: MessageSender {
   /// - Throws: `MeshError` with code `.invalidConfiguration` for tags that break these limits, `.stopped` when this
   ///   member has stopped. Nothing has changed then.
   public func setTags(_ tags: [String: String]) async throws(MeshError) {
-    do { try RecordLimits.validate(tags, hasIdentity: driver.keys.trust != nil) } catch {
+    do { try MemberRecordSizeLimits.validate(tags, hasIdentity: driver.keys.trust != nil) } catch {
       throw MeshError(.invalidConfiguration, error.description)
     }
     try await perform(.setTags(tags))
@@ -246,7 +246,7 @@ public final class Mesh: MessageSender {
     try await perform(.setMetadata(metadata))
   }
 
-  func perform(_ command: Command) async throws(MeshError) {
+  func perform(_ command: NodeCommand) async throws(MeshError) {
     let isDone = try? await driver.eventLoop.submit { [driver] in
       guard driver.engine.phase != .stopped else { return false }
       driver.step { node, now, outbox in node.engine.perform(command, now: now, into: &outbox) }

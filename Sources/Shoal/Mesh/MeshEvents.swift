@@ -25,9 +25,9 @@ public struct MeshEvents: AsyncSequence, Sendable {
   public typealias Element = MeshEvent
   public typealias Failure = Never
 
-  let publisher: Publisher
+  let publisher: EventAndCounterPublisher
   let living: @Sendable () -> [Member]
-  /// Returns the departed members, or nil in a client. Nil for a reader without a `ReaderView`.
+  /// Returns the departed members, or nil in a client. Nil for a reader without a `EventReaderMemberView`.
   let departed: (@Sendable () -> [Member]?)?
 
   public func makeAsyncIterator() -> Iterator {
@@ -35,18 +35,18 @@ public struct MeshEvents: AsyncSequence, Sendable {
     let members = living()
     mailbox.begin(with: members)
     return Iterator(
-      mailbox: mailbox, view: departed.map { View(ReaderView(living: members, departed: $0()?.map(\.id))) })
+      mailbox: mailbox, view: departed.map { View(EventReaderMemberView(living: members, departed: $0()?.map(\.id))) })
   }
 
   fileprivate final class View: Sendable {
-    let state: Mutex<ReaderView>
+    let state: Mutex<EventReaderMemberView>
 
-    init(_ view: ReaderView) { state = Mutex(view) }
+    init(_ view: EventReaderMemberView) { state = Mutex(view) }
   }
 
   /// Reads the events one by one. The subscription ends when the iterator is released.
   public struct Iterator: AsyncIteratorProtocol, Sendable {
-    let mailbox: Mailbox
+    let mailbox: MemberEventMailbox
     fileprivate let view: View?
 
     public mutating func next() async -> MeshEvent? { await nextOfService() }
@@ -55,7 +55,7 @@ public struct MeshEvents: AsyncSequence, Sendable {
 
     /// The living members according to the events that were read so far, sorted by name.
     package var members: [Member] {
-      MemberLists.sorted(view?.state.withLock { Array($0.living.values) } ?? [], keepingResponsiveness: true)
+      SortedMemberListCache.sorted(view?.state.withLock { Array($0.living.values) } ?? [], keepingResponsiveness: true)
     }
 
     private func nextOfService() async -> MeshEvent? {
@@ -69,7 +69,7 @@ public struct MeshEvents: AsyncSequence, Sendable {
   }
 }
 
-extension Mailbox {
+extension MemberEventMailbox {
   /// Waits for the next event. The events end when the service whose task reads them shuts down gracefully.
   func nextOfService() async -> MeshEvent? {
     await withGracefulShutdownHandler {

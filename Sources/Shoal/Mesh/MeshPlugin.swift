@@ -13,6 +13,9 @@ public protocol MeshPlugin: AnyObject, Sendable {
   /// Hands work over during a graceful leave, after the member's handlers have finished. The task is cancelled when half
   /// of the leave's remaining time is over.
   func prepareToLeave() async
+  /// Refuses further writes, and waits for the outcomes of earlier ones. Called when all plug-ins have prepared to
+  /// leave. The task is cancelled when half of the leave's remaining time is over.
+  func finishWritesBeforeLeave() async
   /// The plug-in's problems. They are part of `Mesh.health`, and of `shoal status` at this member.
   var healthFindings: [ClusterHealth.Finding] { get }
   /// The plug-in's metrics. They are part of `Mesh.metrics`, with the plug-in's name in the label `plugin`.
@@ -25,9 +28,16 @@ public protocol MeshPlugin: AnyObject, Sendable {
 extension MeshPlugin {
   public func run() async {}
   public func prepareToLeave() async {}
+  public func finishWritesBeforeLeave() async {}
   public var healthFindings: [ClusterHealth.Finding] { [] }
   public var reportedMetrics: [MeshMetric] { [] }
   public var restartRisks: [NodeID: String] { [:] }
+}
+
+/// A component with a plug-in, by which it takes part in its member's health, metrics and leave.
+public protocol PluginComponent: Component {
+  /// Starts the plug-in. `Mesh.start` calls this before it returns.
+  static func startPlugin(in mesh: Mesh)
 }
 
 /// What a member provides for the plug-in with one name.

@@ -3,7 +3,7 @@ import ShoalCore
 import Synchronization
 
 /// The plug-ins of one member, with their tasks and the thread that writes their files.
-final class RunningPlugins: MeshLayer {
+final class RunningPlugins: FeatureLayer {
   private let clock: MeshClock
   private let running = Mutex<[String: (plugin: any MeshPlugin, task: Task<Void, Never>)]>([:])
   /// A copy of `running` for readers. The event loop is one, and must not wait while a new plug-in reads its file.
@@ -17,7 +17,7 @@ final class RunningPlugins: MeshLayer {
     started.withLock { $0.map { ($0.key, $0.value) } }.sorted { $0.0 < $1.0 }
   }
 
-  func report(to health: inout HealthFacts) { health.layers.findings += all.flatMap(\.plugin.healthFindings) }
+  func report(to health: inout ClusterHealthInputs) { health.layers.findings += all.flatMap(\.plugin.healthFindings) }
 
   var metrics: [MeshMetric] {
     all.flatMap { name, plugin in
@@ -74,15 +74,22 @@ final class RunningPlugins: MeshLayer {
   }
 
   func leave(_ phase: LeavePhase, within limit: Duration) async {
-    guard phase == .finishPlugins, case let plugins = all.map(\.plugin), !plugins.isEmpty else { return }
-    await clock.limit(to: limit) {
-      await withDiscardingTaskGroup { group in for plugin in plugins { group.addTask { await plugin.prepareToLeave() } }
+    guard [.finishPlugins, .finishWrites].contains(phase), case let plugins = all.map(\.plugin), !plugins.isEmpty else {
+      return
+    }
+    await clock.limit(to: phase == .finishPlugins ? limit : limit / 2) {
+      await withDiscardingTaskGroup { group in
+        for plugin in plugins {
+          group.addTask {
+            phase == .finishPlugins ? await plugin.prepareToLeave() : await plugin.finishWritesBeforeLeave()
+          }
+        }
       }
     }
   }
 
   /// Cancels the plug-ins of a member that has stopped, and waits up to 2 s for their end.
-  func cancel(on runtime: any Runtime) async {
+  func cancel(on runtime: any ClockTaskDiskProvider) async {
     let tasks = running.withLock { $0.valuesInOrder.map(\.task) }
     guard !tasks.isEmpty else { return }
     for task in tasks { task.cancel() }

@@ -50,7 +50,7 @@ final class HandlerRegistry: Sendable {
   /// Most topics that can be subscribed to. Further handlers and loops are refused.
   private let topicLimit: Int
   /// The subscriptions of this member's clients.
-  let clientTopics = ClientTopics()
+  let clientTopics = ClientSubscriptionServer()
   /// Rises with each change of the handlers, so that `LatestHandler` notices it.
   private let version = Atomic<UInt64>(1)
 

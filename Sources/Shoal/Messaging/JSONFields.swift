@@ -1,7 +1,6 @@
 /// The fields of a JSON object. Each value keeps its original text, so that numbers lose no digits.
 ///
-/// Members of neighbouring releases use this to share values whose types differ by some fields. Values other than JSON
-/// objects stay as they are.
+/// Members of neighbouring releases use this to share values whose types differ by some fields.
 package struct JSONFields {
   /// The text of each value, by the field's name as written between its quotation marks.
   package private(set) var values: [String: ArraySlice<UInt8>] = [:]
@@ -36,7 +35,7 @@ package struct JSONFields {
     to next: ArraySlice<UInt8>, unknownFieldsOf stored: ArraySlice<UInt8>, known: ArraySlice<UInt8>
   ) -> ArraySlice<UInt8>? {
     guard var fields = JSONFields(next), let stored = JSONFields(stored), let known = JSONFields(known) else {
-      return nil
+      return JSONElements.add(to: next, unknownFieldsOf: stored, known: known)
     }
     var hasMore = false
     for (name, value) in stored.values {
@@ -66,14 +65,10 @@ package struct JSONFields {
   /// Returns a value in a form for comparison, with its fields sorted. Unless `isOrdered`, arrays are sorted too.
   private static func sorted(_ text: ArraySlice<UInt8>, isOrdered: Bool) -> [UInt8] {
     var parts: [[UInt8]] = []
-    var scanner = JSONScanner(text: text)
     if let fields = JSONFields(text) {
       parts = fields.values.map { "\"\($0)\":".utf8 + sorted($1, isOrdered: isOrdered) }
-    } else if scanner.take("[") {
-      while let value = scanner.takeValue() {
-        parts.append(sorted(value, isOrdered: isOrdered))
-        _ = scanner.take(",")
-      }
+    } else if let elements = JSONScanner.elements(of: text) {
+      parts = elements.map { sorted($0, isOrdered: isOrdered) }
     } else {
       return Array(text)
     }
@@ -106,68 +101,5 @@ package struct JSONFields {
     let inner = value.flatMap { mend($0, at: path.dropFirst(), from: standard) }
     fields.values[name] = inner?.text ?? standard
     return (fields.text[...], inner?.hasReplaced ?? (value != nil))
-  }
-}
-
-/// Finds where the parts of a JSON text begin and end. It does not check whether a value is valid.
-private struct JSONScanner {
-  let text: ArraySlice<UInt8>
-  private var position: Int
-
-  init(text: ArraySlice<UInt8>) {
-    self.text = text
-    position = text.startIndex
-  }
-
-  var isAtEnd: Bool {
-    mutating get {
-      skipSpace()
-      return position == text.endIndex
-    }
-  }
-
-  private mutating func skipSpace() {
-    while position < text.endIndex, text[position] == 0x20 || (0x09...0x0D).contains(text[position]) { position += 1 }
-  }
-
-  /// Skips white space and then the given character. Returns false when another character follows.
-  mutating func take(_ character: Unicode.Scalar) -> Bool {
-    skipSpace()
-    guard position < text.endIndex, text[position] == UInt8(ascii: character) else { return false }
-    position += 1
-    return true
-  }
-
-  /// Reads a string and returns the text between its quotation marks; nil when there is no string.
-  mutating func takeString() -> ArraySlice<UInt8>? {
-    guard take("\"") else { return nil }
-    let start = position
-    while position < text.endIndex, text[position] != UInt8(ascii: "\"") {
-      position += text[position] == UInt8(ascii: "\\") ? 2 : 1
-    }
-    guard position < text.endIndex else { return nil }
-    position += 1
-    return text[start..<position - 1]
-  }
-
-  /// Reads a value and returns its text, which ends before the next comma or closing bracket.
-  mutating func takeValue() -> ArraySlice<UInt8>? {
-    skipSpace()
-    let start = position
-    var depth = 0
-    while position < text.endIndex {
-      switch text[position] {
-      case UInt8(ascii: "\""):
-        guard takeString() != nil else { return nil }
-        continue
-      case UInt8(ascii: ","), UInt8(ascii: "}"), UInt8(ascii: "]"):
-        if depth == 0 { return start == position ? nil : text[start..<position] }
-        if text[position] != UInt8(ascii: ",") { depth -= 1 }
-      case UInt8(ascii: "{"), UInt8(ascii: "["): depth += 1
-      default: break
-      }
-      position += 1
-    }
-    return nil
   }
 }

@@ -83,7 +83,7 @@ public struct MessageError: Error, Sendable, Hashable, CustomStringConvertible {
   /// }
   /// ```
   public func remoteError<Failure: Error & Decodable>(as type: Failure.Type = Failure.self) -> Failure? {
-    guard let remote, remote.thrown.name == MessageName.of(type) else { return nil }
+    guard let remote, remote.thrown.name == MessageTypeName.of(type) else { return nil }
     return try? remote.serializer.decode(type, from: remote.thrown.bytes)
   }
 

@@ -17,7 +17,7 @@ public struct MessageHandlers: Sendable {
   typealias TopicHandler = @Sendable (TopicMessage) async throws -> Void
   typealias OrderHandler = @Sendable (TopicPosition) async -> Void
   typealias GapHandler = @Sendable (Topic) async -> Void
-  typealias UpdateHandler = @Sendable (inout StoredBytes, [UInt8]) throws -> [UInt8]
+  typealias UpdateHandler = @Sendable (inout UndecodedStoreEntry, [UInt8]) throws -> [UInt8]
   typealias SessionHandler = @Sendable (NodeID, SessionEnd) -> Void
 
   /// A struct, because each pass of a bare closure through generic code wraps it in two more asynchronous calls.
@@ -238,7 +238,7 @@ public struct MessageHandlers: Sendable {
       check(name)
       return name
     }
-    let name = MessageName.of(type)
+    let name = MessageTypeName.of(type)
     check(name)
     if let other = types.updateValue(ObjectIdentifier(type), forKey: name), other != ObjectIdentifier(type) {
       problems.append(
@@ -251,7 +251,7 @@ public struct MessageHandlers: Sendable {
   private mutating func check(_ name: String) {
     if name.utf8.count > Message.nameLimit {
       problems.append("the message name \"\(name)\" is longer than \(Message.nameLimit) bytes; state a shorter one")
-    } else if !WireText.isValid(name) {
+    } else if !WireTextValidator.isValid(name) {
       problems.append("the message name \(name.debugDescription) has control characters; state one without them")
     }
   }
@@ -270,8 +270,8 @@ public struct MessageHandlers: Sendable {
   /// with a name that was given by hand comes first.
   private static func find<Handler>(_ name: String, in handlers: [String: Entry<Handler>]) -> Handler? {
     if let entry = handlers[name] { return entry.handler }
-    let portable = MessageName.portable(name)
-    return MessageName.full(of: portable) == name ? handlers[portable]?.handler : nil
+    let portable = MessageTypeName.portable(name)
+    return MessageTypeName.full(of: portable) == name ? handlers[portable]?.handler : nil
   }
 
   func topicHandler(_ topic: Topic) -> TopicHandler? { topics[topic]?.handler }
@@ -317,7 +317,7 @@ public struct MessageHandlers: Sendable {
 }
 
 /// An entry that an update changes, before its value is decoded.
-struct StoredBytes: Equatable {
+struct UndecodedStoreEntry: Equatable {
   var value: [UInt8]?
   var timeLeft: Duration?
 }

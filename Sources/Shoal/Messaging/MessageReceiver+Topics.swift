@@ -22,14 +22,14 @@ extension MessageReceiver {
     guard first.context[Publication.skipField] != nil || handlers.skips(first.topic) || buffers.contains(flow) else {
       return publications.map { .published($0) }
     }
-    var handled = MessageGate.Handled()
+    var handled = EventLoopMessageBridge.Handled()
     for published in publications { handled.add(published.cost, from: published.origin) }
     gate.report(handled)
     return buffers.add(publications, to: flow) ? [.buffered(flow)] : []
   }
 
   /// Handles the publications in the buffer of a flow, until it is empty.
-  func emptyBuffer(of flow: Flow, at node: (any ReceivingNode)?) async {
+  func emptyBuffer(of flow: Flow, at node: (any MessageHandlerNode)?) async {
     while var (published, dropped) = buffers.next(in: flow) {
       if dropped > 0 {
         let topic = published.publication.topic
@@ -48,7 +48,7 @@ extension MessageReceiver {
   }
 
   @inline(never)
-  func handle(_ published: Published, at node: (any ReceivingNode)?) async {
+  func handle(_ published: Published, at node: (any MessageHandlerNode)?) async {
     let publication = published.publication
     let isEcho = isEcho(publication)
     let message = ReceivedMessage(publication, isEcho: isEcho, at: node)

@@ -29,7 +29,7 @@ final class MessageReceiver: Sendable {
     indirect case published(Published)
     case orderBroken(TopicPosition)
     indirect case gap(TopicGap)
-    /// The publications that wait in `SkipBuffers`.
+    /// The publications that wait in `SlowSubscriberBuffers`.
     indirect case buffered(Flow)
 
     fileprivate var gap: TopicGap? { if case .gap(let gap) = self { gap } else { nil } }
@@ -115,7 +115,7 @@ final class MessageReceiver: Sendable {
     /// Bytes of the requests that are answered outside of their senders' flow-control windows.
     var runningCost = 0
     /// The member that handlers can send from; nil for a client, and after the stop.
-    var node: (any ReceivingNode)?
+    var node: (any MessageHandlerNode)?
     var isLeaving = false
     var complaints = LogRateLimiter()
     /// Flows (ordered queues) with messages from before this member began to leave, and how many more batches each flow
@@ -156,9 +156,9 @@ final class MessageReceiver: Sendable {
   private let state = Mutex(State())
   let nodeID: NodeID
   let gaps = TopicGaps()
-  let buffers = SkipBuffers()
+  let buffers = SlowSubscriberBuffers()
   let handlers: HandlerRegistry
-  let gate: MessageGate
+  let gate: EventLoopMessageBridge
   let tracing: MessageTracing
   let logger: Logger
   /// Most bytes of requests that are answered outside of their senders' flow-control windows.
@@ -172,7 +172,7 @@ final class MessageReceiver: Sendable {
   private static let reportBytes = 65_536
 
   init(
-    nodeID: NodeID, handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger,
+    nodeID: NodeID, handlers: HandlerRegistry, gate: EventLoopMessageBridge, tracing: MessageTracing, logger: Logger,
     runningLimit: Int
   ) {
     self.nodeID = nodeID
@@ -184,7 +184,7 @@ final class MessageReceiver: Sendable {
   }
 
   /// Lets handlers send from this member, until `stop()`.
-  func connect(to node: any ReceivingNode) { state.withLock { $0.node = node } }
+  func connect(to node: any MessageHandlerNode) { state.withLock { $0.node = node } }
 
   /// Passes received messages to their handlers, or queues them. Call it on the event loop.
   func take(_ arrivals: Arrivals) {
@@ -351,12 +351,12 @@ final class MessageReceiver: Sendable {
     let task = TaskIdentity.current
     while let works = next(flow, for: task) {
       let (node, isTraced) = (node, tracing.isActive)
-      var handled = MessageGate.Handled()
+      var handled = EventLoopMessageBridge.Handled()
       var bytes = 0
       for work in works {
         if bytes >= Self.reportBytes {
           gate.report(handled)
-          handled = MessageGate.Handled()
+          handled = EventLoopMessageBridge.Handled()
           bytes = 0
         }
         switch work {
@@ -373,7 +373,7 @@ final class MessageReceiver: Sendable {
         case .orderBroken(let position): await handlers.orderBroken(at: position)
         case .gap(let gap): if let subscription = gap.topic { await handlers.gap(in: subscription) }
         case .buffered:
-          gate.report(exchange(&handled, with: MessageGate.Handled()))
+          gate.report(exchange(&handled, with: EventLoopMessageBridge.Handled()))
           await emptyBuffer(of: flow, at: node)
         }
       }
@@ -395,7 +395,7 @@ final class MessageReceiver: Sendable {
     return works
   }
 
-  var node: (any ReceivingNode)? { state.withLock(\.node) }
+  var node: (any MessageHandlerNode)? { state.withLock(\.node) }
 
   private func ended(_ asked: Asked, cost: Int = 0) {
     let waiters = state.withLock { state in
@@ -408,7 +408,7 @@ final class MessageReceiver: Sendable {
 
   @inline(__always)
   private func handle(
-    _ item: Item, at node: (any ReceivingNode)?, isTraced: Bool, latest: inout HandlerRegistry.LatestHandler
+    _ item: Item, at node: (any MessageHandlerNode)?, isTraced: Bool, latest: inout HandlerRegistry.LatestHandler
   ) async {
     let message = ReceivedMessage(item.message, from: item.origin.peer, at: node)
     guard let handler = handlers.sendHandler(message.name, latest: &latest) else {
@@ -427,7 +427,7 @@ final class MessageReceiver: Sendable {
 
   @inline(never)
   private func handleTraced(
-    _ message: ReceivedMessage, under context: MessageContext, by handler: MessageHandlers.SendHandler
+    _ message: ReceivedMessage, under context: MessageTraceContext, by handler: MessageHandlers.SendHandler
   ) async throws {
     try await tracing.handling(message, under: context) {
       try await ReceivedMessage.$currentCorrelation.withValue(message.correlation) { try await handler.handle(message) }
@@ -462,7 +462,7 @@ final class MessageReceiver: Sendable {
       if !isHeld { state.runningCost += cost }
       state.requests[asked] = .running(
         gate.runtime.task {
-          await self.respond(to: item, reporting: isHeld ? Self.handled(item) : MessageGate.Handled())
+          await self.respond(to: item, reporting: isHeld ? Self.handled(item) : EventLoopMessageBridge.Handled())
           self.ended(asked, cost: isHeld ? 0 : cost)
         })
       return (true, isHeld)

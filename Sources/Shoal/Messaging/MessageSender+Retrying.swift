@@ -45,7 +45,8 @@ extension MessageSender {
     at receiver: () async -> NodeID?, timeout: Duration,
     _ body: (NodeID, _ timeLeft: Duration) async throws(MessageError) -> Answer
   ) async throws(MessageError) -> Answer {
-    var attempts = Attempts(timeout: timeout, clock: (self as? any ClockedSender)?.clock ?? SystemRuntime().clock)
+    var attempts = RetryBackoff(
+      timeout: timeout, clock: (self as? any MessageSenderWithClock)?.clock ?? SystemRuntime().clock)
     var last = MessageError(.notMember, "no member was there to take the request within \(timeout)")
     repeat {
       guard let member = await receiver() else { continue }
@@ -59,7 +60,7 @@ extension MessageSender {
 }
 
 /// A sender with a clock of its own: a member or a client.
-package protocol ClockedSender: MessageSender {
+package protocol MessageSenderWithClock: MessageSender {
   var clock: MeshClock { get }
 }
 

@@ -5,15 +5,15 @@ import Foundation
 #endif
 
 /// Support for values whose types differ by some properties, because members of two releases read and write them. It
-/// works for JSON objects; other values are left as they are.
+/// works for JSON objects and arrays; other values are left as they are.
 extension MessageSerializer {
-  /// Encodes a value that replaces stored bytes. Stored fields that `Value` does not know are kept, unless `Value` is
-  /// `ByteCodable`.
+  /// Encodes a value that replaces stored bytes. Stored fields that `Value` does not know are kept, if the bytes are
+  /// JSON or the value is `Compressed`.
   ///
   /// - Parameters:
   ///   - stored: the bytes to replace; nil when there are none.
   ///   - former: the value that was decoded from `stored`.
-  func encode<Value: Codable>(_ value: Value, inPlaceOf stored: [UInt8]?, _ former: Value?) throws -> [UInt8] {
+  public func encode<Value: Codable>(_ value: Value, inPlaceOf stored: [UInt8]?, _ former: Value?) throws -> [UInt8] {
     add(to: try encode(value), of: value, unknownFieldsOf: stored, former)
   }
 
@@ -24,17 +24,19 @@ extension MessageSerializer {
   }
 
   /// Adds the stored fields that `Value` does not know to `next`, an encoding of `value`.
-  private func add<Value: Codable>(
+  package func add<Value: Codable>(
     to next: [UInt8], of value: Value, unknownFieldsOf stored: [UInt8]?, _ former: Value?
   ) -> [UInt8] {
-    guard let stored, stored.first == UInt8(ascii: "{"), !(Value.self is any ByteCodable.Type), let former,
-      let known = try? encode(former)
+    guard let stored, let former else { return next }
+    if Value.self is any ByteCodable.Type {
+      return (value as? any EmbeddedJSON)?.add(to: next, unknownFieldsOf: stored, former) ?? next
+    }
+    guard "{[".utf8.contains(stored.first ?? 0), let known = try? encode(former),
+      let whole = UnknownFields(in: stored, known: known)?.added(to: next), whole != next
     else { return next }
     // A type may read a field that it does not write, for instance one with an old name. Then the new value is used
     // without the stored fields.
-    guard let whole = JSONFields.add(to: next[...], unknownFieldsOf: stored[...], known: known[...]).map({ Array($0) }),
-      let result = read(whole, with: former), isEqual(result, value)
-    else { return next }
+    guard let result = read(whole, with: former), isEqual(result, value) else { return next }
     return whole
   }
 

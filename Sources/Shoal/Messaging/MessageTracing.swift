@@ -27,7 +27,9 @@ struct MessageTracing: Sendable {
 
   /// Begins the span of a message that is about to be accepted, and adds its context to the message. The caller must
   /// end the span. Returns nil without tracing.
-  func begin(_ draft: inout MessageGate.Draft, from sender: NodeID, by gate: MessageGate) -> (any Span)? {
+  func begin(_ draft: inout EventLoopMessageBridge.Draft, from sender: NodeID, by gate: EventLoopMessageBridge) -> (
+    any Span
+  )? {
     guard let instrument else { return nil }
     let number = draft.number ?? gate.drawNumber()
     let correlation = draft.correlation ?? gate.drawCorrelation()
@@ -54,7 +56,7 @@ struct MessageTracing: Sendable {
   ///   - topic: the topic of a publication; nil for other messages.
   ///   - carried: the tracing context from the message.
   func handling<Result: Sendable>(
-    _ message: ReceivedMessage, of topic: Topic? = nil, under carried: MessageContext,
+    _ message: ReceivedMessage, of topic: Topic? = nil, under carried: MessageTraceContext,
     _ body: () async throws -> Result
   ) async throws -> Result {
     // Clients ask for publications every second. These requests get no spans, because they would fill the traces.
@@ -89,21 +91,21 @@ struct MessageTracing: Sendable {
   // MARK: Trace IDs for the log
 
   /// The ID of a message's trace, if its tracer uses W3C's Trace Context.
-  static func traceID(in context: MessageContext) -> String? {
+  static func traceID(in context: MessageTraceContext) -> String? {
     context["traceparent"]?.split(separator: "-").dropFirst().first.map(String.init)
   }
 
   /// The ID of the trace that the calling task is part of.
   var currentTraceID: String? {
     guard let instrument, let current = ServiceContext.current else { return nil }
-    var context = MessageContext()
+    var context = MessageTraceContext()
     instrument.inject(current, into: &context, using: ContextCarrier())
     return Self.traceID(in: context)
   }
 
   // MARK: Names and attributes of spans
 
-  private static func title(of draft: MessageGate.Draft) -> String {
+  private static func title(of draft: EventLoopMessageBridge.Draft) -> String {
     guard let topic = draft.topic else { return title(draft.kind == .request ? "request" : "send", draft.name) }
     return topic == .everybody ? title("broadcast", draft.name) : title("publish", topic.name)
   }
@@ -127,9 +129,11 @@ struct MessageTracing: Sendable {
 
 /// Writes a tracing context into a message, and reads it from there.
 private struct ContextCarrier: Injector, Extractor {
-  func inject(_ value: String, forKey key: String, into carrier: inout MessageContext) { carrier.set(value, for: key) }
+  func inject(_ value: String, forKey key: String, into carrier: inout MessageTraceContext) {
+    carrier.set(value, for: key)
+  }
 
-  func extract(key: String, from carrier: MessageContext) -> String? { carrier[key] }
+  func extract(key: String, from carrier: MessageTraceContext) -> String? { carrier[key] }
 }
 
 private struct HeaderReader: Extractor {

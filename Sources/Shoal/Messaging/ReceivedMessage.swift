@@ -31,7 +31,7 @@ public struct ReceivedMessage: Sendable {
   public let timeout: Duration?
   /// The member that received the message; nil in the handlers of a client, and in a message that a test created
   /// without one.
-  let node: (any ReceivingNode)?
+  let node: (any MessageHandlerNode)?
   /// Whether the receiving member has made the broadcast itself, so that only its observers get it.
   package var isEcho = false
 
@@ -40,7 +40,7 @@ public struct ReceivedMessage: Sendable {
 
   init(
     _ bytes: [UInt8], id: MessageID, name: String, correlation: CorrelationID, timeout: Duration?,
-    node: (any ReceivingNode)?
+    node: (any MessageHandlerNode)?
   ) {
     self.id = id
     self.correlation = correlation
@@ -50,14 +50,14 @@ public struct ReceivedMessage: Sendable {
     self.node = node
   }
 
-  init(_ message: Message, from sender: NodeID, at node: (any ReceivingNode)?) {
+  init(_ message: Message, from sender: NodeID, at node: (any MessageHandlerNode)?) {
     self.init(
       message.payload, id: MessageID(sender: sender, number: message.number), name: message.name,
       correlation: message.correlation,
       timeout: message.kind == .request ? .milliseconds(Int64(message.timeoutMilliseconds)) : nil, node: node)
   }
 
-  init(_ broadcast: Publication, isEcho: Bool, at node: (any ReceivingNode)?) {
+  init(_ broadcast: Publication, isEcho: Bool, at node: (any MessageHandlerNode)?) {
     self.init(
       broadcast.payload, id: MessageID(sender: broadcast.key.publisher, number: broadcast.message),
       name: broadcast.name, correlation: broadcast.correlation, timeout: nil, node: node)
@@ -72,7 +72,7 @@ public struct ReceivedMessage: Sendable {
 }
 
 /// The member that received a message, as far as handlers use it.
-protocol ReceivingNode: AnyObject, MessageSender {
+protocol MessageHandlerNode: AnyObject, MessageSender {
   var id: NodeID { get }
   func member(_ id: NodeID) -> Member?
   /// Returns the answer to a question that an operator asks through another member; nil for an unreadable question.

@@ -61,7 +61,7 @@ struct RequestFailure: Equatable {
   /// Describes an error of a handler: always its description, and also the error itself if it is `Codable`.
   init(thrown error: any Error, serializer: any MessageSerializer) {
     text = "\(error)"
-    let name = MessageName.of(type(of: error))
+    let name = MessageTypeName.of(type(of: error))
     guard let value = error as? any Error & Codable, Message.isValid(name: name),
       let bytes = try? serializer.encode(value), bytes.count <= Self.errorLimit
     else {

@@ -40,7 +40,7 @@ public struct SendOptions: Sendable, Hashable {
   /// Returns these options. If they have no name, they get the name of the type.
   func naming(_ type: any Any.Type) -> SendOptions {
     var options = self
-    options.name = name ?? MessageName.of(type)
+    options.name = name ?? MessageTypeName.of(type)
     return options
   }
 

@@ -22,7 +22,7 @@ public struct TopicMessage: Sendable {
   /// The content of the publication.
   public let bytes: [UInt8]
   /// The member that received the publication; nil in a publication that a test created without one.
-  let node: (any ReceivingNode)?
+  let node: (any MessageHandlerNode)?
   /// Whether the receiving member has made the publication itself, so that only its observers get it.
   package var isEcho = false
 
@@ -31,7 +31,7 @@ public struct TopicMessage: Sendable {
 
   init(
     _ bytes: [UInt8], to topic: Topic, id: MessageID, sequence: UInt64, missed: UInt64, position: TopicPosition?,
-    correlation: CorrelationID, node: (any ReceivingNode)?
+    correlation: CorrelationID, node: (any MessageHandlerNode)?
   ) {
     self.topic = topic
     self.id = id
@@ -43,7 +43,7 @@ public struct TopicMessage: Sendable {
     self.node = node
   }
 
-  init(_ publication: Publication, missed: UInt64, isEcho: Bool, at node: (any ReceivingNode)?) {
+  init(_ publication: Publication, missed: UInt64, isEcho: Bool, at node: (any MessageHandlerNode)?) {
     self.init(
       publication.payload, to: publication.topic,
       id: MessageID(sender: publication.key.publisher, number: publication.message),

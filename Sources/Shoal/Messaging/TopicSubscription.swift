@@ -20,7 +20,7 @@ public struct TopicSubscription<Element: Sendable>: AsyncSequence, Sendable {
 
   /// Reads the publications one by one.
   public struct Iterator: AsyncIteratorProtocol {
-    let loop: TopicLoop<Element>
+    let loop: SubscriptionLifetimeGuard<Element>
 
     public mutating func next() async -> Element? {
       let inbox = loop.inbox
@@ -34,7 +34,7 @@ public struct TopicSubscription<Element: Sendable>: AsyncSequence, Sendable {
 }
 
 /// Ends a subscription when the loop over it is left.
-final class TopicLoop<Element: Sendable>: Sendable {
+final class SubscriptionLifetimeGuard<Element: Sendable>: Sendable {
   let inbox: TopicInbox<Element>
   private let end: @Sendable () -> Void
 

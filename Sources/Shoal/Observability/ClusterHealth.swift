@@ -58,7 +58,7 @@ public struct ClusterHealth: Sendable, Hashable {
     return "\(worst.cause) \(worst.effect) \(worst.remedy)\(rest)"
   }
 
-  package init(_ facts: HealthFacts) {
+  package init(_ facts: ClusterHealthInputs) {
     var all = facts.ownFindings
     // A process that is cut off, or has not joined yet, knows nothing about other members, so only its own problems are
     // listed.

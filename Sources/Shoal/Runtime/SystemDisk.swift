@@ -6,7 +6,7 @@ import NIOPosix
 ///
 /// A new version is written to a second file, forced to disk, and then renamed. So after a crash, the file has either
 /// the old or the new content.
-package struct SystemDisk: Disk {
+package struct SystemDisk: StateFileSystem {
   package init() {}
 
   package func target(of path: String) -> String { FilePath.target(of: path) }

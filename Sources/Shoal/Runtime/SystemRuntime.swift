@@ -3,20 +3,20 @@ package import ShoalCore
 import ShoalSecurity
 
 /// The clocks, threads, random numbers and disk of the machine that runs this process.
-package final class SystemRuntime: Runtime {
-  package let disk: any Disk
+package final class SystemRuntime: ClockTaskDiskProvider {
+  package let disk: any StateFileSystem
 
-  package init(disk: any Disk = SystemDisk()) { self.disk = disk }
+  package init(disk: any StateFileSystem = SystemDisk()) { self.disk = disk }
 
-  package var now: Now {
+  package var now: CurrentClockReadings {
     let monotonic = monotonic
     let wall = SystemClock.wall.quotientAndRemainder(dividingBy: 1_000_000)
-    return Now(monotonic: monotonic, wallMilliseconds: wall.quotient, wallFraction: wall.remainder)
+    return CurrentClockReadings(monotonic: monotonic, wallMilliseconds: wall.quotient, wallFraction: wall.remainder)
   }
 
   package var monotonic: Instant { Instant(nanoseconds: SystemClock.monotonic) }
   package var executor: (any TaskExecutor)? { nil }
-  package var activity: ProcessActivity { .shared }
+  package var activity: ProcessPauseDetector { .shared }
 
   package var processorTime: Duration? { .nanoseconds(SystemClock.processor) }
 

@@ -27,7 +27,7 @@ extension StoredValue: Equatable where Value: Equatable {}
 
 extension StoredValue<[UInt8]> {
   /// Reads an entry that its owner has sent. The `end` of this entry is the time that it has left.
-  init(_ entry: Entry) {
+  init(_ entry: StoredKeyValueEntry) {
     self.init(value: entry.value ?? [], version: entry.version, timeLeft: entry.end)
     wakesOwner = entry.traits.contains(.wakesOwner)
   }
@@ -51,7 +51,7 @@ public struct ByteStore: Sendable {
     get { confirmation != .owner }
     set { if newValue != awaitsCopies { confirmation = newValue ? .allCopies : .owner } }
   }
-  let driver: any StoreNode
+  let driver: any StoreAccessProvider
 
   /// The replicas that must acknowledge (confirm) a write before it returns to its caller.
   ///
@@ -149,7 +149,7 @@ public struct ByteStore: Sendable {
         .invalidInput,
         "\(what) has \(range.lowerBound) to \(range.upperBound) bytes, but this one has \(text.utf8.count)")
     }
-    guard WireText.isValid(text) else {
+    guard WireTextValidator.isValid(text) else {
       throw StoreError(.invalidInput, "\(what) has no control characters, but \(text.debugDescription) has")
     }
   }
@@ -158,7 +158,9 @@ public struct ByteStore: Sendable {
     _ operation: StoreOperation, on key: String, partition: Int? = nil
   ) async throws(StoreError) -> StoreOutcome {
     try Self.check(name, "a store's name", in: 1...128)
-    guard !name.contains("/") else { throw StoreError(.invalidInput, "a store's name has no \"/\", but \(name) has") }
+    guard !name.utf8.contains(UInt8(ascii: "/")) else {
+      throw StoreError(.invalidInput, "a store's name has no \"/\", but \(name) has")
+    }
     try Self.check(key, "a key", in: 0...Self.keyLimit)
     if case .update(let update) = operation { try Self.check(update.name, "an update's name", in: 0...Self.keyLimit) }
     switch try await driver.call(operation, on: key, partition: partition, of: name, timeout: timeout) {

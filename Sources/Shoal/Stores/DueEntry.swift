@@ -100,7 +100,8 @@ extension Store {
   /// The member that works on due entries; nil in a client.
   private var stores: StoreDriver? { bytes.driver as? StoreDriver }
 
-  private func pass(_ woken: AsyncStream<FiredEntry>, to source: AsyncStream<StoredDueEntry>.Continuation) async {
+  private func pass(_ woken: AsyncStream<DueScheduledEntry>, to source: AsyncStream<StoredDueEntry>.Continuation) async
+  {
     for await entry in woken { source.yield(StoredDueEntry(entry)) }
     source.finish()
   }
@@ -222,7 +223,8 @@ extension Store {
     let others = member.members(living: true).filter { $0.id != member.identity.id && $0.isAvailable }
     var generator = bytes.runtime.generator
     for other in others.shuffled(using: &generator).prefix(DueOffer.count) {
-      try? member.gate.submit(MessageGate.Draft(kind: .send, peer: other.id, name: offerName, payload: offer))
+      try? member.gate.submit(
+        EventLoopMessageBridge.Draft(kind: .send, peer: other.id, name: offerName, payload: offer))
     }
   }
 
@@ -247,7 +249,7 @@ private struct StoredDueEntry {
 }
 
 extension StoredDueEntry {
-  init(_ woken: FiredEntry) {
+  init(_ woken: DueScheduledEntry) {
     self.init(key: woken.key, value: woken.entry.value ?? [], version: woken.entry.version)
   }
 }

@@ -44,7 +44,7 @@ extension ByteStore {
   public func page(
     under prefix: String = "", size: Int = 1_000, token: String? = nil
   ) async throws(StoreError) -> EntryPage<[UInt8]> {
-    let listing = EntryListing(of: self, under: prefix) { (digest: $0, bytes: $0.value.count) }
+    let listing = StoreEntryPaginator(of: self, under: prefix) { (digest: $0, bytes: $0.value.count) }
     let page = try await listing.page(size: size, byteLimit: Self.pageBytes, token: token)
     return EntryPage(entries: page.items.map { ($0.key, $0.digest) }, nextPageToken: page.nextToken)
   }

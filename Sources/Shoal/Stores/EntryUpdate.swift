@@ -63,7 +63,7 @@ public struct EntryConflict<Value: Sendable>: Sendable {
 
 extension EntryUpdate {
   /// Applies the update to an entry whose value is still encoded.
-  func apply(to bytes: inout StoredBytes, by serializer: any MessageSerializer) throws -> Answer {
+  func apply(to bytes: inout UndecodedStoreEntry, by serializer: any MessageSerializer) throws -> Answer {
     var entry = UpdatedEntry<Value>(
       value: try bytes.value.map { try serializer.decode(Value.self, from: $0) }, timeLeft: bytes.timeLeft)
     let former = entry.value

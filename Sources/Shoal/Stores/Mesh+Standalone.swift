@@ -21,11 +21,11 @@ extension Mesh {
     configuration.placement?.partitions = 16
     configuration.placement?.storeMemoryLimit = 1 << 30
     let (runtime, loop) = (configuration.runtime, MultiThreadedEventLoopGroup.singleton.next())
-    let identity = LocalIdentity(
+    let identity = LocalMemberInfo(
       id: runtime.randomID(), name: configuration.name, endpoint: endpoint, salt: runtime.randomNumber())
     let mesh = try Mesh(
       configuration, identity: identity, trust: nil, port: UnconnectedPort(eventLoop: loop), boundEndpoint: endpoint,
-      reporter: Reporter(configuration.logger, runtime: runtime, on: loop), observer: nil)
+      reporter: NodeLoggerAndCounters(configuration.logger, runtime: runtime, on: loop), observer: nil)
     loop.execute { _ = mesh.driver.start(seeds: [], as: mesh, layers: mesh.layers) }
     return mesh
   }

@@ -33,7 +33,7 @@ extension MessageHandlers {
       func value(_ bytes: [UInt8]?) throws -> Value? {
         try bytes.map { try Self.decode(type, from: $0, by: serializer) }
       }
-      let change = try MergedChange(argument)
+      let change = try SplitBrainChange(argument)
       let (stored, merged) = (try value(bytes.value), try value(change.value))
       let conflict =
         change.isLater ? EntryConflict(later: merged, earlier: stored) : EntryConflict(later: stored, earlier: merged)

@@ -1,4 +1,4 @@
-import Logging
+package import Logging
 import ShoalCore
 import Synchronization
 
@@ -13,6 +13,9 @@ package final class QuorumWarnings: Sendable {
 }
 
 extension ByteStore {
+  /// The logger of the member or client.
+  package var logger: Logger { driver.reporter.logger }
+
   /// Whether the member has stores but no quorum. False for a client.
   package var lacksQuorum: Bool {
     (driver as? StoreDriver).map { $0.hasStores && $0.member.configuration.coordination.quorum == .none } ?? false

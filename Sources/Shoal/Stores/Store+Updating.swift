@@ -31,7 +31,8 @@ extension Store {
     throw StoreError(.conditionFailed, "other members have changed \(key) each time before this one could; try again")
   }
 
-  private func encode<Update: EntryUpdate>(_ update: Update, for key: String) throws(StoreError) -> StoreUpdate {
+  private func encode<Update: EntryUpdate>(_ update: Update, for key: String) throws(StoreError) -> StoreReadModifyWrite
+  {
     let argument: [UInt8]
     do { argument = try serializer.encode(update) } catch {
       throw StoreError(.notCodable, "the update of \(key) cannot be made into bytes: \(error)")
@@ -43,8 +44,8 @@ extension Store {
         .invalidInput,
         "the update of \(key) has \(argument.count) bytes, but may have \(limit) (messaging.messageLimit)")
     }
-    return StoreUpdate(
-      name: MessageName.of(Update.self), argument: argument, isAnsweredByMajority: bytes.confirmation == .majority)
+    return StoreReadModifyWrite(
+      name: MessageTypeName.of(Update.self), argument: argument, isAnsweredByMajority: bytes.confirmation == .majority)
   }
 
   private func answer<Update: EntryUpdate>(
@@ -67,7 +68,7 @@ extension Store {
   ) async throws(StoreError) -> Update.Answer? where Update.Value == Value {
     let begun = bytes.clock.now
     guard case .found(let entry) = try await bytes(until: end).call(.get, on: key) else { return nil }
-    let former = StoredBytes(value: entry?.value, timeLeft: entry?.end)
+    let former = UndecodedStoreEntry(value: entry?.value, timeLeft: entry?.end)
     var next = former
     let answer: Update.Answer
     do { answer = try update.apply(to: &next, by: serializer) } catch {

@@ -27,7 +27,7 @@ extension ByteStore {
   }
 
   fileprivate func wait(on key: String, until isDone: (StoredValue<[UInt8]>?) -> Bool) async throws(StoreError) {
-    var position: StorePosition?
+    var position: StoreChangeCursor?
     repeat {
       guard let page = try await nextPage(of: key, after: position) else { return }
       position = page.position
@@ -37,7 +37,9 @@ extension ByteStore {
   /// Waits for changes after `position`, where the previous page of changes ended. Returns a page with the changed
   /// entries whose keys begin with a prefix. Without a position, returns the present entries at once. Nil when the task
   /// is cancelled.
-  private func nextPage(of prefix: String, after position: StorePosition?) async throws(StoreError) -> StorePage? {
+  private func nextPage(of prefix: String, after position: StoreChangeCursor?) async throws(StoreError)
+    -> StoreChangePage?
+  {
     var patient = self
     // The timeout is longer than the 20 seconds after which an owner answers, even when nothing has changed.
     patient.timeout = .seconds(30)

@@ -14,14 +14,14 @@ final class DatagramHandler: ChannelInboundHandler {
   /// The largest number of datagrams that a busy socket reads before the event loop runs other work.
   static let mostReads: UInt = 256
 
-  private let port: SocketPort
+  private let port: NodeSocketSet
   private var received = 0
   private var reads = DatagramHandler.fewestReads
 
-  private init(_ port: SocketPort) { self.port = port }
+  private init(_ port: NodeSocketSet) { self.port = port }
 
   /// Opens a UDP socket. It is not read before `autoRead` is set.
-  static func bind(to endpoint: Endpoint, for port: SocketPort, on eventLoop: any EventLoop) -> EventLoopFuture<
+  static func bind(to endpoint: Endpoint, for port: NodeSocketSet, on eventLoop: any EventLoop) -> EventLoopFuture<
     any Channel
   > {
     DatagramBootstrap(group: eventLoop)

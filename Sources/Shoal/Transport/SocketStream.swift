@@ -16,14 +16,14 @@ package final class SocketStream: TransportStream, ChannelInboundHandler, @unche
   package private(set) var remoteEndpoint: Endpoint?
   /// Nil until the socket exists, and after the stream has ended.
   package private(set) var channel: (any Channel)?
-  private let port: SocketPort
+  private let port: NodeSocketSet
   private let isDialled: Bool
   private var receiver: (any StreamReceiver)?
   private var isConnected = false
   private var isClosed = false
 
   /// - Parameter receiver: nil for an accepted connection, whose receiver the port names.
-  init(at port: SocketPort, receiver: (any StreamReceiver)?) {
+  init(at port: NodeSocketSet, receiver: (any StreamReceiver)?) {
     (self.port, self.receiver, isDialled) = (port, receiver, receiver != nil)
   }
 
@@ -47,7 +47,7 @@ package final class SocketStream: TransportStream, ChannelInboundHandler, @unche
 
   package var isProxied: Bool {
     guard let localEndpoint, let remoteEndpoint else { return false }
-    return port.isProxied(StreamPath(remote: remoteEndpoint, local: localEndpoint))
+    return port.isProxied(StreamEndpoints(remote: remoteEndpoint, local: localEndpoint))
   }
 
   package func write(_ bytes: ByteBuffer) { channel?.write(bytes, promise: nil) }

@@ -27,10 +27,10 @@ public struct SocketTransport: Transport {
         .invalidConfiguration,
         "sockets need an event loop of NIOPosix; give one, or in a TestCluster wrap the given configuration.transport")
     }
-    guard let address = context.address else { return SocketPort(context.reporter) }
+    guard let address = context.address else { return NodeSocketSet(context.reporter) }
     var attemptsLeft = address.port == 0 ? Self.attempts : 1
     while true {
-      let port = SocketPort(context.reporter)
+      let port = NodeSocketSet(context.reporter)
       var bound = address
       for kind in kinds {
         do { bound = try await port.bind(kind, to: bound) } catch {

@@ -51,7 +51,7 @@ package enum SourceAddress {
 }
 
 /// Follows changes of this machine's address, for a member without a configured address.
-package struct AddressWatch {
+package struct LocalAddressMonitor {
   package enum Verdict: Equatable {
     case unchanged
     /// The machine has another address now, and other members can reach this member there.

@@ -82,7 +82,7 @@ public struct AdminTLS: Sendable {
 }
 
 /// The files for connecting to an agent over TLS: its CA, and a client certificate if the agent wants one.
-package struct AdminTrust: Sendable {
+package struct AdminClientTLSFiles: Sendable {
   /// A PEM file with the CA that must have signed the agent's certificate.
   package var authority: String
   /// PEM files with a certificate to show to the agent, and with its private key.
@@ -146,7 +146,7 @@ private enum PEMFile {
       let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: FilePath.expanded(path)))
       bytes = [UInt8](try file.read(upToCount: fileLimit + 1) ?? Data())
     } catch {
-      throw failure("The file \(path) cannot be read: \(FileFailure.reason(for: error)).")
+      throw failure("The file \(path) cannot be read: \(FileErrorFormatter.reason(for: error)).")
     }
     guard bytes.count <= fileLimit else { throw failure("The file \(path) has more than \(fileLimit) bytes.") }
     // Removes a byte order mark, which would hide the first PEM block. Files that are no text stay as they are:

@@ -3,7 +3,7 @@ import Shoal
 
 /// The tokens that an HTTP API accepts, each with what it allows.
 package struct AdminTokens: Sendable {
-  private let entries: [(grant: Grant, token: AdminToken)]
+  private let entries: [(grant: TokenPermissions, token: AdminToken)]
 
   /// Accepts one token, whose holder may do everything.
   package init(_ token: AdminToken) { entries = [(.role(.admin), token)] }
@@ -11,7 +11,7 @@ package struct AdminTokens: Sendable {
   /// Longest token file, in bytes. Longer ones are refused.
   private static let maximumBytes = 65_536
 
-  /// Reads a file of lines: `TOKEN` alone, or a `Grant` and a token, as in `read 5f3a…`. A line that begins with `#` is
+  /// Reads a file of lines: `TOKEN` alone, or a `TokenPermissions` and a token, as in `read 5f3a…`. A line that begins with `#` is
   /// a comment.
   ///
   /// - Throws: `.noToken` when the file cannot be read, has no token, or a line is wrong; the line is named, never
@@ -21,10 +21,10 @@ package struct AdminTokens: Sendable {
     do { text = try TextFile.read(path, limit: maximumBytes) } catch {
       throw AdminError(
         .noToken,
-        "The token file \(FileFailure.name(path)) cannot be read: \(FileFailure.reason(for: error)). Let this user read it, or give another file.",
+        "The token file \(FileErrorFormatter.name(path)) cannot be read: \(FileErrorFormatter.reason(for: error)). Let this user read it, or give another file.",
         mayPass: !(error is TextFile.Failure))
     }
-    var entries: [(grant: Grant, token: AdminToken)] = []
+    var entries: [(grant: TokenPermissions, token: AdminToken)] = []
     let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     for (number, line) in lines.enumerated() where !["#", nil].contains(line.first { !$0.isWhitespace }) {
       entries.append(try entry(line, from: lines.count { !$0.isEmpty } == 1 ? path : "\(path), line \(number + 1),"))
@@ -33,11 +33,11 @@ package struct AdminTokens: Sendable {
     return AdminTokens(entries: entries)
   }
 
-  private init(entries: [(grant: Grant, token: AdminToken)]) { self.entries = entries }
+  private init(entries: [(grant: TokenPermissions, token: AdminToken)]) { self.entries = entries }
 
   private static func entry(
     _ line: Substring, from source: String
-  ) throws(AdminError) -> (grant: Grant, token: AdminToken) {
+  ) throws(AdminError) -> (grant: TokenPermissions, token: AdminToken) {
     let words = line.split(whereSeparator: \.isWhitespace)
     if words.count == 1 {
       // A template with an empty variable leaves such a line, whose text anyone can guess.
@@ -46,7 +46,7 @@ package struct AdminTokens: Sendable {
       }
       return (.role(.admin), try AdminToken(String(words[0]), from: source))
     }
-    guard words.count == 2, let grant = Grant(words[0]) else {
+    guard words.count == 2, let grant = TokenPermissions(words[0]) else {
       throw AdminError(
         .noToken,
         "The token in \(source) must stand alone, or behind its role: read, operate, admin, or stores:NAME,NAME.")
@@ -62,7 +62,7 @@ package struct AdminTokens: Sendable {
 
   /// What an `Authorization` header allows; empty for an unknown token. Compares with all tokens, so that the time
   /// taken does not reveal which of them fits.
-  func grants(for authorization: String) -> [Grant] {
+  func grants(for authorization: String) -> [TokenPermissions] {
     entries.filter { $0.token.matches(authorization: authorization) }.map(\.grant)
   }
 

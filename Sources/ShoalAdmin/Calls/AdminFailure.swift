@@ -76,7 +76,7 @@ package struct AdminFailure: Error {
   }
 
   /// Tells a client why its token or its origin is not accepted.
-  package init(_ refusal: AdminGuard.Refusal) {
+  package init(_ refusal: AdminRequestAuthorizer.Refusal) {
     self.init(refusal == .missingToken || refusal == .wrongToken ? .unauthenticated : .forbidden, refusal.message)
   }
 }

@@ -13,6 +13,7 @@ package enum ClientOperation: String, Sendable, CaseIterable {
   case appendToTopic = "AppendToTopic", readTopic = "ReadTopic", setRetention = "SetRetention"
   case getTopic = "GetTopic", deleteTopic = "DeleteTopic", deleteConsumer = "DeleteConsumer"
   case fetchBatch = "FetchBatch", acknowledgeBatch = "AcknowledgeBatch", releaseBatch = "ReleaseBatch"
+  case renewBatch = "RenewBatch"
   /// Waits for the next placement map, or keeps a stream of gRPC's health or reflection open.
   case awaitChange
   /// Reads the state of the cluster, such as its health, its metrics or its coordinator.
@@ -26,7 +27,7 @@ package enum ClientOperation: String, Sendable, CaseIterable {
   ///
   /// Entries are the application's data, so even reading them needs `operate`. Calls without a budget are never refused
   /// for load: those that end a wait or keep a lease, those of operators, and streams, which have limits of their own.
-  package var rule: (role: AccessRole, budget: CallBudgets.Kind?) {
+  package var rule: (role: AccessRole, budget: APIConcurrencyLimits.Kind?) {
     switch self {
     case .listMembers, .watchEvents, .inspect: (.read, nil)
     case .findKey: (.read, .ordinary)
@@ -35,7 +36,7 @@ package enum ClientOperation: String, Sendable, CaseIterable {
     case .getEntry, .setEntry, .removeEntry, .listEntries, .takeLimit, .planJob, .forgetJob: (.operate, .ordinary)
     case .appendToTopic, .readTopic, .setRetention, .getTopic, .deleteTopic, .deleteConsumer: (.operate, .ordinary)
     case .acquireLock, .takeJob, .fetchBatch, .ask: (.operate, .waiting)
-    case .renewLock, .releaseLock, .finishJob, .acknowledgeBatch, .releaseBatch, .maintain: (.operate, nil)
+    case .renewLock, .releaseLock, .finishJob, .acknowledgeBatch, .releaseBatch, .renewBatch, .maintain: (.operate, nil)
     case .receive, .answer, .subscribe, .watchEntries: (.operate, nil)
     case .administer: (.admin, nil)
     }

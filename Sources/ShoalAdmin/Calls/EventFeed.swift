@@ -205,8 +205,10 @@ package final class EventFeed: Sendable {
   private func explained(_ member: Member, _ kind: String) -> EventReport {
     var report = about(member, kind)
     let explanations = mesh.readEngine { $0.explanation(member.id) }.map { [$0] } ?? []
-    let record = ExplanationReport(explanations, names: mesh.names(in: explanations), myself: mesh.id, now: report.time)
-      .records.first
+    let record = MemberStatusExplanation(
+      explanations, names: mesh.names(in: explanations), myself: mesh.id, now: report.time
+    )
+    .records.first
     report.why = record?.evidence.map { "\($0.sentence) \($0.pathSentence)" }
     return report
   }

@@ -9,7 +9,7 @@ package struct InboundMessage: Sendable, Equatable {
   package let bytes: [UInt8]
   /// The name under which the message was sent; empty for raw bytes and for publications.
   package let name: String
-  package let sender: RecordReport.Node
+  package let sender: MemberRecordReport.Node
   /// When the message was received, in milliseconds since 1970.
   package let time: UInt64
   package let correlation: CorrelationID
@@ -37,7 +37,7 @@ package struct InboundMessage: Sendable, Equatable {
   ) {
     self.bytes = bytes
     self.name = name
-    self.sender = RecordReport.Node(id: sender.description, name: mesh.member(sender)?.name)
+    self.sender = MemberRecordReport.Node(id: sender.description, name: mesh.member(sender)?.name)
     self.correlation = correlation
     time = UInt64(max(0, Date().timeIntervalSince1970 * 1_000))
   }

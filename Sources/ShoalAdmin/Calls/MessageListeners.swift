@@ -76,7 +76,7 @@ package final class MessageListeners: Sendable {
         throw AdminFailure(
           .tooMany, "\(Self.limit) listen already, or the agent is about to stop; end one of them.")
       }
-      for case .messages(let name) in interests { try MessageCalls.check(name: name) }
+      for case .messages(let name) in interests { try MessagingAPIService.check(name: name) }
       let new = interests.subtracting(state.observed)
       guard state.observed.count + new.count <= Self.nameLimit else {
         throw AdminFailure(

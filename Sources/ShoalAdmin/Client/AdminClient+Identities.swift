@@ -6,9 +6,9 @@ extension AdminClient {
   /// Asks whether the members are ready for identities, or changes whether identities are required.
   ///
   /// - Throws: `.refused` with the members that are not ready.
-  package func identities(requiring isRequired: Bool? = nil) async throws(AdminError) -> IdentitiesReport {
-    guard let isRequired else { return try await ask("GET", "/v1/identities", for: IdentitiesReport.self) }
-    return try await ask("POST", "/v1/identities/\(isRequired ? "require" : "accept")", for: IdentitiesReport.self)
+  package func identities(requiring isRequired: Bool? = nil) async throws(AdminError) -> CertificateModeReport {
+    guard let isRequired else { return try await ask("GET", "/v1/identities", for: CertificateModeReport.self) }
+    return try await ask("POST", "/v1/identities/\(isRequired ? "require" : "accept")", for: CertificateModeReport.self)
   }
 
   package func bans() async throws(AdminError) -> BansReport { try await ask("GET", "/v1/bans", for: BansReport.self) }

@@ -7,27 +7,27 @@ extension AdminClient {
   /// Passes the bytes of a backup to `body` as they arrive.
   package func backup(_ body: (Data) throws -> Void) async throws {
     // An agent waits 30 s for a partition before it reports a failure.
-    let exchange = HTTPExchange(address: address, timeout: timeout, silenceLimit: .seconds(90), tls: tls)
+    let exchange = AdminHTTPTransport(address: address, timeout: timeout, silenceLimit: .seconds(90), tls: tls)
     let answer: HTTPAnswer
     do { answer = try await exchange.download("GET", "/v1/backup", headers: headers) { try body($0) } } catch let error
-      as HTTPExchange.Failure
+      as AdminHTTPTransport.Failure
     {
       throw Self.failure(error, at: address)
     }
     guard answer.status == 200 else { throw explained(refusal(answer)) }
   }
 
-  package func beginRestore(of mark: BackupMark) async throws(AdminError) {
+  package func beginRestore(of mark: BackupIDAndVersions) async throws(AdminError) {
     let path = "/v1/restore?id=\(mark.id)&version=\(mark.version)&epoch=\(mark.epoch)"
     do { _ = try await ask("POST", path) } catch { throw explained(error) }
   }
 
   /// Loads one block of a backup, and returns how many of its entries had not expired.
-  package func restore(_ block: [UInt8], of mark: BackupMark) async throws(AdminError) -> Int {
+  package func restore(_ block: [UInt8], of mark: BackupIDAndVersions) async throws(AdminError) -> Int {
     try await ask("POST", "/v1/restore/entries?id=\(mark.id)", body: Data(block), for: RestoreReport.self).entries
   }
 
-  package func endRestore(of mark: BackupMark) async throws(AdminError) {
+  package func endRestore(of mark: BackupIDAndVersions) async throws(AdminError) {
     _ = try await ask("POST", "/v1/restore/end?id=\(mark.id)")
   }
 
@@ -41,7 +41,7 @@ extension AdminClient {
   }
 
   /// Switches these log topics on and all others off; nil changes nothing.
-  package func log(_ topics: [LogTopic]?) async throws(AdminError) -> LogReport {
+  package func log(_ topics: [LogTopic]?) async throws(AdminError) -> DebugLogTopicsReport {
     let query = (topics ?? []).map { "topic=\($0.rawValue)" }.joined(separator: "&")
     return try await report(topics == nil ? "GET" : "POST", "/v1/log" + (query.isEmpty ? "" : "?\(query)"))
   }

@@ -69,8 +69,8 @@ package struct AdminClient: Sendable {
   /// Asks how the member with this name, and former members with this name, came to their status.
   ///
   /// - Throws: `.unknownMember` when the agent has no record under that name.
-  package func explanation(of name: String) async throws(AdminError) -> ExplanationReport {
-    try await ask("GET", "/v1/members/\(Self.encoded(name))", for: ExplanationReport.self)
+  package func explanation(of name: String) async throws(AdminError) -> MemberStatusExplanation {
+    try await ask("GET", "/v1/members/\(Self.encoded(name))", for: MemberStatusExplanation.self)
   }
 
   /// Returns the metadata of a member.
@@ -89,8 +89,8 @@ package struct AdminClient: Sendable {
 
   /// Details of the members, such as their memory, for which the agent asks each of them. The answer takes up to 2 s
   /// while a member is silent.
-  package func details() async throws(AdminError) -> DetailsReport {
-    try await ask("GET", "/v1/details", for: DetailsReport.self)
+  package func details() async throws(AdminError) -> ClusterMemberStatsReport {
+    try await ask("GET", "/v1/details", for: ClusterMemberStatsReport.self)
   }
 
   package func myself() async throws(AdminError) -> SelfReport {
@@ -146,8 +146,8 @@ package struct AdminClient: Sendable {
   }
 
   /// - Parameter timeout: in seconds.
-  package func trace(sample: Int, timeout: Int) async throws(AdminError) -> TraceReport {
-    try await ask("POST", "/v1/trace?sample=\(sample)&timeout=\(timeout)", for: TraceReport.self)
+  package func trace(sample: Int, timeout: Int) async throws(AdminError) -> GossipTraceReport {
+    try await ask("POST", "/v1/trace?sample=\(sample)&timeout=\(timeout)", for: GossipTraceReport.self)
   }
 
   package func drainProgress() async throws(AdminError) -> DrainReport {
@@ -161,8 +161,8 @@ package struct AdminClient: Sendable {
   /// Ends the agent's term as coordinator. Returns when the next term has started, or after 10 s without a coordinator.
   ///
   /// - Throws: `.refused` when the agent does not coordinate, or when no other member may.
-  package func abdicate() async throws(AdminError) -> AbdicationReport {
-    try await ask("POST", "/v1/abdicate", for: AbdicationReport.self)
+  package func abdicate() async throws(AdminError) -> StepDownReport {
+    try await ask("POST", "/v1/abdicate", for: StepDownReport.self)
   }
 
   /// Forces an election of the coordinator, under a higher epoch. Returns when the coordinator is in office.
@@ -223,10 +223,11 @@ package struct AdminClient: Sendable {
   ///   - pageSize: maximum number of entries; nil for all. Agents before 0.4 refuse a size.
   package func entries(
     of store: String, under prefix: String, pageSize: Int? = nil, pageToken: String? = nil
-  ) async throws(AdminError) -> EntriesReport {
+  ) async throws(AdminError) -> StoreEntryListReport {
     let page = (pageSize.map { "&pageSize=\($0)" } ?? "") + (pageToken.map { "&pageToken=\(Self.encoded($0))" } ?? "")
     return try await ask(
-      "GET", "/v1/stores/\(Self.encoded(store))/entries?under=\(Self.encoded(prefix))\(page)", for: EntriesReport.self)
+      "GET", "/v1/stores/\(Self.encoded(store))/entries?under=\(Self.encoded(prefix))\(page)",
+      for: StoreEntryListReport.self)
   }
 
   /// Returns the value of an entry.
@@ -240,20 +241,20 @@ package struct AdminClient: Sendable {
   ///
   /// - Parameter life: the TTL of the entry, in seconds; nil for no expiry.
   package func setEntry(
-    _ key: String, of store: String, to value: [UInt8], life: Double?, confirmation: ConfirmationName = .all
+    _ key: String, of store: String, to value: [UInt8], life: Double?, confirmation: WriteAckLevelName = .all
   ) async throws(AdminError) {
     let query = Self.query(life: life, confirmation: confirmation)
     _ = try await ask("PUT", Self.path(key, of: store) + query, body: Data(value))
   }
 
   package func removeEntry(
-    _ key: String, of store: String, confirmation: ConfirmationName = .all
+    _ key: String, of store: String, confirmation: WriteAckLevelName = .all
   ) async throws(AdminError) {
     _ = try await ask("DELETE", Self.path(key, of: store) + Self.query(life: nil, confirmation: confirmation))
   }
 
   /// The query of a change. The default confirmation is left out, since agents of version 0.2 refuse the parameter.
-  private static func query(life: Double?, confirmation: ConfirmationName) -> String {
+  private static func query(life: Double?, confirmation: WriteAckLevelName) -> String {
     var parameters = life.map { ["ttl=\($0)"] } ?? []
     if confirmation != .all { parameters.append("confirmation=\(confirmation.rawValue)") }
     return parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
@@ -337,12 +338,12 @@ package struct AdminClient: Sendable {
     let query = Self.query(topics) + (hearsLocal ? "\(topics.isEmpty ? "?" : "&")local=true" : "")
     let answer: HTTPAnswer
     do {
-      answer = try await HTTPExchange(address: address, timeout: timeout, silenceLimit: silenceLimit, tls: tls)
+      answer = try await AdminHTTPTransport(address: address, timeout: timeout, silenceLimit: silenceLimit, tls: tls)
         .performStreaming("POST", "/v1/listen\(query)", headers: headers) { line in
           guard let report = try? ReportCoding.decode(ReceivedMessageReport.self, from: line) else { throw notAnAgent }
           try await body(report)
         }
-    } catch let error as HTTPExchange.Failure {
+    } catch let error as AdminHTTPTransport.Failure {
       throw Self.failure(error, at: address)
     }
     guard answer.status == 200 else { throw refusal(answer) }
@@ -363,7 +364,7 @@ package struct AdminClient: Sendable {
   private func watch(_ path: String, _ body: (EventReport) async throws -> Void) async throws -> HTTPAnswer {
     var members: [MemberReport] = []
     do {
-      return try await HTTPExchange(address: address, timeout: timeout, silenceLimit: silenceLimit, tls: tls)
+      return try await AdminHTTPTransport(address: address, timeout: timeout, silenceLimit: silenceLimit, tls: tls)
         .performStreaming("GET", path, headers: headers) { line in
           let prefix = Data("data: ".utf8)
           guard line.starts(with: prefix) else { return }
@@ -378,7 +379,7 @@ package struct AdminClient: Sendable {
           }
           try await body(event)
         }
-    } catch let error as HTTPExchange.Failure {
+    } catch let error as AdminHTTPTransport.Failure {
       throw Self.failure(error, at: address)
     }
   }
@@ -418,7 +419,7 @@ package struct AdminClient: Sendable {
   /// Sends a request, and returns the answer with any status.
   private func perform(_ method: String, _ path: String, body: Data = Data()) async throws(AdminError) -> HTTPAnswer {
     do {
-      return try await HTTPExchange(address: address, timeout: timeout, tls: tls)
+      return try await AdminHTTPTransport(address: address, timeout: timeout, tls: tls)
         .perform(method, path, headers: headers, body: body)
     } catch { throw Self.failure(error, at: address) }
   }
@@ -442,7 +443,7 @@ package struct AdminClient: Sendable {
     AdminError(.notAnAgent, "What answers at \(address) is not a Shoal agent; check --admin or SHOAL_ADMIN.")
   }
 
-  static func failure(_ error: HTTPExchange.Failure, at address: AdminAddress) -> AdminError {
+  static func failure(_ error: AdminHTTPTransport.Failure, at address: AdminAddress) -> AdminError {
     switch error {
     case .unreachable(let reason):
       AdminError(

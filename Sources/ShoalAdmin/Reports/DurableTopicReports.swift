@@ -43,7 +43,7 @@ struct PublicationReport: Encodable {
 }
 
 /// `POST /v1/topics/{topic}/consumers/{consumer}/fetch`: publications that the client has until its lease ends.
-struct BatchReport: Encodable {
+struct TopicFetchResponse: Encodable {
   struct Missed: Encodable {
     let first: UInt64
     let last: UInt64

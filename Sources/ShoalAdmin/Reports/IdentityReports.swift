@@ -3,7 +3,7 @@ package import Shoal
 import ShoalSecurity
 
 /// Whether a cluster requires identities: the answer to `GET /v1/identities` and to each change of that setting.
-package struct IdentitiesReport: Codable, Sendable, Hashable {
+package struct CertificateModeReport: Codable, Sendable, Hashable {
   package struct Certificate: Codable, Sendable, Hashable {
     package var name: String
     /// The id of the CA that has signed the certificate.

@@ -3,7 +3,7 @@ package import Shoal
 
 /// Answer to `POST /v1/members/{name}/messages`, once the agent has accepted the message.
 package struct SendReport: Codable, Sendable, Hashable {
-  package var receiver: RecordReport.Node
+  package var receiver: MemberRecordReport.Node
   /// Whether the receiver's process has acknowledged the message. If not, the agent retries until it arrives, or
   /// until the agent or the receiver stops.
   package var acknowledged: Bool
@@ -14,21 +14,21 @@ package struct SendReport: Codable, Sendable, Hashable {
 /// `POST /v1/broadcast`: which other living members have the message, and why the rest does not.
 package struct BroadcastReport: Codable, Sendable, Hashable {
   package struct Missing: Codable, Sendable, Hashable {
-    package var node: RecordReport.Node
+    package var node: MemberRecordReport.Node
     /// Why the member does not have the message: the name of a `MessageError.Code`, such as `timedOut`.
     package var code: String
     /// Why the member does not have the message, in a sentence for operators.
     package var reason: String
   }
 
-  package var acknowledged: [RecordReport.Node]
+  package var acknowledged: [MemberRecordReport.Node]
   package var missing: [Missing]
   package var complete: Bool
   /// 32 hexadecimal digits that logs and spans about this message share.
   package var correlation: String
 
   package init(_ receipt: BroadcastReceipt, correlation: CorrelationID, names: (NodeID) -> String?) {
-    func node(_ id: NodeID) -> RecordReport.Node { RecordReport.Node(id: id.description, name: names(id)) }
+    func node(_ id: NodeID) -> MemberRecordReport.Node { MemberRecordReport.Node(id: id.description, name: names(id)) }
     acknowledged = receipt.acknowledged.map(node)
     missing = receipt.missing.sorted { $0.key < $1.key }.map { id, error in
       // The sentence names the member by its short id, since `node` has the full one.
@@ -42,7 +42,7 @@ package struct BroadcastReport: Codable, Sendable, Hashable {
 
 /// `POST /v1/listen`: one message that the reporting member has received, as one line.
 package struct ReceivedMessageReport: Codable, Sendable, Hashable {
-  package var sender: RecordReport.Node
+  package var sender: MemberRecordReport.Node
   /// When the message was received, by the agent's wall clock: milliseconds since 1970.
   package var time: UInt64
   /// The topic of a publication; nil for messages that were sent or broadcast without a topic.
@@ -71,14 +71,14 @@ package struct ReceivedMessageReport: Codable, Sendable, Hashable {
   /// Reports a message that the member has received.
   ///
   /// - Parameter time: when it was received, in milliseconds since 1970.
-  package init(_ bytes: [UInt8], from sender: RecordReport.Node, correlation: CorrelationID, at time: UInt64) {
+  package init(_ bytes: [UInt8], from sender: MemberRecordReport.Node, correlation: CorrelationID, at time: UInt64) {
     self.sender = sender
     self.time = time
     self.bytes = bytes.count
-    let part = TerminalText.beginning(of: bytes, limit: Self.textLimit)
-    let isText = TerminalText.isText(part)
-    text = isText ? String(decoding: part, as: UTF8.self) : TerminalText.line(part)
-    base64 = isText ? nil : TerminalText.base64(part)
+    let part = TerminalTextSanitizer.beginning(of: bytes, limit: Self.textLimit)
+    let isText = TerminalTextSanitizer.isText(part)
+    text = isText ? String(decoding: part, as: UTF8.self) : TerminalTextSanitizer.line(part)
+    base64 = isText ? nil : TerminalTextSanitizer.base64(part)
     self.correlation = correlation.description
     missed = 0
     lost = 0

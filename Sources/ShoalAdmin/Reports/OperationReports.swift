@@ -77,7 +77,7 @@ package struct HandoverReport: Codable, Sendable, Hashable {
 }
 
 /// Answer to `POST /v1/abdicate`, once the next term has started, or after 10 s without a coordinator.
-package struct AbdicationReport: Codable, Sendable, Hashable {
+package struct StepDownReport: Codable, Sendable, Hashable {
   package var name: String
   /// The next coordinator; nil when there was none in time.
   package var coordinator: TermReport?
@@ -142,7 +142,7 @@ package struct JoinReport: Codable, Sendable, Hashable {
 }
 
 /// `GET /v1/log` and `POST /v1/log`: the log topics that are on at the agent.
-package struct LogReport: Codable, Sendable, Hashable {
+package struct DebugLogTopicsReport: Codable, Sendable, Hashable {
   package static let allTopics = LogTopic.allCases.map(\.rawValue).joined(separator: ", ")
 
   package var name: String

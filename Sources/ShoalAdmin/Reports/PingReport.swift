@@ -12,11 +12,11 @@ package struct RoundTripReport: Codable, Sendable, Hashable {
     package init(error: String) { self.error = error }
   }
 
-  package var member: RecordReport.Node
+  package var member: MemberRecordReport.Node
   package var udp: Answer
   package var channel: Answer
 
-  package init(member: RecordReport.Node, udp: Answer, channel: Answer) {
+  package init(member: MemberRecordReport.Node, udp: Answer, channel: Answer) {
     self.member = member
     self.udp = udp
     self.channel = channel
@@ -52,11 +52,11 @@ package struct PingReport: Codable, Sendable, Hashable {
     }
   }
 
-  package var member: RecordReport.Node
+  package var member: MemberRecordReport.Node
   package var udp: Path
   package var channel: Path
 
-  package init(of member: RecordReport.Node, _ trips: [RoundTripReport]) {
+  package init(of member: MemberRecordReport.Node, _ trips: [RoundTripReport]) {
     self.member = member
     udp = Path(trips.map(\.udp))
     channel = Path(trips.map(\.channel))

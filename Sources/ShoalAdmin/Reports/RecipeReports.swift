@@ -20,7 +20,7 @@ package struct LockReport: Codable, Sendable, Hashable {
 }
 
 /// Answer to `POST /v1/limits/{name}/take`: whether a use is within the limit.
-package struct LimitReport: Codable, Sendable, Hashable {
+package struct RateLimitDecisionReport: Codable, Sendable, Hashable {
   /// Whether the limit allows the use, which is then counted.
   package var allowed: Bool
   /// After a refusal: seconds until the limit allows the next use. Absent in JSON otherwise.
@@ -28,10 +28,10 @@ package struct LimitReport: Codable, Sendable, Hashable {
 }
 
 /// `POST /v1/jobs/{scheduler}/take`: a job that the client has to itself until its lease ends.
-package struct JobReport: Codable, Sendable, Hashable {
+package struct LeasedJobReport: Codable, Sendable, Hashable {
   /// The job's name in its list.
   package var id: String
-  package var job: JobText
+  package var job: ValidatedJobJSON
   /// The run's fencing token: a number that is higher than those of all earlier runs of this job. The request that
   /// reports the job as done must name it.
   package var token: UInt64

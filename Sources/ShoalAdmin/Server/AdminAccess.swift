@@ -34,9 +34,9 @@ package struct AdminAccess: Sendable {
 
   /// Returns a function that makes the guard for an address of this process. Each guard has the tokens that are
   /// accepted when it is made.
-  package func makeGuard(at address: AdminAddress) -> @Sendable () -> AdminGuard {
+  package func makeGuard(at address: AdminAddress) -> @Sendable () -> AdminRequestAuthorizer {
     { [isLoopback = address.isLoopback, tokens, origins = configuration.origins] in
-      AdminGuard(isLoopback: isLoopback, tokens: tokens(), origins: origins)
+      AdminRequestAuthorizer(isLoopback: isLoopback, tokens: tokens(), origins: origins)
     }
   }
 

@@ -9,15 +9,16 @@ import Synchronization
 /// that are sent.
 enum AdminRoutes {
   static func router(
-    for calls: ClientCalls, tls: WatchedFiles<AdminTLS.Served>?, guard makeGuard: @escaping @Sendable () -> AdminGuard,
-    budgets: CallBudgets,
+    for calls: ClientAPIService, tls: WatchedFiles<AdminTLS.Served>?,
+    guard makeGuard: @escaping @Sendable () -> AdminRequestAuthorizer,
+    budgets: APIConcurrencyLimits,
     reload: (@Sendable () async throws -> ReloadReport)?
   ) -> Router<BasicRequestContext> {
     let mesh = calls.mesh
     let router = Router(options: .autoGenerateHeadEndpoints)
     let errors = AdminErrors()
     router.add(middleware: errors)
-    router.add(middleware: RequestGate(makeGuard: makeGuard, budgets: budgets))
+    router.add(middleware: HTTPAuthAndLimitGate(makeGuard: makeGuard, budgets: budgets))
     router.get("v1/members") { request, _ in
       let parameters = try QueryParameters(of: request, texts: ["pageSize", "pageToken"])
       try mesh.requireJoined()
@@ -61,17 +62,17 @@ enum AdminRoutes {
     }
     MonitoringRoutes.add(to: router, for: mesh, tls: tls)
     EventRoutes(feed: calls.feed).add(to: router)
-    DetailRoutes(mesh: mesh).add(to: router)
-    OperationRoutes(mesh: mesh, reload: reload).add(to: router)
-    KeyRoutes(mesh: mesh).add(to: router)
-    IdentityRoutes(mesh: mesh).add(to: router)
+    MemberDetailRoutes(mesh: mesh).add(to: router)
+    OperatorActionRoutes(mesh: mesh, reload: reload).add(to: router)
+    KeyringRoutes(mesh: mesh).add(to: router)
+    CertificateAndBanRoutes(mesh: mesh).add(to: router)
     BackupRoutes(mesh: mesh).add(to: router)
     RecoveryRoutes(mesh: mesh).add(to: router)
-    PickRoute(mesh: mesh).add(to: router)
+    PickMemberRoute(mesh: mesh).add(to: router)
     PlacementRoutes(calls: calls).add(to: router)
     StoreRoutes(calls: calls).add(to: router)
     LockRoutes(locks: calls.locks).add(to: router)
-    LimitRoutes(limits: calls.limits).add(to: router)
+    RateLimitRoutes(limits: calls.limits).add(to: router)
     JobRoutes(jobs: calls.jobs).add(to: router)
     DurableTopicRoutes(topics: calls.topics).add(to: router)
     MessageRoutes(calls: calls).add(to: router)
@@ -85,7 +86,7 @@ enum AdminRoutes {
   /// Reads a parameter, such as a member's name, from the path of a request.
   static func text(_ part: String, in context: BasicRequestContext) throws -> String {
     let encoded = try context.parameters.require(part)
-    guard let text = encoded.removingPercentEncoding else {
+    guard let text = encoded.percentDecoded else {
       throw AdminFailure(.invalid, "\"\(encoded)\" is not text: its percent-encoding is broken.")
     }
     return text
@@ -100,13 +101,13 @@ enum AdminRoutes {
     return bytes
   }
 
-  private static func explanation(of name: String, in mesh: Mesh) async throws -> ExplanationReport {
+  private static func explanation(of name: String, in mesh: Mesh) async throws -> MemberStatusExplanation {
     let explanations = await mesh.explain(name)
     guard !explanations.isEmpty else {
       throw AdminFailure(.notFound, "\(mesh.myself.name) knows no member \"\(name)\".")
     }
     let now = Date().timeIntervalSince1970 * 1_000
-    return ExplanationReport(
+    return MemberStatusExplanation(
       explanations, names: mesh.names(in: explanations),
       myself: mesh.myself.id, now: UInt64(max(0, now)))
   }

@@ -79,7 +79,7 @@ public final class AdminServer: Service {
     /// The file for a generated token. Default: the path of `AdminTokenFile`.
     package var tokenPath: @Sendable (_ port: UInt16) -> String
     package var logger: Logger
-    /// The origins of other web pages that may send requests, as `CrossOrigin.origin` writes them.
+    /// The origins of other web pages that may send requests, as `CORSMiddleware.origin` writes them.
     package var origins: Set<String> = []
 
     package init(
@@ -120,22 +120,24 @@ public final class AdminServer: Service {
   private final class Dispatcher: Sendable {
     struct Served: Sendable {
       let responder: RouterResponder<BasicRequestContext>
-      let calls: ClientCalls
+      let calls: ClientAPIService
       /// The task that sends events to all clients that watch.
       let telling: Task<Void, Never>
     }
 
-    private let makeGuard: @Sendable () -> AdminGuard
+    private let makeGuard: @Sendable () -> AdminRequestAuthorizer
     private let tls: WatchedFiles<AdminTLS.Served>?
     private let served = Mutex<Served?>(nil)
     private let closing = Mutex(false)
-    private let budgets: CallBudgets
+    private let budgets: APIConcurrencyLimits
 
     /// Maximum number of open connections. Further ones wait in the kernel's queue.
-    let connectionLimit = CallBudgets.connectionLimit
+    let connectionLimit = APIConcurrencyLimits.connectionLimit
 
-    init(tls: WatchedFiles<AdminTLS.Served>?, logger: Logger, makeGuard: @escaping @Sendable () -> AdminGuard) {
-      budgets = CallBudgets(ordinary: requestLimit, connections: connectionLimit, logger: logger)
+    init(
+      tls: WatchedFiles<AdminTLS.Served>?, logger: Logger, makeGuard: @escaping @Sendable () -> AdminRequestAuthorizer
+    ) {
+      budgets = APIConcurrencyLimits(ordinary: requestLimit, connections: connectionLimit, logger: logger)
       self.tls = tls
       self.makeGuard = makeGuard
     }
@@ -146,7 +148,7 @@ public final class AdminServer: Service {
     func close() { closing.withLock { $0 = true } }
 
     func open(for mesh: Mesh, reload: (@Sendable () async throws -> ReloadReport)?) {
-      let calls = ClientCalls(for: mesh)
+      let calls = ClientAPIService(for: mesh)
       let responder = AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, reload: reload)
         .buildResponder()
       served.withLock {
@@ -277,7 +279,7 @@ public final class AdminServer: Service {
   /// What clients may ask of the mesh.
   ///
   /// - Throws: `AdminFailure` until the mesh has joined its cluster.
-  package var calls: ClientCalls {
+  package var calls: ClientAPIService {
     get throws(AdminFailure) {
       guard let calls = dispatcher.present?.calls else { throw .notJoined }
       try calls.mesh.requireJoined()
@@ -340,7 +342,7 @@ public final class AdminServer: Service {
     let http = HTTP1Channel(
       responder: { request, writer, channel in
         let context = BasicRequestContext(source: ApplicationRequestContextSource(channel: channel, logger: logger))
-        let response = try await CrossOrigin.respond(to: request, allowing: configuration.origins) {
+        let response = try await CORSMiddleware.respond(to: request, allowing: configuration.origins) {
           try await dispatcher.respond(to: request, context: context)
         }
         if dispatcher.isClosing { try? await channel.parent?.closeFuture.get() }

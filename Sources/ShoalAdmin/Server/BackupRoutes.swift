@@ -18,7 +18,7 @@ struct BackupRoutes: Sendable {
     }
     router.post("v1/restore") { request, _ in
       let query = try QueryParameters(of: request, texts: ["id", "version", "epoch"])
-      let mark = BackupMark(
+      let mark = BackupIDAndVersions(
         id: try query.number("id"), version: try query.number("version"), epoch: try query.number("epoch"))
       try mesh.requireJoined()
       try await mesh.beginRestore(of: mark)
@@ -44,7 +44,7 @@ struct BackupRoutes: Sendable {
   }
 
   /// After a failure, the answer gets a block with the reason and breaks off, so that every HTTP client notices.
-  private func body(from source: BackupSource) -> ResponseBody {
+  private func body(from source: BackupStreamProducer) -> ResponseBody {
     ResponseBody { writer in
       var source = source
       do {

@@ -21,12 +21,15 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
     var cancel: (@Sendable () -> Void)?
   }
 
+  /// Ends the connection, also within an answer.
+  let disconnect: @Sendable () -> Void
   private let state = Mutex(State())
   /// Whether the client speaks HTTP/1.0, which has no chunks.
   private let isOld = Atomic(false)
 
   /// Adds a handler to a new connection, behind the HTTP decoder.
   init(of channel: any Channel) throws {
+    disconnect = { [weak channel] in channel?.close(promise: nil) }
     let pipeline = channel.pipeline.syncOperations
     let decoder = try pipeline.handler(type: ByteToMessageHandler<HTTPRequestDecoder>.self)
     try pipeline.addHandler(self, position: .after(decoder))

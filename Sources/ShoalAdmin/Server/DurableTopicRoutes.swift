@@ -6,7 +6,7 @@ import ShoalRecipes
 
 /// Routes for durable topics and their consumers.
 struct DurableTopicRoutes: Sendable {
-  let topics: DurableTopicCalls
+  let topics: DurableTopicAPIService
 
   func add(to router: Router<BasicRequestContext>) {
     addTopics(to: router)
@@ -21,7 +21,7 @@ struct DurableTopicRoutes: Sendable {
       }
       try await topics.setRetention(
         of: name(in: context), count: parameters.count("count"), bytes: parameters.count("bytes"),
-        age: parameters.seconds("age", in: DurableTopicCalls.ages))
+        age: parameters.seconds("age", in: DurableTopicAPIService.ages))
       return Response(status: .noContent)
     }
     router.get("v1/topics/:topic") { request, context in
@@ -48,13 +48,15 @@ struct DurableTopicRoutes: Sendable {
 
   private func addConsumers(to router: Router<BasicRequestContext>) {
     router.post("v1/topics/:topic/consumers/:consumer/fetch") { request, context in
-      let parameters = try QueryParameters(of: request, texts: ["batchSize", "lease", "wait", "maxInFlight"])
-      let wait = try parameters.seconds("wait", in: 0...ClientCalls.longestWait) ?? .zero
+      let parameters = try QueryParameters(
+        of: request, texts: ["batchSize", "lease", "wait", "maxInFlight", "deadLetterTopic", "maxAttempts"])
+      let wait = try parameters.seconds("wait", in: 0...ClientAPIService.longestWait) ?? .zero
       let consumer = try topics.consumer(
         AdminRoutes.text("consumer", in: context), of: name(in: context), batchSize: parameters.count("batchSize"),
-        lease: parameters.seconds("lease", in: JobCalls.leases), maxInFlight: parameters.count("maxInFlight"))
+        lease: parameters.seconds("lease", in: JobAPIService.leases), maxInFlight: parameters.count("maxInFlight"),
+        deadLetterTopic: parameters.text("deadLetterTopic"), maxAttempts: parameters.count("maxAttempts"))
       let batch = try await ClientConnection.whileOpen { try await consumer.fetch(waiting: wait) }
-      return try batch.map { try AdminRoutes.answer(BatchReport($0)) } ?? Response(status: .noContent)
+      return try batch.map { try AdminRoutes.answer(TopicFetchResponse($0)) } ?? Response(status: .noContent)
     }
     router.post("v1/topics/:topic/consumers/:consumer/ack") { request, context in
       try await consumer(in: context).acknowledge(QueryParameters(of: request, texts: ["token"]).text("token") ?? "")
@@ -62,6 +64,13 @@ struct DurableTopicRoutes: Sendable {
     }
     router.post("v1/topics/:topic/consumers/:consumer/release") { request, context in
       try await consumer(in: context).release(QueryParameters(of: request, texts: ["token"]).text("token") ?? "")
+      return Response(status: .noContent)
+    }
+    router.post("v1/topics/:topic/consumers/:consumer/renew") { request, context in
+      let parameters = try QueryParameters(of: request, texts: ["token", "lease"])
+      try await topics.renew(
+        parameters.text("token") ?? "", of: AdminRoutes.text("consumer", in: context), in: name(in: context),
+        lease: parameters.seconds("lease", in: JobAPIService.leases))
       return Response(status: .noContent)
     }
     router.delete("v1/topics/:topic/consumers/:consumer") { request, context in

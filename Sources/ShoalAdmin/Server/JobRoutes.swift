@@ -4,14 +4,14 @@ import Shoal
 
 /// Routes for jobs that are due later.
 struct JobRoutes: Sendable {
-  let jobs: JobCalls
+  let jobs: JobAPIService
 
   func add(to router: Router<BasicRequestContext>) {
     let path: RouterPath = "v1/jobs/:scheduler/:id"
     router.put(path) { request, context in
       let parameters = try QueryParameters(of: request, texts: ["after", "every"])
-      let delay = try parameters.seconds("after", in: 0...JobCalls.longestDelay) ?? .zero
-      let interval = try parameters.seconds("every", in: 1...JobCalls.longestDelay)
+      let delay = try parameters.seconds("after", in: 0...JobAPIService.longestDelay) ?? .zero
+      let interval = try parameters.seconds("every", in: 1...JobAPIService.longestDelay)
       let (list, id) = try place(in: context)
       guard let body = try? await request.body.collect(upTo: ByteStore.valueLimit) else {
         throw AdminFailure(.tooLong, "The job \(id) is longer than \(ByteStore.valueLimit) bytes.")
@@ -27,8 +27,8 @@ struct JobRoutes: Sendable {
     }
     router.post("v1/jobs/:scheduler/take") { request, context in
       let parameters = try QueryParameters(of: request, texts: ["lease", "wait"])
-      let lease = try parameters.seconds("lease", in: JobCalls.leases)
-      let wait = try parameters.seconds("wait", in: 0...ClientCalls.longestWait) ?? .zero
+      let lease = try parameters.seconds("lease", in: JobAPIService.leases)
+      let wait = try parameters.seconds("wait", in: 0...ClientAPIService.longestWait) ?? .zero
       let list = try AdminRoutes.text("scheduler", in: context)
       let taken = try await ClientConnection.whileOpen {
         try await jobs.take(of: list, for: lease, waiting: wait)

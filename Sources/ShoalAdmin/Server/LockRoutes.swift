@@ -4,14 +4,14 @@ import Hummingbird
 
 /// Routes for cluster locks.
 struct LockRoutes: Sendable {
-  let locks: LockCalls
+  let locks: LockAPIService
 
   func add(to router: Router<BasicRequestContext>) {
     let path: RouterPath = "v1/locks/:name"
     router.put(path) { request, context in
       let parameters = try QueryParameters(of: request, texts: ["lease", "wait", "token"])
-      let lease = try parameters.seconds("lease", in: LockCalls.leases)
-      let wait = try parameters.seconds("wait", in: 0...ClientCalls.longestWait) ?? .zero
+      let lease = try parameters.seconds("lease", in: LockAPIService.leases)
+      let wait = try parameters.seconds("wait", in: 0...ClientAPIService.longestWait) ?? .zero
       let name = try AdminRoutes.name(in: context)
       if let token = try parameters.token {
         return try AdminRoutes.answer(try await locks.prolong(name, token, by: lease))

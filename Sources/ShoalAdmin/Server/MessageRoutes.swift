@@ -8,7 +8,7 @@ import ShoalCore
 
 /// Serves requests that send messages, listen to them, or measure round trips.
 struct MessageRoutes: Sendable {
-  let calls: ClientCalls
+  let calls: ClientAPIService
 
   /// Longest text that is sent for a client, in bytes. A longer one is refused.
   static let textLimit = 1 << 20
@@ -66,7 +66,7 @@ struct MessageRoutes: Sendable {
         "Topics have one order; give order= once, as one of \(TopicOrder.allCases.map { "\($0)" }.joined(separator: ", "))."
       )
     }
-    let topics = try MessageCalls.topics(
+    let topics = try MessagingAPIService.topics(
       parameters.list("topic"), filters: parameters.list("filter"), order: orders.first ?? .fifo)
     if topics.isEmpty, !orders.isEmpty {
       throw AdminFailure(.invalid, "order is about topics; give one with topic=.")
@@ -91,7 +91,7 @@ struct MessageRoutes: Sendable {
     try calls.messages.refuseMyself(member)
     async let udp = roundTrip(to: member.id, over: .datagram)
     async let channel = roundTrip(to: member.id, over: .channel)
-    return RoundTripReport(member: MessageCalls.node(member), udp: await udp, channel: await channel)
+    return RoundTripReport(member: MessagingAPIService.node(member), udp: await udp, channel: await channel)
   }
 
   private func roundTrip(to peer: NodeID, over path: PingPath) async -> RoundTripReport.Answer {

@@ -4,7 +4,7 @@ import Shoal
 
 /// Routes that tell where keys are placed, for programs in any language.
 struct PlacementRoutes: Sendable {
-  let calls: ClientCalls
+  let calls: ClientAPIService
 
   private var mesh: Mesh { calls.mesh }
 
@@ -13,9 +13,9 @@ struct PlacementRoutes: Sendable {
       let parameters = try QueryParameters(of: request, texts: ["after", "wait"])
       try calls.requirePlacement()
       var map = mesh.placement.map
-      let isKnown = EntityTags(request.headers[.ifNoneMatch])?.contains(map.version, weakly: true) ?? false
+      let isKnown = HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(map.version, weakly: true) ?? false
       let known = parameters.text("after") ?? (isKnown ? map.version.description : nil)
-      let wait = try parameters.seconds("wait", in: 0...ClientCalls.longestWait) ?? .zero
+      let wait = try parameters.seconds("wait", in: 0...ClientAPIService.longestWait) ?? .zero
       if wait > .zero {
         map = try await ClientConnection.whileOpen {
           await newerMap(than: known, within: wait)

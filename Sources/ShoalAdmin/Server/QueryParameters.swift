@@ -38,7 +38,7 @@ struct QueryParameters {
 
   /// Decodes percent-encoding, and `+`, which forms write for a space.
   private static func decoded(_ text: Substring) throws -> String {
-    guard let decoded = text.replacing("+", with: " ").removingPercentEncoding else {
+    guard let decoded = text.replacing("+", with: " ").percentDecoded else {
       throw AdminFailure(.invalid, "\(String(text).debugDescription) is not text: its percent-encoding is broken.")
     }
     return decoded
@@ -52,7 +52,7 @@ struct QueryParameters {
   ///
   /// - Throws: `AdminFailure` with status 400 for anything else.
   func seconds(_ name: String, in range: ClosedRange<Int>) throws -> Duration? {
-    try text(name).map { try ClientCalls.seconds(Double($0), in: range, name, shown: $0.debugDescription) }
+    try text(name).map { try ClientAPIService.seconds(Double($0), in: range, name, shown: $0.debugDescription) }
   }
 
   /// A whole number above 0; nil when the parameter is missing.
@@ -97,10 +97,10 @@ struct QueryParameters {
   }
 
   /// The parameter `confirmation`, which says when a change of an entry returns; `all` when it is missing.
-  var confirmation: ConfirmationName {
+  var confirmation: WriteAckLevelName {
     get throws {
       guard let text = text("confirmation") else { return .all }
-      guard let name = ConfirmationName(rawValue: text) else {
+      guard let name = WriteAckLevelName(rawValue: text) else {
         throw AdminFailure(.invalid, "confirmation is \(text.debugDescription), but must be all, majority or owner.")
       }
       return name
@@ -108,5 +108,10 @@ struct QueryParameters {
   }
 
   func list(_ name: String) -> [String] { parameters.filter { $0.name == name }.map(\.value) }
+}
+
+extension StringProtocol {
+  /// Like `removingPercentEncoding`, which drops a U+FEFF at the start as a byte order mark.
+  var percentDecoded: String? { "/\(self)".removingPercentEncoding.map { String($0.unicodeScalars.dropFirst()) } }
 }
 #endif

@@ -7,7 +7,7 @@ import Shoal
 
 /// Routes for the entries of stores, for programs in any language. The body is the value, and the `ETag` its version.
 struct StoreRoutes: Sendable {
-  let calls: ClientCalls
+  let calls: ClientAPIService
 
   /// Size of the pieces in which a long list is written, in bytes.
   private static let pieceBytes = 65_536
@@ -42,7 +42,7 @@ struct StoreRoutes: Sendable {
       }
       var headers: HTTPFields = [.contentType: "application/octet-stream", .cacheControl: "no-store"]
       headers[.eTag] = "\"\(entry.version)\""
-      if EntityTags(request.headers[.ifNoneMatch])?.contains(entry.version, weakly: true) == true {
+      if HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(entry.version, weakly: true) == true {
         return Response(status: .notModified, headers: headers)
       }
       if let timeLeft = entry.timeLeft { headers[Self.timeLeft] = "\(timeLeft / .seconds(1))" }
@@ -50,7 +50,9 @@ struct StoreRoutes: Sendable {
     }
     router.put(path) { request, context in
       let parameters = try QueryParameters(of: request, texts: ["ttl", "confirmation"])
-      let life = try parameters.text("ttl").map { try ClientCalls.life(Double($0), "ttl", shown: $0.debugDescription) }
+      let life = try parameters.text("ttl").map {
+        try ClientAPIService.life(Double($0), "ttl", shown: $0.debugDescription)
+      }
       let (store, key) = try place(in: context, confirmedBy: parameters.confirmation)
       guard let value = try? await request.body.collect(upTo: ByteStore.valueLimit) else {
         throw AdminFailure(
@@ -75,7 +77,7 @@ struct StoreRoutes: Sendable {
   private static let timeLeft = HTTPField.Name("Shoal-Time-Left")!
 
   private func place(
-    in context: BasicRequestContext, confirmedBy members: ConfirmationName = .all
+    in context: BasicRequestContext, confirmedBy members: WriteAckLevelName = .all
   ) throws -> (ByteStore, key: String) {
     (
       try calls.stores.store(try AdminRoutes.text("store", in: context), confirmedBy: members),
@@ -83,16 +85,16 @@ struct StoreRoutes: Sendable {
     )
   }
 
-  /// Answers with all entries, as an `EntriesReport`. A long one is written piece by piece. If an owner is lost on the way, the
+  /// Answers with all entries, as an `StoreEntryListReport`. A long one is written piece by piece. If an owner is lost on the way, the
   /// connection is closed before the end of the answer.
   private func list(_ store: ByteStore, under prefix: String) async throws -> Response {
     let first = try await calls.stores.firstBatch(of: store, under: prefix)
-    if first.following == nil { return try AdminRoutes.answer(EntriesReport(entries: Array(first.entries))) }
+    if first.following == nil { return try AdminRoutes.answer(StoreEntryListReport(entries: Array(first.entries))) }
     return Response(
       status: .ok, headers: AdminRoutes.json,
       body: ResponseBody { writer in
         var (piece, separator) = (ByteBuffer(string: #"{"entries":["#), "")
-        var next: EntryBatch? = first
+        var next: StoreEntryListPage? = first
         while let batch = next.take() {
           for entry in batch.entries {
             piece.writeString(separator)
@@ -114,8 +116,8 @@ struct StoreRoutes: Sendable {
 
   private static func text(of item: StoreWatch.Item) throws -> ByteBuffer {
     switch item {
-    case .change(let change): try AdminRoutes.event(ChangeReport(change))
-    case .stale(let isStale): try AdminRoutes.event(ChangeReport(isStale: isStale))
+    case .change(let change): try AdminRoutes.event(StoreChangeReport(change))
+    case .stale(let isStale): try AdminRoutes.event(StoreChangeReport(isStale: isStale))
     case .heartbeat: ByteBuffer(string: ":\n\n")
     }
   }
@@ -128,8 +130,8 @@ struct StoreRoutes: Sendable {
     _ key: String, in store: ByteStore, by request: Request,
     _ body: (StoreCondition) async throws(StoreError) -> Result
   ) async throws(AdminFailure) -> Result {
-    let wanted = EntityTags(request.headers[.ifMatch])
-    let unwanted = EntityTags(request.headers[.ifNoneMatch])
+    let wanted = HTTPETagCondition(request.headers[.ifMatch])
+    let unwanted = HTTPETagCondition(request.headers[.ifNoneMatch])
     let condition: StoreCondition? =
       switch (wanted, unwanted) {
       case (nil, nil): .always

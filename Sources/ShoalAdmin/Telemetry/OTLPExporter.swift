@@ -9,8 +9,8 @@ package struct OTLPExporter: Sendable {
   /// The tracer to give to the member, so that its spans are exported.
   package let tracer = SpanCollector()
 
-  private let metrics: OTLPLink.Target?
-  private let traces: OTLPLink.Target?
+  private let metrics: OTLPCollectorClient.Target?
+  private let traces: OTLPCollectorClient.Target?
   private let metricInterval: Duration
   private let logger: Logger
   private let startedAt = Date()
@@ -34,7 +34,7 @@ package struct OTLPExporter: Sendable {
     func variable(_ name: String) -> String? {
       environment["OTEL_EXPORTER_OTLP_\(name)"].flatMap { $0.isEmpty ? nil : $0 }
     }
-    func target(_ kind: String) throws(AdminError) -> OTLPLink.Target? {
+    func target(_ kind: String) throws(AdminError) -> OTLPCollectorClient.Target? {
       let own = endpoint == nil ? variable("\(kind.uppercased())_ENDPOINT") : nil
       guard let address = own ?? endpoint ?? variable("ENDPOINT") else { return nil }
       let protocolName = variable("\(kind.uppercased())_PROTOCOL") ?? variable("PROTOCOL") ?? ""
@@ -43,7 +43,7 @@ package struct OTLPExporter: Sendable {
         || environment["OTEL_\(kind.uppercased())_EXPORTER"] == "none"
       guard endpoint != nil || !isOff else { return nil }
       let given = variable("\(kind.uppercased())_HEADERS") ?? variable("HEADERS") ?? ""
-      return try OTLPLink.Target(
+      return try OTLPCollectorClient.Target(
         address, path: own == nil ? "/v1/\(kind)" : nil, headers: headers.isEmpty ? Self.headers(in: given) : headers,
         authorities: variable("CERTIFICATE") ?? environment["SSL_CERT_FILE"].flatMap { $0.isEmpty ? nil : $0 })
     }
@@ -56,12 +56,14 @@ package struct OTLPExporter: Sendable {
 
   /// Reads the time between two reports of metrics. OpenTelemetry asks programs to warn of an invalid value, and go on.
   private static func interval(in environment: [String: String], logger: Logger) -> Duration {
-    guard let text = environment["OTEL_METRIC_EXPORT_INTERVAL"], !text.isEmpty else { return OTLPLink.standardInterval }
+    guard let text = environment["OTEL_METRIC_EXPORT_INTERVAL"], !text.isEmpty else {
+      return OTLPCollectorClient.standardInterval
+    }
     if let count = Int(text), (100...86_400_000).contains(count) { return .milliseconds(count) }
     logger.warning(
       "OTEL_METRIC_EXPORT_INTERVAL is ignored; give a number of milliseconds from 100 to 86400000",
       metadata: ["value": "\(text)"])
-    return OTLPLink.standardInterval
+    return OTLPCollectorClient.standardInterval
   }
 
   /// Reads headers from a text such as `api-key=3f,tenant=a%20b`.
@@ -83,7 +85,7 @@ package struct OTLPExporter: Sendable {
 
   private func sendMetrics(of mesh: Mesh, by report: OTLPReport) async {
     guard let metrics else { return }
-    var link = OTLPLink("metrics", to: metrics, every: metricInterval, logger: logger)
+    var link = OTLPCollectorClient("metrics", to: metrics, every: metricInterval, logger: logger)
     repeat {
       await link.wait()
       if let body = try? report.body(mesh.metrics, at: Date()) { _ = await link.send(body) }
@@ -92,7 +94,7 @@ package struct OTLPExporter: Sendable {
 
   private func sendSpans(by report: OTLPReport) async {
     guard let traces else { return }
-    var link = OTLPLink("traces", to: traces, logger: logger)
+    var link = OTLPCollectorClient("traces", to: traces, logger: logger)
     var waiting: [FinishedInMemorySpan] = []
     repeat {
       await link.wait()

@@ -27,10 +27,10 @@ struct Agent {
   func run() async throws {
     do {
       try await runToEnd()
-      await LogRelay.shared.flush()
+      await BackgroundLogWriter.shared.flush()
     } catch {
       log.release()
-      await LogRelay.shared.flush()
+      await BackgroundLogWriter.shared.flush()
       throw error
     }
   }
@@ -40,7 +40,7 @@ struct Agent {
     let isReloadDue = Mutex(false)
     if settings.file != nil { signals.onHangUp { isReloadDue.withLock { $0 = true } } }
     // Each client that waits for a lock or a job keeps a connection open.
-    OpenFiles.raiseLimit(to: 65_536)
+    FileDescriptorLimit.raiseLimit(to: 65_536)
     // The control API starts before the mesh. If it cannot start, other members do not see the agent join and leave
     // again.
     let server = try await AdminServer.start(admin)
@@ -67,7 +67,7 @@ struct Agent {
       if isReloadDue.withLock({ $0 }) { await Self.reload(by: reload, logger: self.mesh.logger) }
     }
     announce(mesh, server, grpcServer)
-    let manager = ServiceManager()
+    let manager = SystemdNotifier()
     manager?.tell("READY=1", "STATUS=Listening on \(mesh.boundEndpoint), control API on \(server.address)")
     signals.onFirst { await mesh.leave() }
     let companions = Task { [exporter, peers] in

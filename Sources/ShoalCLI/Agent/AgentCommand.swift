@@ -50,7 +50,7 @@ struct AgentCommand: AsyncParsableCommand {
       "Origin of web pages that may call the HTTP API with a token, as in https://app.example.com; repeatable. Default: none.",
       valueName: "origin"),
     transform: { text in
-      guard let origin = CrossOrigin.origin(text) else {
+      guard let origin = CORSMiddleware.origin(text) else {
         throw ValidationError("write a scheme and a host without a path, as in https://app.example.com")
       }
       return origin
@@ -83,7 +83,7 @@ struct AgentCommand: AsyncParsableCommand {
   @Option(
     name: .customLong("otlp-header"), parsing: .singleValue,
     help: ArgumentHelp("HTTP header for the OpenTelemetry collector; repeatable.", valueName: "key=value"))
-  var otlpHeaders: [HeaderOption] = []
+  var otlpHeaders: [HTTPHeaderOption] = []
 
   @Option(help: "Minimum log level: trace, debug, info, notice, warning, error or critical.")
   var logLevel = LogLevelOption.info
@@ -101,7 +101,7 @@ struct AgentCommand: AsyncParsableCommand {
     guard otlpHeaders.allSatisfy(\.isValid) else {
       throw ValidationError("A value is invalid for '--otlp-header': write NAME=VALUE, as in api-key=3f6a.")
     }
-    if member.insecure, try Variables().value(KeySource.variable) != nil {
+    if member.insecure, try EnvironmentVariables().value(KeySource.variable) != nil {
       throw ValidationError(
         "--insecure and \(KeySource.variable) exclude each other; unset the variable or drop the option.")
     }
@@ -232,7 +232,9 @@ struct AgentCommand: AsyncParsableCommand {
   /// The place of the cluster's keys; nil when neither an option nor the environment names one.
   private func keySource() throws -> KeySource? {
     if let file = member.keyFile { return .file(file) }
-    return try Variables().value(KeySource.variable).map { .text($0, from: "the variable \(KeySource.variable)") }
+    return try EnvironmentVariables().value(KeySource.variable).map {
+      .text($0, from: "the variable \(KeySource.variable)")
+    }
   }
 
   private func meshConfiguration(logger: Logger) throws -> MeshConfiguration {
@@ -244,7 +246,7 @@ struct AgentCommand: AsyncParsableCommand {
     }
     do {
       var configuration = try member.configuration(keys: keys, logger: logger)
-      configuration.secureSender = { try await SecurePage.send($0) }
+      configuration.secureSender = { try await SeedDiscoveryHTTPSClient.send($0) }
       return configuration
     } catch { throw Agent.explained(error) }
   }

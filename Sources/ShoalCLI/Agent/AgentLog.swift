@@ -45,7 +45,7 @@ final class AgentLog: Sendable {
 
   private static func print(_ lines: [String]) {
     guard !lines.isEmpty else { return }
-    LogRelay.shared.submit { dropped in
+    BackgroundLogWriter.shared.submit { dropped in
       let lost =
         dropped == 0
         ? []
@@ -62,7 +62,7 @@ final class AgentLog: Sendable {
 
 /// Writes one line for each event: time, level, message, then metadata as key=value, with the most important keys
 /// first.
-struct AgentLogHandler: PromptLogHandler {
+struct AgentLogHandler: NonBlockingLogHandler {
   let log: AgentLog
   var metadata: Logger.Metadata = [:]
   /// The lowest level of this logger. If the level of the whole log is higher, that level counts.
@@ -92,7 +92,7 @@ struct AgentLogHandler: PromptLogHandler {
     let leading = leadingKeys.filter { metadata[$0] != nil }
     let rest = metadata.keys.filter { !leadingKeys.contains($0) }.sorted()
     let pairs = (leading + rest).map { "\($0)=\(quoted(metadata[$0].map { "\($0)" } ?? ""))" }
-    return TerminalText.line(([time, level.rawValue, message] + pairs).joined(separator: " "))
+    return TerminalTextSanitizer.line(([time, level.rawValue, message] + pairs).joined(separator: " "))
   }
 
   /// Quotes a value that is not a single word, so that a value never begins a new line.

@@ -29,7 +29,7 @@ extension AgentOption {
 }
 
 /// One option as a command line gives it.
-struct Setting {
+struct CommandLineOptionValue {
   let name: String
   /// The words that set the option on a command line; empty for a flag that is off.
   let words: [String]
@@ -43,7 +43,7 @@ struct Setting {
     words.isEmpty
       ? [AgentOption.named(name)?.isFlag == true ? "false" : "(none)"]
       : words.map { word in word.firstIndex(of: "=").map { String(word[word.index(after: $0)...]) } ?? "true" }
-        .map { isSecret ? HeaderOption(argument: $0).name + "=(not shown)" : $0 }
+        .map { isSecret ? HTTPHeaderOption(argument: $0).name + "=(not shown)" : $0 }
   }
 }
 #endif

@@ -10,7 +10,7 @@ import ShoalOptions
 /// An option has one name everywhere: `--expected-size 3`, `SHOAL_EXPECTED_SIZE=3`, and `expected-size: 3` in the file.
 struct AgentSettings {
   /// All settings, with those from the command line last.
-  let all: [Setting]
+  let all: [CommandLineOptionValue]
   /// The path of the configuration file; nil without one.
   let file: String?
   /// Warnings about the settings, for people.
@@ -31,7 +31,7 @@ struct AgentSettings {
     let inFile = try file.map { try Self.settings(inFile: $0) } ?? []
     let overridden = given.union(variables.map(\.name))
     all = inFile.filter { !overridden.contains($0.name) } + variables + typed
-    warnings = Variables(environment).warnings + inFile.compactMap(\.warning)
+    warnings = EnvironmentVariables(environment).warnings + inFile.compactMap(\.warning)
     guard let file else { return }
     do { _ = try AgentCommand.parse(words) } catch {
       // Mistakes on the command line are left to its parser, which reports them.
@@ -56,12 +56,12 @@ struct AgentSettings {
   }
 
   /// - Throws: `CommandFailure` that names the file and all mistakes, each on a line.
-  private static func settings(inFile path: String) throws -> [Setting] {
+  private static func settings(inFile path: String) throws -> [CommandLineOptionValue] {
     let file: SettingsFile
     do { file = try SettingsFile(path: path, options: AgentOption.all) } catch let failure as SettingsFile.Failure {
       throw CommandFailure(failure.description, status: failure.mayPass ? .failure : .wrongUse)
     }
-    let settings = file.settings.map { Setting(name: $0.name, words: $0.words, source: path) }
+    let settings = file.settings.map { CommandLineOptionValue(name: $0.name, words: $0.words, source: path) }
     guard file.faults.isEmpty else { throw failure(of: path, file.faults + settings.compactMap(\.fault)) }
     return settings
   }
@@ -71,25 +71,25 @@ struct AgentSettings {
   }
 
   /// Splits a command line into options with their values. Other words stay as they are, for the parser to judge.
-  private static func settings(typed words: [String]) -> [Setting] {
-    var settings: [Setting] = []
+  private static func settings(typed words: [String]) -> [CommandLineOptionValue] {
+    var settings: [CommandLineOptionValue] = []
     var rest = words[...]
     while let word = rest.popFirst() {
       let parts = word.dropFirst(2).split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
       guard word.hasPrefix("--"), let option = parts.first.flatMap({ AgentOption.named(String($0)) }), !option.isFlag
       else {
-        settings.append(Setting(name: parts.first.map(String.init) ?? "", words: [word], source: word))
+        settings.append(CommandLineOptionValue(name: parts.first.map(String.init) ?? "", words: [word], source: word))
         continue
       }
       guard let value = parts.count > 1 ? String(parts[1]) : rest.first.flatMap({ $0.hasPrefix("-") ? nil : $0 }) else {
-        settings.append(Setting(name: "", words: [word], source: word))
+        settings.append(CommandLineOptionValue(name: "", words: [word], source: word))
         continue
       }
       if parts.count == 1 { rest.removeFirst() }
       // Each tag has an option of its own, so its value may have commas.
       let values = option.hasNames ? [value] : option.values(in: value)
       settings.append(
-        Setting(
+        CommandLineOptionValue(
           name: option.name, words: (values.isEmpty ? [value] : values).map { "--\(option.name)=\($0)" },
           source: "--\(option.name)"))
     }
@@ -97,14 +97,15 @@ struct AgentSettings {
   }
 
   /// Reads the variables of known options. Other variables with this prefix may come from an orchestrator.
-  private static func settings(in environment: [String: String]) throws -> [Setting] {
-    let variables = Variables(environment)
+  private static func settings(in environment: [String: String]) throws -> [CommandLineOptionValue] {
+    let variables = EnvironmentVariables(environment)
     return try AgentOption.all.compactMap { option in
       guard let value = try variables.value(option.variable) else { return nil }
       do {
         let words = try option.values(in: value, isVariable: true).flatMap(option.words)
         // A value of commas alone counts as unset. Templates write such a value when they have nothing to fill in.
-        return words.isEmpty && !option.isFlag ? nil : Setting(name: option.name, words: words, source: option.variable)
+        return words.isEmpty && !option.isFlag
+          ? nil : CommandLineOptionValue(name: option.name, words: words, source: option.variable)
       } catch let rule as AgentOption.Rule {
         throw CommandFailure("The variable \(option.variable) \(rule.text).", status: .wrongUse)
       }
@@ -112,7 +113,7 @@ struct AgentSettings {
   }
 }
 
-extension Setting {
+extension CommandLineOptionValue {
   /// What is wrong with the setting's value by itself; nil when nothing is.
   var fault: String? {
     do { _ = try AgentCommand.parse(words) } catch {

@@ -36,7 +36,7 @@ struct ConfigCommand: ParsableCommand {
       for warning in settings.warnings + command.warnings { try StandardOutput.say("Warning: \(warning).") }
       let isEmpty = !settings.has(from: file)
       try StandardOutput.say(isEmpty ? "\(file) is in order, and sets nothing." : "\(file) is in order.")
-      if getuid() == 0, let key = command.member.keyFile, FileFailure.isOwnedByRoot(key) {
+      if getuid() == 0, let key = command.member.keyFile, FileErrorFormatter.isOwnedByRoot(key) {
         try StandardOutput.say("Only root can read \(key): an agent of another user needs chown USER \(key).")
       }
     }
@@ -64,10 +64,10 @@ struct ConfigCommand: ParsableCommand {
       for warning in settings.warnings { try StandardOutput.say("Warning: \(warning).") }
       var lines = settings.all.flatMap { setting in setting.values.map { [setting.name, $0, "from \(setting.source)"] }
       }
-      if try Variables().value(KeySource.variable) != nil {
+      if try EnvironmentVariables().value(KeySource.variable) != nil {
         lines.append(["key", "(not shown)", "from \(KeySource.variable)"])
       }
-      try StandardOutput.say(MemberTable.aligned(lines))
+      try StandardOutput.say(MemberTableFormatter.aligned(lines))
     }
   }
 

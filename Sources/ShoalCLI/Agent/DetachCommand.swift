@@ -30,8 +30,8 @@ struct DetachCommand: ParsableCommand {
         "Give the agent's configuration file, or its --state. An agent without a state file forgets its cluster when it stops.",
         status: .wrongUse)
     }
-    let result: DetachedFiles
-    do { result = try DetachedFiles(stateFile: state, storeFile: member.storeFile, at: Date()) } catch {
+    let result: DetachedMemberFiles
+    do { result = try DetachedMemberFiles(stateFile: state, storeFile: member.storeFile, at: Date()) } catch {
       throw Agent.explained(error)
     }
     try StandardOutput.say(

@@ -17,7 +17,8 @@ struct LogCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Argument(help: ArgumentHelp("\(LogReport.allTopics), all or off.", valueName: "topic"), transform: Self.topics)
+  @Argument(
+    help: ArgumentHelp("\(DebugLogTopicsReport.allTopics), all or off.", valueName: "topic"), transform: Self.topics)
   var topics: [[LogTopic]] = []
 
   @Flag(help: "Print the agent's answer as JSON.")
@@ -26,7 +27,9 @@ struct LogCommand: AsyncParsableCommand {
   @Sendable private static func topics(in word: String) throws -> [LogTopic] {
     try word.lowercased().split(separator: ",").flatMap { name -> [LogTopic] in
       if let topic = LogTopic(rawValue: String(name)) { return [topic] }
-      guard name == "all" || name == "off" else { throw ValidationError("write \(LogReport.allTopics), all or off") }
+      guard name == "all" || name == "off" else {
+        throw ValidationError("write \(DebugLogTopicsReport.allTopics), all or off")
+      }
       return name == "all" ? LogTopic.allCases : []
     }
   }

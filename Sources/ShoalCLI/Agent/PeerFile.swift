@@ -31,7 +31,7 @@ struct PeerFile {
   /// A file that was written at another address is ignored too: the disk may be a copy, which must not lead into the
   /// cluster of the original.
   func read(logger: Logger) -> [Endpoint] {
-    if let detached = stateFile.flatMap(DetachedFiles.time),
+    if let detached = stateFile.flatMap(DetachedMemberFiles.time),
       let written = (try? FileManager.default.attributesOfItem(atPath: path))?[.modificationDate] as? Date,
       written < detached
     {

@@ -30,12 +30,12 @@ struct CoordinatorCommand: AsyncParsableCommand {
       return try StandardOutput.say(report, asJSON: json, or: report.sentences.joined(separator: "\n"))
     }
     let report = try await client.coordinatorHistory()
-    try StandardOutput.say(report, asJSON: json, or: CoordinatorTable.text(report.reigns))
+    try StandardOutput.say(report, asJSON: json, or: CoordinatorHistoryFormatter.text(report.reigns))
   }
 }
 
 /// Formats the history of coordinators as a table for people, the latest last.
-enum CoordinatorTable {
+enum CoordinatorHistoryFormatter {
   static func text(_ reigns: [CoordinatorHistoryReport.Entry]) -> String {
     let rows = reigns.map { entry in
       [
@@ -43,9 +43,9 @@ enum CoordinatorTable {
         clock(entry.from), entry.until.map(clock) ?? "", entry.end ?? "lasts",
       ]
     }
-    return MemberTable.aligned([["EPOCH", "NAME", "ID", "CAUSE", "FROM", "UNTIL", "END"]] + rows)
+    return MemberTableFormatter.aligned([["EPOCH", "NAME", "ID", "CAUSE", "FROM", "UNTIL", "END"]] + rows)
   }
 
-  private static func clock(_ milliseconds: UInt64) -> String { RecordReport.clock(milliseconds) }
+  private static func clock(_ milliseconds: UInt64) -> String { MemberRecordReport.clock(milliseconds) }
 }
 #endif

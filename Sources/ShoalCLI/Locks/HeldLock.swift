@@ -20,7 +20,7 @@ final class HeldLock: Sendable {
     /// Whether the lock was lost, or the command was told to end because of the lease. Never becomes false again.
     var isLost = false
     /// The command, once it has started.
-    var command: StartedCommand?
+    var command: RunningChildProcess?
   }
 
   /// The variable by which the command learns its fencing token.
@@ -78,9 +78,9 @@ final class HeldLock: Sendable {
   /// Runs a command, and ends it when the lock is about to be lost. A command whose lock was lost never has status 0.
   ///
   /// - Throws: `Lost` when too little of the lease is left to begin; `CommandFailure` when the command cannot be run.
-  func run(_ command: [String]) async throws -> CommandOutcome {
+  func run(_ command: [String]) async throws -> LockedCommandOutcome {
     guard !isLost, timeLeft > lease / 5 else { throw Lost() }
-    let started = try StartedCommand(command, variable: "\(Self.variable)=\(token)") { self.timeLeft > .zero }
+    let started = try RunningChildProcess(command, variable: "\(Self.variable)=\(token)") { self.timeLeft > .zero }
     state.withLock { $0.command = started }
     let stopping = Task { await stop(started) }
     var ending = await started.end()
@@ -166,7 +166,7 @@ final class HeldLock: Sendable {
   }
 
   /// Ends the command when the lock is about to be lost. Cancel the task when the command has ended.
-  private func stop(_ command: StartedCommand) async {
+  private func stop(_ command: RunningChildProcess) async {
     for (signal, margin) in [(SIGTERM, lease / 5), (SIGKILL, .zero)] {
       while case let rest = timeLeft - margin, rest > .zero {
         guard !Task.isCancelled else { return }

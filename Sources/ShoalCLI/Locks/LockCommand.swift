@@ -24,7 +24,7 @@ struct LockCommand: AsyncParsableCommand {
     parsing: .unconditional,
     help: ArgumentHelp(
       "How long to wait for the lock or for an unreachable agent; default: no limit, if the agent answers the first request.",
-      valueName: "seconds"), transform: Units.seconds)
+      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
   var wait: Double?
 
   @OptionGroup var lock: LockArguments
@@ -50,7 +50,7 @@ struct LockArguments: ParsableArguments {
     parsing: .unconditional,
     help: ArgumentHelp(
       "How long the lock stays taken if this machine dies: 2 to 86400; default: 30. The lock survives an agent outage of up to 40 % of this time.",
-      valueName: "seconds"), transform: Units.seconds)
+      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
   var lease = 30.0
 
   @Argument(help: "The lock's name, the same on all machines; up to 500 bytes.")

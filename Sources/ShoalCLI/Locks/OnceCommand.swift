@@ -25,7 +25,7 @@ struct OnceCommand: AsyncParsableCommand {
   @OptionGroup var agent: AdminOptions
 
   @Option(help: ArgumentHelp("Length of a period: a number with s, m, h or d.", valueName: "period"))
-  var every: Period
+  var every: RecurringCalendarPeriod
 
   @Flag(help: "Run the command at most once per period, even if it fails or its machine dies.")
   var neverTwice = false
@@ -34,7 +34,7 @@ struct OnceCommand: AsyncParsableCommand {
 
   func run() async throws {
     // A command belongs to the period in which it was started, however long it waits.
-    let start = Period.Moment.now
+    let start = RecurringCalendarPeriod.Moment.now
     var wait = LockWait(every.length, forAgent: Self.restartTime)
     let first = try await wait.ask { _ in try await agent.ask(Self.reading, timeout: .seconds(15), note) }
     if let first, every.isDone(at: start, by: first), !every.isAhead(first, of: .now) {
@@ -56,8 +56,9 @@ struct OnceCommand: AsyncParsableCommand {
   /// and must then not take its own note for another machine's.
   private enum Claim { case none, unconfirmed, confirmed }
 
-  private func run(under held: HeldLock, startedAt start: Period.Moment, claim: inout Claim) async throws
-    -> CommandOutcome
+  private func run(under held: HeldLock, startedAt start: RecurringCalendarPeriod.Moment, claim: inout Claim)
+    async throws
+    -> LockedCommandOutcome
   {
     if claim != .confirmed, try await isDone(at: start, under: held) {
       guard claim == .none else {
@@ -66,7 +67,7 @@ struct OnceCommand: AsyncParsableCommand {
           status: .lockTaken)
       }
       StandardError.hint("\(lock.name) was done on another machine.")
-      return CommandOutcome(status: 0)
+      return LockedCommandOutcome(status: 0)
     }
     if neverTwice, claim != .confirmed {
       claim = .unconfirmed
@@ -100,7 +101,7 @@ struct OnceCommand: AsyncParsableCommand {
   }
 
   /// Whether the command is done in its period. A note from a wrong clock is reported, and does not count.
-  private func isDone(at start: Period.Moment, under held: HeldLock) async throws -> Bool {
+  private func isDone(at start: RecurringCalendarPeriod.Moment, under held: HeldLock) async throws -> Bool {
     guard let note = try await held.ask(Self.reading, note) else { return false }
     guard every.isAhead(note, of: .now) else { return every.isDone(at: start, by: note) }
     let report =
@@ -113,7 +114,7 @@ struct OnceCommand: AsyncParsableCommand {
     return false
   }
 
-  private func writeNote(for start: Period.Moment, under held: HeldLock) async throws {
+  private func writeNote(for start: RecurringCalendarPeriod.Moment, under held: HeldLock) async throws {
     try await held.ask("to note that a command has run") { client in
       try await client.setEntry(
         lock.name, of: Self.store, to: Array(every.note(for: start).utf8),
@@ -122,7 +123,7 @@ struct OnceCommand: AsyncParsableCommand {
   }
 }
 
-extension Period: ExpressibleByArgument {
+extension RecurringCalendarPeriod: ExpressibleByArgument {
   public init?(argument: String) { self.init(argument) }
 }
 #endif

@@ -35,7 +35,7 @@ struct MembersCommand: AsyncParsableCommand {
     let report = try await agent.client().members()
     guard !json else { return try StandardOutput.say(jsonText(report)) }
     let living = report.members.filter { $0.status.isLiving }
-    try StandardOutput.say(MemberTable.text(all ? report.members : living, isWide: wide))
+    try StandardOutput.say(MemberTableFormatter.text(all ? report.members : living, isWide: wide))
     try StandardOutput.say(
       "\n\(living.count) living, fingerprint \(report.fingerprint), \(report.converged ? "converged" : "not converged")"
     )
@@ -52,7 +52,7 @@ struct MembersCommand: AsyncParsableCommand {
 }
 
 /// Formats tables for people.
-enum MemberTable {
+enum MemberTableFormatter {
   /// Returns a table of members.
   ///
   /// - Parameter isWide: whether to show all columns. Otherwise only the important ones are shown, so that most tables
@@ -83,12 +83,13 @@ enum MemberTable {
 
   /// Escapes control characters, and pads every column to its widest cell on a terminal. Lines do not end with spaces.
   static func aligned(_ rows: [[String]]) -> String {
-    let rows = rows.map { $0.map { TerminalText.line($0) } }
+    let rows = rows.map { $0.map { TerminalTextSanitizer.line($0) } }
     let columns = rows.map(\.count).max() ?? 0
-    let widths = (0..<columns).map { column in rows.map { TerminalText.width(of: $0[column]) }.max() ?? 0 }
+    let widths = (0..<columns).map { column in rows.map { TerminalTextSanitizer.width(of: $0[column]) }.max() ?? 0 }
     return rows.map { row in
-      var line = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - TerminalText.width(of: $0)) }.joined(
-        separator: "  ")
+      var line = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - TerminalTextSanitizer.width(of: $0)) }
+        .joined(
+          separator: "  ")
       while line.last == " " { line.removeLast() }
       return line
     }.joined(separator: "\n")

@@ -25,7 +25,7 @@ struct PingCommand: AsyncParsableCommand {
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp("Delay between an answer and the next ping: 0 to 3600; default: 0.2.", valueName: "seconds"),
-    transform: Units.seconds)
+    transform: DurationAndSizeParser.seconds)
   var interval = 0.2
 
   @Flag(help: "Print the figures as JSON; times are nanoseconds.")
@@ -61,7 +61,7 @@ struct PingCommand: AsyncParsableCommand {
     }
     guard let first = trips.all.first else { throw CommandFailure("Nothing was measured.") }
     let report = PingReport(of: first.member, trips.all)
-    try StandardOutput.say(report, asJSON: json, or: PingTable.text(report))
+    try StandardOutput.say(report, asJSON: json, or: PingTableFormatter.text(report))
     if let failure {
       throw CommandFailure("It was broken off after \(trips.all.count) of \(count): \(failure.message)")
     }
@@ -83,13 +83,13 @@ struct PingCommand: AsyncParsableCommand {
 }
 
 /// Formats round trips as a table for people.
-enum PingTable {
+enum PingTableFormatter {
   static func text(_ report: PingReport) -> String {
     let rows = [("udp", report.udp), ("channel", report.channel)].map { name, path in
       [name, "\(path.sent)", "\(path.lost)"] + [path.min, path.p50, path.p99, path.max].map(milliseconds)
     }
     return "Round trips to \(report.member.label)\n\n"
-      + MemberTable.aligned([["PATH", "SENT", "LOST", "MIN", "P50", "P99", "MAX"]] + rows)
+      + MemberTableFormatter.aligned([["PATH", "SENT", "LOST", "MIN", "P50", "P99", "MAX"]] + rows)
   }
 
   private static func milliseconds(_ nanoseconds: UInt64?) -> String {

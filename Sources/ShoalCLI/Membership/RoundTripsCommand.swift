@@ -34,12 +34,12 @@ struct RoundTripsCommand: AsyncParsableCommand {
     let notes = [
       cells.contains(Self.silence) ? "\(Self.silence): no ping was answered." : nil,
       cells.contains("?") ? "?: no member there has answered this agent, or all run a release before 0.4." : nil,
-      matrix.lost.isEmpty ? nil : TerminalText.line("Declared dead: \(matrix.lost.joined(separator: ", "))."),
+      matrix.lost.isEmpty ? nil : TerminalTextSanitizer.line("Declared dead: \(matrix.lost.joined(separator: ", "))."),
       matrix.omitted > 0 ? "\(matrix.omitted) smaller regions are left out." : nil,
       matrix.places.allSatisfy { $0.region == nil && $0.zone == nil }
         ? "No member has a tag region or zone; start agents with --tag region=NAME --tag zone=NAME." : nil,
     ]
-    let table = MemberTable.aligned([["", "FROM", "MEMBERS"] + rows.map { "TO \($0[0])" }] + rows)
+    let table = MemberTableFormatter.aligned([["", "FROM", "MEMBERS"] + rows.map { "TO \($0[0])" }] + rows)
     let text = (["Round trips in milliseconds", table] + notes.compactMap(\.self)).joined(separator: "\n\n")
     try StandardOutput.say(matrix, asJSON: json, or: text)
     if cells.contains(Self.silence) || !matrix.lost.isEmpty { throw ExitCode.failure }

@@ -23,7 +23,9 @@ struct SafeCommand: AsyncParsableCommand {
   @Flag(help: "Wait until the restart is safe.")
   var wait = false
 
-  @Option(help: ArgumentHelp("How long to wait; default: 600.", valueName: "seconds"), transform: Units.seconds)
+  @Option(
+    help: ArgumentHelp("How long to wait; default: 600.", valueName: "seconds"),
+    transform: DurationAndSizeParser.seconds)
   var timeout = 600.0
 
   /// How long a restart must have been safe before `--wait` ends. Members take a moment to notice a crash.

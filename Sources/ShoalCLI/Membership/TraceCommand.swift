@@ -21,14 +21,14 @@ struct TraceCommand: AsyncParsableCommand {
   @OptionGroup var agent: AdminOptions
 
   @Option(parsing: .unconditional, help: "Maximum number of members to query, chosen at random: 1 to 5000.")
-  var sample = TraceReport.standardSample
+  var sample = GossipTraceReport.standardSample
 
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp(
-      "How long to wait for members that lack the marker: 1 to 120; default: \(TraceReport.standardTimeout).",
-      valueName: "seconds"), transform: { Int(exactly: try Units.seconds($0).rounded(.up)) ?? 0 })
-  var timeout = TraceReport.standardTimeout
+      "How long to wait for members that lack the marker: 1 to 120; default: \(GossipTraceReport.standardTimeout).",
+      valueName: "seconds"), transform: { Int(exactly: try DurationAndSizeParser.seconds($0).rounded(.up)) ?? 0 })
+  var timeout = GossipTraceReport.standardTimeout
 
   @Option(help: ArgumentHelp("Write an HTML page with the convergence curve and the gossip tree.", valueName: "path"))
   var html: String?
@@ -38,7 +38,9 @@ struct TraceCommand: AsyncParsableCommand {
 
   func validate() throws {
     guard html != "-" else { throw ValidationError("--html is -; name a file.") }
-    for (option, value, range) in [("sample", sample, TraceReport.samples), ("timeout", timeout, TraceReport.timeouts)]
+    for (option, value, range) in [
+      ("sample", sample, GossipTraceReport.samples), ("timeout", timeout, GossipTraceReport.timeouts),
+    ]
     where !range.contains(value) {
       throw ValidationError("--\(option) is \(value); give \(range.lowerBound) to \(range.upperBound).")
     }
@@ -55,13 +57,14 @@ struct TraceCommand: AsyncParsableCommand {
         try picture.page(command: "shoal trace --sample \(sample) --timeout \(timeout)").html().write(
           toFile: html, atomically: false, encoding: .utf8)
       } catch {
-        throw CommandFailure("The page \(html) cannot be written: \(FileFailure.reason(for: error)).")
+        throw CommandFailure("The page \(html) cannot be written: \(FileErrorFormatter.reason(for: error)).")
       }
     }
     let missing = report.members.count { $0.gap == .notReached || $0.gap == .noAnswer }
     guard missing == 0 else {
       throw CommandFailure(
-        "\(Text.count(missing, "member")) did not confirm the marker within \(timeout) s; see \"shoal status\".")
+        "\(ChartTextFormatter.count(missing, "member")) did not confirm the marker within \(timeout) s; see \"shoal status\"."
+      )
     }
   }
 }
@@ -72,31 +75,34 @@ private struct TraceRenderer {
   private static let slowestShown = 5
   private static let missingShown = 20
 
-  private let report: TraceReport
+  private let report: GossipTraceReport
   /// The members with a time, earliest first.
   private let reached: [TracedMember]
   /// Number of asked members that can tell a time: they have not left, and their release records markers.
   private let able: Int
 
-  init(_ report: TraceReport) {
+  init(_ report: GossipTraceReport) {
     self.report = report
     reached = report.members.filter { $0.seconds != nil }
     able = report.members.count { $0.gap != .olderRelease && $0.gap != .left }
   }
 
-  private var origin: String { TerminalText.line(report.origin) }
+  private var origin: String { TerminalTextSanitizer.line(report.origin) }
   private var title: String { "A marker spreads from \(origin)" }
 
   private var setting: String {
     let asked = report.members.count < report.others ? ", of which \(report.members.count) were asked" : ""
-    let error = reached.compactMap(\.uncertainty).max().map { ", times exact to \(Text.figure($0, unit: "s"))" }
-    return "\(Text.count(report.others, "other member"))\(asked)\(error ?? "")"
+    let error = reached.compactMap(\.uncertainty).max().map {
+      ", times exact to \(ChartTextFormatter.figure($0, unit: "s"))"
+    }
+    return "\(ChartTextFormatter.count(report.others, "other member"))\(asked)\(error ?? "")"
   }
 
-  private var curve: Curve { Curve(reached.compactMap(\.seconds), of: able) }
+  private var curve: ConvergenceCurve { ConvergenceCurve(reached.compactMap(\.seconds), of: able) }
 
   private var chart: Chart {
-    Chart("Members that have the marker", over: "time since its publication", lines: [Line("Shoal", curves: [curve])])
+    Chart(
+      "Members that have the marker", over: "time since its publication", lines: [ChartLine("Shoal", curves: [curve])])
   }
 
   private var finding: String {
@@ -108,8 +114,8 @@ private struct TraceRenderer {
     guard let all = curve.value(percent: 100) else {
       return "\(reached.count) of \(able) \(members) confirmed the marker\(note)."
     }
-    return "\(able) of \(able) \(members) had the marker after \(Text.figure(all, unit: "s")), "
-      + "and half of them after \(Text.figure(curve.value(percent: 50), unit: "s"))\(note)."
+    return "\(able) of \(able) \(members) had the marker after \(ChartTextFormatter.figure(all, unit: "s")), "
+      + "and half of them after \(ChartTextFormatter.figure(curve.value(percent: 50), unit: "s"))\(note)."
   }
 
   private func way(to member: TracedMember) -> String {
@@ -118,7 +124,8 @@ private struct TraceRenderer {
     case .noAnswer: "does not answer"
     case .left: "has left"
     case .olderRelease: "runs a release before 0.4"
-    case nil: TerminalText.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown way")")
+    case nil:
+      TerminalTextSanitizer.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown way")")
     }
   }
 
@@ -126,31 +133,40 @@ private struct TraceRenderer {
     let missing = report.members.filter { $0.gap == .notReached || $0.gap == .noAnswer }.prefix(Self.missingShown)
     return [["slowest members", "after", "how"]]
       + (Array(missing) + reached.suffix(Self.slowestShown).reversed()).map { member in
-        [TerminalText.line(member.name), member.seconds.map { Text.figure($0, unit: "s") } ?? "-", way(to: member)]
+        [
+          TerminalTextSanitizer.line(member.name),
+          member.seconds.map { ChartTextFormatter.figure($0, unit: "s") } ?? "-", way(to: member),
+        ]
       }
   }
 
   var text: String {
-    let pictures = able > 0 ? [chart.text, Text.table(slowest, leftAligned: [2], width: TerminalText.width)] : []
+    let pictures =
+      able > 0
+      ? [chart.text, ChartTextFormatter.table(slowest, leftAligned: [2], width: TerminalTextSanitizer.width)] : []
     return (["\(title): \(setting)"] + pictures + [finding]).joined(separator: "\n\n")
   }
 
-  func page(command: String) -> Page {
-    var page = Page(title: title, setting: setting, findings: [finding], chart: chart, command: command)
+  func page(command: String) -> HTMLReportPage {
+    var page = HTMLReportPage(title: title, setting: setting, findings: [finding], chart: chart, command: command)
     let places = Dictionary(([report.origin] + reached.map(\.name)).enumerated().map { ($1, $0) }) { first, _ in first }
     let members = reached.map { member in
-      Pictures.Tree.Member(
-        name: TerminalText.line(member.name), time: member.seconds ?? 0, teller: member.from.flatMap { places[$0] },
+      InteractiveChartData.Tree.Member(
+        name: TerminalTextSanitizer.line(member.name), time: member.seconds ?? 0,
+        teller: member.from.flatMap { places[$0] },
         way: way(to: member))
     }
-    page.pictures.tree = Pictures.Tree(
-      caption: "The first arrival of the marker at \(Text.count(reached.count, "member"))."
+    page.pictures.tree = InteractiveChartData.Tree(
+      caption: "The first arrival of the marker at \(ChartTextFormatter.count(reached.count, "member"))."
         + (report.members.count < report.others
           ? " A dot without a line was told by a member that was not asked." : ""),
-      members: [Pictures.Tree.Member(name: origin, time: 0, teller: nil, way: "where the marker began", isOrigin: true)]
+      members: [
+        InteractiveChartData.Tree.Member(
+          name: origin, time: 0, teller: nil, way: "where the marker began", isOrigin: true)
+      ]
         + members,
       packets: nil)
-    page.details = [Page.Table("The last members to get the marker", rows: slowest)]
+    page.details = [HTMLReportPage.Table("The last members to get the marker", rows: slowest)]
     return page
   }
 }

@@ -38,7 +38,7 @@ struct BroadcastCommand: AsyncParsableCommand {
     let report = try await agent.ask("to send a message", timeout: .seconds(15)) { client in
       try await client.broadcast(text, topic: topic)
     }
-    try StandardOutput.say(report, asJSON: json, or: ReceiptTable.text(report))
+    try StandardOutput.say(report, asJSON: json, or: BroadcastAckTableFormatter.text(report))
     let count = report.acknowledged.count + report.missing.count
     guard report.complete else {
       throw CommandFailure("\(report.missing.count) of \(count) members are not known to have it.")
@@ -47,17 +47,17 @@ struct BroadcastCommand: AsyncParsableCommand {
 }
 
 /// Formats the answer to a broadcast for people: members that have the text, then the others with the reason.
-enum ReceiptTable {
+enum BroadcastAckTableFormatter {
   static func text(_ report: BroadcastReport) -> String {
     let count = report.acknowledged.count + report.missing.count
     guard count > 0 else { return "There is no other member to send it to." }
     let rows =
       report.acknowledged.map { row($0, "has it", "") } + report.missing.map { row($0.node, "missing", $0.reason) }
-    return MemberTable.aligned([["NAME", "ID", "RECEIPT", "WHY"]] + rows)
+    return MemberTableFormatter.aligned([["NAME", "ID", "RECEIPT", "WHY"]] + rows)
       + "\n\n\(report.acknowledged.count) of \(count) have it"
   }
 
-  private static func row(_ node: RecordReport.Node, _ receipt: String, _ why: String) -> [String] {
+  private static func row(_ node: MemberRecordReport.Node, _ receipt: String, _ why: String) -> [String] {
     [node.name ?? "", String(node.id.prefix(8)), receipt, why]
   }
 }

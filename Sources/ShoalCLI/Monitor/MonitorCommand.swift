@@ -34,7 +34,7 @@ struct MonitorCommand: AsyncParsableCommand {
         if json {
           try StandardOutput.say(jsonLine(event))
         } else if let line = EventLine.text(event) {
-          try StandardOutput.say(TerminalText.line(line))
+          try StandardOutput.say(TerminalTextSanitizer.line(line))
         }
       }
     }
@@ -72,8 +72,8 @@ private struct Monitor {
     /// The first connection has failed, so there is nothing to show.
     case failed(any Error)
     case lost(String)
-    case keys([Key])
-    case explanation(ExplanationReport)
+    case keys([TerminalKeyPress])
+    case explanation(MemberStatusExplanation)
     /// How a member came to its status, or why the agent does not tell.
     case why(String, of: String)
     case notice(String)
@@ -92,7 +92,7 @@ private struct Monitor {
   private let inputs: AsyncStream<Input>
   private let sender: AsyncStream<Input>.Continuation
   private var picture: MonitorModel
-  private var screen = Screen()
+  private var screen = TerminalScreenRenderer()
   private var hasTerminal = false
   private var isDrawingPlanned = false
   private var drawingTime = Duration.zero

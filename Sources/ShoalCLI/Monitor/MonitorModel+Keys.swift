@@ -12,7 +12,7 @@ extension MonitorModel {
     case drain(String, drains: Bool)
   }
 
-  mutating func press(_ key: Key) -> Request? {
+  mutating func press(_ key: TerminalKeyPress) -> Request? {
     arrange()
     notice = nil
     guard key != .interrupt else { return .quit }
@@ -35,7 +35,7 @@ extension MonitorModel {
 
   // MARK: Keys in the list of members
 
-  private mutating func pressAmongMembers(_ key: Key) -> Request? {
+  private mutating func pressAmongMembers(_ key: TerminalKeyPress) -> Request? {
     switch key {
     case .character("q"): return .quit
     case .character("/"): mode = .typingFilter
@@ -67,7 +67,7 @@ extension MonitorModel {
   /// The index of the chosen member in `members`; 0 if it is not shown.
   var chosenPlace: Int { members.firstIndex { $0.member.name == chosen } ?? 0 }
 
-  private mutating func move(_ key: Key) {
+  private mutating func move(_ key: TerminalKeyPress) {
     guard !members.isEmpty else { return }
     let place = chosenPlace
     let next =
@@ -88,7 +88,7 @@ extension MonitorModel {
   /// The distance in `members` between two neighbours in a row of the grid.
   private func step(from place: Int) -> Int {
     guard members[place].standing == .alive else { return 1 }
-    return MemberGrid(members.filter { $0.standing == .alive }, width: size.columns).rows
+    return TerminalMemberGrid(members.filter { $0.standing == .alive }, width: size.columns).rows
   }
 
   // MARK: Keys while a filter is typed
@@ -96,7 +96,7 @@ extension MonitorModel {
   /// The longest filter, in characters. Further characters are ignored.
   private static let longestFilter = 64
 
-  private mutating func editFilter(_ key: Key) {
+  private mutating func editFilter(_ key: TerminalKeyPress) {
     switch key {
     case .character(let character): if filter.count < Self.longestFilter { filter.append(character) }
     case .backspace: if filter.popLast() == nil { mode = .members }
@@ -108,7 +108,7 @@ extension MonitorModel {
 
   // MARK: Keys on a page of text
 
-  private mutating func press(_ key: Key, on page: Page, top: Int) -> Request? {
+  private mutating func press(_ key: TerminalKeyPress, on page: Page, top: Int) -> Request? {
     let (last, height) = (max(0, text(of: page).count - pageHeight), pageHeight)
     // The page may have become shorter than `top` since the last key, by a new text or another size of the window.
     let top = min(top, last)

@@ -65,7 +65,9 @@ extension MonitorModel {
     guard !isOld(now: now) else {
       var text = "last heard \(Self.span(silence(now: now))) ago; trying again"
       let room = size.columns - text.count - 2
-      if let loss, room > 16 { text += ": " + TerminalText.shortened(TerminalText.line(loss), width: room) }
+      if let loss, room > 16 {
+        text += ": " + TerminalTextSanitizer.shortened(TerminalTextSanitizer.line(loss), width: room)
+      }
       return TerminalColours(hasColours: hasColours)(text, .yellow)
     }
     let coordinator = status?.coordinator.map { "★ \($0.name) coordinates" } ?? "no coordinator"
@@ -79,9 +81,11 @@ extension MonitorModel {
         facts.append("it sends \(packets) packets, \(bytes) B a second")
       }
     }
-    facts = facts.map { TerminalText.line($0) }
-    while facts.count > 1, TerminalText.width(of: facts.joined(separator: ", ")) > size.columns { facts.removeLast() }
-    return paint(TerminalText.shortened(facts.joined(separator: ", "), width: size.columns))
+    facts = facts.map { TerminalTextSanitizer.line($0) }
+    while facts.count > 1, TerminalTextSanitizer.width(of: facts.joined(separator: ", ")) > size.columns {
+      facts.removeLast()
+    }
+    return paint(TerminalTextSanitizer.shortened(facts.joined(separator: ", "), width: size.columns))
   }
 
   // MARK: Members
@@ -102,7 +106,7 @@ extension MonitorModel {
     let others = Array(members.dropFirst(troubled.count))
     // Without a blank line, the healthy members would look like a part of the text above.
     if !troubled.isEmpty, !others.isEmpty { lines.append("") }
-    let grid = MemberGrid(others, width: size.columns)
+    let grid = TerminalMemberGrid(others, width: size.columns)
     if place >= troubled.count {
       let row = lines.count + (place - troubled.count) % grid.rows
       chosen = row..<row + 1
@@ -158,14 +162,14 @@ extension MonitorModel {
 
   /// Wraps a text for the width of the terminal. What might control the terminal is escaped.
   func wrapped(_ text: String, indent: Int = 2) -> [String] {
-    TerminalText.wrapped(TerminalText.line(text), width: size.columns, indent: indent)
+    TerminalTextSanitizer.wrapped(TerminalTextSanitizer.line(text), width: size.columns, indent: indent)
   }
 
   /// Wraps a text with a coloured beginning.
   private func block(
     _ beginning: String, _ rest: String, _ paint: TerminalColours, _ tint: TerminalColours.Tint, isChosen: Bool = false
   ) -> [String] {
-    let lines = wrapped(beginning + rest), shown = TerminalText.line(beginning)
+    let lines = wrapped(beginning + rest), shown = TerminalTextSanitizer.line(beginning)
     guard lines[0].hasPrefix(shown) else {
       // The beginning, which should be coloured, takes more than one line. So colour all lines.
       return lines.map { paint($0, tint, isChosen: isChosen) }
@@ -206,7 +210,7 @@ extension MonitorModel {
 
   /// A time as in the agent's log, `12:00:00Z`, with its date unless that is today.
   static func clock(_ time: UInt64, now: UInt64) -> String {
-    let text = RecordReport.clock(time).prefix(19)
+    let text = MemberRecordReport.clock(time).prefix(19)
     return "\(time / 86_400_000 == now / 86_400_000 ? text.suffix(8) : text)Z"
   }
 }

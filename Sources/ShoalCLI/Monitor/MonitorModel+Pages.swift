@@ -13,7 +13,7 @@ extension MonitorModel {
     case .verdict: verdictInFull
     case .events:
       timeline.lines.flatMap { line in
-        let time = RecordReport.clock(line.time).prefix(19)
+        let time = MemberRecordReport.clock(line.time).prefix(19)
         return wrapped("\(time)Z \(line.name)\(line.name.isEmpty ? "" : " ")\(line.text)")
       }
     case .why(let member, let text): (text ?? ["Asking the agent about \(member) …"]).flatMap { wrapped($0) }
@@ -57,9 +57,9 @@ extension MonitorModel {
     switch mode {
     case .members: return (notice.map { wrapped($0) } ?? []).map { paint($0, .yellow) } + [keys]
     case .typingFilter:
-      let typed = TerminalText.shortened(TerminalText.line("/\(filter)"), width: size.columns - 1)
+      let typed = TerminalTextSanitizer.shortened(TerminalTextSanitizer.line("/\(filter)"), width: size.columns - 1)
       let hint = "  Enter keeps the filter, Esc ends it"
-      let isRoom = TerminalText.width(of: typed) + 1 + TerminalText.width(of: hint) <= size.columns
+      let isRoom = TerminalTextSanitizer.width(of: typed) + 1 + TerminalTextSanitizer.width(of: hint) <= size.columns
       return [typed + paint(" ", isChosen: true) + (isRoom ? hint : "")]
     case .question(let member, true):
       return wrapped("Drain \(member)? It gives its work to others. y/n").map { paint($0, .yellow) }

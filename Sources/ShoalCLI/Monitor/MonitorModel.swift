@@ -13,14 +13,14 @@ struct MonitorModel {
     let member: MemberReport
     /// Read once, because sorting a large cluster compares each name many times.
     let name: String
-    let standing: Standing
+    let standing: MemberDisplayStatus
     /// Since when the member has its present state, by the agent's clock; nil if no event has told.
     var since: UInt64?
     /// The evidence for a suspicion or a death.
     var why: String?
 
     init(member: MemberReport, since: UInt64? = nil) {
-      (self.member, name, standing, self.since) = (member, member.name, Standing(member), since)
+      (self.member, name, standing, self.since) = (member, member.name, MemberDisplayStatus(member), since)
     }
 
     /// Takes over from `before` when and why the process came to its state, unless the state has changed.
@@ -85,7 +85,7 @@ struct MonitorModel {
 }
 
 /// A member's state as the monitor shows it, trouble first.
-enum Standing: Int, Comparable {
+enum MemberDisplayStatus: Int, Comparable {
   case suspect, silent, dead, draining, alive, left
 
   init(_ report: MemberReport) {
@@ -98,7 +98,7 @@ enum Standing: Int, Comparable {
     }
   }
 
-  static func < (left: Standing, right: Standing) -> Bool { left.rawValue < right.rawValue }
+  static func < (left: MemberDisplayStatus, right: MemberDisplayStatus) -> Bool { left.rawValue < right.rawValue }
 }
 
 // MARK: Events from the agent
@@ -182,7 +182,7 @@ extension MonitorModel {
   }
 
   /// Adds since when a member is suspect or dead, and why, from the agent's explanation.
-  mutating func learn(_ report: ExplanationReport) {
+  mutating func learn(_ report: MemberStatusExplanation) {
     for record in report.records {
       guard let process = processes[record.member.id], process.since == nil else { continue }
       processes[record.member.id]?.since = record.statusSince

@@ -36,7 +36,7 @@ enum Terminal {
   }
 
   /// Shows the alternate screen, and passes on each key from now on. `onKeys` gets nil when the terminal is gone.
-  static func take(onKeys: @escaping @Sendable ([Key]?) -> Void) throws {
+  static func take(onKeys: @escaping @Sendable ([TerminalKeyPress]?) -> Void) throws {
     let hasKeys = unsafe tcgetattr(STDIN_FILENO, &settings) == 0
     isTaken.store(true, ordering: .releasing)
     atexit { Terminal.giveBack() }
@@ -67,8 +67,8 @@ enum Terminal {
 
   // MARK: Keys
 
-  private static func passKeys(to onKeys: ([Key]?) -> Void) {
-    while let bytes = nextBytes() { onKeys(Key.keys(in: bytes)) }
+  private static func passKeys(to onKeys: ([TerminalKeyPress]?) -> Void) {
+    while let bytes = nextBytes() { onKeys(TerminalKeyPress.keys(in: bytes)) }
     onKeys(nil)
   }
 
@@ -77,7 +77,7 @@ enum Terminal {
     guard var bytes = readBytes() else { return nil }
     // Waits a moment, since over a slow connection the rest of an arrow key may come after its first byte.
     var input = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
-    if bytes.last == Key.escapeByte, unsafe poll(&input, 1, 50) > 0 { bytes += readBytes() ?? [] }
+    if bytes.last == TerminalKeyPress.escapeByte, unsafe poll(&input, 1, 50) > 0 { bytes += readBytes() ?? [] }
     return bytes
   }
 
@@ -92,7 +92,7 @@ enum Terminal {
 }
 
 /// Draws lines on the terminal. Writes only lines that have changed.
-struct Screen {
+struct TerminalScreenRenderer {
   private var shown: [String] = []
   private var size = TerminalSize()
 

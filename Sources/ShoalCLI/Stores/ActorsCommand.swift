@@ -24,7 +24,7 @@ struct ActorsCommand: AsyncParsableCommand {
     let client = try agent.client()
     let report = try await client.details()
     guard !json else { return try StandardOutput.say(jsonText(report)) }
-    try StandardOutput.say(ActorTable(report.members).text)
+    try StandardOutput.say(ActorTableFormatter(report.members).text)
     let answered = Set(report.members.map(\.name))
     let silent = try await client.members().members.filter { $0.status.isLiving && !answered.contains($0.name) }
     if !silent.isEmpty { try StandardOutput.say("\nNot counted, since they have not answered: \(names(silent))") }
@@ -37,17 +37,17 @@ struct ActorsCommand: AsyncParsableCommand {
 }
 
 /// Tables of actors and slow calls, for people.
-struct ActorTable {
-  private let members: [DetailsReport.Entry]
+struct ActorTableFormatter {
+  private let members: [ClusterMemberStatsReport.Entry]
 
-  init(_ members: [DetailsReport.Entry]) { self.members = members }
+  init(_ members: [ClusterMemberStatsReport.Entry]) { self.members = members }
 
   var text: String {
     let types = Set(members.flatMap { $0.actors ?? [] }.map(\.type)).sorted()
     guard !types.isEmpty else { return "No member runs actors." }
-    let actors = MemberTable.aligned([["TYPE", "RUNNING", "BUSY", "ON"]] + types.map(row))
+    let actors = MemberTableFormatter.aligned([["TYPE", "RUNNING", "BUSY", "ON"]] + types.map(row))
     let slow = slowCalls.map {
-      "\n\n" + MemberTable.aligned([["SLOW CALLS OF", "ON", "COUNT", "LONGEST", "LATEST"]] + $0)
+      "\n\n" + MemberTableFormatter.aligned([["SLOW CALLS OF", "ON", "COUNT", "LONGEST", "LATEST"]] + $0)
     }
     return actors + (slow ?? "")
   }
@@ -59,7 +59,8 @@ struct ActorTable {
     let busiest = places.filter { $1.running > 0 }.sorted { ($1.1.running, $0.0) < ($0.1.running, $1.0) }
     let rest = busiest.count > 4 ? [" and \(busiest.count - 4) more"] : []
     return [
-      TerminalText.line(type), "\(places.map(\.1.running).reduce(0, +))", "\(places.map(\.1.busy).reduce(0, +))",
+      TerminalTextSanitizer.line(type), "\(places.map(\.1.running).reduce(0, +))",
+      "\(places.map(\.1.busy).reduce(0, +))",
       busiest.prefix(4).map { "\($0) \($1.running)" }.joined(separator: ", ") + rest.joined(),
     ]
   }
@@ -72,9 +73,9 @@ struct ActorTable {
     guard !calls.isEmpty else { return nil }
     return calls.sorted { $0.2.longest > $1.2.longest }.prefix(20).map { member, type, method in
       [
-        TerminalText.line("\(type).\(method.name)"), member, "\(method.count)",
-        RecordReport.length(milliseconds: UInt64(method.longest * 1_000)),
-        RecordReport.length(milliseconds: UInt64(method.age * 1_000)) + " ago",
+        TerminalTextSanitizer.line("\(type).\(method.name)"), member, "\(method.count)",
+        MemberRecordReport.length(milliseconds: UInt64(method.longest * 1_000)),
+        MemberRecordReport.length(milliseconds: UInt64(method.age * 1_000)) + " ago",
       ]
     }
   }

@@ -26,16 +26,27 @@ struct BackupCommand: AsyncParsableCommand {
     guard file != "-" || isatty(STDOUT_FILENO) == 0 else {
       throw CommandFailure("Standard output is a terminal; name a file, or use a pipe.", status: .wrongUse)
     }
-    let summary = try await reportingBackupErrors {
+    let (summary, isStream) = try await reportingBackupErrors {
       let writer = file == "-" ? BackupWriter(stream: .standardOutput) : try BackupWriter(path: file)
       if let draft = writer.draft { Self.removeAtSignal(draft) }
       try await agent.ask("for a backup", timeout: .seconds(90)) { client in
         try await client.backup { show(try writer.write($0), "Backing up") }
       }
-      return try writer.finish()
+      var lost: [Int] = []
+      do {
+        lost = try await agent.ask("about lost entries", timeout: .seconds(30)) { try await $0.recover(nil).restarted }
+      } catch {
+        if writer.replacesBackup { throw error }
+      }
+      let isStream = writer.draft == nil
+      let summary = try writer.finish(isAfterLoss: !lost.isEmpty)
+      if !lost.isEmpty {
+        StandardError.say("The cluster may have lost entries; keep your older backups, and see \"shoal recover\".")
+      }
+      return (summary, isStream)
     }
     let line = "Backed up \(summary.entries) entries, \(summary.bytes) bytes."
-    if file == "-" { StandardError.say(line) } else { try StandardOutput.say(line) }
+    if isStream { StandardError.say(line) } else { try StandardOutput.say(line) }
   }
 
   private static func removeAtSignal(_ path: String) {
@@ -56,12 +67,12 @@ struct RestoreCommand: AsyncParsableCommand {
       Start the cluster's clients only afterwards. Needs an admin token.
 
         shoal restore monday.backup
-        shoal restore --check monday.backup
+        zcat monday.backup.gz | shoal restore --check -
       """)
 
   @OptionGroup var agent: AdminOptions
 
-  @Argument(help: "The file that shoal backup has written; no pipe.")
+  @Argument(help: "The file that shoal backup has written, or - for standard input.")
   var file: String
 
   @Flag(help: "Only check the file, and show what it contains. Needs no agent.")
@@ -70,11 +81,11 @@ struct RestoreCommand: AsyncParsableCommand {
   func run() async throws {
     try StandardOutput.say(
       await reportingBackupErrors {
-        let reader = try BackupReader(path: file)
+        let reader = try BackupReader(path: file, isOnlyChecked: check)
         let summary = reader.summary
         let time = Date(timeIntervalSince1970: summary.time / .seconds(1)).formatted(.iso8601)
         let origin = "of the cluster \(summary.cluster) from \(time)"
-        if check { return "\(file) is complete: \(summary.entries) entries \(origin)." }
+        if check { return "\(file == "-" ? "The backup" : file) is complete: \(summary.entries) entries \(origin)." }
         let count = try await agent.ask("to restore", timeout: .seconds(120)) { try await load(reader, at: $0) }
         let expired = summary.entries - count
         return "Restored \(count) entries \(origin)\(expired > 0 ? "; \(expired) more had expired" : "")."

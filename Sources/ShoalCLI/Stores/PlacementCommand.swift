@@ -8,7 +8,7 @@ struct PlacementCommand: AsyncParsableCommand {
     commandName: "placement",
     abstract: "Show which members hold a key, or how partitions are distributed.",
     discussion: """
-      Key placement requires agents that run with a replica count (--copies).
+      TerminalKeyPress placement requires agents that run with a replica count (--copies).
 
         shoal placement
         shoal placement user:7
@@ -49,11 +49,12 @@ struct PlacementCommand: AsyncParsableCommand {
       let counts = report.counts(of: member.id)
       return [member.name, member.id.short, "\(counts.owned)", "\(counts.held)", "\(counts.coming)"]
     }
-    let table = MemberTable.aligned([["NAME", "ID", "OWNS", "HAS", "GETS"]] + rows)
+    let table = MemberTableFormatter.aligned([["NAME", "ID", "OWNS", "HAS", "GETS"]] + rows)
     let homes = (report.homes ?? []).map { home in
       let place = home.bound ? "bound to \(home.region)" : "with owners in \(home.region)"
       return "\n"
-        + TerminalText.line("\(home.partitions.count) more \(place), for \(home.stores.joined(separator: ", "))")
+        + TerminalTextSanitizer.line(
+          "\(home.partitions.count) more \(place), for \(home.stores.joined(separator: ", "))")
     }
     try StandardOutput.say(
       "\(table)\n\n\(report.partitions.count) partitions, version \(report.version)\(homes.joined())\(rest)")

@@ -39,14 +39,14 @@ struct EntriesCommand: AsyncParsableCommand {
     if pageSize ?? 1 < 1 { throw ValidationError("--page-size must be 1 or more.") }
   }
 
-  private func page(size: Int?, token: String?) async throws -> EntriesReport {
+  private func page(size: Int?, token: String?) async throws -> StoreEntryListReport {
     try await agent.ask("for the entries of a store", timeout: .seconds(15)) { client in
       try await client.entries(of: store, under: under, pageSize: size, pageToken: token)
     }
   }
 
-  private func allEntries() async throws -> EntriesReport {
-    var report: EntriesReport
+  private func allEntries() async throws -> StoreEntryListReport {
+    var report: StoreEntryListReport
     do { report = try await page(size: Self.standardPageSize, token: nil) } catch let error as AdminError
       where error.message.contains("\"pageSize\" is no parameter")
     {
@@ -70,7 +70,7 @@ struct EntriesCommand: AsyncParsableCommand {
     let rows = report.entries.map { entry in
       [entry.key, "\(entry.version)", "\(entry.bytes)", entry.timeLeft.map { "\(Int($0.rounded(.up))) s" } ?? "-"]
     }
-    try StandardOutput.say(MemberTable.aligned([["KEY", "VERSION", "BYTES", "TIME LEFT"]] + rows))
+    try StandardOutput.say(MemberTableFormatter.aligned([["KEY", "VERSION", "BYTES", "TIME LEFT"]] + rows))
     if let token = report.nextPageToken { StandardError.say("There are more entries; add --page-token \(token)") }
   }
 }
@@ -87,7 +87,7 @@ struct GetCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var agent: AdminOptions
-  @OptionGroup var entry: EntryArguments
+  @OptionGroup var entry: StoreEntryArguments
 
   @Flag(help: "Read from the nearest replica instead of the owner. The value may be stale.")
   var nearest = false
@@ -112,7 +112,7 @@ struct SetCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var agent: AdminOptions
-  @OptionGroup var entry: EntryArguments
+  @OptionGroup var entry: StoreEntryArguments
 
   @Argument(help: "The value; default: standard input, up to 1 MiB.")
   var value: String?
@@ -120,10 +120,10 @@ struct SetCommand: AsyncParsableCommand {
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp("TTL: the entry expires after this time; default: never.", valueName: "seconds"),
-    transform: Units.seconds)
+    transform: DurationAndSizeParser.seconds)
   var ttl: Double?
 
-  @OptionGroup var change: ChangeOptions
+  @OptionGroup var change: StoreWriteOptions
 
   func run() async throws {
     try ArgumentBytes.requireText()
@@ -147,8 +147,8 @@ struct RemoveCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var agent: AdminOptions
-  @OptionGroup var entry: EntryArguments
-  @OptionGroup var change: ChangeOptions
+  @OptionGroup var entry: StoreEntryArguments
+  @OptionGroup var change: StoreWriteOptions
 
   func run() async throws {
     try await agent.ask("to remove an entry", timeout: .seconds(15)) { client in
@@ -157,7 +157,7 @@ struct RemoveCommand: AsyncParsableCommand {
   }
 }
 
-struct EntryArguments: ParsableArguments {
+struct StoreEntryArguments: ParsableArguments {
   @Argument(help: "The store's name.")
   var store: String
 
@@ -169,15 +169,15 @@ struct EntryArguments: ParsableArguments {
   }
 }
 
-struct ChangeOptions: ParsableArguments {
+struct StoreWriteOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Which replicas must acknowledge the write: all, a majority, or only the key's owner. With owner, the write is lost if the owner dies.",
       valueName: "members"))
-  var confirmation = ConfirmationName.all
+  var confirmation = WriteAckLevelName.all
 }
 
-extension ConfirmationName: ExpressibleByArgument {
+extension WriteAckLevelName: ExpressibleByArgument {
   package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
 }
 #endif

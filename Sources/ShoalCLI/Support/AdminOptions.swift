@@ -34,7 +34,7 @@ struct AdminOptions: ParsableArguments {
   static let variables = ["SHOAL_ADMIN", "SHOAL_TOKEN_FILE", "SHOAL_TLS_CA", "SHOAL_TLS_CERT", "SHOAL_TLS_KEY"]
 
   func client(timeout: Duration = .seconds(5)) throws -> AdminClient {
-    let environment = Variables()
+    let environment = EnvironmentVariables()
     let address = try (admin ?? environment.value("SHOAL_ADMIN")).map { try AdminAddress($0) } ?? .standard
     guard address.port != 0 else {
       throw CommandFailure("The address \(address) has port 0; name the port that the agent printed when it started.")
@@ -44,14 +44,14 @@ struct AdminOptions: ParsableArguments {
       tls: try trust(in: environment)?.context())
   }
 
-  private func trust(in environment: Variables) throws -> AdminTrust? {
+  private func trust(in environment: EnvironmentVariables) throws -> AdminClientTLSFiles? {
     let certificate = try tlsCert ?? environment.value("SHOAL_TLS_CERT")
     let key = try tlsKey ?? environment.value("SHOAL_TLS_KEY")
     switch (try tlsCa ?? environment.value("SHOAL_TLS_CA"), certificate, key) {
     case (nil, nil, nil): return nil
-    case (let authority?, nil, nil): return AdminTrust(authority: authority)
+    case (let authority?, nil, nil): return AdminClientTLSFiles(authority: authority)
     case (let authority?, let certificate?, let key?):
-      return AdminTrust(authority: authority, identity: (certificate, key))
+      return AdminClientTLSFiles(authority: authority, identity: (certificate, key))
     default:
       throw CommandFailure(
         "A client certificate takes --tls-ca, --tls-cert and --tls-key together; one is missing.", status: .wrongUse)
@@ -79,7 +79,7 @@ struct AdminOptions: ParsableArguments {
         + "as root for the system's own service, or give --token-file PATH.")
   }
 
-  private func token(for address: AdminAddress, environment: Variables) throws -> AdminToken? {
+  private func token(for address: AdminAddress, environment: EnvironmentVariables) throws -> AdminToken? {
     if let file = try tokenFile ?? environment.value("SHOAL_TOKEN_FILE") {
       return try AdminTokens.read(from: file).strongest
     }

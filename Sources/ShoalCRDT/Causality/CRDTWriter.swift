@@ -20,6 +20,10 @@ public final class CRDTWriter: Sendable {
     let mayCompact: Bool
     /// The task that makes the call; nil afterwards. Tasks that it starts inherit `bound`, but are not part of the call.
     fileprivate let task = Mutex<Int?>(Scope.currentTask)
+    /// Whether the call has tried to change an entry that this release cannot decode.
+    let isRefused = Mutex(false)
+
+    func refuse() { isRefused.withLock { $0 = true } }
 
     init(writer: CRDTWriter, time: UInt64 = 0, mayCompact: Bool = false) {
       (self.writer, self.time, self.mayCompact) = (writer, time, mayCompact)

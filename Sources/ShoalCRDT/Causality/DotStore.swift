@@ -15,8 +15,9 @@ struct Nothing: ByteCodable, Hashable {
 /// write nor a merge of a delta visits all cells.
 struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: Equatable, Sendable {
   struct Cell: Equatable, Sendable {
-    let key: Key
-    let value: Value
+    /// Nil if this release cannot decode it, as for `value`. Such a cell is kept and passed on, but cannot be read.
+    let key: Key?
+    let value: Value?
     /// The writer's clock in milliseconds since 1970, raised above that of the cells that this one replaces.
     var time: UInt64 = 0
     /// The key and the value as they arrived. They are passed on unchanged, with fields that only newer releases know.
@@ -28,8 +29,9 @@ struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: 
 
   private(set) var context = CausalContext()
   private(set) var cells = TreeDictionary<Dot, Cell>()
-  /// The dots of the cells, by key.
+  /// The dots of the readable cells, by key, and those of the other cells.
   private(set) var index = TreeDictionary<Key, TreeSet<Dot>>()
+  private(set) var unreadable = TreeSet<Dot>()
 
   init(_ context: CausalContext = CausalContext(), cells: [(Dot, Cell)] = []) {
     self.context = context
@@ -39,7 +41,10 @@ struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: 
 
   static func == (left: Self, right: Self) -> Bool { left.context == right.context && left.cells == right.cells }
 
-  func dots(under key: Key) -> TreeSet<Dot> { index[key] ?? [] }
+  /// The dots of a key's cells, including those whose value cannot be read.
+  func dots(under key: Key) -> TreeSet<Dot> {
+    unreadable.isEmpty ? index[key] ?? [] : unreadable.filter { cells[$0]?.key == key }.union(index[key] ?? [])
+  }
 
   /// The cells with these dots, the last write last.
   func cells(at dots: some Sequence<Dot>) -> [(dot: Dot, cell: Cell)] {
@@ -76,13 +81,16 @@ struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: 
 
   mutating func write(_ value: Value, under key: Key, at dot: Dot, replacing former: some Collection<Dot>) {
     let time = former.reduce(CRDTWriter.Scope.current.time) { max($0, (cells[$1]?.time ?? 0) &+ 1) }
+    let cell = Cell(key: key, value: value, time: time, encoded: encoding(of: value, under: key, replacing: former))
     remove(former)
-    insert(Cell(key: key, value: value, time: time), at: dot)
+    insert(cell, at: dot)
   }
 
   mutating func remove(_ dots: some Sequence<Dot>) {
     for dot in dots {
-      guard let key = cells.removeValue(forKey: dot)?.key else { continue }
+      guard let cell = cells.removeValue(forKey: dot), unreadable.remove(dot) == nil, let key = cell.key else {
+        continue
+      }
       index[key]?.remove(dot)
       if index[key]?.isEmpty == true { index[key] = nil }
     }
@@ -90,7 +98,7 @@ struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: 
 
   private mutating func insert(_ cell: Cell, at dot: Dot) {
     cells[dot] = cell
-    index[cell.key, default: []].insert(dot)
+    if let key = cell.key, cell.value != nil { index[key, default: []].insert(dot) } else { unreadable.insert(dot) }
   }
 
   /// Compacts the context, if the current writer may.
@@ -103,7 +111,7 @@ struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: 
       guard let step = plan(context, scope.writer) else { continue }
       let old = cells(at: cells.keys.filter(step.covers))
       if let sum, !old.isEmpty {
-        merge(Self(step.context(sparing: DotSet()), cells: [(step.dotOfSum, sum(old.map(\.cell.value)))]))
+        merge(Self(step.context(sparing: DotSet()), cells: [(step.dotOfSum, sum(old.compactMap(\.cell.value)))]))
       } else {
         merge(Self(step.context(sparing: DotSet(dots: old.map(\.dot)))))
       }

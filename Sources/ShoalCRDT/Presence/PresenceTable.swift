@@ -53,10 +53,12 @@ struct PresenceTable<Value: Codable & Sendable>: Sendable {
     let earlier = store
     body(&store)
     for (dot, cell) in earlier.cells(at: earlier.cells.keys.subtracting(store.cells.keys)) {
-      places[Place(topic: cell.key, key: cell.value.key, member: dot.member)] = nil
+      guard let topic = cell.key, let key = cell.value?.key else { continue }
+      places[Place(topic: topic, key: key, member: dot.member)] = nil
     }
     for (dot, cell) in store.cells(at: store.cells.keys.subtracting(earlier.cells.keys)) {
-      let place = Place(topic: cell.key, key: cell.value.key, member: dot.member)
+      guard let topic = cell.key, let key = cell.value?.key else { continue }
+      let place = Place(topic: topic, key: key, member: dot.member)
       let other = places[place]
       places[place] = max(dot, other ?? dot)
       if let other { store.remove([min(dot, other)]) }
@@ -64,8 +66,10 @@ struct PresenceTable<Value: Codable & Sendable>: Sendable {
   }
 
   private func entries(at dots: TreeSet<Dot>) -> [PresenceEntry<Value>] {
-    store.cells(at: dots).map { PresenceEntry(key: $1.value.key, member: $0.member, value: $1.value.value) }
-      .sorted { ($0.key, $0.member) < ($1.key, $1.member) }
+    store.cells(at: dots).compactMap { dot, cell in
+      cell.value.map { PresenceEntry(key: $0.key, member: dot.member, value: $0.value) }
+    }
+    .sorted { ($0.key, $0.member) < ($1.key, $1.member) }
   }
 }
 
@@ -77,6 +81,10 @@ extension PresenceTable: CRDT, ByteCodable {
   func delta(since earlier: Self) -> Self { Self(store.delta(since: earlier.store)) }
   var digests: [UInt64] { store.digests }
   func parts(with digests: Set<UInt64>) -> Self { Self(store.parts(with: digests)) }
+}
+
+extension PresenceTable: HasEntries {
+  var unreadableCount: Int { store.unreadable.count }
 }
 
 extension Dot {

@@ -71,7 +71,16 @@ final class Replica<Value: CRDT>: Sendable {
       if let refusal { throw refusal }
       let (earlier, size) = state.withLock { ($0.value, $0.size) }
       var next = earlier
-      writer.write(at: clock.timeSince1970, isLoaded: isLoaded) { body(&next) }
+      let isRefused = writer.write(at: clock.timeSince1970, isLoaded: isLoaded) {
+        body(&next)
+        return CRDTWriter.Scope.current.isRefused.withLock(\.self)
+      }
+      guard !isRefused else {
+        throw ReplicationError(
+          .notCodable,
+          "the update changes an entry of \(name) that this release cannot decode; assign a new value, or upgrade this member"
+        )
+      }
       guard next != earlier else { return }
       let (delta, growth) = try check(next.delta(since: earlier), on: earlier, size: size)
       change { state in

@@ -14,7 +14,7 @@ struct ReplicaFile<Value: CRDT>: Sendable {
       guard let bytes = try file.read() else { return }
       var reader = Reader(bytes)
       guard try reader.byte() == Self.version, try reader.word() == Hash.of(reader.rest) else { throw MalformedBytes() }
-      let saved = try Value(decoding: Array(reader.rest))
+      let saved: Value = try UnreadableEntries.keep(in: Array(reader.rest)).value
       replica.apply(growth: bytes.count) { $0.merge(saved) }
     } catch {
       throw ReplicationError(.diskFailed, "\(file.path) cannot be read; move it away, and restart the member: \(error)")

@@ -28,12 +28,13 @@ final class Replicator<Value: CRDT>: MeshPlugin {
 
   let replica: Replica<Value>
   let settings: Settings
-  private let mesh: Mesh
+  let mesh: Mesh
   private let context: PluginContext
   private let file: Result<ReplicaFile<Value>, ReplicationError>
   private let schedule: Mutex<RepairSchedule>
   /// When each kind of trouble was last logged.
   private let complaints = Mutex<[String: MeshClock.Instant]>([:])
+  let trouble = Mutex(ReplicaTrouble())
 
   private var others: [Member] { mesh.members.filter { $0.id != mesh.id } }
   private var stopped: ReplicationError {
@@ -79,7 +80,10 @@ final class Replicator<Value: CRDT>: MeshPlugin {
 
   private func attached() -> Self {
     if mesh.phase == .stopped { replica.finish(stopped) }
-    if settings.isOnDisk, case .failure(let error) = file { complain("a replicated value is not saved", error) }
+    if settings.isOnDisk, case .failure(let error) = file {
+      trouble.withLock { $0.diskFailure = error.description }
+      complain("a replicated value is not saved", error)
+    }
     var handlers = MessageHandlers()
     handlers.onTopic(Topic(context.messageName)) { [weak self] message in
       _ = try? self?.merge(message.bytes, of: message.publisher)
@@ -100,6 +104,7 @@ final class Replicator<Value: CRDT>: MeshPlugin {
 
   func update(_ body: (inout Value) -> Void) -> Result<Void, ReplicationError> {
     do { return .success(try replica.update(body)) } catch {
+      trouble.withLock { $0.noteRefusal(error, at: mesh.clock.now) }
       complain("an update of a replicated value was refused", error)
       return .failure(error)
     }
@@ -160,7 +165,10 @@ final class Replicator<Value: CRDT>: MeshPlugin {
 
   private func merge(_ bytes: [UInt8], of member: NodeID) throws(ReplicationError) -> Bool {
     do {
-      let other = try Value(decoding: bytes)
+      let (other, error): (Value, (any Error)?) = try UnreadableEntries.keep(in: bytes)
+      if let error {
+        complain("entries of a replicated value cannot be decoded here, and are passed on unchanged", error)
+      }
       return replica.apply(growth: bytes.count) { value in
         var other = other
         settings.prune?(&other)
@@ -222,6 +230,7 @@ final class Replicator<Value: CRDT>: MeshPlugin {
           continue
         }
         if [nil, .remoteFailure, .tooLong, .notDecodable].contains(code) {
+          trouble.withLock { $0.hasFailedRepair = true }
           complain("a replicated value cannot be merged", error)
         }
         hasFailed = true
@@ -244,9 +253,12 @@ final class Replicator<Value: CRDT>: MeshPlugin {
   @discardableResult
   private func saveOrComplain() async -> Bool {
     do { try await save() } catch {
-      if error.code == .diskFailed { complain("a replicated value is not saved", error) }
+      guard error.code == .diskFailed else { return false }
+      trouble.withLock { $0.diskFailure = error.description }
+      complain("a replicated value is not saved", error)
       return false
     }
+    trouble.withLock { $0.diskFailure = nil }
     return true
   }
 

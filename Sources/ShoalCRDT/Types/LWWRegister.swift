@@ -9,10 +9,16 @@ public struct LWWRegister<Value: Codable & Sendable>: Sendable {
   /// Each cell has one value, or none after a write of nil.
   fileprivate var store: DotStore<Nothing, [Value]>
 
-  /// The value of the last write; nil before the first one. Writing nil is a write like any other.
+  /// The value of the last write; nil before the first one, and if this release cannot decode it. Writing nil is a write like any other.
   public var value: Value? {
-    get { store.cells(at: store.cells.keys).last?.cell.value.first }
+    get { store.cells(at: store.cells.keys).last?.cell.value?.first }
     set { store.write(newValue.map { [$0] } ?? [], under: Nothing()) }
+    _modify {
+      var value = value
+      let isUnreadable = value == nil && !store.unreadable.isEmpty
+      defer { if isUnreadable { CRDTWriter.Scope.current.refuse() } else { self.value = value } }
+      yield &value
+    }
   }
 }
 
@@ -25,6 +31,10 @@ extension LWWRegister: CRDT, ByteCodable {
   public func parts(with digests: Set<UInt64>) -> Self { Self(store: store.parts(with: digests)) }
   public func delta(since earlier: Self) -> Self { Self(store: store.delta(since: earlier.store)) }
   public mutating func compact() { store.compact() }
+}
+
+extension LWWRegister: HasEntries {
+  var unreadableCount: Int { store.unreadable.count }
 }
 
 extension LWWRegister: CustomStringConvertible {

@@ -23,19 +23,29 @@ public struct ORMap<Key: Hashable & Codable & Sendable, Value: Codable & Sendabl
   /// The value under a key. Assigning nil undoes the writes to the key that this replica has seen.
   public subscript(key: Key) -> Value? {
     get {
-      let values = store.cells(at: store.dots(under: key)).map(\.cell.value)
+      let values = store.cells(at: store.index[key] ?? []).compactMap(\.cell.value)
       guard values.count > 1, let type = Value.self as? any CRDT.Type else { return values.last }
       return type.merged(values)
     }
     set {
       if let newValue { store.write(newValue, under: key) } else { store.remove(store.dots(under: key)) }
     }
+    _modify {
+      var value = self[key]
+      defer { if isReadable(key) { self[key] = value } else { CRDTWriter.Scope.current.refuse() } }
+      yield &value
+    }
   }
 
   /// The value under a key, or a default if the map has no such key.
   public subscript(key: Key, default standard: @autoclosure () -> Value) -> Value {
     get { self[key] ?? standard() }
-    set { self[key] = .some(newValue) }
+    set { if isReadable(key) { self[key] = .some(newValue) } else { CRDTWriter.Scope.current.refuse() } }
+  }
+
+  /// False if a key has a value that this release cannot decode. It can be replaced or removed, but not changed.
+  private func isReadable(_ key: Key) -> Bool {
+    store.unreadable.isEmpty || store.unreadable.isDisjoint(with: store.dots(under: key))
   }
 
   /// Undoes all writes that this replica has seen.
@@ -57,9 +67,14 @@ extension ORMap: CRDT, ByteCodable {
     // compacted here. Other values compact themselves at their next write.
     guard let last = CRDTWriter.Scope.current.writer.lastDot else { return }
     for (_, cell) in store.cells(at: store.cells.keys.filter(last.sharesRun)) {
-      if let value = (self[cell.key] as? any CRDT)?.compacted { self[cell.key] = value as? Value }
+      guard let key = cell.key, isReadable(key), let value = (self[key] as? any CRDT)?.compacted else { continue }
+      self[key] = value as? Value
     }
   }
+}
+
+extension ORMap: HasEntries {
+  var unreadableCount: Int { store.unreadable.count }
 }
 
 extension ORMap: CustomStringConvertible {

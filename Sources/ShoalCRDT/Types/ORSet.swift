@@ -36,6 +36,10 @@ extension ORSet: CRDT, ByteCodable {
   public mutating func compact() { store.compact() }
 }
 
+extension ORSet: HasEntries {
+  var unreadableCount: Int { store.unreadable.count }
+}
+
 extension ORSet: CustomStringConvertible {
   public var description: String { "\(elements)" }
 }

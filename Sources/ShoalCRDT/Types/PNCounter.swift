@@ -8,13 +8,14 @@ public struct PNCounter: Sendable {
 
   /// The sum of all changes that this replica knows. It wraps around on overflow. Takes time in proportion to the
   /// number of writers.
-  public var value: Int { store.cells.values.reduce(0) { $0 &+ $1.value } }
+  public var value: Int { store.cells.values.reduce(0) { $0 &+ ($1.value ?? 0) } }
 
   /// Adds an amount, which may be negative.
   public mutating func increment(by amount: Int = 1) {
     let dot = store.takeDot(compact: Self.compact)
     let former = store.cells(at: store.cells.keys.filter(dot.sharesRun))
-    store.write(former.reduce(amount) { $0 &+ $1.cell.value }, under: Nothing(), at: dot, replacing: former.map(\.dot))
+    store.write(
+      former.reduce(amount) { $0 &+ ($1.cell.value ?? 0) }, under: Nothing(), at: dot, replacing: former.map(\.dot))
   }
 
   /// Subtracts an amount. The counter can fall below zero.

@@ -57,7 +57,7 @@ package struct ClientEngine {
   package private(set) var isBetweenSearches = false
   private var roster = ClientMemberList()
   private var seeds: [SeedAddress] = []
-  private var resolving: [(id: ResolveID, seed: String)] = []
+  private var resolving: [(id: DNSLookupID, seed: String)] = []
   private var queue = DialQueue()
   /// The UID of the client's cluster, once a member has told it. Members of other clusters refuse the client then.
   private var cluster: ClusterUID?
@@ -73,8 +73,8 @@ package struct ClientEngine {
   private var homelessSince: Instant?
   private var backoff: Nanoseconds
   /// Request for the list of members that is not answered yet.
-  private var query: MemberListQuery?
-  private var pendingQuery: MemberListQuery?
+  private var query: MemberListPageRequest?
+  private var pendingQuery: MemberListPageRequest?
   /// Whether to bring the list of members up to date again, once the pending request is answered.
   private var isStale = false
 
@@ -116,7 +116,7 @@ package struct ClientEngine {
 
   /// Returns the request for the list of members that the driver must send now, and the member that gets it. Nil when
   /// there is none. Afterwards, the driver reports the answer with `answered`, or its absence with `unanswered`.
-  package mutating func takeQuery() -> (query: MemberListQuery, home: NodeID, patience: Nanoseconds)? {
+  package mutating func takeQuery() -> (query: MemberListPageRequest, home: NodeID, patience: Nanoseconds)? {
     guard let home, let pending = pendingQuery else { return nil }
     pendingQuery = nil
     return (pending, home, answerTimeout)
@@ -124,7 +124,7 @@ package struct ClientEngine {
 
   // MARK: Commands to the client
 
-  package mutating func start(seeds: [SeedAddress], now: Instant, into outbox: inout Outbox) {
+  package mutating func start(seeds: [SeedAddress], now: Instant, into outbox: inout NodeIOOutbox) {
     guard case .idle = phase else { return }
     phase = .searching
     self.seeds = seeds
@@ -132,9 +132,9 @@ package struct ClientEngine {
     search(now: now, into: &outbox)
   }
 
-  /// Connects to a member, in order to exchange messages with it. `Outbox.handovers` gets the connection, or its
+  /// Connects to a member, in order to exchange messages with it. `NodeIOOutbox.handovers` gets the connection, or its
   /// failure.
-  package mutating func openChannel(to peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func openChannel(to peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard phase != .stopped, let member = member(peer) else {
       outbox.handovers.append(.failed(peer))
       return
@@ -146,13 +146,13 @@ package struct ClientEngine {
   package mutating func refresh() {
     guard home != nil else { return }
     if query == nil {
-      ask(MemberListQuery(cursor: 0, fingerprint: 0, position: roster.position))
+      ask(MemberListPageRequest(cursor: 0, fingerprint: 0, position: roster.position))
     } else {
       isStale = true
     }
   }
 
-  package mutating func stop(into outbox: inout Outbox) {
+  package mutating func stop(into outbox: inout NodeIOOutbox) {
     phase = .stopped
     home = nil
     for stream in streams { outbox.streamActions.append(.close(stream.id)) }
@@ -172,7 +172,7 @@ package struct ClientEngine {
     timers.set(.homeless, at: now + clientTimeout)
   }
 
-  private mutating func search(now: Instant, into outbox: inout Outbox) {
+  private mutating func search(now: Instant, into outbox: inout NodeIOOutbox) {
     isBetweenSearches = false
     failures = []
     queue.removeAll()
@@ -180,7 +180,7 @@ package struct ClientEngine {
       switch seed {
       case .endpoint(let endpoint): seek(endpoint, named: seed.description, now: now, into: &outbox)
       case .host(let host, let port):
-        let id = ResolveID(nextResolve)
+        let id = DNSLookupID(nextResolve)
         nextResolve += 1
         resolving.append((id, seed.description))
         outbox.streamActions.append(.resolve(id, host: host, port: port))
@@ -193,7 +193,7 @@ package struct ClientEngine {
     endSearchIfOver(now: now)
   }
 
-  private mutating func seek(_ endpoint: Endpoint, named seed: String, now: Instant, into outbox: inout Outbox) {
+  private mutating func seek(_ endpoint: Endpoint, named seed: String, now: Instant, into outbox: inout NodeIOOutbox) {
     guard queue.insert(endpoint) else { return }
     let wasEmpty = queue.isEmpty
     if !queue.postpones(DialledSeed(address: seed, endpoint: endpoint), now: now) {
@@ -203,7 +203,7 @@ package struct ClientEngine {
   }
 
   /// Dials further addresses of a long list.
-  private mutating func dialBatch(now: Instant, into outbox: inout Outbox) {
+  private mutating func dialBatch(now: Instant, into outbox: inout NodeIOOutbox) {
     for seed in queue.nextBatch(thenAt: now + DialQueue.interval, random: &random) {
       dial(seed.endpoint, expected: .unknown, for: .home(seed: seed.address), now: now, into: &outbox)
     }
@@ -214,7 +214,9 @@ package struct ClientEngine {
   }
 
   /// Handles the result of looking up a seed's host name. Without endpoints, the look-up has failed.
-  package mutating func resolved(_ id: ResolveID, endpoints: [Endpoint], now: Instant, into outbox: inout Outbox) {
+  package mutating func resolved(
+    _ id: DNSLookupID, endpoints: [Endpoint], now: Instant, into outbox: inout NodeIOOutbox
+  ) {
     guard let position = resolving.firstIndex(where: { $0.id == id }) else { return }
     let seed = resolving.remove(at: position).seed
     guard phase != .stopped, home == nil else { return }
@@ -236,7 +238,7 @@ package struct ClientEngine {
     timers.set(.search, at: due)
   }
 
-  private mutating func note(_ failure: JoinFailure, into outbox: inout Outbox) {
+  private mutating func note(_ failure: JoinFailure, into outbox: inout NodeIOOutbox) {
     // Of a long list, only the first silent addresses are reported.
     if failures.count >= DialQueue.batch, case .stream(let cause) = failure.cause, cause.mayBeFirewall { return }
     failures.insert(failure, at: failures.count < DialQueue.batch ? failures.count : 0)
@@ -247,7 +249,7 @@ package struct ClientEngine {
   // MARK: Connections to members
 
   private mutating func dial(
-    _ endpoint: Endpoint, expected: NodeID, for purpose: Purpose, now: Instant, into outbox: inout Outbox
+    _ endpoint: Endpoint, expected: NodeID, for purpose: Purpose, now: Instant, into outbox: inout NodeIOOutbox
   ) {
     let id = StreamID(nextStream)
     nextStream += 2
@@ -257,7 +259,7 @@ package struct ClientEngine {
   }
 
   /// Handles a new connection to a member. `peer` has been authenticated.
-  package mutating func streamOpened(_ id: StreamID, peer: NodeID, into outbox: inout Outbox) {
+  package mutating func streamOpened(_ id: StreamID, peer: NodeID, into outbox: inout NodeIOOutbox) {
     guard let position = streams.firstIndex(where: { $0.id == id }) else { return }
     streams[position].peer = peer
     let start = outbox.bytes.count
@@ -267,7 +269,7 @@ package struct ClientEngine {
   }
 
   /// Handles a member's answer to this client's request for admission: the member lets the client in, or refuses it.
-  package mutating func streamReceived(_ id: StreamID, frame: RawSpan, now: Instant, into outbox: inout Outbox) {
+  package mutating func streamReceived(_ id: StreamID, frame: RawSpan, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let stream = streams.first(where: { $0.id == id }), let peer = stream.peer else { return }
     do throws(WireError) {
       var reader = ByteReader(frame)
@@ -291,7 +293,7 @@ package struct ClientEngine {
     }
   }
 
-  private mutating func admitted(_ stream: ClientStream, by peer: NodeID, into outbox: inout Outbox) {
+  private mutating func admitted(_ stream: ClientStream, by peer: NodeID, into outbox: inout NodeIOOutbox) {
     streams.removeAll { $0.id == stream.id }
     outbox.handovers.append(.opened(stream.id, peer))
     guard case .home = stream.purpose else { return }
@@ -301,12 +303,12 @@ package struct ClientEngine {
     for other in streams {
       if case .home = other.purpose { drop(other.id, into: &outbox) }
     }
-    ask(MemberListQuery(cursor: 0, fingerprint: 0))
+    ask(MemberListPageRequest(cursor: 0, fingerprint: 0))
   }
 
   /// Handles the end of a connection, or a failed dial.
   package mutating func streamClosed(
-    _ id: StreamID, failure: StreamFailure, now: Instant, into outbox: inout Outbox
+    _ id: StreamID, failure: StreamFailure, now: Instant, into outbox: inout NodeIOOutbox
   ) {
     guard let stream = streams.first(where: { $0.id == id }) else { return }
     streams.removeAll { $0.id == id }
@@ -314,7 +316,7 @@ package struct ClientEngine {
   }
 
   private mutating func ended(
-    _ stream: ClientStream, cause: JoinFailure.Cause, now: Instant, into outbox: inout Outbox
+    _ stream: ClientStream, cause: JoinFailure.Cause, now: Instant, into outbox: inout NodeIOOutbox
   ) {
     switch stream.purpose {
     case .channel(let peer):
@@ -333,25 +335,25 @@ package struct ClientEngine {
     }
   }
 
-  private mutating func drop(_ id: StreamID, into outbox: inout Outbox) {
+  private mutating func drop(_ id: StreamID, into outbox: inout NodeIOOutbox) {
     streams.removeAll { $0.id == id }
     outbox.streamActions.append(.close(id))
   }
 
   // MARK: Fetching the list of members
 
-  private mutating func ask(_ next: MemberListQuery) {
+  private mutating func ask(_ next: MemberListPageRequest) {
     query = next
     pendingQuery = next
   }
 
   /// Handles an answer with the list of members. Answers count only from `home`, the member that the client asks at
   /// present.
-  package mutating func answered(_ answer: RawSpan, from peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func answered(_ answer: RawSpan, from peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard phase != .stopped, peer == home, let query else { return }
     do throws(WireError) {
       switch try roster.take(answer, to: query, from: peer) {
-      case .more(let cursor): ask(MemberListQuery(cursor: cursor, fingerprint: 0))
+      case .more(let cursor): ask(MemberListPageRequest(cursor: cursor, fingerprint: 0))
       case .taken(let gone, let isLeaving, let isBehind):
         isStale = isStale || isBehind
         for id in gone where id != home { outbox.handovers.append(.gone(id)) }
@@ -372,7 +374,7 @@ package struct ClientEngine {
     backoff = retryInterval
     if isStale {
       isStale = false
-      ask(MemberListQuery(cursor: 0, fingerprint: 0, position: roster.position))
+      ask(MemberListPageRequest(cursor: 0, fingerprint: 0, position: roster.position))
       return
     }
     nextRefresh = now + refreshInterval
@@ -381,7 +383,7 @@ package struct ClientEngine {
 
   /// Handles a missing or malformed answer of `home`, the member that lists all members for the client. The client then
   /// looks for another member to do this.
-  package mutating func unanswered(by peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func unanswered(by peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard phase != .stopped, peer == home else { return }
     // This member is not in the client's list, so a later list could not show that it is gone. Report it now.
     if member(peer) == nil { outbox.handovers.append(.gone(peer)) }
@@ -397,7 +399,7 @@ package struct ClientEngine {
   // MARK: Handling timeouts
 
   /// Does all that is due at `now`, such as handling timeouts. A call that comes early or late does no harm.
-  package mutating func advance(to now: Instant, into outbox: inout Outbox) {
+  package mutating func advance(to now: Instant, into outbox: inout NodeIOOutbox) {
     while let timer = timers.popDue(at: now) {
       switch timer.kind {
       case .stream:
@@ -410,7 +412,7 @@ package struct ClientEngine {
       case .batch: if queue.due == timer.deadline { dialBatch(now: now, into: &outbox) }
       case .refresh:
         guard home != nil, query == nil, nextRefresh == timer.deadline else { continue }
-        ask(MemberListQuery(cursor: 0, fingerprint: roster.fingerprint, position: roster.position))
+        ask(MemberListPageRequest(cursor: 0, fingerprint: roster.fingerprint, position: roster.position))
       case .homeless:
         guard let since = homelessSince, since + clientTimeout <= now else { continue }
         for id in roster.removeAll() { outbox.handovers.append(.gone(id)) }

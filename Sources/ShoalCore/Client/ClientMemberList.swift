@@ -1,7 +1,7 @@
 /// List of the cluster's members that a client has got from one of them. A whole list arrives in pages, and then
 /// replaces the old one. From then on, only its changes arrive.
 ///
-/// An answer to a `MemberListQuery` begins with the fingerprint of the answering member's view (8 bytes). Unless nothing
+/// An answer to a `MemberListPageRequest` begins with the fingerprint of the answering member's view (8 bytes). Unless nothing
 /// has changed, a `page` frame or an `updates` frame follows.
 struct ClientMemberList {
   /// The living members, sorted by NodeID.
@@ -47,7 +47,7 @@ struct ClientMemberList {
       }
     }
 
-    private mutating func add(_ update: Update) throws(WireError) {
+    private mutating func add(_ update: MembershipUpdate) throws(WireError) {
       switch update {
       case .alive(let record): living.append(Member(record))
       case .suspect(let claim, _):
@@ -61,7 +61,8 @@ struct ClientMemberList {
   }
 
   /// Reads a member's answer to a query.
-  mutating func take(_ bytes: RawSpan, to query: MemberListQuery, from sender: NodeID) throws(WireError) -> Taken {
+  mutating func take(_ bytes: RawSpan, to query: MemberListPageRequest, from sender: NodeID) throws(WireError) -> Taken
+  {
     var reader = ByteReader(bytes)
     let fingerprint = try reader.readUInt64()
     guard !reader.isAtEnd else {

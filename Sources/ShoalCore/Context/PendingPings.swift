@@ -7,9 +7,9 @@ struct PendingPing {
     /// Checks whether the member whose name a newcomer wants is still alive.
     case nameHolder(StreamID)
     /// Checks whether an unknown process that other members report is alive.
-    case hearsay(Record)
+    case hearsay(MemberRecord)
     /// Checks whether a member that another member reports as dead is alive.
-    case accused(Update.Claim, Evidence)
+    case accused(MembershipUpdate.Claim, Evidence)
     /// Checks whether an older member with this member's name is alive. If so, this member leaves.
     case rival
     /// Asks a member of another region to ping a suspect of this region. An ack shows that the suspect is alive.
@@ -49,7 +49,7 @@ struct PendingPings {
 
   /// Removes and returns the ping that an ack answers. Nil when no ping to the ack's sender waits under this number.
   mutating func take(sequence: UInt32, from sender: NodeID) -> PendingPing? {
-    let base = Exchange.number(of: sequence)
+    let base = DatagramAttemptNumbering.number(of: sequence)
     guard let position = entries.firstIndex(where: { $0.sequence == base && $0.target == sender }) else { return nil }
     return entries.remove(at: position)
   }
@@ -71,7 +71,7 @@ struct PendingPings {
   mutating func removeAll() { entries.removeAll(keepingCapacity: true) }
 
   /// Returns the record of an unknown process that was pinged, which is needed to decrypt its answer.
-  func hearsayRecord(handle: UInt64) -> Record? {
+  func hearsayRecord(handle: UInt64) -> MemberRecord? {
     for entry in entries where entry.target.handle == handle {
       if case .hearsay(let record) = entry.purpose { return record }
     }

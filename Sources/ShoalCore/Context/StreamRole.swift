@@ -31,17 +31,17 @@ enum StreamRole {
   case dialingRepair(peer: NodeID)
   /// Both members exchange their member lists in pages. `pulled`: this member has all pages; `served`: the peer has.
   /// With `groups`, only these parts are sent, because the rest is equal.
-  case repairing(peer: NodeID, dialled: Bool, pulled: Bool, served: Bool, groups: GroupSet?)
+  case repairing(peer: NodeID, dialled: Bool, pulled: Bool, served: Bool, groups: DigestGroupBitmap?)
   /// This member has sent a digest of its member list. The peer answers which parts differ.
   case comparing(peer: NodeID)
   /// A TCP connection that probes whether a member is alive.
   case probing(sequence: UInt32)
   /// An inbound stream whose purpose is not known yet, because no frame has arrived on it.
   case accepted(peer: NodeID)
-  /// A process that asks this member for admission. `Admitter` knows how far the request has come.
+  /// A process that asks this member for admission. `JoinAcceptor` knows how far the request has come.
   case applying(peer: NodeID)
   /// A joiner that waits for the member list, which this member is still downloading itself.
-  case awaitingList(joiner: Record, admitter: NodeID, followsFeed: Bool)
+  case awaitingList(joiner: MemberRecord, admitter: NodeID, followsFeed: Bool)
   /// A connection is being made to a member from which this joiner downloads the member list.
   case dialingSource(peer: NodeID)
   /// A connection is being made to subscribe to a feed.
@@ -116,7 +116,7 @@ extension StreamRole {
 }
 
 /// Both addresses of a connection, as the kernel of this machine reports them.
-package struct StreamPath: Sendable, BitwiseCopyable {
+package struct StreamEndpoints: Sendable, BitwiseCopyable {
   package let remote: Endpoint
   package let local: Endpoint
 

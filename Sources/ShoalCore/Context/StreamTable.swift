@@ -4,7 +4,7 @@ struct StreamTable {
   /// The IDs of `entries`, which are searched without touching the roles.
   private var ids: [StreamID] = []
   /// The local and the remote address of each inbound stream, where they are known.
-  private var paths: [(id: StreamID, path: StreamPath)] = []
+  private var paths: [(id: StreamID, path: StreamEndpoints)] = []
   /// The streams of joins and repairs that have advanced.
   private var transfers: [(id: StreamID, hasAdvanced: Bool, extensions: Int)] = []
   private var nextDialled: UInt64 = 1
@@ -47,9 +47,9 @@ struct StreamTable {
     }
   }
 
-  mutating func note(_ path: StreamPath, of id: StreamID) { paths.append((id, path)) }
+  mutating func note(_ path: StreamEndpoints, of id: StreamID) { paths.append((id, path)) }
 
-  func path(of id: StreamID) -> StreamPath? { paths.first { $0.id == id }?.path }
+  func path(of id: StreamID) -> StreamEndpoints? { paths.first { $0.id == id }?.path }
 
   /// Notes that a join or a repair has advanced, as by a further page of a member list.
   mutating func noteProgress(on id: StreamID) {

@@ -2,12 +2,12 @@
 /// gossip.
 extension Dissemination {
   /// Queues an update about a member for gossip, and sets the gossip timer.
-  mutating func gossipPlainly(_ index: SlotIndex, in context: inout Context) {
+  mutating func gossipPlainly(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
     context.queueUpdate(index)
     armGossip(in: &context)
   }
 
-  mutating func armGossip(in context: inout Context) {
+  mutating func armGossip(in context: inout ProtocolEngineContext) {
     guard !isGossipArmed, context.settings.gossipFanout > 0 else { return }
     isGossipArmed = true
     context.timers.set(.gossip, at: context.now + context.random.jitter(context.settings.gossipInterval))
@@ -15,7 +15,7 @@ extension Dissemination {
 
   /// Sends queued updates to a few random members in gossip datagrams, and repeats this once per interval while there
   /// are any.
-  mutating func gossip(in context: inout Context) {
+  mutating func gossip(in context: inout ProtocolEngineContext) {
     isGossipArmed = false
     guard context.phase == .admitted || context.phase == .leaving, !context.queue.isEmpty else { return }
     gossipNow(fanout: context.settings.gossipFanout, in: &context)
@@ -25,7 +25,7 @@ extension Dissemination {
   }
 
   /// Tells as many members as possible that this one leaves, without waiting for the gossip interval.
-  mutating func sayFarewell(in context: inout Context) {
+  mutating func sayFarewell(in context: inout ProtocolEngineContext) {
     if context.isUsingTrees {
       flushBatch(in: &context)
     } else {
@@ -33,7 +33,7 @@ extension Dissemination {
     }
   }
 
-  mutating func gossipNow(fanout: Int, in context: inout Context) {
+  mutating func gossipNow(fanout: Int, in context: inout ProtocolEngineContext) {
     for _ in 0..<min(fanout, context.members.livingCount) {
       guard !context.queue.isEmpty, let receiver = context.members.randomLiving(&context.random) else { return }
       context.send(.gossip, sequence: 0, to: receiver)
@@ -42,7 +42,7 @@ extension Dissemination {
 
   /// Adds an update that began at this member to the next batch for all members. The batch is sent very soon, or a
   /// little later if this member gathers the updates of a busy cluster.
-  mutating func originate(_ change: MemberChange, in context: inout Context) {
+  mutating func originate(_ change: MemberChange, in context: inout ProtocolEngineContext) {
     guard !news.isFull else {
       gossipPlainly(change.index, in: &context)
       return
@@ -67,21 +67,22 @@ extension Dissemination {
   /// Puts an update into the next batch for all members, because another member has handed it over for this purpose.
   /// This member may know the update already. When the batch is full, the update is dropped, and spreads later by
   /// comparisons of member lists.
-  mutating func gather(_ field: borrowing ReceivedField, about subject: NodeID, in context: inout Context) {
+  mutating func gather(_ field: borrowing ReceivedField, about subject: NodeID, in context: inout ProtocolEngineContext)
+  {
     guard !news.isFull else { return }
     news.append(field, about: context.members.find(subject))
     armBatch(isRoot: true, in: &context)
   }
 
-  private mutating func armBatch(isRoot: Bool, in context: inout Context) {
-    let due = context.now + (isRoot ? UpdateAggregator.gatherTime : RangeTree.gatherTime)
+  private mutating func armBatch(isRoot: Bool, in context: inout ProtocolEngineContext) {
+    let due = context.now + (isRoot ? AggregatorAssignment.gatherTime : RingBroadcastTree.gatherTime)
     if let batchDue, batchDue <= due { return }
     batchDue = due
     context.timers.set(.news, at: due)
   }
 
   /// Sends the gathered updates: down a broadcast tree, or in a busy cluster to the member that gathers them for all.
-  mutating func flushBatch(in context: inout Context) {
+  mutating func flushBatch(in context: inout ProtocolEngineContext) {
     guard context.phase == .admitted || context.phase == .leaving else { return }
     if context.phase == .admitted, let batchDue, batchDue > context.now { return }
     batchDue = nil
@@ -98,7 +99,7 @@ extension Dissemination {
   }
 
   /// Moves the gathered records of living members to a feed if they are many, as when a network partition heals.
-  private mutating func feedGatheredRecords(in context: inout Context) {
+  private mutating func feedGatheredRecords(in context: inout ProtocolEngineContext) {
     guard isWorthFeed(news.bytes.count, in: context) else { return }
     var rest = news
     let records = rest.removeRecords(in: context.members.table)
@@ -109,7 +110,7 @@ extension Dissemination {
   }
 
   /// How many bytes of announcements can be sent by broadcast trees now.
-  mutating func announcementRoom(in context: inout Context) -> Int {
+  mutating func announcementRoom(in context: inout ProtocolEngineContext) -> Int {
     guard context.isUsingTrees else { return .max }
     return Int(treeAllowance.available(at: context.now)) * pieceBytes(in: context) * 3 / 4
   }
@@ -117,11 +118,11 @@ extension Dissemination {
   /// Announces newcomers to all members, before the newcomers learn of their admission. Sends the announcements at
   /// once, even in a busy cluster, where one member gathers other updates. If an announcement waited at that member,
   /// another newcomer could download a member list that lacks it, and then miss the announcement as well.
-  mutating func announce(in context: inout Context) {
+  mutating func announce(in context: inout ProtocolEngineContext) {
     for piece in announcements.take(pieceBytes: pieceBytes(in: context)) { sendToAll(piece, in: &context) }
   }
 
-  private mutating func sendToAll(_ piece: UpdateBatch.Piece, in context: inout Context) {
+  private mutating func sendToAll(_ piece: UpdateBatch.Piece, in context: inout ProtocolEngineContext) {
     if treeAllowance.take(at: context.now) {
       startTree(piece.news.rawSpan, in: &context)
     } else {
@@ -130,33 +131,34 @@ extension Dissemination {
   }
 
   /// How many bytes of updates fit in one datagram of a broadcast tree.
-  private func pieceBytes(in context: borrowing Context) -> Int {
-    context.settings.datagramBytes - 24 - (context.members.locations.zones.isEmpty ? 0 : TreeScope.fieldBytes)
+  private func pieceBytes(in context: borrowing ProtocolEngineContext) -> Int {
+    context.settings.datagramBytes - 24
+      - (context.members.locations.zones.isEmpty ? 0 : BroadcastTreeZoneRange.fieldBytes)
   }
 
   // MARK: The member that gathers updates in a busy cluster
 
   /// Whether updates are so frequent in the cluster that one member should gather them and send them in batches.
-  mutating func isBusy(in context: inout Context) -> Bool {
-    context.members.livingCount >= UpdateAggregator.membersFrom && updateRate.isBusy(at: context.now)
+  mutating func isBusy(in context: inout ProtocolEngineContext) -> Bool {
+    context.members.livingCount >= AggregatorAssignment.membersFrom && updateRate.isBusy(at: context.now)
   }
 
   /// The member that gathers updates for a busy cluster at present, one in each region. Searches all members once in
   /// ten seconds.
-  private mutating func currentRoot(in context: inout Context) -> SlotIndex? {
-    let epoch = UpdateAggregator.epoch(at: context.time)
+  private mutating func currentRoot(in context: inout ProtocolEngineContext) -> MemberSlotIndex? {
+    let epoch = AggregatorAssignment.epoch(at: context.time)
     if let root, root.epoch == epoch, context.members.find(root.id) == root.index,
       context.members.status(root.index) == .alive
     {
       return root.index
     }
-    var best: (weight: UInt64, index: SlotIndex)?
+    var best: (weight: UInt64, index: MemberSlotIndex)?
     for index in context.members.living
     where context.members.status(index) == .alive && context.farRegion(of: index) == nil {
-      let weight = UpdateAggregator.weight(of: context.members.id(index), epoch: epoch)
+      let weight = AggregatorAssignment.weight(of: context.members.id(index), epoch: epoch)
       if best.map({ weight > $0.weight }) ?? true { best = (weight, index) }
     }
-    root = best.map { UpdateAggregator(epoch: epoch, index: $0.index, id: context.members.id($0.index)) }
+    root = best.map { AggregatorAssignment(epoch: epoch, index: $0.index, id: context.members.id($0.index)) }
     return best?.index
   }
 }

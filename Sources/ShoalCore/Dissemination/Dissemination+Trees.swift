@@ -3,7 +3,7 @@ extension Dissemination {
   // MARK: Sending updates down a broadcast tree
 
   /// Sends updates to all members, by a new broadcast tree.
-  mutating func startTree(_ fields: RawSpan, in context: inout Context) {
+  mutating func startTree(_ fields: RawSpan, in context: inout ProtocolEngineContext) {
     let isByZones =
       context.members.locations.zones.count > 1 && context.members.locations.unawareCount == 0 && context.uses(.regions)
     startTree(fields, in: isByZones ? .everywhere : nil, in: &context)
@@ -11,7 +11,9 @@ extension Dissemination {
 
   /// Tells the members of some zones whether a region answers. Does nothing beside members that ignore locations: then
   /// each member finds out by its own probes.
-  mutating func tell(_ report: CutReport, to scope: TreeScope, in context: inout Context) {
+  mutating func tell(
+    _ report: RegionReachabilityReport, to scope: BroadcastTreeZoneRange, in context: inout ProtocolEngineContext
+  ) {
     guard context.phase == .admitted, context.members.locations.unawareCount == 0, treeAllowance.take(at: context.now)
     else { return }
     var fields: [UInt8] = []
@@ -19,16 +21,22 @@ extension Dissemination {
     startTree(fields.rawSpan, in: scope, in: &context)
   }
 
-  private mutating func startTree(_ fields: RawSpan, in scope: TreeScope?, in context: inout Context) {
+  private mutating func startTree(
+    _ fields: RawSpan, in scope: BroadcastTreeZoneRange?, in context: inout ProtocolEngineContext
+  ) {
     context.counters.treesStarted += 1
     let own = RingRange.position(of: context.members.me.id)
     let parcel = tree.hold(fields)
-    forward(parcel, to: scope == nil ? RingRange(from: own, to: own) : TreeScope.allMembers, of: scope, in: &context)
+    forward(
+      parcel, to: scope == nil ? RingRange(from: own, to: own) : BroadcastTreeZoneRange.allMembers, of: scope,
+      in: &context)
     tree.release(parcel)
   }
 
   /// Sends updates to the first receiver of a part of the tree, and waits for its acknowledgement.
-  mutating func begin(_ part: TreeForward, to head: SlotIndex, in context: inout Context) {
+  mutating func begin(
+    _ part: PendingBroadcastTreeSend, to head: MemberSlotIndex, in context: inout ProtocolEngineContext
+  ) {
     var forward = part
     let sequence = context.drawSequence()
     if !context.members.newcomers.contains(head, at: context.now) || tree.isFull {
@@ -39,15 +47,15 @@ extension Dissemination {
       // The receiver has just joined. It does not know this member yet and could not acknowledge, so send the updates
       // to it a moment later.
       tree.add(forward, sequence: sequence)
-      context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + RangeTree.newcomerDelay)
+      context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + RingBroadcastTree.newcomerDelay)
     }
   }
 
   /// Hands updates to the member that gathers them for a busy cluster.
-  mutating func handOver(_ fields: RawSpan, to root: SlotIndex, in context: inout Context) {
+  mutating func handOver(_ fields: RawSpan, to root: MemberSlotIndex, in context: inout ProtocolEngineContext) {
     let own = RingRange.position(of: context.members.me.id)
     let parcel = tree.hold(fields)
-    var forward = TreeForward(
+    var forward = PendingBroadcastTreeSend(
       head: context.members.id(root), range: RingRange(from: own, to: own), members: 1, parcel: parcel)
     forward.noteSend(at: context.now)
     let sequence = context.drawSequence()
@@ -57,7 +65,8 @@ extension Dissemination {
   }
 
   private mutating func send(
-    _ forward: TreeForward, sequence: UInt32, to head: SlotIndex, in context: inout Context
+    _ forward: PendingBroadcastTreeSend, sequence: UInt32, to head: MemberSlotIndex,
+    in context: inout ProtocolEngineContext
   ) {
     guard let endpoint = context.members.endpoint(head) else { return }
     let region = context.farRegion(of: head)
@@ -74,17 +83,19 @@ extension Dissemination {
     let patience = context.patience
     // If this process is delayed itself, wait long for acknowledgements, since it also reads them late. Otherwise limit
     // the wait, because one receiver that answers late says little about the others.
-    let longest = patience > 0 ? RangeTree.longestTimeout : RangeTree.longestTimelyTimeout
+    let longest = patience > 0 ? RingBroadcastTree.longestTimeout : RingBroadcastTree.longestTimelyTimeout
     let usual = forwardRoundTrip.isSampled ? forwardRoundTrip.timeout(ceiling: longest) : 0
-    let timeout = max(RangeTree.shortestTimeout, context.roundTripTimeout(to: region), usual)
-    let wait = RangeTree.wait(afterSends: forward.sends, timeout: timeout)
+    let timeout = max(RingBroadcastTree.shortestTimeout, context.roundTripTimeout(to: region), usual)
+    let wait = RingBroadcastTree.wait(afterSends: forward.sends, timeout: timeout)
     context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + wait + patience)
   }
 
   /// How many copies of a datagram go to the next member of a broadcast tree. Each loss delays a whole branch by a
   /// timeout. So a member sends two copies where timeouts are long and datagrams get lost, as QUIC does after a timeout
   /// (RFC 9002 §6.2.4). A delayed process sends one, since more datagrams would add to the overload.
-  private func copies(of forward: TreeForward, to region: UInt32?, in context: borrowing Context) -> Int {
+  private func copies(
+    of forward: PendingBroadcastTreeSend, to region: UInt32?, in context: borrowing ProtocolEngineContext
+  ) -> Int {
     let roundTrip = context.roundTrip(to: region)
     guard roundTrip.isSlow, context.patience == 0 else { return 1 }
     return forward.sends > 1 || roundTrip.isLossy(at: context.now) ? 2 : 1
@@ -94,11 +105,11 @@ extension Dissemination {
 
   /// Resends updates that were not acknowledged: once to the same member, then to other members in its part of the
   /// ring. If this process is delayed, it resends them only to the first member, as long as that one is alive.
-  mutating func forwardExpired(_ sequence: UInt32, in context: inout Context) {
+  mutating func forwardExpired(_ sequence: UInt32, in context: inout ProtocolEngineContext) {
     guard context.phase == .admitted || context.phase == .leaving, var forward = tree[sequence] else { return }
-    if forward.range.isWhole, forward.sends >= UpdateAggregator.handoverLimit {
+    if forward.range.isWhole, forward.sends >= AggregatorAssignment.handoverLimit {
       guard treeAllowance.take(at: context.now) else {
-        context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + RangeTree.treeInterval)
+        context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + RingBroadcastTree.treeInterval)
         return
       }
       let news = tree.parcels[forward.parcel]
@@ -110,7 +121,7 @@ extension Dissemination {
     // If this process is delayed, the receiver is probably delayed as well. So keep the receiver, because another one
     // would forward the updates to the same members a second time.
     let isGone = head.map { !context.members.status($0).isLiving } ?? true
-    let isSilent = forward.sends >= RangeTree.sendsToOneHead && context.patience == 0
+    let isSilent = forward.sends >= RingBroadcastTree.sendsToOneHead && context.patience == 0
     if !forward.isLeaf, isGone || isSilent { head = nextHead(for: forward, in: &context) ?? head }
     let isRepeated = forward.sends > 0
     guard let head, context.members.status(head).isLiving,
@@ -128,9 +139,11 @@ extension Dissemination {
     send(forward, sequence: sequence, to: head, in: &context)
   }
 
-  private func sendLimit(of forward: TreeForward, to head: SlotIndex, in context: borrowing Context) -> Int {
-    guard forward.isLeaf else { return RangeTree.sendLimit }
-    return context.members.status(head) == .alive ? RangeTree.leafSendLimit : RangeTree.suspectSendLimit
+  private func sendLimit(
+    of forward: PendingBroadcastTreeSend, to head: MemberSlotIndex, in context: borrowing ProtocolEngineContext
+  ) -> Int {
+    guard forward.isLeaf else { return RingBroadcastTree.sendLimit }
+    return context.members.status(head) == .alive ? RingBroadcastTree.leafSendLimit : RingBroadcastTree.suspectSendLimit
   }
 
   // MARK: Receiving updates from a broadcast tree
@@ -138,13 +151,15 @@ extension Dissemination {
   /// Handles acks, and updates of broadcast trees that were received before and only need another ack. Returns true
   /// when the datagram must be processed further.
   mutating func isFresh(
-    _ header: DatagramHeader, from sender: NodeID, in context: inout Context
+    _ header: DatagramHeader, from sender: NodeID, in context: inout ProtocolEngineContext
   ) -> Bool {
     guard header.type == .tree else {
       acknowledged(header.sequence, from: context.farRegion(of: sender), in: &context)
       return false
     }
-    guard answersFor(header, in: context), !tree.note(Exchange.number(of: header.sequence), from: sender) else {
+    guard answersFor(header, in: context),
+      !tree.note(DatagramAttemptNumbering.number(of: header.sequence), from: sender)
+    else {
       return true
     }
     acknowledge(header.sequence, to: sender, in: &context)
@@ -152,8 +167,9 @@ extension Dissemination {
   }
 
   /// Ends the repeats of updates to a part of a broadcast tree, because a member there has acknowledged them.
-  private mutating func acknowledged(_ sequence: UInt32, from region: UInt32?, in context: inout Context) {
-    let exchange = Exchange.number(of: sequence)
+  private mutating func acknowledged(_ sequence: UInt32, from region: UInt32?, in context: inout ProtocolEngineContext)
+  {
+    let exchange = DatagramAttemptNumbering.number(of: sequence)
     guard let forward = tree[exchange], forward.sends > 0 else { return }
     repeatBudget.earn()
     if sequence != exchange { context.noteLoss(to: region) }
@@ -173,15 +189,15 @@ extension Dissemination {
   /// updates already, that other member is forwarding them and only answers late. Then this member does not forward
   /// them a second time.
   mutating func passOn(
-    _ fields: RawSpan, header: DatagramHeader, from sender: NodeID, in context: inout Context
+    _ fields: RawSpan, header: DatagramHeader, from sender: NodeID, in context: inout ProtocolEngineContext
   ) {
     guard answersFor(header, in: context) else { return }
     acknowledge(header.sequence, to: sender, in: &context)
     guard !header.range.isWhole else { return }
-    let scope = TreeScope(beginning: fields)
-    let updates = fields.extracting((scope == nil ? 0 : TreeScope.fieldBytes)...)
+    let scope = BroadcastTreeZoneRange(beginning: fields)
+    let updates = fields.extracting((scope == nil ? 0 : BroadcastTreeZoneRange.fieldBytes)...)
     let isUpdate = tree.noteUpdate(updates, at: context.now)
-    let isReplacement = Int(Exchange.attempt(of: header.sequence)) >= RangeTree.sendsToOneHead
+    let isReplacement = Int(DatagramAttemptNumbering.attempt(of: header.sequence)) >= RingBroadcastTree.sendsToOneHead
     // A member that has just moved may get updates for its former zone. It forwards them once only, so that they cannot
     // circle among such members.
     let isStray = scope?.contains(context.members.myLocation) == false
@@ -193,11 +209,11 @@ extension Dissemination {
 
   /// Whether this member may acknowledge updates that it should forward. A newcomer without the member list cannot
   /// forward them, so the sender must try another member.
-  private func answersFor(_ header: DatagramHeader, in context: borrowing Context) -> Bool {
+  private func answersFor(_ header: DatagramHeader, in context: borrowing ProtocolEngineContext) -> Bool {
     header.members <= 1 || !context.isDownloading
   }
 
-  private mutating func acknowledge(_ sequence: UInt32, to sender: NodeID, in context: inout Context) {
+  private mutating func acknowledge(_ sequence: UInt32, to sender: NodeID, in context: inout ProtocolEngineContext) {
     guard let index = context.members.find(sender), let endpoint = context.members.endpoint(index) else {
       context.counters.rejectedUnknownSender += 1
       return

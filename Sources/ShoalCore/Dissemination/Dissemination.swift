@@ -4,11 +4,11 @@
 /// ```
 /// arose here ──▶ gathered for half a millisecond ──▶ a tree of its own
 ///                               in a busy cluster ──▶ handed to one member, which sends much in one tree
-/// many records at once ──▶ a `Feed` over TCP
+/// many records at once ──▶ a `BulkMemberRecordStream` over TCP
 /// came by tree ──▶ passed on to this member's part     came otherwise ──▶ piggybacked on pings and acks
 /// ```
 struct Dissemination {
-  var tree = TreeTable()
+  var tree = BroadcastTreeAckTable()
   /// Membership updates that wait until this member starts its next broadcast tree.
   var news = UpdateBatch()
   var batchDue: Instant?
@@ -16,27 +16,27 @@ struct Dissemination {
   var hasClaim = false
   /// Newcomers that this member has admitted, and will announce to the cluster together.
   var announcements = UpdateBatch()
-  var feed = Feed()
+  var feed = BulkMemberRecordStream()
   var isGossipArmed = false
 
   var updateRate = UpdateRate()
   var repeatBudget = RetransmitBudget()
   /// Limits how many broadcast trees this member starts.
-  var treeAllowance = TokenBucket(perSecond: RangeTree.treesPerSecond, burst: RangeTree.treeBurst)
+  var treeAllowance = TokenBucket(perSecond: RingBroadcastTree.treesPerSecond, burst: RingBroadcastTree.treeBurst)
   /// The member that gathers all updates of a busy cluster at present.
-  var root: UpdateAggregator?
+  var root: AggregatorAssignment?
   /// The usual time until updates of broadcast trees are acknowledged. Acknowledgements that arrive after the updates
   /// were sent again count as well.
   var forwardRoundTrip = RoundTripEstimate()
 
   mutating func stop() {
     tree.removeAll()
-    feed = Feed()
+    feed = BulkMemberRecordStream()
   }
 
   /// Passes a change of the member list on to other members, if needed. Changes that came by a broadcast tree spread
   /// without help; changes that begin at this member need a new tree.
-  mutating func follow(_ change: MemberChange, in context: inout Context) {
+  mutating func follow(_ change: MemberChange, in context: inout ProtocolEngineContext) {
     let index = change.index
     if change.kind == .joined, change.origin.source == .admission || change.origin.source == .tree { feed.close() }
     if change.kind == .left {
@@ -69,7 +69,7 @@ struct Dissemination {
 
   /// Whether this member has declared a death because of another member's accusation. That accuser declares it too, and
   /// tells all members.
-  private func isVerdictOfOthers(_ index: SlotIndex, in context: borrowing Context) -> Bool {
+  private func isVerdictOfOthers(_ index: MemberSlotIndex, in context: borrowing ProtocolEngineContext) -> Bool {
     context.members.status(index) == .dead && context.members.evidence(index)?.accuser != context.members.me.id
   }
 }

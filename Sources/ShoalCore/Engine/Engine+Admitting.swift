@@ -54,7 +54,7 @@ extension Engine {
     dissemination.announce(in: &context)
   }
 
-  private mutating func admit(_ grant: Admitter.Grant, isFed: Bool) {
+  private mutating func admit(_ grant: JoinAcceptor.Grant, isFed: Bool) {
     let (id, wanted) = (grant.applicant.stream, grant.applicant.record)
     guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return }
     for former in grant.applicant.predecessors { bury(former, replacedBy: wanted) }
@@ -81,7 +81,7 @@ extension Engine {
   }
 
   /// Declares the former member at a newcomer's address dead. A member of the newcomer's name is superseded instead.
-  private mutating func bury(_ id: NodeID, replacedBy newcomer: Record) {
+  private mutating func bury(_ id: NodeID, replacedBy newcomer: MemberRecord) {
     guard let former = context.members.find(id), context.members.status(former).isLiving,
       context.members.endpoint(former) == newcomer.endpoint, !context.members.record(former).hasName(of: newcomer)
     else { return }

@@ -3,7 +3,7 @@
 extension Engine {
   /// Starts to connect to a member for application messages. Later, `outbox.handovers` reports the connection, or a
   /// failure.
-  package mutating func openChannel(to peer: NodeID, now: Now, into outbox: inout Outbox) {
+  package mutating func openChannel(to peer: NodeID, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     guard context.streams.channelDial(to: peer) == nil else { return }
@@ -60,7 +60,7 @@ extension Engine {
 
   // MARK: Connections through helpers
 
-  package mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox) {
+  package mutating func perform(_ request: RouteRequest, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     switch request {
@@ -80,8 +80,9 @@ extension Engine {
 
   /// Takes a connection that a helper relays, after its origin has proved its identity through it. Where identities are
   /// required, a helper's word about the origin is not enough.
-  package mutating func relayProved(_ id: StreamID, origin: NodeID, hello: [UInt8], now: Now, into outbox: inout Outbox)
-  {
+  package mutating func relayProved(
+    _ id: StreamID, origin: NodeID, hello: [UInt8], now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+  ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     guard case .accepted(let helper) = context.streams[id], isLivingPeer(helper) else { return context.drop(id) }

@@ -68,7 +68,7 @@ extension Engine {
 
   /// Answers a client's query: with the changes since its copy of the list, or else with one page of the living
   /// members. The answer is the fingerprint of the list alone if the copy is up to date.
-  package func memberListPage(for query: MemberListQuery) -> [UInt8] {
+  package func memberListPage(for query: MemberListPageRequest) -> [UInt8] {
     var bytes: [UInt8] = []
     bytes.write(context.members.fingerprint)
     if query.cursor == 0 {

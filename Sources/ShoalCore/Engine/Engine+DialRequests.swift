@@ -26,7 +26,7 @@ extension Engine {
 
   /// Connects to a member at its request, because that member could not connect to this one. Requests over the limit
   /// are ignored.
-  mutating func dialRequested(_ request: UInt32, by index: SlotIndex) {
+  mutating func dialRequested(_ request: UInt32, by index: MemberSlotIndex) {
     let peer = context.members.id(index)
     guard context.phase == .admitted, context.members.status(index).isLiving,
       let endpoint = context.members.endpoint(index),

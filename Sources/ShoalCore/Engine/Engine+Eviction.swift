@@ -22,7 +22,7 @@ extension Engine {
 
   /// Tells `teller` that a member was evicted, because `teller` has reported that member as living. This member
   /// remembers evicted members for longer than their tombstones.
-  mutating func answerEvicted(_ offered: Record, told teller: NodeID) {
+  mutating func answerEvicted(_ offered: MemberRecord, told teller: NodeID) {
     let endpoint =
       teller == offered.id ? offered.endpoint : context.members.find(teller).flatMap { context.members.endpoint($0) }
     guard teller != .unknown, let endpoint, allowances.evictionAnswers.take(at: context.now) else { return }
@@ -34,7 +34,7 @@ extension Engine {
   }
 
   static func writeEviction(of id: NodeID, _ incarnation: UInt64, to bytes: inout [UInt8]) {
-    Update.left(Update.Claim(id: id, incarnation: incarnation), .evicted).write(to: &bytes)
+    MembershipUpdate.left(MembershipUpdate.Claim(id: id, incarnation: incarnation), .evicted).write(to: &bytes)
   }
 
   /// How many times per second this member corrects others that report an evicted member as living. Further reports get

@@ -2,7 +2,7 @@
 extension Engine {
   /// Handles a subscription. A joiner's request for the list waits while this member downloads the list itself.
   mutating func subscribed(
-    _ wanted: Subscription, on id: StreamID, peer: NodeID, reader: inout ByteReader
+    _ wanted: MemberFeedSubscribeFrame, on id: StreamID, peer: NodeID, reader: inout ByteReader
   ) throws(WireError) {
     guard context.isTalking || context.phase == .joining else { return context.drop(id) }
     guard wanted.contains(.list) else {

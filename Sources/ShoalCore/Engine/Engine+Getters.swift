@@ -4,7 +4,7 @@ extension Engine {
   package var isIsolated: Bool { context.isIsolated }
   /// When the driver must call `advance(to:)` next; nil when no timer is set.
   package var nextDeadline: Instant? { context.timers.nextDeadline }
-  package var counters: Counters { context.counters }
+  package var counters: ProtocolEngineCounters { context.counters }
   package var fingerprint: UInt64 { context.members.fingerprint }
   package var livingCount: Int { context.members.livingCount }
   /// The memory of the member table in bytes. The members' records are not counted, because several engines in one
@@ -62,15 +62,15 @@ extension Engine {
 
   /// Visits every known member, dead and left ones included. O(N); not for hot paths.
   package func forEachMember(_ body: (Member) -> Void) {
-    for position in 0..<context.members.table.slotCount where context.members.isOccupied(SlotIndex(position)) {
-      body(context.members.member(SlotIndex(position)))
+    for position in 0..<context.members.table.slotCount where context.members.isOccupied(MemberSlotIndex(position)) {
+      body(context.members.member(MemberSlotIndex(position)))
     }
   }
 
   /// The NodeIDs of all members, living or not, in no particular order. O(members).
   package var knownIDs: [NodeID] {
     (0..<context.members.table.slotCount).compactMap {
-      context.members.isOccupied(SlotIndex($0)) ? context.members.id(SlotIndex($0)) : nil
+      context.members.isOccupied(MemberSlotIndex($0)) ? context.members.id(MemberSlotIndex($0)) : nil
     }
   }
 
@@ -115,7 +115,7 @@ extension Engine {
   package var suspectsRevision: UInt64 { detector.suspicions.revision + detector.cuts.revision }
 
   /// The other regions that have not answered this member's probes.
-  package var regionCuts: [RegionCut] {
+  package var regionCuts: [UnreachableRegion] {
     detector.cuts.entries.filter(\.isConfirmed).map { detector.summary(of: $0, in: context) }.filter {
       $0.memberCount > 0
     }
@@ -160,34 +160,34 @@ extension Engine {
       connectsItselfSince: reversals[id]?.since)
   }
 
-  private func cut(of index: SlotIndex) -> RegionCut? {
+  private func cut(of index: MemberSlotIndex) -> UnreachableRegion? {
     guard let region = context.farRegion(of: index) else { return nil }
     if context.members.status(index).isLiving {
       return detector.cuts[region].map { detector.summary(of: $0, in: context) }
     }
     guard context.members.status(index) == .dead, context.members.evidence(index)?.paths.contains(.regionLost) == true
     else { return nil }
-    return RegionCut(
+    return UnreachableRegion(
       ours: myself.region, theirs: context.members.member(index).region, memberCount: 1, isBypassed: false)
   }
 
   /// Returns the data needed to decrypt datagrams from the sender with this handle, a part of its NodeID. Nil for
   /// unknown senders.
-  package func peer(handle: UInt64) -> Peer? {
+  package func peer(handle: UInt64) -> DatagramSenderInfo? {
     if let index = context.members.table.find(handle: handle) {
-      return Peer(
+      return DatagramSenderInfo(
         id: context.members.id(index), salt: context.members.table.salt(index),
         isLiving: context.members.status(index).isLiving,
         isNeverForgotten: context.members.record(index).seniority > context.members.table.highestReapedSeniority)
     }
-    if let record = introducedRecord(handle: handle) { return Peer(introduced: record) }
+    if let record = introducedRecord(handle: handle) { return DatagramSenderInfo(introduced: record) }
     return context.pings.hearsayRecord(handle: handle).map {
-      Peer(id: $0.id, salt: $0.salt, isLiving: true, isNeverForgotten: false)
+      DatagramSenderInfo(id: $0.id, salt: $0.salt, isLiving: true, isNeverForgotten: false)
     }
   }
 
   /// Returns the record of a process with which this one exchanges datagrams, by the first half of its NodeID.
-  package func record(handle: UInt64) -> Record? {
+  package func record(handle: UInt64) -> MemberRecord? {
     if let index = context.members.table.find(handle: handle) { return context.members.record(index) }
     return introducedRecord(handle: handle) ?? context.pings.hearsayRecord(handle: handle)
   }
@@ -196,10 +196,10 @@ extension Engine {
   package var forgottenDeadCount: Int { context.members.forgottenDead.count }
 
   /// The records of all living members.
-  package var livingRecords: [Record] { context.members.living.map { context.members.record($0) } }
+  package var livingRecords: [MemberRecord] { context.members.living.map { context.members.record($0) } }
 
   /// Returns the record of the other side of an admission in progress.
-  private func introducedRecord(handle: UInt64) -> Record? {
+  private func introducedRecord(handle: UInt64) -> MemberRecord? {
     if let applicant = admitter.applicant(handle: handle) { return applicant.record }
     guard context.phase == .joining, let checker = joiner.checker, checker.id.handle == handle else { return nil }
     return checker
@@ -267,8 +267,8 @@ extension Engine {
   package var clusterUID: ClusterUID? { context.cluster.uid }
 
   /// The processes of other clusters that this one has met lately.
-  package func foreignContacts(at now: Instant) -> [ForeignContact] {
-    context.cluster.contacts.filter { now.since($0.time) < ClusterGuard.memory }
+  package func foreignContacts(at now: Instant) -> [ForeignClusterContact] {
+    context.cluster.contacts.filter { now.since($0.time) < ClusterUIDGuard.memory }
   }
 
   /// The dead member without which the cluster cannot get its first voters.

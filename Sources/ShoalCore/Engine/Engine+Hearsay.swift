@@ -6,7 +6,7 @@
 extension Engine {
   /// Pings an unknown process that others report, up to three times. One ping may not be enough: if both sides have
   /// forgotten each other, the protection against replays drops the first ping and the first ack.
-  mutating func verify(_ record: Record) {
+  mutating func verify(_ record: MemberRecord) {
     guard !context.pings.isFull, !context.pings.isVerifying(record.id),
       let sequence = context.expectAck(
         record.id, for: .hearsay(record), timeout: context.settings.probeTimeout, retries: 2)
@@ -18,7 +18,7 @@ extension Engine {
   /// stays silent, the death is confirmed. When too many other pings wait for acks, nothing is sent until the next
   /// comparison of member lists.
   mutating func askAccused(
-    _ index: SlotIndex, claim: Update.Claim, evidence: Evidence
+    _ index: MemberSlotIndex, claim: MembershipUpdate.Claim, evidence: Evidence
   ) {
     guard !context.pings.isFull, !context.pings.isAsking(claim.id),
       let sequence = context.expectAck(
@@ -32,17 +32,17 @@ extension Engine {
   private static var accusedRetries: Int { 4 }
 
   mutating func tellAccused(
-    _ index: SlotIndex, claim: Update.Claim, evidence: Evidence, sequence: UInt32
+    _ index: MemberSlotIndex, claim: MembershipUpdate.Claim, evidence: Evidence, sequence: UInt32
   ) {
     guard let endpoint = context.members.endpoint(index) else { return }
     let start = context.beginDatagram(.ping, sequence: sequence)
-    context.outbox.bytes.writeField(FieldTag.update) { Update.dead(claim, evidence).write(to: &$0) }
+    context.outbox.bytes.writeField(FieldTag.update) { MembershipUpdate.dead(claim, evidence).write(to: &$0) }
     context.members.writeMyself(to: &context.outbox.bytes)
     context.endDatagram(from: start, receiver: claim.id, endpoint: endpoint)
   }
 
   /// Accepts a reported death, because the accused member has not answered this member's pings.
-  mutating func accusedSilent(_ claim: Update.Claim, evidence: Evidence) {
+  mutating func accusedSilent(_ claim: MembershipUpdate.Claim, evidence: Evidence) {
     _ = merge(.dead(claim, evidence), from: UpdateOrigin(source: .piggyback))
   }
 }

@@ -2,7 +2,9 @@
 extension Engine {
   /// Takes the result of looking up the host name of a seed. If `endpoints` is nil, the look-up has failed, and a later
   /// one may still find the seed.
-  package mutating func resolved(_ id: ResolveID, endpoints: [Endpoint]?, now: Now, into outbox: inout Outbox) {
+  package mutating func resolved(
+    _ id: DNSLookupID, endpoints: [Endpoint]?, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+  ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     if seeds.resolved(id, endpoints: endpoints, in: &context) { foundCluster() }
@@ -31,7 +33,7 @@ extension Engine {
   {
     guard case .alive(let granted)? = try reader.nextUpdate(), granted.id == context.members.me.id,
       granted.incarnation == context.members.me.incarnation, granted.seniority > 0,
-      IncrementLimit.isAcceptable(from: 0, to: granted.seniority), granted.name == context.members.me.name
+      IncarnationJumpLimit.isAcceptable(from: 0, to: granted.seniority), granted.name == context.members.me.name
     else { throw .malformed }
     guard context.phase == .joining else { return context.drop(id) }
     guard !context.cluster.isForeign(granted.cluster) else { throw .malformed }
@@ -101,7 +103,7 @@ extension Engine {
     joiner.awaitList(in: &context)
     if let patience = context.settings.foundsAloneAfter { joiner.giveUp(after: patience, in: &context) }
     serveWaitingJoiners()
-    seeds.watch.hurry(for: SeedWatch.departureTime, now: context.now)
+    seeds.watch.hurry(for: SeedRedialTracker.departureTime, now: context.now)
     _ = seeds.search(in: &context)
   }
 

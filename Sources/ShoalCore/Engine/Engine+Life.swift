@@ -1,7 +1,7 @@
 /// How this member enters the cluster, leaves it, and stops.
 extension Engine {
   /// Enters this process in its own member table. From then on it probes other members and is probed.
-  mutating func enter(as granted: Record) {
+  mutating func enter(as granted: MemberRecord) {
     let index = context.members.enter(as: granted, now: context.time)
     detector.noteRingChange(index, in: &context)
     begin(at: index)
@@ -9,7 +9,7 @@ extension Engine {
 
   /// Starts the failure detector and the other parts of the engine for this member, whose slot in the member table is
   /// `index`.
-  mutating func begin(at index: SlotIndex) {
+  mutating func begin(at index: MemberSlotIndex) {
     context.phase = .admitted
     context.outbox.events.append(.joined(context.members.member(index)))
     metadata.begin(at: index, in: &context)
@@ -77,13 +77,13 @@ extension Engine {
     detector.stop()
     dissemination.stop()
     metadata.stop()
-    admitter = Admitter()
+    admitter = JoinAcceptor()
     channelRelay.stop(in: &context)
     context.changes = Fifo()
     context.pings.removeAll()
     context.timers.removeAll()
     context.queue.removeAll()
-    context.tunnels = Tunnels()
+    context.tunnels = UDPOverTCPTunnels()
     for id in context.streams.removeAll() { context.outbox.streamActions.append(.close(id)) }
     context.outbox.events.append(.stopped(reason))
   }

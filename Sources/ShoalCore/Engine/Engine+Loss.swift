@@ -1,4 +1,4 @@
-/// Drains this member while it loses most of its packets, or has lost TCP; see `PacketLossDetector` and `StreamWatch`.
+/// Drains this member while it loses most of its packets, or has lost TCP; see `PacketLossDetector` and `TCPOutageDetector`.
 extension Engine {
   /// The flags of about this many members show whether the loss is widespread.
   private static let lossSample = 512

@@ -12,7 +12,7 @@ extension Engine {
   ///
   /// - Parameter timeout: the wait after which the answer counts as lost. A stall of this process extends it.
   package mutating func measure(
-    _ peer: NodeID, token: UInt64, timeout: Nanoseconds, now: Now, into outbox: inout Outbox
+    _ peer: NodeID, token: UInt64, timeout: Nanoseconds, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }

@@ -37,7 +37,7 @@ extension Engine {
 
   /// Merges a newer version of a record, sent as its differences from the older one. If this member does not know the
   /// older version, the update is skipped.
-  mutating func merge(_ change: borrowing RecordChange, from origin: UpdateOrigin) throws(WireError) {
+  mutating func merge(_ change: borrowing MemberRecordDelta, from origin: UpdateOrigin) throws(WireError) {
     guard change.claim.id != context.members.me.id, let index = context.members.find(change.claim.id) else { return }
     let older = context.members.record(index)
     guard change.claim.incarnation > older.incarnation else {
@@ -52,13 +52,13 @@ extension Engine {
       if let interner = context.interner {
         try interner.record(change.claim, body: body.rawSpan)
       } else {
-        try Record(id: change.claim.id, incarnation: change.claim.incarnation, body: body.rawSpan)
+        try MemberRecord(id: change.claim.id, incarnation: change.claim.incarnation, body: body.rawSpan)
       }
     _ = merge(.alive(newer), from: origin)
   }
 
   /// Merges one update into the member list, and passes the change to all parts of the engine.
-  mutating func merge(_ update: Update, from origin: UpdateOrigin) -> Bool {
+  mutating func merge(_ update: MembershipUpdate, from origin: UpdateOrigin) -> Bool {
     defer { followChanges() }
     switch update {
     case .alive(let offered): return mergeRecord(offered, from: origin)
@@ -110,12 +110,12 @@ extension Engine {
 
   // MARK: Records of living members
 
-  private mutating func mergeRecord(_ offered: Record, from origin: UpdateOrigin) -> Bool {
+  private mutating func mergeRecord(_ offered: MemberRecord, from origin: UpdateOrigin) -> Bool {
     guard offered.id != context.members.me.id else {
       if offered.incarnation > context.members.me.incarnation { refute(accused: offered.incarnation) }
       return false
     }
-    guard IncrementLimit.isAcceptable(from: context.members.table.highestSeniority, to: offered.seniority),
+    guard IncarnationJumpLimit.isAcceptable(from: context.members.table.highestSeniority, to: offered.seniority),
       offered.seniority > 0
     else {
       context.counters.rejectedJump += 1
@@ -134,7 +134,7 @@ extension Engine {
       mergeNewcomer(offered, from: origin)
       return false
     }
-    guard IncrementLimit.isAcceptable(from: context.members.incarnation(index), to: offered.incarnation) else {
+    guard IncarnationJumpLimit.isAcceptable(from: context.members.incarnation(index), to: offered.incarnation) else {
       context.counters.rejectedJump += 1
       return false
     }
@@ -150,7 +150,7 @@ extension Engine {
   }
 
   /// Whether a record names another cluster. If this member counts that process as living, it declares it dead.
-  private mutating func rejectsForeign(_ offered: Record) -> Bool {
+  private mutating func rejectsForeign(_ offered: MemberRecord) -> Bool {
     guard context.cluster.uid != nil,
       context.reportsForeign(offered.cluster ?? offered.reign?.seats?.cluster, at: offered.endpoint)
     else { return false }
@@ -165,7 +165,8 @@ extension Engine {
   /// Handles a record that does not change its member's status, because its incarnation is too low. The record may
   /// still be new here, if this member knew its incarnation only from an accusation. A record that contradicts the
   /// stored one is counted.
-  private mutating func mergeOlderRecord(_ offered: Record, at index: SlotIndex, from origin: UpdateOrigin) {
+  private mutating func mergeOlderRecord(_ offered: MemberRecord, at index: MemberSlotIndex, from origin: UpdateOrigin)
+  {
     let known = context.members.record(index)
     if offered.incarnation > known.incarnation, offered.incarnation == context.members.incarnation(index),
       context.members.status(index).isLiving
@@ -176,9 +177,9 @@ extension Engine {
     }
   }
 
-  private mutating func mergeNewcomer(_ offered: Record, from origin: UpdateOrigin) {
+  private mutating func mergeNewcomer(_ offered: MemberRecord, from origin: UpdateOrigin) {
     guard context.sharesElection(with: offered) else { return }
-    guard IncrementLimit.isAcceptable(from: 0, to: offered.incarnation) else {
+    guard IncarnationJumpLimit.isAcceptable(from: 0, to: offered.incarnation) else {
       context.counters.rejectedJump += 1
       return
     }
@@ -201,11 +202,11 @@ extension Engine {
   // MARK: Accusations, deaths and departures
 
   private mutating func mergeAccusation(
-    _ claim: Update.Claim, status: MemberStatus, evidence: Evidence, from origin: UpdateOrigin
+    _ claim: MembershipUpdate.Claim, status: MemberStatus, evidence: Evidence, from origin: UpdateOrigin
   ) {
     guard let index = context.members.find(claim.id) else { return }
     let known = context.members.incarnation(index)
-    guard IncrementLimit.isAcceptable(from: known, to: claim.incarnation) else {
+    guard IncarnationJumpLimit.isAcceptable(from: known, to: claim.incarnation) else {
       context.counters.rejectedJump += 1
       return
     }
@@ -234,7 +235,7 @@ extension Engine {
     }
   }
 
-  private mutating func mergeEnd(_ claim: Update.Claim, _ reason: LeaveReason, from origin: UpdateOrigin) {
+  private mutating func mergeEnd(_ claim: MembershipUpdate.Claim, _ reason: LeaveReason, from origin: UpdateOrigin) {
     guard let index = context.members.find(claim.id), context.members.status(index) != .left else {
       context.counters.updatesStale += 1
       return
@@ -245,16 +246,16 @@ extension Engine {
 
   // MARK: Comparing updates with the member table
 
-  private func isBuriedAlone(_ index: SlotIndex) -> Bool {
+  private func isBuriedAlone(_ index: MemberSlotIndex) -> Bool {
     context.members.status(index) == .dead && context.members.evidence(index)?.paths.contains(.alone) == true
   }
 
   /// Whether an update says only what the member table has already. Also counts records that contradict the stored
   /// record of their member.
-  private mutating func isStale(_ received: borrowing ReceivedUpdate, at index: SlotIndex) -> Bool {
+  private mutating func isStale(_ received: borrowing ReceivedUpdate, at index: MemberSlotIndex) -> Bool {
     let incarnation = received.claim.incarnation
     let known = context.members.incarnation(index)
-    guard IncrementLimit.isAcceptable(from: known, to: incarnation),
+    guard IncarnationJumpLimit.isAcceptable(from: known, to: incarnation),
       UpdatePrecedence(status: received.kind, incarnation: incarnation) <= context.members.table.precedence(index)
     else { return false }
     switch received.kind {

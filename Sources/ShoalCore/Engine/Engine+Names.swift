@@ -25,8 +25,8 @@ extension Engine {
 
   /// Whether a member keeps its name against another. The more senior one does, unless it has founded a cluster from a
   /// copy of the other's state file.
-  private static func keepsName(_ one: Record, against other: Record) -> Bool {
-    func rank(_ record: Record) -> (Int, UInt64, NodeID) {
+  private static func keepsName(_ one: MemberRecord, against other: MemberRecord) -> Bool {
+    func rank(_ record: MemberRecord) -> (Int, UInt64, NodeID) {
       let isCopy = one.isTwin(of: other) && record.seniority == 1 && record.origin != record.id.low
       return (isCopy ? 1 : 0, record.seniority, record.id)
     }
@@ -34,13 +34,13 @@ extension Engine {
   }
 
   /// Refuses to merge with the cluster of a process that has the state file of a living member. Returns whether it does.
-  mutating func refusesTwin(_ caller: Record, on id: StreamID) -> Bool {
+  mutating func refusesTwin(_ caller: MemberRecord, on id: StreamID) -> Bool {
     guard let index = context.members.table.livingNamesake(of: caller), !context.members.isLiving(caller.id),
       caller.isTwin(of: context.members.record(index)), caller.supersedes != context.members.id(index)
     else { return false }
     // The member may have moved, and be about to be declared dead at its former address.
     if index != context.members.myIndex { detector.probeNow(index, in: &context) }
-    context.report(ForeignContact(endpoint: caller.endpoint, cluster: nil, time: context.now))
+    context.report(ForeignClusterContact(endpoint: caller.endpoint, cluster: nil, time: context.now))
     context.write(.refused(.nameTaken), on: id)
     context.drop(id)
     return true

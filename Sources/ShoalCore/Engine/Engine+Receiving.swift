@@ -3,7 +3,9 @@ extension Engine {
   ///
   /// Updates are applied before the answer is written. So if a ping accuses this member, the ack already refutes that.
   /// From unknown senders, only updates about themselves are accepted.
-  package mutating func receive(_ bytes: RawSpan, from sender: NodeID, now: Now, into outbox: inout Outbox) {
+  package mutating func receive(
+    _ bytes: RawSpan, from sender: NodeID, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+  ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     receive(bytes, from: sender, by: .datagram)
@@ -20,7 +22,7 @@ extension Engine {
     var reader = ByteReader(bytes)
     let header: DatagramHeader
     let fieldBytes: Int
-    let differing: BucketSet?
+    let differing: DigestBucketBitmap?
     var isUnknownSender: Bool
     let wasDead = context.members.find(sender).map { context.members.status($0) == .dead } ?? false
     let incarnation = context.members.me.incarnation
@@ -46,7 +48,7 @@ extension Engine {
         if !dissemination.isFresh(header, from: sender, in: &context) { return }
       }
       if header.type == .entries {
-        let head = try RepairHeader(from: &reader)
+        let head = try AntiEntropyHeader(from: &reader)
         if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
         _ = observe(header)
         try takeEntries(head, &reader, sequence: header.sequence, from: sender)
@@ -110,7 +112,7 @@ extension Engine {
   private mutating func take(
     _ field: borrowing ReceivedField, from origin: UpdateOrigin
   ) throws(WireError) {
-    let claim: Update.Claim
+    let claim: MembershipUpdate.Claim
     switch field.tag {
     case FieldTag.update:
       guard ReceivedUpdate.isKnown(field.bytes) else { return }
@@ -118,11 +120,11 @@ extension Engine {
       claim = update.claim
       _ = try merge(update, from: origin)
     case FieldTag.change:
-      let change = try RecordChange(from: field.bytes)
+      let change = try MemberRecordDelta(from: field.bytes)
       claim = change.claim
       try merge(change, from: origin)
     case FieldTag.cut where origin.source == .tree:
-      return detector.cutReported(try CutReport(from: field.bytes), in: &context)
+      return detector.cutReported(try RegionReachabilityReport(from: field.bytes), in: &context)
     case FieldTag.feed where origin.source == .tree: return invited(by: origin.teller)
     default: return
     }
@@ -130,7 +132,7 @@ extension Engine {
   }
 
   private mutating func answer(
-    _ header: DatagramHeader, from index: SlotIndex, by way: DatagramPath, hasRefuted: Bool
+    _ header: DatagramHeader, from index: MemberSlotIndex, by way: DatagramPath, hasRefuted: Bool
   ) {
     switch header.type {
     case .ping:
@@ -165,10 +167,10 @@ extension Engine {
   /// Merges the members that a peer has sent because its member list differs from this one's. Then sends what the peer
   /// lacks.
   private mutating func takeEntries(
-    _ head: RepairHeader, _ reader: inout ByteReader, sequence: UInt32, from sender: NodeID
+    _ head: AntiEntropyHeader, _ reader: inout ByteReader, sequence: UInt32, from sender: NodeID
   ) throws(WireError) {
-    var offered: [Update.Claim] = []
-    var contradicted: [SlotIndex] = []
+    var offered: [MembershipUpdate.Claim] = []
+    var contradicted: [MemberSlotIndex] = []
     while let update = try reader.nextReceivedUpdate() {
       let isContradicted = try merge(update, from: UpdateOrigin(source: .repair, teller: sender))
       guard context.phase != .stopped else { return }

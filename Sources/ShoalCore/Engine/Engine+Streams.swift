@@ -4,7 +4,8 @@ extension Engine {
   ///
   /// - Parameter path: the two ends of an inbound stream, where they are known.
   package mutating func streamOpened(
-    _ id: StreamID, peer: NodeID, inbound: Bool, path: StreamPath? = nil, now: Now, into outbox: inout Outbox
+    _ id: StreamID, peer: NodeID, inbound: Bool, path: StreamEndpoints? = nil, now: CurrentClockReadings,
+    into outbox: inout NodeIOOutbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -64,7 +65,7 @@ extension Engine {
   }
 
   package mutating func streamReceived(
-    _ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox
+    _ id: StreamID, frame: RawSpan, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -105,7 +106,7 @@ extension Engine {
 
   /// Reports that the remote kernel has accepted a dialled connection. Whether a process answers there is not known
   /// yet.
-  package mutating func streamConnected(_ id: StreamID, now: Now, into outbox: inout Outbox) {
+  package mutating func streamConnected(_ id: StreamID, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     switch context.streams[id] {
@@ -125,7 +126,7 @@ extension Engine {
 
   /// Handles the end of a stream, or a failed attempt to connect.
   package mutating func streamClosed(
-    _ id: StreamID, failure: StreamFailure, now: Now, into outbox: inout Outbox
+    _ id: StreamID, failure: StreamFailure, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -175,7 +176,7 @@ extension Engine {
       let cluster = try FrameFields(from: reader).cluster
       let endpoint = seeds.dialEnded(id, hasAnswered: true)
       if !context.reportsForeign(cluster, at: endpoint), refusal == .nameTaken {
-        context.report(ForeignContact(endpoint: endpoint, cluster: nil, time: context.now))
+        context.report(ForeignClusterContact(endpoint: endpoint, cluster: nil, time: context.now))
       }
       if joiner.isWaitingForList, let endpoint, let cluster, let ours = context.cluster.uid, cluster != ours {
         let cause = JoinFailure.Cause.otherCluster(theirs: cluster, ours: ours, isClient: false)
@@ -206,7 +207,7 @@ extension Engine {
       let fine = reader.isAtEnd ? nil : try BucketDigest(from: &reader)
       antiEntropy.serveRepair(id, peer: peer, digest: digest, fine: fine, in: &context)
     case (.buckets(let set), .comparing(let peer)):
-      let groups = reader.isAtEnd ? GroupSet(set) : try GroupSet(from: &reader)
+      let groups = reader.isAtEnd ? DigestGroupBitmap(set) : try DigestGroupBitmap(from: &reader)
       antiEntropy.repairGroups(groups, on: id, peer: peer, in: &context)
     case (.page(let next), .repairing):
       try takeUpdates(&reader, on: id, from: UpdateOrigin(source: .repair, teller: role.peer))
@@ -239,8 +240,8 @@ extension Engine {
   mutating func takeUpdates(
     _ reader: inout ByteReader, on id: StreamID, from origin: UpdateOrigin
   ) throws(WireError) {
-    var contradicted: [SlotIndex] = []
-    var evicted: [Update.Claim] = []
+    var contradicted: [MemberSlotIndex] = []
+    var evicted: [MembershipUpdate.Claim] = []
     while let update = try reader.nextReceivedUpdate() {
       let isContradicted = try merge(update, from: origin)
       guard context.phase != .stopped else { return }

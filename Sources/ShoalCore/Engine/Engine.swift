@@ -12,17 +12,17 @@
 ///
 /// Every call but the getters may append to the outbox, which the driver then carries out and empties.
 package struct Engine: ~Copyable {
-  var context: Context
+  var context: ProtocolEngineContext
   var detector: FailureDetector
   var dissemination = Dissemination()
   var antiEntropy: AntiEntropy
   var metadata: MetadataExchange
-  var coordination: Coordination
+  var coordination: CoordinatorElectionState
 
   /// Searches for a cluster to join, and later for seeds that are not among the members.
   var seeds: SeedSearch
   var joiner = Joiner()
-  var admitter = Admitter()
+  var admitter = JoinAcceptor()
   var channelRelay = ChannelRelay()
   var clients = ClientRegistry()
 
@@ -50,15 +50,17 @@ package struct Engine: ~Copyable {
   ///   - proofs: the checks of a member that has an identity. Default none.
   ///   - election: the name of the election strategy. Default nil: the built-in rule.
   package init(
-    identity: LocalIdentity, configuration: CoreConfiguration, randomSeed: UInt64, interner: RecordInterner? = nil,
-    memory: CoordinationMemory? = nil, proofs: (any MemberAuthenticator)? = nil, election: String? = nil, now: Now
+    identity: LocalMemberInfo, configuration: CoreConfiguration, randomSeed: UInt64,
+    interner: MemberRecordInterner? = nil,
+    memory: DurableVoteState? = nil, proofs: (any MemberAuthenticator)? = nil, election: String? = nil,
+    now: CurrentClockReadings
   ) {
-    let settings = Settings(configuration, remembers: memory != nil, election: election)
+    let settings = ProtocolEngineSettings(configuration, remembers: memory != nil, election: election)
     let instant = now.monotonic
     let metadataStamp = identity.metadata.isEmpty ? nil : MetadataStamp(version: 1, of: identity.metadata)
     var flags: MemberFlags = configuration.coordination.isEligible ? [] : .notEligible
     if identity.takesAES { flags.insert(.takesAES) }
-    var me = Record(
+    var me = MemberRecord(
       id: identity.id, incarnation: 1, seniority: 0, role: identity.role, versions: identity.versions,
       salt: identity.salt, endpoint: identity.endpoint, name: identity.name, tags: identity.tags, supersedes: nil,
       flags: flags, metadata: metadataStamp,
@@ -69,7 +71,7 @@ package struct Engine: ~Copyable {
     let cluster = settings.keepsClusterUID ? memory?.cluster : nil
     me = me.with(cluster: cluster)
     if let origin = memory?.origin { me = me.with(origin: origin) }
-    context = Context(
+    context = ProtocolEngineContext(
       settings: settings, me: me, followsSeenAddress: identity.followsSeenAddress, interner: interner,
       proofs: proofs, randomSeed: randomSeed, time: now)
     context.cluster.uid = cluster
@@ -81,9 +83,9 @@ package struct Engine: ~Copyable {
       quietTime: Nanoseconds(configuration.membership.repairQuietTime),
       patience: Nanoseconds(configuration.membership.repairPatience), now: instant)
     seeds = SeedSearch(retryInterval: settings.joinRetryInterval, retryLimit: settings.joinRetryLimit)
-    coordination = Coordination(
+    coordination = CoordinatorElectionState(
       memory: memory, hasQuorum: settings.quorum != .none,
-      abstainsUntil: instant + Lease.promise(max(settings.leaseTime, memory?.leaseTime ?? 0)),
+      abstainsUntil: instant + CoordinatorLease.promise(max(settings.leaseTime, memory?.leaseTime ?? 0)),
       wallMilliseconds: now.wallMilliseconds)
     if let memory {
       context.members.remember(epoch: max(memory.highestEpoch, memory.grantedEpoch, memory.followedEpoch))
@@ -93,9 +95,11 @@ package struct Engine: ~Copyable {
   // MARK: Begin and end of a call
 
   /// Begins a call of the engine by the driver. `end` completes it.
-  mutating func begin(at now: Now, _ outbox: inout Outbox) { context.begin(at: now, lending: &outbox) }
+  mutating func begin(at now: CurrentClockReadings, _ outbox: inout NodeIOOutbox) {
+    context.begin(at: now, lending: &outbox)
+  }
 
-  mutating func end(_ outbox: inout Outbox) {
+  mutating func end(_ outbox: inout NodeIOOutbox) {
     followChanges()
     coordination.settle(in: &context)
     followChanges()
@@ -109,7 +113,7 @@ package struct Engine: ~Copyable {
 
   // MARK: Commands of the user
 
-  package mutating func perform(_ command: Command, now: Now, into outbox: inout Outbox) {
+  package mutating func perform(_ command: NodeCommand, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     let me = context.members.me
@@ -143,7 +147,7 @@ package struct Engine: ~Copyable {
   // MARK: Timers and stalls
 
   /// Handles all timers that are due. Safe to call early or late.
-  package mutating func advance(to now: Now, into outbox: inout Outbox) {
+  package mutating func advance(to now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     while let timer = context.timers.popDue(at: context.now) {
@@ -151,7 +155,7 @@ package struct Engine: ~Copyable {
       case .probe: probePeriod()
       case .probeStep: detector.probeStep(sequence: UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .pendingPing: pingExpired(sequence: UInt32(truncatingIfNeeded: timer.key))
-      case .suspicion: detector.suspicionDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
+      case .suspicion: detector.suspicionDue(MemberSlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .gossip: dissemination.gossip(in: &context)
       case .seeds: if seeds.searchIfDue(in: &context) { foundCluster() }
       case .stream: streamExpired(StreamID(timer.key))
@@ -166,11 +170,11 @@ package struct Engine: ~Copyable {
         if context.isDownloading, !joiner.isWaitingForList { downloadFailed() }
       case .joiner: if joiner.timerDue(key: timer.key, in: &context) { downloadFailed() }
       case .compare: antiEntropy.compareAgain(in: &context)
-      case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
+      case .metadata: metadata.metadataDue(MemberSlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .news: dissemination.flushBatch(in: &context)
       case .treeForward: dissemination.forwardExpired(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .coordination: coordination.coordinationDue(in: &context)
-      case .standIn: detector.standIn(for: SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
+      case .standIn: detector.standIn(for: MemberSlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .check: admitter.checkDue(StreamID(timer.key), in: &context)
       case .checkRound: admitter.beginRoundOfChecks(in: &context)
       case .cohort: admitCohort()
@@ -217,7 +221,7 @@ package struct Engine: ~Copyable {
   /// are due to be repeated wait for the length of the stall, at most half a probe interval, because their answers may
   /// have arrived meanwhile. On an overloaded machine, broadcasts are repeated even later, so that there is time to
   /// read the answers.
-  package mutating func stalled(by span: Nanoseconds, now: Now, into outbox: inout Outbox) {
+  package mutating func stalled(by span: Nanoseconds, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     guard context.uses(.stallGuard), context.phase == .admitted || context.phase == .joining else { return }

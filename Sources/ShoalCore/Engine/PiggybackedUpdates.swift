@@ -9,17 +9,17 @@ package enum PiggybackedUpdates {
     return try? DatagramHeader(from: &reader)
   }
 
-  package static func forEachClaim(inDatagram bytes: RawSpan, _ body: (Update.Claim, MemberStatus) -> Void) {
+  package static func forEachClaim(inDatagram bytes: RawSpan, _ body: (MembershipUpdate.Claim, MemberStatus) -> Void) {
     var reader = ByteReader(bytes)
     do throws(WireError) {
       let header = try DatagramHeader(from: &reader)
-      if header.type == .entries { _ = try RepairHeader(from: &reader) }
+      if header.type == .entries { _ = try AntiEntropyHeader(from: &reader) }
       guard header.type != .digest, !header.type.isBare, !header.type.isCoordination else { return }
       while let (claim, status) = try reader.nextClaim() { body(claim, status) }
     } catch {}
   }
 
-  package static func forEachClaim(inFrame bytes: RawSpan, _ body: (Update.Claim, MemberStatus) -> Void) {
+  package static func forEachClaim(inFrame bytes: RawSpan, _ body: (MembershipUpdate.Claim, MemberStatus) -> Void) {
     var reader = ByteReader(bytes)
     do throws(WireError) {
       _ = try FrameHeader(from: &reader)
@@ -31,7 +31,7 @@ package enum PiggybackedUpdates {
 extension ByteReader {
   /// Reads which member and incarnation the next update is about, and skips all other fields. Returns nil at the end.
   @_lifetime(self: copy self)
-  fileprivate mutating func nextClaim() throws(WireError) -> (Update.Claim, MemberStatus)? {
+  fileprivate mutating func nextClaim() throws(WireError) -> (MembershipUpdate.Claim, MemberStatus)? {
     while !isAtEnd {
       let tag = try readUInt8()
       let length = try readLength()
@@ -41,7 +41,7 @@ extension ByteReader {
         continue
       }
       let id = try field.readNodeID()
-      return (Update.Claim(id: id, incarnation: try field.readVarint()), status)
+      return (MembershipUpdate.Claim(id: id, incarnation: try field.readVarint()), status)
     }
     return nil
   }

@@ -2,7 +2,7 @@
 /// for a long time before it declares the others dead.
 extension FailureDetector {
   /// Records that this member has received something from another one, which ends its isolation.
-  mutating func heard(_ sender: NodeID, in context: inout Context) {
+  mutating func heard(_ sender: NodeID, in context: inout ProtocolEngineContext) {
     hearing.heard(sender, at: context.now)
     sweep?.survivors.note(sender)
     guard context.isIsolated else { return }
@@ -18,7 +18,7 @@ extension FailureDetector {
 
   /// Checks once in each probe period whether this member has heard any other one lately. If not, it considers itself
   /// cut off.
-  mutating func watchIsolation(in context: inout Context) {
+  mutating func watchIsolation(in context: inout ProtocolEngineContext) {
     // A member that is alone has no one to hear. This silence must not count against the members that it meets later.
     if context.members.livingCount == 1 { hearing.restart(at: context.now) }
     guard context.uses(.isolation), context.members.livingCount >= 3 else {
@@ -43,7 +43,7 @@ extension FailureDetector {
   }
 
   /// Declares all other members dead, because this member has heard none of them for `isolationPatience`.
-  private mutating func buryAll(in context: inout Context) {
+  private mutating func buryAll(in context: inout ProtocolEngineContext) {
     let evidence = Evidence(accuser: context.members.me.id, paths: .alone)
     for index in context.members.living where index != context.members.myIndex {
       context.counters.deathsDeclared += 1
@@ -59,7 +59,8 @@ extension FailureDetector {
 
   /// Remembers whether a member answers directly, or only through helpers or over TCP. This shows whether the member or
   /// the network to it is at fault. The messenger is told of a helper that can relay.
-  mutating func noteReached(_ id: NodeID, directly: Bool, via helper: NodeID?, in context: inout Context) {
+  mutating func noteReached(_ id: NodeID, directly: Bool, via helper: NodeID?, in context: inout ProtocolEngineContext)
+  {
     if directly {
       detours.remove(id)
     } else {

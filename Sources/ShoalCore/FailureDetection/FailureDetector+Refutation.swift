@@ -6,7 +6,7 @@ extension FailureDetector {
   /// - Parameter endsReign: whether the new record must say that this member no longer coordinates. That is so if it
   ///   has stopped coordinating while others considered it dead.
   mutating func refute(
-    accused incarnation: UInt64, asDead: Bool = false, endsReign: Bool, in context: inout Context
+    accused incarnation: UInt64, asDead: Bool = false, endsReign: Bool, in context: inout ProtocolEngineContext
   ) {
     guard context.phase == .admitted, let myIndex = context.members.myIndex else { return }
     guard incarnation >= context.members.me.incarnation else {
@@ -15,7 +15,7 @@ extension FailureDetector {
       if asDead { context.outbox.notices.append(.returnedFromDeath) }
       return
     }
-    guard IncrementLimit.isAcceptable(from: context.members.me.incarnation, to: incarnation) else {
+    guard IncarnationJumpLimit.isAcceptable(from: context.members.me.incarnation, to: incarnation) else {
       context.counters.rejectedJump += 1
       return
     }
@@ -42,7 +42,7 @@ extension FailureDetector {
   }
 
   /// Refutes this member's death without showing a stable connection first, because the quorum needs its vote.
-  mutating func comeBackAtOnce(endsReign: Bool, in context: inout Context) {
+  mutating func comeBackAtOnce(endsReign: Bool, in context: inout ProtocolEngineContext) {
     guard context.isProvingLinks, let incarnation = context.pendingReturn.take() else { return }
     damping.returned(at: context.now)
     context.outbox.notices.append(.returnedFromDeath)
@@ -50,7 +50,7 @@ extension FailureDetector {
   }
 
   /// Tries to refute this member's death, because its connection may have been stable for long enough now.
-  mutating func comeBack(endsReign: Bool, in context: inout Context) {
+  mutating func comeBack(endsReign: Bool, in context: inout ProtocolEngineContext) {
     guard let incarnation = context.pendingReturn else { return }
     context.pendingReturn = nil
     refute(accused: incarnation, asDead: true, endsReign: endsReign, in: &context)

@@ -16,7 +16,7 @@ extension FailureDetector {
   /// each other region once in a period, and no member has more than one turn. So a small region takes several periods.
   ///
   /// - Parameter isCalm: whether there is time for one more probe, to measure a round trip that is still unknown.
-  mutating func watchRegions(myself: SlotIndex, isCalm: Bool, in context: inout Context) {
+  mutating func watchRegions(myself: MemberSlotIndex, isCalm: Bool, in context: inout ProtocolEngineContext) {
     context.farRegions.prune(keeping: context.members.locations)
     guard context.hasRegions else { return }
     let others = context.members.locations.regions.count - 1
@@ -40,7 +40,7 @@ extension FailureDetector {
   }
 
   /// Probes a random member of another region. Half of the places for probes stay free for this member's own region.
-  private mutating func watch(_ region: UInt32, in context: inout Context) {
+  private mutating func watch(_ region: UInt32, in context: inout ProtocolEngineContext) {
     guard probes.entries.count < ProbeTable.limit / 2,
       let target = context.members.randomLiving(inRegion: region, &context.random)
     else { return }
@@ -52,16 +52,18 @@ extension FailureDetector {
   /// Records that a member has answered a request of this one. If it is in another region, that region is reachable.
   ///
   /// - Parameter isLate: whether the request was given up already.
-  mutating func answerCame(from sender: NodeID, isLate: Bool = false, in context: inout Context) {
+  mutating func answerCame(from sender: NodeID, isLate: Bool = false, in context: inout ProtocolEngineContext) {
     guard let region = context.farRegion(of: sender) else { return }
     // Answers come, but after the end of their probes. So the round trip has grown, and must be measured anew.
     if isLate, cuts[region] != nil { context.farRegions[region] = RemoteRegions.Entry() }
-    if cuts[region] != nil { report(CutReport(from: context.myRegion, region: region, state: .reached), in: &context) }
+    if cuts[region] != nil {
+      report(RegionReachabilityReport(from: context.myRegion, region: region, state: .reached), in: &context)
+    }
     reached(region, in: &context)
   }
 
   /// Ends the cut to a region, because it has answered this member or another one of this member's region.
-  mutating func reached(_ region: UInt32, in context: inout Context) {
+  mutating func reached(_ region: UInt32, in context: inout ProtocolEngineContext) {
     context.farRegions[region].lastAnswer = context.now
     guard let cut = cuts[region] else { return }
     cuts[region] = nil
@@ -69,7 +71,7 @@ extension FailureDetector {
   }
 
   /// Whether a failed probe shows that its target is at fault, rather than the way to the target's region.
-  func blamesTarget(_ probe: Probe, in context: borrowing Context) -> Bool {
+  func blamesTarget(_ probe: Probe, in context: borrowing ProtocolEngineContext) -> Bool {
     guard let region = probe.region else { return true }
     // The only member of a region has no neighbour that could speak for it, but its machine may have answered.
     let isAlone = context.members.locations.count(inRegion: region) == 1
@@ -77,7 +79,7 @@ extension FailureDetector {
   }
 
   /// Whether a helper in a region has answered a probe with a nack. Nil is this member's own region.
-  func hasNack(_ probe: Probe, from region: UInt32?, in context: borrowing Context) -> Bool {
+  func hasNack(_ probe: Probe, from region: UInt32?, in context: borrowing ProtocolEngineContext) -> Bool {
     for helper in probe.helpers.indices where probe.hasNacked(helper) {
       if context.farRegion(of: probe.helpers[helper]) == region { return true }
     }
@@ -87,11 +89,11 @@ extension FailureDetector {
   // MARK: Cuts
 
   /// Handles a probe to which no member of the target's region has answered: begins a cut, or goes on with it.
-  mutating func regionSilent(_ region: UInt32, after probe: Probe, in context: inout Context) {
+  mutating func regionSilent(_ region: UInt32, after probe: Probe, in context: inout ProtocolEngineContext) {
     guard context.farRegions[region].lastAnswer < probe.startedAt, !probe.isDirectOnly, region != context.myRegion
     else { return }
     let known = cuts[region]
-    var cut = known ?? RegionCuts.Cut(region: region, since: probe.startedAt, isBypassed: false)
+    var cut = known ?? UnreachableRegions.Cut(region: region, since: probe.startedAt, isBypassed: false)
     if cut.isBypassed || probe.bypass != nil { cut.since = max(cut.since, probe.startedAt) }
     cut.isBypassed = probe.bypass != nil
     cut.helper = probe.bypass ?? cut.helper
@@ -115,25 +117,26 @@ extension FailureDetector {
     guard hasNack(probe, from: nil, in: context) || context.homeCount == 1 && probe.nackCount > 0 else { return }
     let age = UInt32(clamping: context.now.since(cut.since) / .milliseconds(1))
     report(
-      CutReport(from: context.myRegion, region: region, state: cut.isBypassed ? .bypassed : .silent, milliseconds: age),
+      RegionReachabilityReport(
+        from: context.myRegion, region: region, state: cut.isBypassed ? .bypassed : .silent, milliseconds: age),
       in: &context)
   }
 
   /// Sends a report to this member's region. The first report of a silence goes to all regions if some of them are
   /// small, since it may be long until it is their turn to probe the silent one.
-  private mutating func report(_ report: CutReport, in context: inout Context) {
+  private mutating func report(_ report: RegionReachabilityReport, in context: inout ProtocolEngineContext) {
     let locations = context.members.locations
     let isForAll =
       report.state == .silent && context.now >= context.farRegions[report.region].isToldUntil
       && locations.regions.contains { $0.id != report.region && locations.isSmall($0.id) }
     if isForAll { context.farRegions[report.region].isToldUntil = context.now + context.settings.crossRegionTimeout }
     if isForAll || context.homeCount > 1 {
-      cuts.reports.append((report, isForAll ? .everywhere : TreeScope(region: context.myRegion)))
+      cuts.reports.append((report, isForAll ? .everywhere : BroadcastTreeZoneRange(region: context.myRegion)))
     }
   }
 
   /// Takes a neighbour's word on whether a region answers. A report from another region only makes this member probe.
-  mutating func cutReported(_ report: CutReport, in context: inout Context) {
+  mutating func cutReported(_ report: RegionReachabilityReport, in context: inout ProtocolEngineContext) {
     guard context.phase == .admitted, context.hasRegions, report.region != context.myRegion,
       context.members.locations.count(inRegion: report.region) > 0
     else { return }
@@ -152,7 +155,7 @@ extension FailureDetector {
     let since = Instant(nanoseconds: context.now.nanoseconds - min(age, context.now.nanoseconds))
     // An answer from the first half of the silence may have been on its way when the cut began.
     guard context.farRegions[report.region].lastAnswer <= since + age / 2 else { return }
-    var cut = cuts[report.region] ?? RegionCuts.Cut(region: report.region, since: since, isBypassed: false)
+    var cut = cuts[report.region] ?? UnreachableRegions.Cut(region: report.region, since: since, isBypassed: false)
     cut.since = max(cut.since, since)
     cut.isBypassed = isBypassed
     if cut.isConfirmed { context.outbox.notices.append(.regionUnreachable(summary(of: cut, in: context))) }
@@ -162,7 +165,7 @@ extension FailureDetector {
 
   /// Starts to probe a silent region. Suspicions of its members that were not announced end, since the cut explains
   /// their silence.
-  private mutating func begin(cut region: UInt32, in context: inout Context) {
+  private mutating func begin(cut region: UInt32, in context: inout ProtocolEngineContext) {
     for subject in suspicions.subjects
     where suspicions[subject]?.isPublic == false && context.farRegion(of: subject) == region {
       suspicions[subject] = nil
@@ -172,7 +175,7 @@ extension FailureDetector {
   }
 
   /// Probes a silent region once more, and plans the next probe.
-  mutating func cutDue(_ region: UInt32, in context: inout Context) {
+  mutating func cutDue(_ region: UInt32, in context: inout ProtocolEngineContext) {
     guard context.phase == .admitted, let cut = cuts[region], context.now >= cut.nextProbe else { return }
     guard context.members.locations.count(inRegion: region) > 0, region != context.myRegion else {
       cuts[region] = nil
@@ -188,16 +191,16 @@ extension FailureDetector {
     planProbe(ofCut: region, at: last > context.now ? min(last, next) : next, in: &context)
   }
 
-  private mutating func planProbe(ofCut region: UInt32, at due: Instant, in context: inout Context) {
+  private mutating func planProbe(ofCut region: UInt32, at due: Instant, in context: inout ProtocolEngineContext) {
     cuts[region]?.nextProbe = due
     context.timers.set(.cut, key: UInt64(region), at: due)
   }
 
   /// Declares all members of a region dead. These deaths are not broadcast, since each member decides for itself.
-  private mutating func bury(_ cut: RegionCuts.Cut, in context: inout Context) {
+  private mutating func bury(_ cut: UnreachableRegions.Cut, in context: inout ProtocolEngineContext) {
     context.outbox.notices.append(.regionLost(summary(of: cut, in: context)))
     cuts[cut.region] = nil
-    var lost: [SlotIndex] = []
+    var lost: [MemberSlotIndex] = []
     context.members.locations.forEachMember(ofRegion: cut.region) { lost.append($0) }
     let evidence = Evidence(accuser: context.members.me.id, paths: .regionLost)
     for index in lost {
@@ -209,8 +212,8 @@ extension FailureDetector {
     }
   }
 
-  func summary(of cut: RegionCuts.Cut, in context: borrowing Context) -> RegionCut {
-    RegionCut(
+  func summary(of cut: UnreachableRegions.Cut, in context: borrowing ProtocolEngineContext) -> UnreachableRegion {
+    UnreachableRegion(
       ours: context.name(ofRegion: context.myRegion), theirs: context.name(ofRegion: cut.region),
       memberCount: context.members.locations.count(inRegion: cut.region), isBypassed: cut.isBypassed)
   }

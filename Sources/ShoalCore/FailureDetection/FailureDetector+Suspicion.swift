@@ -4,7 +4,7 @@ extension FailureDetector {
   // MARK: Beginning a suspicion
 
   /// Suspects the target of a failed probe, at first without telling other members.
-  mutating func accuse(_ index: SlotIndex, after probe: Probe, in context: inout Context) {
+  mutating func accuse(_ index: MemberSlotIndex, after probe: Probe, in context: inout ProtocolEngineContext) {
     let evidence = evidence(of: probe, in: context)
     let subject = context.members.id(index)
     if suspicions[subject] != nil {
@@ -12,7 +12,7 @@ extension FailureDetector {
       return
     }
     context.counters.suspicionsRaised += 1
-    let claim = Update.Claim(id: subject, incarnation: context.members.incarnation(index))
+    let claim = MembershipUpdate.Claim(id: subject, incarnation: context.members.incarnation(index))
     guard context.uses(.privatePhase) else {
       guard context.members.status(index) == .alive else { return }
       context.suspect(index, incarnation: claim.incarnation, evidence: evidence, from: .here)
@@ -31,7 +31,7 @@ extension FailureDetector {
 
   /// Reacts to an accusation that was announced to the whole cluster. Begins a suspicion here, or marks an existing one
   /// as announced.
-  mutating func accused(_ index: SlotIndex, in context: inout Context) {
+  mutating func accused(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
     let subject = context.members.id(index)
     let incarnation = context.members.incarnation(index)
     guard let evidence = context.members.evidence(index) else { return }
@@ -55,7 +55,7 @@ extension FailureDetector {
 
   /// Adds evidence to a suspicion, which shortens the time until the member is declared dead. Without the feature
   /// `.privatePhase`, the evidence is also sent to other members.
-  mutating func support(_ index: SlotIndex, evidence: Evidence, in context: inout Context) {
+  mutating func support(_ index: MemberSlotIndex, evidence: Evidence, in context: inout ProtocolEngineContext) {
     let subject = context.members.id(index)
     guard suspicions[subject]?.confirm(by: evidence) == true, let suspicion = suspicions[subject] else { return }
     if suspicion.isPublic { context.members.support(index, evidence: suspicion.evidence) }
@@ -64,7 +64,7 @@ extension FailureDetector {
     if suspicion.isPublic, !context.uses(.privatePhase) { context.tellAgain(index) }
   }
 
-  private func role(in evidence: Evidence, in context: borrowing Context) -> Suspicion.Role {
+  private func role(in evidence: Evidence, in context: borrowing ProtocolEngineContext) -> Suspicion.Role {
     if evidence.accuser == context.members.me.id { return .accuser }
     guard let rank = evidence.witnessList.firstIndex(of: context.members.me.id) else { return .bystander }
     return .witness(rank: rank + 1)
@@ -74,7 +74,7 @@ extension FailureDetector {
 
   /// Reacts to an answer of a suspected member. If the cluster was not told of the suspicion yet, it ends. Otherwise
   /// the member must refute it, and gets the time `publicPhase` to do so.
-  mutating func clearSuspicion(of subject: NodeID, in context: inout Context) {
+  mutating func clearSuspicion(of subject: NodeID, in context: inout ProtocolEngineContext) {
     guard let suspicion = suspicions[subject] else { return }
     if !suspicion.isPublic {
       endMistakenSuspicion(of: subject, now: context.now)
@@ -96,7 +96,7 @@ extension FailureDetector {
 
   /// Takes the next step of a suspicion, which is due now: another probe, the announcement to the cluster, the final
   /// probe or the death.
-  mutating func suspicionDue(_ index: SlotIndex, in context: inout Context) {
+  mutating func suspicionDue(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
     guard context.phase == .admitted, context.members.isOccupied(index),
       let suspicion = suspicions[context.members.id(index)]
     else { return }
@@ -131,7 +131,7 @@ extension FailureDetector {
   }
 
   /// Sets the timer for the next step of a suspicion. Timers that were set for it earlier do nothing when they fire.
-  mutating func scheduleSuspicion(_ index: SlotIndex, in context: inout Context) {
+  mutating func scheduleSuspicion(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
     if let policy = context.settings.suspicionPolicy { apply(policy, to: index, in: context) }
     guard let suspicion = suspicions[context.members.id(index)] else { return }
     let next: Instant
@@ -148,7 +148,7 @@ extension FailureDetector {
   }
 
   /// Probes a suspected member once more, before the cluster is told of the suspicion.
-  private mutating func recheck(_ index: SlotIndex, in context: inout Context) {
+  private mutating func recheck(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
     let subject = context.members.id(index)
     guard var suspicion = suspicions[subject] else { return }
     suspicion.nextLook = context.now + suspicion.lookInterval
@@ -162,7 +162,7 @@ extension FailureDetector {
     )
   }
 
-  mutating func recheckFailed(_ index: SlotIndex, _ probe: Probe, in context: inout Context) {
+  mutating func recheckFailed(_ index: MemberSlotIndex, _ probe: Probe, in context: inout ProtocolEngineContext) {
     support(index, evidence: evidence(of: probe, in: context), in: &context)
   }
 
@@ -170,7 +170,9 @@ extension FailureDetector {
 
   /// Lets a custom policy set the timeout of a suspicion. After an accuser's private phase, other members only wait for
   /// the refutation.
-  private mutating func apply(_ policy: AnySuspicionPolicy, to index: SlotIndex, in context: borrowing Context) {
+  private mutating func apply(
+    _ policy: AnySuspicionPolicy, to index: MemberSlotIndex, in context: borrowing ProtocolEngineContext
+  ) {
     guard let suspicion = suspicions[context.members.id(index)],
       suspicion.role == .accuser || !context.uses(.privatePhase)
     else { return }
@@ -183,7 +185,7 @@ extension FailureDetector {
     suspicions[suspicion.subject]?.customTimeout = policy.boundedTimeout(for: evidence)
   }
 
-  private func publication(of suspicion: Suspicion, in context: borrowing Context) -> Instant {
+  private func publication(of suspicion: Suspicion, in context: borrowing ProtocolEngineContext) -> Instant {
     let deadline = suspicion.deadline
     let lead = context.settings.publicPhase
     return deadline.nanoseconds > lead ? Instant(nanoseconds: deadline.nanoseconds - lead) : deadline
@@ -192,7 +194,7 @@ extension FailureDetector {
   /// Whether a suspicion may be announced to the cluster. A member that has heard no other member for a period must not
   /// accuse. If no other member confirms that the suspect is silent, the accuser has to wait for `isolationPatience`,
   /// because the fault may be in its own connection.
-  private func mayPublish(_ suspicion: Suspicion, in context: borrowing Context) -> Bool {
+  private func mayPublish(_ suspicion: Suspicion, in context: borrowing ProtocolEngineContext) -> Bool {
     guard context.members.livingCount >= 3 else { return true }
     if context.uses(.nackWitnesses), suspicion.evidence.witnessList.isEmpty,
       context.now < suspicion.deadline + context.settings.isolationPatience
@@ -204,7 +206,9 @@ extension FailureDetector {
   }
 
   /// Returns how long a suspicion with this evidence lasts before the member is declared dead.
-  func window(for evidence: Evidence, of subject: NodeID, in context: borrowing Context) -> SuspicionWindow {
+  func window(for evidence: Evidence, of subject: NodeID, in context: borrowing ProtocolEngineContext)
+    -> SuspicionWindow
+  {
     guard context.uses(.shortWindow) else {
       return .classic(
         multiplier: 4, maxTimeoutMultiplier: 6, members: context.members.livingCount,
@@ -227,7 +231,7 @@ extension FailureDetector {
       possibleWitnesses: possible > 0 ? max(1, min(possible, heard)) : 0)
   }
 
-  private func evidence(of probe: Probe, in context: borrowing Context) -> Evidence {
+  private func evidence(of probe: Probe, in context: borrowing ProtocolEngineContext) -> Evidence {
     var evidence = Evidence(
       accuser: context.members.me.id, paths: probe.helpers.isEmpty ? .direct : [.direct, .indirect])
     switch probe.stream {

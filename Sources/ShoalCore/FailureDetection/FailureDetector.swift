@@ -21,12 +21,12 @@ struct FailureDetector {
   var hearing: RecentContacts
   var damping: FlapDamping
   var detours = IndirectRoutes()
-  var cuts = RegionCuts()
+  var cuts = UnreachableRegions()
   var loss = PacketLossDetector()
-  var streams = StreamWatch()
+  var streams = TCPOutageDetector()
   /// The latest search for further victims of a mass failure; nil when there was none lately.
-  var sweep: Sweep?
-  var answerTimes = AnswerTimes()
+  var sweep: MassFailureProbeSweep?
+  var answerTimes = ProbeLatencyStats()
   /// Limits the probes that are made outside of the probe period; see `probeNow`.
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)
 
@@ -34,13 +34,13 @@ struct FailureDetector {
   init(region: UInt32?, healthLimit: Int, probeInterval: Nanoseconds, now: Instant) {
     ring = ProbeRing(region: region)
     health = LocalHealth(limit: healthLimit)
-    accusationBudget = AccusationBudget.bucket(interval: probeInterval, now: now)
+    accusationBudget = DeathDeclarationLimiter.bucket(interval: probeInterval, now: now)
     hearing = RecentContacts(now: now)
     damping = FlapDamping(now: now)
   }
 
   /// Begins to probe other members, once this process is a member itself.
-  mutating func begin(in context: inout Context) {
+  mutating func begin(in context: inout ProtocolEngineContext) {
     hearing = RecentContacts(now: context.now)
     damping = FlapDamping(now: context.now)
     settleRegion(in: &context)
@@ -48,13 +48,13 @@ struct FailureDetector {
   }
 
   /// Lets a probe period pass without a probe. Silence in that period does not count as isolation.
-  mutating func skipPeriod(in context: inout Context) {
+  mutating func skipPeriod(in context: inout ProtocolEngineContext) {
     hearing.excuse(context.settings.probeInterval, now: context.now)
     context.timers.set(.probe, at: context.now + context.settings.probeInterval)
   }
 
   /// Makes the probe order anew if it is not that of this member's region.
-  private mutating func settleRegion(in context: inout Context) {
+  private mutating func settleRegion(in context: inout ProtocolEngineContext) {
     let region = context.uses(.regions) ? context.myRegion : nil
     guard ring.region != region else { return }
     ring = ProbeRing(region: region)
@@ -74,12 +74,12 @@ struct FailureDetector {
   }
 
   /// Removes a member from the probe order before its slot is used for another one.
-  mutating func forget(_ index: SlotIndex, in context: borrowing Context) {
+  mutating func forget(_ index: MemberSlotIndex, in context: borrowing ProtocolEngineContext) {
     ring.forget(index, in: context.members.table)
   }
 
   /// Updates the suspicions and the probe order after a change of the member list.
-  mutating func follow(_ change: MemberChange, in context: inout Context) {
+  mutating func follow(_ change: MemberChange, in context: inout ProtocolEngineContext) {
     if change.hasMoved, change.index == context.members.myIndex { settleRegion(in: &context) }
     if change.hasMoved || !change.wasLiving { cuts.noteMembersChanged() }
     if change.hasMoved { noteRingChange(change.index, hasMoved: true, in: &context) }
@@ -102,7 +102,7 @@ struct FailureDetector {
   ///
   /// Probes that would have ended during the stall are dropped. The deadline of a suspicion moves, by at most
   /// `toleratedFreeze` in all.
-  mutating func excuse(_ span: Nanoseconds, in context: inout Context) {
+  mutating func excuse(_ span: Nanoseconds, in context: inout ProtocolEngineContext) {
     for position in probes.entries.indices where probes[position].verdictAt <= context.now {
       closeStream(of: probes[position], in: &context)
     }
@@ -118,7 +118,7 @@ struct FailureDetector {
   func isProbing(sequence: UInt32) -> Bool { probes.position(answering: sequence) != nil }
 
   /// Whether a member is suspected, by the cluster or so far only by this member.
-  func suspects(_ id: NodeID, in context: borrowing Context) -> Bool {
+  func suspects(_ id: NodeID, in context: borrowing ProtocolEngineContext) -> Bool {
     suspicions[id] != nil || context.members.find(id).map { context.members.status($0) == .suspect } == true
   }
 }

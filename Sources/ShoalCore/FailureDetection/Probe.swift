@@ -73,7 +73,7 @@ struct Probe {
   /// Lets the probe last until `instant` at least.
   mutating func wait(until instant: Instant) { verdictAt = max(verdictAt, instant) }
 
-  func answers(_ sequence: UInt32) -> Bool { Exchange.number(of: sequence) == self.sequence }
+  func answers(_ sequence: UInt32) -> Bool { DatagramAttemptNumbering.number(of: sequence) == self.sequence }
 
   mutating func addHelper(_ id: NodeID) { helpers.append(id) }
 

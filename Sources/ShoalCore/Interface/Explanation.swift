@@ -16,7 +16,7 @@ public struct Explanation: Hashable, Sendable {
   /// suspicion yet.
   public let isSuspectedHere: Bool
   /// The cut that keeps the local member from reaching this one, or for which this one was declared dead.
-  package let cut: RegionCut?
+  package let cut: UnreachableRegion?
   /// Indirect route by which the member answers this node while direct pings fail. Nil while the member answers
   /// directly.
   public let detour: Detour?

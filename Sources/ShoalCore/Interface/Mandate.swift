@@ -25,5 +25,5 @@ package enum ComponentRequest: Sendable {
   case probe(NodeID)
   case rejoin
   case coordinate(Mandate?)
-  case summarize(PartitionSummary?)
+  case summarize(PartitionMapSummary?)
 }

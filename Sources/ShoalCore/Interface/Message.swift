@@ -16,7 +16,7 @@ package final class Message: Sendable {
   /// The name of requests that a node answers by itself, with an empty reply, so that the sender measures the round
   /// trip.
   package static let pingName = "shoal/ping"
-  /// The name of requests for a member's list of members: a `MemberListQuery`, answered with a `MemberListPage`.
+  /// The name of requests for a member's list of members: a `MemberListPageRequest`, answered with a `MemberListPage`.
   package static let membersName = "shoal/members"
   /// The name of requests that distribute the cluster's keys. The reply holds the keys that the receiver has kept.
   package static let keysName = "shoal/keys"
@@ -33,7 +33,7 @@ package final class Message: Sendable {
   package static let tooLongName = "(longer than messaging.messageLimit)"
 
   /// Whether receivers can read a message's name.
-  package static func isValid(name: String) -> Bool { WireText.isValid(name, limit: nameLimit) }
+  package static func isValid(name: String) -> Bool { WireTextValidator.isValid(name, limit: nameLimit) }
 
   init(_ head: MessageHead, payload: [UInt8]) {
     self.head = head
@@ -42,7 +42,8 @@ package final class Message: Sendable {
 
   package convenience init(
     _ kind: MessageKind, number: UInt64, correlation: CorrelationID, request: UInt64 = 0,
-    timeoutMilliseconds: UInt32 = 0, name: String = "", context: MessageContext = MessageContext(), payload: [UInt8]
+    timeoutMilliseconds: UInt32 = 0, name: String = "", context: MessageTraceContext = MessageTraceContext(),
+    payload: [UInt8]
   ) {
     self.init(
       MessageHead(
@@ -56,7 +57,7 @@ package final class Message: Sendable {
   package var request: UInt64 { head.request }
   package var timeoutMilliseconds: UInt32 { head.timeoutMilliseconds }
   package var name: String { head.name }
-  package var context: MessageContext { head.context }
+  package var context: MessageTraceContext { head.context }
 }
 
 extension Message: Equatable {
@@ -80,7 +81,7 @@ package struct MessageHead: Sendable, Equatable {
   /// replies, failures and cancellations.
   package let name: String
   /// Trace context for the receiver; mostly empty.
-  package let context: MessageContext
+  package let context: MessageTraceContext
 }
 
 package enum MessageKind: UInt8, Sendable, CaseIterable {
@@ -98,7 +99,7 @@ package enum MessageKind: UInt8, Sendable, CaseIterable {
   /// Asks a publisher for the number of its first publication that the asking member gets.
   case seriesQuery = 8
   case seriesStart = 9
-  /// Message about totally ordered topics; the payload is an `OrderMessage`.
+  /// Message about totally ordered topics; the payload is an `TotalOrderMessage`.
   case order = 10
   /// The sender's last publication in a `.latest` topic, for a member that joined later. The payload is a
   /// `PublicationEnvelope`.
@@ -173,7 +174,7 @@ extension MessageHead {
   private static let contextFlag: UInt8 = 0x80
   /// Limit for the name and the trace context of a message together, in bytes. The other fields of a message's head are
   /// a few numbers.
-  static let byteLimit = Message.nameLimit + MessageContext.byteLimit
+  static let byteLimit = Message.nameLimit + MessageTraceContext.byteLimit
 
   /// Reads the head of a message, as `write` writes it.
   init(from reader: inout ByteReader) throws(WireError) {
@@ -187,6 +188,6 @@ extension MessageHead {
     let timeout = kind == .request ? try reader.readVarint() : 0
     guard let timeout = UInt32(exactly: timeout) else { throw .malformed }
     timeoutMilliseconds = timeout
-    context = tag & Self.contextFlag == 0 ? MessageContext() : try MessageContext(from: &reader)
+    context = tag & Self.contextFlag == 0 ? MessageTraceContext() : try MessageTraceContext(from: &reader)
   }
 }

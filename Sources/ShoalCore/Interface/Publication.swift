@@ -27,14 +27,14 @@ package struct Publication: Sendable, Equatable {
   /// Name of the handler at the receiver, as in `MessageHead`. Only broadcasts have one.
   package let name: String
   /// Trace context for the receivers, as in `MessageHead`. It may also have the field `echoField`.
-  package let context: MessageContext
+  package let context: MessageTraceContext
   /// In a causal topic: the last publication of each other publisher that receivers must get before this one (a vector
   /// clock), sorted by NodeID. Empty in other topics.
   package let dependencies: [Dependency]
   /// Place in total order, as the coordinator sends it with the publication. Nil in topics without total order.
-  var stamp: OrderStamp?
+  var stamp: TotalOrderStamp?
   /// Place in total order, set when the publication is handed to the application. Nil in topics without total order.
-  package var place: OrderPosition?
+  package var place: TotalOrderPosition?
   package let payload: [UInt8]
 
   /// Position in total order; nil in topics without total order.
@@ -120,7 +120,7 @@ struct PublicationEnvelope {
       guard dependency.number < .max else { throw .malformed }
       dependencies.append(dependency)
     }
-    let stamp = order == .total ? try OrderStamp(from: &reader) : nil
+    let stamp = order == .total ? try TotalOrderStamp(from: &reader) : nil
     targets = []
     for _ in 0..<(try Self.readCount(&reader)) {
       targets.append(BroadcastTarget(id: try reader.readNodeID(), first: try Self.readFirst(&reader, number)))
@@ -153,7 +153,7 @@ struct PublicationEnvelope {
 
 /// Outcome of a publication at the members that a relay serves. The relay sends it to the member from which it got the
 /// publication.
-struct RelayReport: Equatable {
+struct RelayDeliveryReport: Equatable {
   var key: Publication.Key
   /// Members whose processes have the publication.
   var acknowledged: [NodeID] = []

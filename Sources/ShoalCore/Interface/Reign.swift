@@ -21,5 +21,5 @@ public struct Reign: Sendable, Hashable {
 
 extension Reign {
   /// The highest epoch that a coordinator takes from its clock.
-  package static let highestClockEpoch = CoordinationView.clockLimit
+  package static let highestClockEpoch = CoordinatorCandidateIndex.clockLimit
 }

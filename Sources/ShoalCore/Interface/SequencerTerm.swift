@@ -16,7 +16,7 @@ package struct SequencerTerm: Hashable, Comparable, Sendable, BitwiseCopyable {
 
 /// Coordinators that have numbered the totally ordered publications, each with the number of its first publication.
 /// Shows whether one member's order is the beginning of another's.
-struct OrderHistory: Equatable, Sendable {
+struct SequencerTermHistory: Equatable, Sendable {
   struct Segment: Equatable, Sendable, BitwiseCopyable {
     let reign: SequencerTerm
     /// Number of the first publication that this coordinator has numbered.

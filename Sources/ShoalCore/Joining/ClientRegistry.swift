@@ -23,7 +23,7 @@ struct ClientRegistry {
     if clients.isEmpty { changed = Fifo() }
   }
 
-  mutating func follow(_ change: MemberChange, in context: borrowing Context) {
+  mutating func follow(_ change: MemberChange, in context: borrowing ProtocolEngineContext) {
     guard change.kind != .repeated else { return }
     position += 1
     guard !clients.isEmpty else { return }
@@ -43,7 +43,9 @@ struct ClientRegistry {
         members.writeEntry(index, to: &bytes)
       } else {
         // A client does not tell a death from a leave.
-        bytes.writeField(FieldTag.update) { Update.left(Update.Claim(id: id, incarnation: 1), .left).write(to: &$0) }
+        bytes.writeField(FieldTag.update) {
+          MembershipUpdate.left(MembershipUpdate.Claim(id: id, incarnation: 1), .left).write(to: &$0)
+        }
       }
       left -= 1
     }

@@ -13,7 +13,7 @@ struct JoinCandidate {
 
   let stream: StreamID
   /// The applicant's member record. Its seniority is set at admission.
-  let record: Record
+  let record: MemberRecord
   /// The address that the applicant believes to have. `record` may have the address that this member sees instead.
   let ownEndpoint: Endpoint
   /// The protocol version that the applicant and this member use.
@@ -53,7 +53,8 @@ struct AddressCheck {
 extension JoinCandidate {
   /// Reads a request for admission. Refuses an invalid request, and returns nil.
   static func read(
-    on id: StreamID, peer: NodeID, versions: WireVersionRange, reader: inout ByteReader, in context: inout Context
+    on id: StreamID, peer: NodeID, versions: WireVersionRange, reader: inout ByteReader,
+    in context: inout ProtocolEngineContext
   ) throws(WireError) -> JoinCandidate? {
     guard let version = versions.common(with: context.members.me.versions) else {
       context.refuse(id, .noCommonVersion)
@@ -61,7 +62,7 @@ extension JoinCandidate {
     }
     guard case .alive(let wanted)? = try reader.nextUpdate(), wanted.id == peer,
       context.proofs?.accepts(wanted) != false,
-      IncrementLimit.isAcceptable(
+      IncarnationJumpLimit.isAcceptable(
         from: context.members.find(peer).map { context.members.incarnation($0) } ?? 0, to: wanted.incarnation)
     else {
       context.refuse(id, .invalidRecord)
@@ -90,7 +91,8 @@ extension JoinCandidate {
   /// - Returns: nil when the connection comes from a proxy: from the load balancer that the applicant has dialled, or
   ///   from a sidecar on this machine. The applicant's own guess is better then.
   private static func seenEndpoint(
-    of applicant: Record, dialling dialled: Endpoint?, on id: StreamID, in context: borrowing Context
+    of applicant: MemberRecord, dialling dialled: Endpoint?, on id: StreamID,
+    in context: borrowing ProtocolEngineContext
   ) -> Endpoint? {
     guard let path = context.streams.path(of: id) else { return nil }
     let host =

@@ -1,4 +1,4 @@
-/// The joining process's side of a join, once `SeedSearch` has connected it to a member. `Admitter` is the other side.
+/// The joining process's side of a join, once `SeedSearch` has connected it to a member. `JoinAcceptor` is the other side.
 ///
 /// ```
 /// idle ── hello ─▶ asking ── check ─▶ checked ── admitted ─▶ downloading ── last page ─▶ idle
@@ -20,7 +20,7 @@ struct Joiner {
     let stream: StreamID
     let askedAt: Instant
     /// The member that checks this process's address; nil until it has announced the check.
-    var checker: Record?
+    var checker: MemberRecord?
     /// The time from the request to the announcement of the check.
     var roundTrip: Nanoseconds = 0
     /// How many more pings go to the checker; 0 once it has pinged this process.
@@ -63,7 +63,7 @@ struct Joiner {
   private(set) var asked: UInt64 = 0
 
   /// The member that checks whether this process is reachable.
-  var checker: Record? { if case .asking(let request) = state { request.checker } else { nil } }
+  var checker: MemberRecord? { if case .asking(let request) = state { request.checker } else { nil } }
 
   /// Whether this process is admitted, but all of its sources of the member list have failed.
   var isWaitingForList: Bool { if case .waiting = state { true } else { false } }
@@ -71,7 +71,7 @@ struct Joiner {
   // MARK: Asking for admission
 
   /// Asks for admission on the connection that `SeedSearch` has chosen, unless that was done.
-  mutating func ask(on id: StreamID, usesGuessedAddress: Bool, in context: inout Context) {
+  mutating func ask(on id: StreamID, usesGuessedAddress: Bool, in context: inout ProtocolEngineContext) {
     guard case .asking(let seed, _) = context.streams[id] else { return }
     if case .asking(let request) = state, request.stream == id { return }
     state = .asking(Request(stream: id, askedAt: context.now))
@@ -86,7 +86,8 @@ struct Joiner {
   }
 
   /// Pings the member that is about to check this process's address, so that this machine's firewall lets its pings in.
-  mutating func checkAnnounced(by member: NodeID, reader: inout ByteReader, in context: inout Context) throws(WireError)
+  mutating func checkAnnounced(by member: NodeID, reader: inout ByteReader, in context: inout ProtocolEngineContext)
+    throws(WireError)
   {
     guard context.phase == .joining, case .asking(var request) = state, request.checker == nil,
       case .alive(let checker)? = try reader.nextUpdate(), checker.id == member
@@ -103,7 +104,7 @@ struct Joiner {
     return request.askedAt + request.roundTrip + timeout
   }
 
-  private mutating func pingChecker(in context: inout Context) {
+  private mutating func pingChecker(in context: inout ProtocolEngineContext) {
     guard case .asking(var request) = state, let checker = request.checker, request.pingsLeft > 0 else { return }
     let start = context.beginDatagram(.ping, sequence: context.drawSequence())
     context.endDatagram(from: start, receiver: checker.id, endpoint: checker.endpoint)
@@ -114,7 +115,9 @@ struct Joiner {
   }
 
   /// Answers the pings of the member that checks this joiner's address, and nothing else.
-  mutating func answerCheck(_ bytes: RawSpan, from sender: NodeID, by way: DatagramPath, in context: inout Context) {
+  mutating func answerCheck(
+    _ bytes: RawSpan, from sender: NodeID, by way: DatagramPath, in context: inout ProtocolEngineContext
+  ) {
     guard case .asking(var request) = state, let checker = request.checker, checker.id == sender,
       context.streams[request.stream] != nil
     else { return }
@@ -134,7 +137,7 @@ struct Joiner {
   /// Begins the download after admission on the connection `id`.
   mutating func admitted(
     on id: StreamID, by admitter: RedirectTarget, sources: [RedirectTarget], followsFeed: Bool,
-    in context: inout Context
+    in context: inout ProtocolEngineContext
   ) {
     guard case .asking(let request) = state else { return }
     state = .downloading(
@@ -151,7 +154,7 @@ struct Joiner {
   }
 
   /// Handles the joiner's timer: pings the checker again, or turns to the next source of the list.
-  mutating func timerDue(key: UInt64, in context: inout Context) -> Bool {
+  mutating func timerDue(key: UInt64, in context: inout ProtocolEngineContext) -> Bool {
     switch state {
     case .idle, .waiting: return false
     case .asking(let request):
@@ -170,7 +173,7 @@ struct Joiner {
     }
   }
 
-  private mutating func tryNextSource(in context: inout Context) -> Bool {
+  private mutating func tryNextSource(in context: inout ProtocolEngineContext) -> Bool {
     guard case .downloading(var download) = state else { return false }
     if download.sources.isEmpty, !exchange(&download.hasTriedAdmitter, with: true) {
       if let spare = download.spare {
@@ -202,7 +205,7 @@ struct Joiner {
   }
 
   /// Asks a source for the member list, and closes the connections to all others.
-  mutating func request(on id: StreamID, from peer: NodeID, in context: inout Context) {
+  mutating func request(on id: StreamID, from peer: NodeID, in context: inout ProtocolEngineContext) {
     guard case .downloading(var download) = state else { return context.drop(id) }
     let isOnAdmission = id == download.spare
     close(&download, except: id, in: &context)
@@ -222,7 +225,7 @@ struct Joiner {
   var followsFeed: Bool { if case .downloading(let download) = state { download.followsFeed } else { false } }
 
   /// Handles the end of a connection to a source.
-  mutating func failed(_ id: StreamID, in context: inout Context) -> Bool {
+  mutating func failed(_ id: StreamID, in context: inout ProtocolEngineContext) -> Bool {
     guard case .downloading(var download) = state else { return false }
     let wasCurrent = id == download.stream ?? download.dials.last?.id
     download.dials.removeAll { $0.id == id }
@@ -233,7 +236,7 @@ struct Joiner {
   }
 
   /// Reports that all sources have failed, and waits for the list.
-  mutating func awaitList(in context: inout Context) {
+  mutating func awaitList(in context: inout ProtocolEngineContext) {
     guard case .downloading(var download) = state else { return }
     close(&download, except: nil, in: &context)
     state = .waiting
@@ -242,25 +245,27 @@ struct Joiner {
   }
 
   /// Tells the source that this process leaves, because the source may still announce this process to others.
-  func sayGoodbye(for reason: LeaveReason, in context: inout Context) {
+  func sayGoodbye(for reason: LeaveReason, in context: inout ProtocolEngineContext) {
     guard case .downloading(let download) = state, let id = download.stream else { return }
-    let claim = Update.Claim(id: context.members.me.id, incarnation: context.members.me.incarnation)
-    context.write(.updates, on: id) { $0.writeField(FieldTag.update) { Update.left(claim, reason).write(to: &$0) } }
+    let claim = MembershipUpdate.Claim(id: context.members.me.id, incarnation: context.members.me.incarnation)
+    context.write(.updates, on: id) {
+      $0.writeField(FieldTag.update) { MembershipUpdate.left(claim, reason).write(to: &$0) }
+    }
   }
 
   /// Ends the download after `wait` at the latest.
-  func giveUp(after wait: Nanoseconds, in context: inout Context) {
+  func giveUp(after wait: Nanoseconds, in context: inout ProtocolEngineContext) {
     context.timers.set(.joiner, key: Self.giveUpKey, at: context.now + wait)
   }
 
   /// Ends the join, and closes its connections, except the link to a feed.
-  mutating func end(keeping kept: StreamID? = nil, in context: inout Context) {
+  mutating func end(keeping kept: StreamID? = nil, in context: inout ProtocolEngineContext) {
     if case .downloading(var download) = state { close(&download, except: kept, in: &context) }
     state = .idle
     context.isDownloading = false
   }
 
-  private func close(_ download: inout Download, except kept: StreamID?, in context: inout Context) {
+  private func close(_ download: inout Download, except kept: StreamID?, in context: inout ProtocolEngineContext) {
     for case let id? in download.dials.map(\.id) + [download.spare, download.stream] where id != kept {
       context.drop(id)
     }

@@ -21,7 +21,7 @@ extension ByteReader {
   private static var targetLimit: Int { 3 }
 
   /// Returns the members that the remaining fields name, except the process `me`.
-  func targets(besides me: Record) throws(WireError) -> [RedirectTarget] {
+  func targets(besides me: MemberRecord) throws(WireError) -> [RedirectTarget] {
     var reader = self
     var targets: [RedirectTarget] = []
     while targets.count < Self.targetLimit, let target = try reader.nextTarget() {

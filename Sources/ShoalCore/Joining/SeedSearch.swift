@@ -7,12 +7,12 @@ struct SeedSearch {
   private var doPeersFound = false
   var balancers = LoadBalancerAddresses()
   var queue = DialQueue()
-  var watch = SeedWatch()
+  var watch = SeedRedialTracker()
   /// Whether this process names its own guess of its address, because it was not reached at the address that a seed
   /// saw.
   var usesGuessedAddress = false
   /// DNS look-ups of seeds that are under way.
-  private(set) var resolving: [(id: ResolveID, seed: String)] = []
+  private(set) var resolving: [(id: DNSLookupID, seed: String)] = []
   /// The distinct addresses of seeds that the present round of the search has found, without this process's own.
   private(set) var found: [Endpoint] = []
   /// The number of seeds in this round of the search that turned out to be this process itself.
@@ -115,20 +115,20 @@ struct SeedSearch {
   }
 
   /// Whether a round of the search for a cluster is under way.
-  func isInRound(_ context: borrowing Context) -> Bool {
+  func isInRound(_ context: borrowing ProtocolEngineContext) -> Bool {
     !resolving.isEmpty || !queue.isEmpty || context.streams.isSearching
   }
 
   /// Begins to look up the name of a seed.
-  mutating func beginLookUp(of seed: String) -> ResolveID {
+  mutating func beginLookUp(of seed: String) -> DNSLookupID {
     nextResolve += 1
-    let id = ResolveID(nextResolve)
+    let id = DNSLookupID(nextResolve)
     resolving.append((id, seed))
     return id
   }
 
   /// Ends a DNS look-up, and returns its seed. Nil when the look-up is not one of this round.
-  mutating func endLookUp(_ id: ResolveID, isResolved: Bool) -> String? {
+  mutating func endLookUp(_ id: DNSLookupID, isResolved: Bool) -> String? {
     guard let position = resolving.firstIndex(where: { $0.id == id }) else { return nil }
     if !isResolved { unresolved += 1 }
     return resolving.remove(at: position).seed
@@ -255,10 +255,10 @@ struct SeedSearch {
 
   /// Resets the search after admission. From then on, the search for seeds that are not among the members is less
   /// frequent.
-  mutating func admitted(in context: inout Context) {
+  mutating func admitted(in context: inout ProtocolEngineContext) {
     // Other processes behind a load balancer may have founded clusters at the same time.
     if !balancers.isEmpty || found.count == 1 && !watch.isHeld(found[0], in: context) {
-      watch.hurry(for: SeedWatch.raceTime, now: context.now)
+      watch.hurry(for: SeedRedialTracker.raceTime, now: context.now)
     }
     found = Array(found.prefix(DialQueue.batch))
     backoff = retryLimit / 4 + 1

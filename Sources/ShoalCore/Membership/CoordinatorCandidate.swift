@@ -1,8 +1,8 @@
 /// A member that may coordinate, as a policy sees it: only values that never change while the process lives.
 public struct CoordinatorCandidate: Sendable {
-  private let record: Record
+  private let record: MemberRecord
 
-  package init(_ record: Record) { self.record = record }
+  package init(_ record: MemberRecord) { self.record = record }
 
   /// The identity of the process.
   public var id: NodeID { record.id }
@@ -13,7 +13,7 @@ public struct CoordinatorCandidate: Sendable {
 
   /// Whether a member may coordinate at all. Observers never do, nor members that are excluded, drained, or have
   /// abdicated.
-  package static func isEligible(_ record: Record) -> Bool {
+  package static func isEligible(_ record: MemberRecord) -> Bool {
     record.role == .member && record.flags.isDisjoint(with: .excluding)
   }
 }

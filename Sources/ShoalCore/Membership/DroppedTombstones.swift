@@ -9,13 +9,13 @@ struct DroppedTombstones {
   var count: Int { names.count }
 
   /// Adds a name, unless there are `limit` names already.
-  mutating func insert(_ record: Record, until end: Instant, limit: Int) {
+  mutating func insert(_ record: MemberRecord, until end: Instant, limit: Int) {
     if names.count < limit { names.insert(record.nameHash) }
     expiry = max(expiry, end)
   }
 
   /// Removes the name of a process that has joined.
-  mutating func remove(_ record: Record) { if !names.isEmpty { names.remove(record.nameHash) } }
+  mutating func remove(_ record: MemberRecord) { if !names.isEmpty { names.remove(record.nameHash) } }
 
   mutating func expire(at now: Instant) { if now >= expiry { names = [] } }
 }

@@ -67,14 +67,14 @@ extension Member: Codable {
     let status = try named(.status, \.name, else: MemberStatus.alive)
     let reason = try container.decodeIfPresent(String.self, forKey: .leaveReason)
     let metadataVersion = try container.decode(UInt64.self, forKey: .metadataVersion)
-    let record = Record(
+    let record = MemberRecord(
       id: try container.decode(NodeID.self, forKey: .id),
       incarnation: try container.decode(UInt64.self, forKey: .incarnation),
       seniority: try container.decode(UInt64.self, forKey: .seniority),
       role: try named(.role, { "\($0)" }, else: .observer),
       versions: .current, salt: 0, endpoint: try container.decode(Endpoint.self, forKey: .address),
-      name: RecordLimits.cut(try container.decode(String.self, forKey: .name)),
-      tags: RecordLimits.cut(try container.decode([String: String].self, forKey: .tags)), supersedes: nil,
+      name: MemberRecordSizeLimits.cut(try container.decode(String.self, forKey: .name)),
+      tags: MemberRecordSizeLimits.cut(try container.decode([String: String].self, forKey: .tags)), supersedes: nil,
       flags: MemberFlags(names: try container.decode([String].self, forKey: .flags)),
       metadata: metadataVersion == 0 ? nil : MetadataStamp(version: metadataVersion, of: []),
       release: try container.decodeIfPresent(String.self, forKey: .release))

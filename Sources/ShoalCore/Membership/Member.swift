@@ -3,7 +3,7 @@
 ///
 /// Copies are cheap, because they share the record that the member has written about itself.
 public struct Member: Sendable {
-  package let record: Record
+  package let record: MemberRecord
   /// The member's status, as far as the local member knows.
   public package(set) var status: MemberStatus
   /// Whether the member answers the local member. It is false as soon as the member is silent, seconds before the
@@ -15,12 +15,12 @@ public struct Member: Sendable {
   /// Why the member left; nil unless `status` is `.left`.
   public let leaveReason: LeaveReason?
   /// The record that a reader of events has seen last, if the member has changed its address since then.
-  private var formerRecord: Record?
+  private var formerRecord: MemberRecord?
 
   /// - Parameter incarnation: the version of the member's record that the status refers to; by default, that of
   ///   `record`.
   package init(
-    _ record: Record, incarnation: UInt64? = nil, status: MemberStatus = .alive, leaveReason: LeaveReason? = nil
+    _ record: MemberRecord, incarnation: UInt64? = nil, status: MemberStatus = .alive, leaveReason: LeaveReason? = nil
   ) {
     self.record = record
     self.incarnation = incarnation ?? record.incarnation
@@ -39,9 +39,9 @@ extension Member {
     name: String, id: NodeID, endpoint: Endpoint, status: MemberStatus = .alive, role: MemberRole = .member,
     tags: [String: String] = [:], flags: MemberFlags = []
   ) {
-    let record = Record(
+    let record = MemberRecord(
       id: id, incarnation: 1, seniority: 1, role: role, versions: .current, salt: 0, endpoint: endpoint,
-      name: RecordLimits.cut(name), tags: RecordLimits.cut(tags), supersedes: nil, flags: flags)
+      name: MemberRecordSizeLimits.cut(name), tags: MemberRecordSizeLimits.cut(tags), supersedes: nil, flags: flags)
     self.init(record, status: status, leaveReason: status == .left ? .left : nil)
   }
 
@@ -81,11 +81,11 @@ extension Member {
   /// The tags of the member: at most 512 bytes in all, names and values together.
   public var tags: [String: String] { record.tags }
   /// The member's tag `region`; nil when it has none.
-  public var region: String? { tags[Location.regionTag].flatMap { $0.isEmpty ? nil : $0 } }
+  public var region: String? { tags[MemberRegionAndZone.regionTag].flatMap { $0.isEmpty ? nil : $0 } }
   /// The member's tag `zone`; nil when it has none.
-  public var zone: String? { tags[Location.zoneTag].flatMap { $0.isEmpty ? nil : $0 } }
+  public var zone: String? { tags[MemberRegionAndZone.zoneTag].flatMap { $0.isEmpty ? nil : $0 } }
   /// Hashes of the member's region and zone, which are cheaper to read than `region` and `zone`.
-  package var location: Location { record.location }
+  package var location: MemberRegionAndZone { record.location }
   /// Returns whether another member is in this member's zone, in its region, or elsewhere.
   public func distance(to other: Member) -> Distance { Distance(from: location, to: other.location) }
   /// The version of the member's metadata: 0 if it never had any, then raised with each change. The metadata itself may
@@ -107,7 +107,7 @@ extension Member {
   /// Whether a job that the member runs as coordinator has thrown an error, and does not run again yet.
   package var hasFailedJob: Bool { record.flags.contains(.hasFailedJob) }
   /// What the member says about the partitions; nil unless it coordinates, or reports that the stores are lost.
-  package var partitions: PartitionSummary? { record.partitions }
+  package var partitions: PartitionMapSummary? { record.partitions }
   /// Whether the member says that it runs without placement.
   package var lacksPlacement: Bool { record.lacksPlacement }
   /// Whether the member certainly runs placement. For members of releases before 0.4, this is not known.

@@ -18,7 +18,7 @@ struct MemberChange {
   }
 
   let kind: Kind
-  let index: SlotIndex
+  let index: MemberSlotIndex
   /// The member's status before the change; nil for a process that was unknown.
   let before: MemberStatus?
   let origin: UpdateOrigin
@@ -27,7 +27,7 @@ struct MemberChange {
   var altersView = true
   /// The previous version of this member's own record, if only the changed fields are sent; nil if the whole record is
   /// sent.
-  var older: Record?
+  var older: MemberRecord?
   /// Whether the member's new record names another region than the previous one.
   var hasMoved = false
 

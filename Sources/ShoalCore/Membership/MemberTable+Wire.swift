@@ -2,7 +2,7 @@
 extension MemberTable {
   /// Whether encoded evidence names only accusers, witnesses and paths that are already known. False when it is
   /// malformed, so that the decoder reads it and reports the error.
-  func knowsEvidence(_ bytes: RawSpan, at index: SlotIndex) -> Bool {
+  func knowsEvidence(_ bytes: RawSpan, at index: MemberSlotIndex) -> Bool {
     guard let held = evidence(index) else { return false }
     var reader = ByteReader(bytes)
     do throws(WireError) {
@@ -17,15 +17,17 @@ extension MemberTable {
   }
 
   /// Writes the present status of a member in the form in which it is sent to others, without copying its record.
-  func writeUpdate(about index: SlotIndex, to bytes: inout [UInt8]) {
+  func writeUpdate(about index: MemberSlotIndex, to bytes: inout [UInt8]) {
     guard isOccupied(index) else { return }
     let record = record(index)
-    let claim = Update.Claim(id: record.id, incarnation: incarnation(index))
+    let claim = MembershipUpdate.Claim(id: record.id, incarnation: incarnation(index))
     switch status(index) {
     case .alive: record.write(to: &bytes)
-    case .suspect: Update.suspect(claim, evidence(index) ?? Evidence(accuser: record.id, paths: [])).write(to: &bytes)
-    case .dead: Update.dead(claim, evidence(index) ?? Evidence(accuser: record.id, paths: [])).write(to: &bytes)
-    case .left: Update.left(claim, leaveReason(index) ?? .left).write(to: &bytes)
+    case .suspect:
+      MembershipUpdate.suspect(claim, evidence(index) ?? Evidence(accuser: record.id, paths: [])).write(to: &bytes)
+    case .dead:
+      MembershipUpdate.dead(claim, evidence(index) ?? Evidence(accuser: record.id, paths: [])).write(to: &bytes)
+    case .left: MembershipUpdate.left(claim, leaveReason(index) ?? .left).write(to: &bytes)
     }
   }
 }

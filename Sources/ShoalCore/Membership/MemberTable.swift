@@ -18,34 +18,34 @@
 /// | entry in the look-up by name | at most 6.7 |
 /// | **sum** | **at most 38.5** |
 ///
-/// `FailureRecord` has the values that only accused, dead and left members need.
+/// `FailedMemberDetails` has the values that only accused, dead and left members need.
 struct MemberTable: ~Copyable {
-  private var records: [Record?] = []
+  private var records: [MemberRecord?] = []
   private var standings: [PackedStatus] = []
   /// The position of each member in `living`; -1 if the member is not living.
   private var livingPositions: [Int32] = []
   /// The living members, in an arbitrary but reproducible order. The first `probedCount` of them were already probed in
   /// this round.
-  private(set) var living: [SlotIndex] = []
+  private(set) var living: [MemberSlotIndex] = []
   private var probedCount = 0
-  private var free: [SlotIndex] = []
+  private var free: [MemberSlotIndex] = []
 
   /// Finds members by the hash of the handle, which is the first half of a NodeID. The whole NodeID is then compared.
-  private var handles = SlotLookup()
+  private var handles = MemberSlotHashIndex()
   /// Finds members by the hash of the name. Members that have left are not listed, because their names are free again.
-  private var names = SlotLookup()
+  private var names = MemberSlotHashIndex()
   // For look-ups only, never iterated: the order of a dictionary differs from run to run.
-  private var troubles: [SlotIndex: FailureRecord] = [:]
+  private var troubles: [MemberSlotIndex: FailedMemberDetails] = [:]
   private var superseded: Set<NodeID> = []
   private var evicted = EvictedIDs()
 
   /// Rises with each change that `member(_:)` shows.
   private(set) var revision: UInt64 = 0
-  private(set) var fingerprint = Fingerprint()
+  private(set) var fingerprint = MemberListFingerprint()
   /// The part of the table on which the choice of a coordinator depends.
-  var coordination = CoordinationView()
+  var coordination = CoordinatorCandidateIndex()
   /// A fingerprint for each of 256 groups of members, by NodeID. Their sum is `fingerprint`.
-  private(set) var digest = Digest()
+  private(set) var digest = MemberListDigest()
   /// The highest seniority of any member that was ever known here. The next member that joins gets one more.
   private(set) var highestSeniority: UInt64 = 0
   /// The highest seniority of a member that was removed from this table. An unknown process with the same or a lower
@@ -86,16 +86,16 @@ struct MemberTable: ~Copyable {
   /// The number of slots, occupied or not. Loops over the table end here.
   var slotCount: Int { records.count }
 
-  /// The memory of the arrays and look-ups, in bytes. Records and `FailureRecord` are not counted.
+  /// The memory of the arrays and look-ups, in bytes. Records and `FailedMemberDetails` are not counted.
   var byteCount: Int {
-    records.capacity * MemoryLayout<Record?>.stride + standings.capacity * MemoryLayout<PackedStatus>.stride
+    records.capacity * MemoryLayout<MemberRecord?>.stride + standings.capacity * MemoryLayout<PackedStatus>.stride
       + livingPositions.capacity * MemoryLayout<Int32>.stride
-      + (living.capacity + free.capacity) * MemoryLayout<SlotIndex>.stride + handles.byteCount + names.byteCount
+      + (living.capacity + free.capacity) * MemoryLayout<MemberSlotIndex>.stride + handles.byteCount + names.byteCount
   }
 
   // MARK: Finding members
 
-  func find(_ id: NodeID) -> SlotIndex? {
+  func find(_ id: NodeID) -> MemberSlotIndex? {
     var walk = handles.walk(Self.hash(ofHandle: id.handle))
     while let index = handles.next(&walk) {
       if records[index.position]?.id == id { return index }
@@ -103,7 +103,7 @@ struct MemberTable: ~Copyable {
     return nil
   }
 
-  func find(handle: UInt64) -> SlotIndex? {
+  func find(handle: UInt64) -> MemberSlotIndex? {
     var walk = handles.walk(Self.hash(ofHandle: handle))
     while let index = handles.next(&walk) {
       if records[index.position]?.id.handle == handle { return index }
@@ -112,8 +112,8 @@ struct MemberTable: ~Copyable {
   }
 
   /// Returns another living process with the name of `record`; of several, the first in `living`.
-  func livingNamesake(of record: Record) -> SlotIndex? {
-    var found: SlotIndex?
+  func livingNamesake(of record: MemberRecord) -> MemberSlotIndex? {
+    var found: MemberSlotIndex?
     var walk = names.walk(record.nameHash)
     while let index = names.next(&walk) {
       guard status(index).isLiving, isNamesake(index, of: record) else { continue }
@@ -124,8 +124,8 @@ struct MemberTable: ~Copyable {
   }
 
   /// Returns the dead member with the name of `record`; of several, the one admitted last.
-  func deadNamesake(of record: Record) -> SlotIndex? {
-    var found: SlotIndex?
+  func deadNamesake(of record: MemberRecord) -> MemberSlotIndex? {
+    var found: MemberSlotIndex?
     var walk = names.walk(record.nameHash)
     while let index = names.next(&walk) {
       guard status(index) == .dead, isNamesake(index, of: record) else { continue }
@@ -136,8 +136,8 @@ struct MemberTable: ~Copyable {
   }
 
   /// Returns the living member whose name has this hash; of several, the most senior one.
-  func livingHolder(ofName hash: UInt64) -> SlotIndex? {
-    var found: SlotIndex?
+  func livingHolder(ofName hash: UInt64) -> MemberSlotIndex? {
+    var found: MemberSlotIndex?
     var walk = names.walk(hash)
     while let index = names.next(&walk) {
       guard status(index).isLiving, record(index).nameHash == hash else { continue }
@@ -149,8 +149,8 @@ struct MemberTable: ~Copyable {
 
   /// Returns one of the given hashes of names, if all members with that name have left or were evicted. O(members).
   func departedName(among hashes: [UInt64]) -> UInt64? {
-    for position in 0..<slotCount where isOccupied(SlotIndex(position)) {
-      let index = SlotIndex(position)
+    for position in 0..<slotCount where isOccupied(MemberSlotIndex(position)) {
+      let index = MemberSlotIndex(position)
       guard status(index) == .left, leaveReason(index) == .left || leaveReason(index) == .evicted else { continue }
       let hash = record(index).nameHash
       if hashes.contains(hash), !isHeld(name: hash) { return hash }
@@ -159,8 +159,8 @@ struct MemberTable: ~Copyable {
   }
 
   /// The dead member with this hash of its name that was admitted last.
-  func deadHolder(ofName hash: UInt64) -> SlotIndex? {
-    var found: SlotIndex?
+  func deadHolder(ofName hash: UInt64) -> MemberSlotIndex? {
+    var found: MemberSlotIndex?
     var walk = names.walk(hash)
     while let index = names.next(&walk) {
       guard record(index).nameHash == hash, status(index) == .dead else { continue }
@@ -178,7 +178,7 @@ struct MemberTable: ~Copyable {
     return false
   }
 
-  private func isNamesake(_ index: SlotIndex, of record: Record) -> Bool {
+  private func isNamesake(_ index: MemberSlotIndex, of record: MemberRecord) -> Bool {
     records[index.position].map { $0.id != record.id && $0.hasName(of: record) } ?? false
   }
 
@@ -186,42 +186,42 @@ struct MemberTable: ~Copyable {
 
   // MARK: Reading members' data
 
-  func isOccupied(_ index: SlotIndex) -> Bool {
+  func isOccupied(_ index: MemberSlotIndex) -> Bool {
     records.indices.contains(index.position) && records[index.position] != nil
   }
 
   /// Returns the latest known record of a member. The member must be in the table. If it was removed, the engine has a
   /// bug, which no packet can cause.
-  func record(_ index: SlotIndex) -> Record {
+  func record(_ index: MemberSlotIndex) -> MemberRecord {
     guard let record = records[index.position] else { preconditionFailure("a slot was used after it was forgotten") }
     return record
   }
 
-  func status(_ index: SlotIndex) -> MemberStatus { standings[index.position].status }
-  func statusSince(_ index: SlotIndex) -> UInt64 { standings[index.position].since }
-  func endpoint(_ index: SlotIndex) -> Endpoint? { records[index.position]?.endpoint }
-  func id(_ index: SlotIndex) -> NodeID { records[index.position]?.id ?? .unknown }
-  func salt(_ index: SlotIndex) -> UInt64 { records[index.position]?.salt ?? 0 }
-  func updateToken(_ index: SlotIndex) -> UInt32 { standings[index.position].updateToken }
-  func livingPosition(_ index: SlotIndex) -> Int { Int(livingPositions[index.position]) }
+  func status(_ index: MemberSlotIndex) -> MemberStatus { standings[index.position].status }
+  func statusSince(_ index: MemberSlotIndex) -> UInt64 { standings[index.position].since }
+  func endpoint(_ index: MemberSlotIndex) -> Endpoint? { records[index.position]?.endpoint }
+  func id(_ index: MemberSlotIndex) -> NodeID { records[index.position]?.id ?? .unknown }
+  func salt(_ index: MemberSlotIndex) -> UInt64 { records[index.position]?.salt ?? 0 }
+  func updateToken(_ index: MemberSlotIndex) -> UInt32 { standings[index.position].updateToken }
+  func livingPosition(_ index: MemberSlotIndex) -> Int { Int(livingPositions[index.position]) }
 
   /// The incarnation (version of the member's record) that the member's status refers to. An accusation may name a
   /// higher one than that of the record that is known here.
-  func incarnation(_ index: SlotIndex) -> UInt64 {
+  func incarnation(_ index: MemberSlotIndex) -> UInt64 {
     let own = records[index.position]?.incarnation ?? 0
     return status(index) == .alive ? own : troubles[index]?.incarnation ?? own
   }
-  func precedence(_ index: SlotIndex) -> UpdatePrecedence {
+  func precedence(_ index: MemberSlotIndex) -> UpdatePrecedence {
     UpdatePrecedence(status: status(index), incarnation: incarnation(index))
   }
 
-  func evidence(_ index: SlotIndex) -> Evidence? { troubles[index]?.evidence }
-  func leaveReason(_ index: SlotIndex) -> LeaveReason? { troubles[index]?.leaveReason }
-  func suspectedAt(_ index: SlotIndex) -> UInt64 { troubles[index]?.suspectedAt ?? 0 }
-  func isDecidedHere(_ index: SlotIndex) -> Bool { troubles[index]?.decidedHere ?? false }
-  func buriedAt(_ index: SlotIndex) -> Instant { troubles[index]?.buriedAt ?? .zero }
+  func evidence(_ index: MemberSlotIndex) -> Evidence? { troubles[index]?.evidence }
+  func leaveReason(_ index: MemberSlotIndex) -> LeaveReason? { troubles[index]?.leaveReason }
+  func suspectedAt(_ index: MemberSlotIndex) -> UInt64 { troubles[index]?.suspectedAt ?? 0 }
+  func isDecidedHere(_ index: MemberSlotIndex) -> Bool { troubles[index]?.decidedHere ?? false }
+  func buriedAt(_ index: MemberSlotIndex) -> Instant { troubles[index]?.buriedAt ?? .zero }
 
-  func member(_ index: SlotIndex) -> Member {
+  func member(_ index: MemberSlotIndex) -> Member {
     Member(
       record(index), incarnation: incarnation(index), status: status(index), leaveReason: leaveReason(index))
   }
@@ -250,7 +250,7 @@ struct MemberTable: ~Copyable {
   }
 
   /// Adds a process that was unknown. Its status is alive.
-  mutating func insert(_ record: Record, now: Now) -> SlotIndex {
+  mutating func insert(_ record: MemberRecord, now: CurrentClockReadings) -> MemberSlotIndex {
     revision += 1
     let index = vacantSlot()
     records[index.position] = record
@@ -263,7 +263,7 @@ struct MemberTable: ~Copyable {
   }
 
   /// Stores a newer record of a known process, which is then alive.
-  mutating func adopt(_ record: Record, at index: SlotIndex, now: Now) {
+  mutating func adopt(_ record: MemberRecord, at index: MemberSlotIndex, now: CurrentClockReadings) {
     let before = status(index)
     if before != .alive {
       standings[index.position].change(to: .alive, since: now.wallMilliseconds)
@@ -275,13 +275,15 @@ struct MemberTable: ~Copyable {
 
   /// Stores a newer record of a member. An accusation has already named the version of this record, so the member's
   /// status stays.
-  mutating func complete(_ record: Record, at index: SlotIndex) {
+  mutating func complete(_ record: MemberRecord, at index: MemberSlotIndex) {
     replace(record, at: index, isLiving: true)
   }
 
   /// Changes the status of a known process. Its record stays, even if the new status refers to a later version of the
   /// record, which is not known here yet.
-  mutating func setStatus(_ status: MemberStatus, at index: SlotIndex, incarnation: UInt64, now: Now) {
+  mutating func setStatus(
+    _ status: MemberStatus, at index: MemberSlotIndex, incarnation: UInt64, now: CurrentClockReadings
+  ) {
     let before = self.status(index)
     if before.isLiving, !status.isLiving { leaveLiving(index) }
     standings[index.position].change(to: status, since: now.wallMilliseconds)
@@ -294,22 +296,24 @@ struct MemberTable: ~Copyable {
     if status == .left, before == .dead { coordination.noteDeparture() }
   }
 
-  mutating func setEvidence(_ evidence: Evidence, at index: SlotIndex) { amend(index) { $0.evidence = evidence } }
+  mutating func setEvidence(_ evidence: Evidence, at index: MemberSlotIndex) { amend(index) { $0.evidence = evidence } }
 
-  mutating func setLeaveReason(_ reason: LeaveReason?, at index: SlotIndex) { amend(index) { $0.leaveReason = reason } }
+  mutating func setLeaveReason(_ reason: LeaveReason?, at index: MemberSlotIndex) {
+    amend(index) { $0.leaveReason = reason }
+  }
 
-  mutating func setSuspectedAt(_ wallMilliseconds: UInt64, at index: SlotIndex) {
+  mutating func setSuspectedAt(_ wallMilliseconds: UInt64, at index: MemberSlotIndex) {
     amend(index) { $0.suspectedAt = wallMilliseconds }
   }
 
-  mutating func setDecidedHere(_ isDecidedHere: Bool, at index: SlotIndex) {
+  mutating func setDecidedHere(_ isDecidedHere: Bool, at index: MemberSlotIndex) {
     amend(index) { $0.decidedHere = isDecidedHere }
   }
 
-  mutating func setBuriedAt(_ instant: Instant, at index: SlotIndex) { amend(index) { $0.buriedAt = instant } }
+  mutating func setBuriedAt(_ instant: Instant, at index: MemberSlotIndex) { amend(index) { $0.buriedAt = instant } }
 
   /// Removes a dead or left process from the table.
-  mutating func reap(_ index: SlotIndex) {
+  mutating func reap(_ index: MemberSlotIndex) {
     revision += 1
     let record = record(index)
     if status(index).isLiving { leaveLiving(index) }
@@ -326,23 +330,23 @@ struct MemberTable: ~Copyable {
 
   /// Returns a new token (number) for the latest update about a member. A queued update with an older token is outdated, and
   /// is not sent.
-  mutating func nextUpdateToken(_ index: SlotIndex) -> UInt32 {
+  mutating func nextUpdateToken(_ index: MemberSlotIndex) -> UInt32 {
     standings[index.position].raiseUpdateToken()
     return standings[index.position].updateToken
   }
 
   // MARK: Helpers
 
-  private mutating func amend(_ index: SlotIndex, _ change: (inout FailureRecord) -> Void) {
+  private mutating func amend(_ index: MemberSlotIndex, _ change: (inout FailedMemberDetails) -> Void) {
     // Take the value out and put it back: a dictionary whose values are changed in place allocates for each change.
-    var trouble = troubles[index] ?? FailureRecord(incarnation: record(index).incarnation)
+    var trouble = troubles[index] ?? FailedMemberDetails(incarnation: record(index).incarnation)
     change(&trouble)
     troubles[index] = trouble
     revision += 1
   }
 
   /// - Parameter isLiving: whether the member is living, so that its record counts in the fingerprints.
-  private mutating func replace(_ newer: Record, at index: SlotIndex, isLiving: Bool) {
+  private mutating func replace(_ newer: MemberRecord, at index: MemberSlotIndex, isLiving: Bool) {
     revision += 1
     let older = record(index)
     let isRenamed = !newer.hasName(of: older)
@@ -358,9 +362,9 @@ struct MemberTable: ~Copyable {
   }
 
   /// Returns a slot that a removed member has freed, or a new one.
-  private mutating func vacantSlot() -> SlotIndex {
+  private mutating func vacantSlot() -> MemberSlotIndex {
     if let reused = free.popLast() { return reused }
-    let index = SlotIndex(records.count)
+    let index = MemberSlotIndex(records.count)
     Self.append(nil, to: &records)
     Self.append(.unused, to: &standings)
     Self.append(-1, to: &livingPositions)
@@ -373,7 +377,7 @@ struct MemberTable: ~Copyable {
     array.append(element)
   }
 
-  private mutating func enterHandle(_ index: SlotIndex) {
+  private mutating func enterHandle(_ index: MemberSlotIndex) {
     if !handles.insert(index, hash: Self.hash(ofHandle: id(index).handle)) { rebuildHandles(for: occupiedCount) }
   }
 
@@ -381,11 +385,11 @@ struct MemberTable: ~Copyable {
     handles.reset(for: count)
     for position in records.indices {
       guard let record = records[position] else { continue }
-      _ = handles.insert(SlotIndex(position), hash: Self.hash(ofHandle: record.id.handle))
+      _ = handles.insert(MemberSlotIndex(position), hash: Self.hash(ofHandle: record.id.handle))
     }
   }
 
-  private mutating func enterName(_ index: SlotIndex) {
+  private mutating func enterName(_ index: MemberSlotIndex) {
     if !names.insert(index, hash: record(index).nameHash) { rebuildNames(for: occupiedCount) }
   }
 
@@ -394,18 +398,18 @@ struct MemberTable: ~Copyable {
     names.reset(for: count * 17 / 16)
     for position in records.indices {
       guard let record = records[position], standings[position].status != .left else { continue }
-      _ = names.insert(SlotIndex(position), hash: record.nameHash)
+      _ = names.insert(MemberSlotIndex(position), hash: record.nameHash)
     }
   }
 
-  private mutating func enterLiving(_ index: SlotIndex) {
+  private mutating func enterLiving(_ index: MemberSlotIndex) {
     livingPositions[index.position] = Int32(living.count)
     Self.append(index, to: &living)
     contribute(record(index))
     coordination.insert(record(index), at: index)
   }
 
-  private mutating func leaveLiving(_ index: SlotIndex) {
+  private mutating func leaveLiving(_ index: MemberSlotIndex) {
     var position = livingPosition(index)
     // `living` begins with the members that were already probed in this round. To keep it so, move the member to the
     // end of that part first, and then to the end of `living`, where it is removed.
@@ -428,13 +432,13 @@ struct MemberTable: ~Copyable {
     livingPositions[living[second].position] = Int32(second)
   }
 
-  private mutating func contribute(_ record: Record) {
-    fingerprint.insert(Fingerprint.contribution(of: record))
+  private mutating func contribute(_ record: MemberRecord) {
+    fingerprint.insert(MemberListFingerprint.contribution(of: record))
     digest.insert(record)
   }
 
-  private mutating func withdraw(_ record: Record) {
-    fingerprint.remove(Fingerprint.contribution(of: record))
+  private mutating func withdraw(_ record: MemberRecord) {
+    fingerprint.remove(MemberListFingerprint.contribution(of: record))
     digest.remove(record)
   }
 }
@@ -445,7 +449,7 @@ extension MemberTable {
   ///
   /// Each call makes one step of a Fisher-Yates shuffle in `living` itself, which costs no memory. A member that joins
   /// has its turn in the present round.
-  mutating func nextInRound(besides myself: SlotIndex, random: inout PRNG) -> SlotIndex? {
+  mutating func nextInRound(besides myself: MemberSlotIndex, random: inout PRNG) -> MemberSlotIndex? {
     // `myself` may come up twice, at the end of one round and at the beginning of the next.
     for _ in 0..<3 where !living.isEmpty {
       if probedCount == living.count { probedCount = 0 }

@@ -6,7 +6,7 @@ extension Members {
   private static let countedFrom = 256
 
   /// Writes a living member as one or two updates: its record, and the accusation if it is suspected.
-  func writeEntry(_ index: SlotIndex, to bytes: inout [UInt8]) {
+  func writeEntry(_ index: MemberSlotIndex, to bytes: inout [UInt8]) {
     guard isOccupied(index), status(index).isLiving else { return }
     bytes.writeField(FieldTag.update) { record(index).write(to: &$0) }
     if status(index) == .suspect { bytes.writeField(FieldTag.update) { writeUpdate(about: index, to: &$0) } }
@@ -16,7 +16,7 @@ extension Members {
   ///
   /// - Parameter groups: the groups (by NodeID) whose members are written; nil for all.
   /// - Returns: the slot at which the next page begins; 0 after the last page.
-  func writePage(from cursor: UInt32, of groups: GroupSet?, to bytes: inout [UInt8]) -> UInt32 {
+  func writePage(from cursor: UInt32, of groups: DigestGroupBitmap?, to bytes: inout [UInt8]) -> UInt32 {
     let start = bytes.count
     FrameHeader.page(next: 0).write(to: &bytes)
     if cursor == 0, groups == nil, livingCount >= Self.countedFrom {
@@ -24,7 +24,7 @@ extension Members {
     }
     var position = Int(cursor)
     while position < table.slotCount, bytes.count - start < Self.pageBytes {
-      let index = SlotIndex(position)
+      let index = MemberSlotIndex(position)
       if groups?.contains(id(index)) ?? true { writeEntry(index, to: &bytes) }
       position += 1
     }

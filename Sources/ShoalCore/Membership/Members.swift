@@ -1,18 +1,18 @@
 /// All members that this member knows, itself included. Only this type changes the member table and what depends on it.
 ///
-/// Changes go through `Context`, which reports each one to the other parts of the engine.
+/// Changes go through `ProtocolEngineContext`, which reports each one to the other parts of the engine.
 struct Members: ~Copyable {
   private(set) var table = MemberTable()
   /// The latest version of this member's own record. The member table has it too, once this member has joined.
-  private(set) var me: Record
+  private(set) var me: MemberRecord
   /// The index of this member in the table; nil until it has joined.
-  private(set) var myIndex: SlotIndex?
+  private(set) var myIndex: MemberSlotIndex?
   /// The hash ring of all living members; nil until it is needed, and while the rings of the zones take its place.
-  private(set) var ring: HashRing?
+  private(set) var ring: MemberRing?
   /// The living members by region and zone.
-  private(set) var locations = Locations()
+  private(set) var locations = MembersByRegionAndZone()
   /// The region and the zone of this member.
-  private(set) var myLocation: Location
+  private(set) var myLocation: MemberRegionAndZone
   /// The dead and left members, in the order in which they died or left.
   private(set) var burials = Fifo<Tombstone>()
   var forgottenDead = DroppedTombstones()
@@ -21,7 +21,7 @@ struct Members: ~Copyable {
   /// When the view last changed.
   private(set) var lastChange: Instant
 
-  init(me: Record, now: Instant) {
+  init(me: MemberRecord, now: Instant) {
     self.me = me
     myLocation = me.location
     lastChange = now
@@ -30,13 +30,13 @@ struct Members: ~Copyable {
   // MARK: This member's own record
 
   /// Changes the record with which this process asks to join.
-  mutating func draft(_ record: Record) {
+  mutating func draft(_ record: MemberRecord) {
     me = record
     myLocation = record.location
   }
 
   /// Adds this process as a member. `granted` is its record, as the member that let it join has written it.
-  mutating func enter(as granted: Record, now: Now) -> SlotIndex {
+  mutating func enter(as granted: MemberRecord, now: CurrentClockReadings) -> MemberSlotIndex {
     let index = table.insert(granted, now: now)
     enterRings(index)
     begin(at: index, now: now)
@@ -45,7 +45,8 @@ struct Members: ~Copyable {
 
   /// Takes over the member table of an existing cluster, in which this member is at `index`. Only simulations do this.
   mutating func adopt(
-    _ table: consuming MemberTable, _ ring: HashRing?, _ locations: Locations, at index: SlotIndex, now: Now
+    _ table: consuming MemberTable, _ ring: MemberRing?, _ locations: MembersByRegionAndZone, at index: MemberSlotIndex,
+    now: CurrentClockReadings
   ) {
     self.table = table
     self.ring = ring
@@ -53,14 +54,14 @@ struct Members: ~Copyable {
     begin(at: index, now: now)
   }
 
-  private mutating func begin(at index: SlotIndex, now: Now) {
+  private mutating func begin(at index: MemberSlotIndex, now: CurrentClockReadings) {
     draft(record(index))
     myIndex = index
     lastChange = now.monotonic
   }
 
   /// Replaces this member's own record by a newer version, also in the table.
-  mutating func publish(_ newer: Record, now: Now) {
+  mutating func publish(_ newer: MemberRecord, now: CurrentClockReadings) {
     draft(newer)
     if let myIndex { adopt(newer, at: myIndex, now: now) }
   }
@@ -71,7 +72,7 @@ struct Members: ~Copyable {
   mutating func reserve(_ count: Int) { table.reserve(count) }
 
   /// Adds a process that was unknown. Its status is alive.
-  mutating func insert(_ record: Record, now: Now) -> SlotIndex {
+  mutating func insert(_ record: MemberRecord, now: CurrentClockReadings) -> MemberSlotIndex {
     let index = table.insert(record, now: now)
     enterRings(index)
     forgottenDead.remove(record)
@@ -80,7 +81,7 @@ struct Members: ~Copyable {
   }
 
   /// Stores a newer record of a known process, which is then alive.
-  mutating func adopt(_ record: Record, at index: SlotIndex, now: Now) {
+  mutating func adopt(_ record: MemberRecord, at index: MemberSlotIndex, now: CurrentClockReadings) {
     let wasLiving = status(index).isLiving
     let older = table.record(index)
     table.adopt(record, at: index, now: now)
@@ -90,7 +91,7 @@ struct Members: ~Copyable {
 
   /// Stores a newer record of a member. An accusation has already named the version of this record, so the member's
   /// status stays.
-  mutating func complete(_ record: Record, at index: SlotIndex, now: Now) {
+  mutating func complete(_ record: MemberRecord, at index: MemberSlotIndex, now: CurrentClockReadings) {
     let older = table.record(index)
     table.complete(record, at: index)
     locations.update(index, from: older, in: table)
@@ -99,7 +100,9 @@ struct Members: ~Copyable {
 
   /// Records an accusation. Returns whether it changes the view: the member was considered dead, or the accusation
   /// names a newer version of its record.
-  mutating func suspect(_ index: SlotIndex, incarnation: UInt64, evidence: Evidence, now: Now) -> Bool {
+  mutating func suspect(_ index: MemberSlotIndex, incarnation: UInt64, evidence: Evidence, now: CurrentClockReadings)
+    -> Bool
+  {
     let wasLiving = status(index).isLiving
     let altersView = !wasLiving || self.incarnation(index) != incarnation
     table.setStatus(.suspect, at: index, incarnation: incarnation, now: now)
@@ -112,10 +115,12 @@ struct Members: ~Copyable {
   }
 
   /// Records more evidence that an accused member is dead.
-  mutating func support(_ index: SlotIndex, evidence: Evidence) { table.setEvidence(evidence, at: index) }
+  mutating func support(_ index: MemberSlotIndex, evidence: Evidence) { table.setEvidence(evidence, at: index) }
 
   /// Records a death, with its evidence and whether this member declared it.
-  mutating func die(_ index: SlotIndex, incarnation: UInt64, evidence: Evidence, isDecidedHere: Bool, now: Now) {
+  mutating func die(
+    _ index: MemberSlotIndex, incarnation: UInt64, evidence: Evidence, isDecidedHere: Bool, now: CurrentClockReadings
+  ) {
     if isDecidedHere, status(index) == .alive { table.setSuspectedAt(now.wallMilliseconds, at: index) }
     table.setEvidence(evidence, at: index)
     table.setDecidedHere(isDecidedHere, at: index)
@@ -123,12 +128,13 @@ struct Members: ~Copyable {
   }
 
   /// Records that a member has left.
-  mutating func leave(_ index: SlotIndex, for reason: LeaveReason, now: Now) {
+  mutating func leave(_ index: MemberSlotIndex, for reason: LeaveReason, now: CurrentClockReadings) {
     end(index, as: .left, reason: reason, incarnation: index == myIndex ? me.incarnation : incarnation(index), now: now)
   }
 
   private mutating func end(
-    _ index: SlotIndex, as status: MemberStatus, reason: LeaveReason?, incarnation: UInt64, now: Now
+    _ index: MemberSlotIndex, as status: MemberStatus, reason: LeaveReason?, incarnation: UInt64,
+    now: CurrentClockReadings
   ) {
     if self.status(index).isLiving {
       ring?.remove(index, in: table)
@@ -139,7 +145,7 @@ struct Members: ~Copyable {
     lastChange = now.monotonic
   }
 
-  private mutating func enterRings(_ index: SlotIndex) {
+  private mutating func enterRings(_ index: MemberSlotIndex) {
     ring?.insert(index)
     locations.insert(index, in: table)
   }
@@ -149,14 +155,14 @@ struct Members: ~Copyable {
   // MARK: Tombstones
 
   /// Adds a member that has just died or left to the tombstones.
-  mutating func bury(_ index: SlotIndex, now: Instant) {
+  mutating func bury(_ index: MemberSlotIndex, now: Instant) {
     table.setBuriedAt(now, at: index)
     burials.append(Tombstone(index: index, buriedAt: now))
   }
 
   /// Removes the oldest tombstone, and returns its member. Returns nil if the member has come back since, or has died
   /// again and has a newer tombstone.
-  mutating func popBurial() -> SlotIndex? {
+  mutating func popBurial() -> MemberSlotIndex? {
     guard let burial = burials.popFirst(), burial.index != myIndex, isBuried(burial) else { return nil }
     return burial.index
   }
@@ -172,18 +178,18 @@ struct Members: ~Copyable {
     isOccupied(burial.index) && !status(burial.index).isLiving && table.buriedAt(burial.index) == burial.buriedAt
   }
 
-  mutating func forget(_ index: SlotIndex) { table.reap(index) }
+  mutating func forget(_ index: MemberSlotIndex) { table.reap(index) }
 
   // MARK: Newcomers
 
-  mutating func noteNewcomer(_ index: SlotIndex, delay: Nanoseconds, now: Instant) {
+  mutating func noteNewcomer(_ index: MemberSlotIndex, delay: Nanoseconds, now: Instant) {
     newcomers.note(index, at: now, delay: delay)
   }
 
   mutating func expireNewcomers(now: Instant) { newcomers.expire(at: now) }
 
   /// Whether a member is alive and joined long enough ago to know the other members.
-  func isSettled(_ index: SlotIndex, at now: Instant) -> Bool {
+  func isSettled(_ index: MemberSlotIndex, at now: Instant) -> Bool {
     status(index) == .alive && !newcomers.contains(index, at: now)
   }
 
@@ -192,24 +198,24 @@ struct Members: ~Copyable {
   /// Returns a hash ring into which all new members are merged.
   ///
   /// - Parameter zone: the place in `locations` of the zone whose ring is meant; nil for the ring of all members.
-  mutating func settledRing(ofZone zone: Int?) -> HashRing {
+  mutating func settledRing(ofZone zone: Int?) -> MemberRing {
     if let zone = zone ?? (locations.zones.count == 1 ? 0 : nil) {
       // Only members of earlier releases would go on sending trees for the ring of all members.
       if locations.unawareCount == 0 { ring = nil }
       locations.settle(zone: zone, in: table)
       return locations.zones[zone].ring
     }
-    var all = ring.take() ?? HashRing(table.living)
+    var all = ring.take() ?? MemberRing(table.living)
     all.settle(in: table)
     ring = all
     return all
   }
 
-  mutating func nextInRound(_ random: inout PRNG) -> SlotIndex? {
+  mutating func nextInRound(_ random: inout PRNG) -> MemberSlotIndex? {
     myIndex.flatMap { table.nextInRound(besides: $0, random: &random) }
   }
 
-  mutating func nextUpdateToken(_ index: SlotIndex) -> UInt32 { table.nextUpdateToken(index) }
+  mutating func nextUpdateToken(_ index: MemberSlotIndex) -> UInt32 { table.nextUpdateToken(index) }
 
   // MARK: Coordination
 
@@ -221,6 +227,6 @@ struct Members: ~Copyable {
 
 /// The tombstone of a member that is dead or has left, until the member is forgotten.
 struct Tombstone: BitwiseCopyable {
-  let index: SlotIndex
+  let index: MemberSlotIndex
   let buriedAt: Instant
 }

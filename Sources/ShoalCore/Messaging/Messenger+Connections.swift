@@ -10,7 +10,7 @@ extension Messenger {
   ///
   /// - Parameter helper: the member that relays the connection; nil for a direct one, which replaces a relayed one.
   package mutating func opened(
-    _ stream: StreamID, peer: NodeID, via helper: NodeID? = nil, now: Instant, into outbox: inout Outbox
+    _ stream: StreamID, peer: NodeID, via helper: NodeID? = nil, now: Instant, into outbox: inout NodeIOOutbox
   ) {
     let slot = place(of: peer)
     guard let session = sessions[slot] else { return }
@@ -21,13 +21,13 @@ extension Messenger {
       outbox.close(stream, fault: session.connection == nil ? nil : .duplicate)
       return
     }
-    sessions[slot]?.connection = Session.Connection(stream: stream, isOurs: true, via: helper, now: now)
+    sessions[slot]?.connection = PeerMessageSession.Connection(stream: stream, isOurs: true, via: helper, now: now)
     slotByStream[stream] = slot
     sayHello(slot, isAnswer: false, into: &outbox)
     mark(slot)
   }
 
-  package mutating func dialFailed(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func dialFailed(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     let slot = place(of: peer)
     guard sessions[slot]?.isDialling == true else { return }
     sessions[slot]?.isDialling = false
@@ -41,7 +41,7 @@ extension Messenger {
   package mutating func accepted(
     _ stream: StreamID, peer: NodeID, hello frame: RawSpan, isClient: Bool = false, via helper: NodeID? = nil,
     now: Instant,
-    into outbox: inout Outbox
+    into outbox: inout NodeIOOutbox
   ) {
     let hello: ChannelHello
     do throws(WireError) {
@@ -77,7 +77,7 @@ extension Messenger {
   }
 
   /// Handles the end of a stream that this side did not close.
-  package mutating func closed(_ stream: StreamID, now: Instant, into outbox: inout Outbox) {
+  package mutating func closed(_ stream: StreamID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let slot = slotByStream.removeValue(forKey: stream), let session = sessions[slot] else { return }
     if session.standby?.stream == stream {
       sessions[slot]?.standby = nil
@@ -102,7 +102,8 @@ extension Messenger {
 
   /// Accepts a connection that the peer has dialled, and answers its hello.
   private mutating func take(
-    _ stream: StreamID, hello: ChannelHello, via helper: NodeID?, slot: Int, now: Instant, into outbox: inout Outbox
+    _ stream: StreamID, hello: ChannelHello, via helper: NodeID?, slot: Int, now: Instant,
+    into outbox: inout NodeIOOutbox
   ) {
     if let standby = sessions[slot]?.standby, standby.stream == stream {
       sessions[slot]?.standby = nil
@@ -116,7 +117,7 @@ extension Messenger {
       end(slot, .endedByPeer, now: now, into: &outbox)
       return
     }
-    sessions[slot]?.connection = Session.Connection(stream: stream, isOurs: false, via: helper, now: now)
+    sessions[slot]?.connection = PeerMessageSession.Connection(stream: stream, isOurs: false, via: helper, now: now)
     slotByStream[stream] = slot
     let known = sessions[slot]?.connections ?? 0
     sessions[slot]?.connections = max(known, hello.connection) &+ 1
@@ -125,7 +126,7 @@ extension Messenger {
   }
 
   /// Handles the peer's answer to this node's hello, and opens the connection.
-  mutating func answered(_ frame: RawSpan, slot: Int, now: Instant, into outbox: inout Outbox)
+  mutating func answered(_ frame: RawSpan, slot: Int, now: Instant, into outbox: inout NodeIOOutbox)
     throws(ChannelFault)
   {
     let hello: ChannelHello
@@ -135,7 +136,7 @@ extension Messenger {
       guard hello.isAnswer else { throw .malformed }
     } catch { throw ChannelFault(error) }
     guard hello.generation >= sessions[slot]?.generation ?? 0,
-      IncrementLimit.isAcceptable(from: sessions[slot]?.connections ?? 0, to: hello.connection)
+      IncarnationJumpLimit.isAcceptable(from: sessions[slot]?.connections ?? 0, to: hello.connection)
     else { throw .contradiction }
     let connection = sessions[slot]?.connection
     // Take the new connection out of the session for now: `agree` may end the old session, which closes the connection
@@ -155,11 +156,11 @@ extension Messenger {
   /// Continues the session: sends everything that the peer lacks. If the peer's hello names a newer session (a higher
   /// generation), the old session ends first.
   private mutating func agree(
-    on hello: ChannelHello, slot: Int, now: Instant, into outbox: inout Outbox
+    on hello: ChannelHello, slot: Int, now: Instant, into outbox: inout NodeIOOutbox
   ) throws(ChannelFault) {
     guard let session = sessions[slot] else { return }
-    guard IncrementLimit.isAcceptable(from: session.generation, to: hello.generation),
-      IncrementLimit.isAcceptable(from: session.connections, to: hello.connection)
+    guard IncarnationJumpLimit.isAcceptable(from: session.generation, to: hello.generation),
+      IncarnationJumpLimit.isAcceptable(from: session.connections, to: hello.connection)
     else { throw .contradiction }
     if hello.generation > session.generation {
       // A session that never had a connection has exchanged nothing, so it need not end.
@@ -182,7 +183,7 @@ extension Messenger {
     sessions[slot]?.isMidTurn = false
   }
 
-  private mutating func sayHello(_ slot: Int, isAnswer: Bool, into outbox: inout Outbox) {
+  private mutating func sayHello(_ slot: Int, isAnswer: Bool, into outbox: inout NodeIOOutbox) {
     guard let session = sessions[slot], let connection = session.connection else { return }
     let share = settings.share(connections: openConnections + 1)
     let start = outbox.bytes.count
@@ -193,7 +194,7 @@ extension Messenger {
   }
 
   /// Marks a session's connection as open for messages, because both sides have said hello.
-  private mutating func ready(_ slot: Int, into outbox: inout Outbox) {
+  private mutating func ready(_ slot: Int, into outbox: inout NodeIOOutbox) {
     sessions[slot]?.connection?.isOpen = true
     sessions[slot]?.redialAt = nil
     openConnections += 1
@@ -219,7 +220,7 @@ extension Messenger {
   // MARK: Lost connections, and dialling again
 
   /// Dials the peer if messages wait, unless there is a connection already, a dial, or a wait before the next dial.
-  mutating func dialIfNeeded(_ session: Session, now: Instant, into outbox: inout Outbox) {
+  mutating func dialIfNeeded(_ session: PeerMessageSession, now: Instant, into outbox: inout NodeIOOutbox) {
     guard session.needsConnection, session.connection == nil, !session.isDialling, !session.isWithClient,
       session.redialAt.map({ $0 <= now }) ?? true
     else { return }
@@ -235,7 +236,7 @@ extension Messenger {
 
   /// Handles a lost connection or a failed dial. Uses the connection that the peer has dialled meanwhile, if there is
   /// one. Otherwise, dials again later.
-  mutating func connectionLost(_ slot: Int, now: Instant, into outbox: inout Outbox) {
+  mutating func connectionLost(_ slot: Int, now: Instant, into outbox: inout NodeIOOutbox) {
     // The peer is leaving and has closed the connection, so no more answers will come.
     if sessions[slot]?.farewellEndsAt != nil { return endFarewell(slot, now: now, into: &outbox) }
     // Only the client can dial. It does so even without messages of its own, because the member may have some for it.
@@ -253,7 +254,7 @@ extension Messenger {
 
   /// Closes a connection because the peer is silent or has broken the protocol. The session continues on the next
   /// connection.
-  mutating func fail(_ slot: Int, _ fault: ChannelFault, now: Instant, into outbox: inout Outbox) {
+  mutating func fail(_ slot: Int, _ fault: ChannelFault, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let connection = sessions[slot]?.connection else { return }
     counters.count(fault)
     dropConnection(slot)
@@ -262,7 +263,7 @@ extension Messenger {
   }
 
   /// Closes all connections of a session.
-  mutating func disconnect(_ slot: Int, fault: ChannelFault?, into outbox: inout Outbox) {
+  mutating func disconnect(_ slot: Int, fault: ChannelFault?, into outbox: inout NodeIOOutbox) {
     if let connection = sessions[slot]?.connection {
       dropConnection(slot)
       forget(connection.stream, fault: fault, into: &outbox)
@@ -278,19 +279,19 @@ extension Messenger {
     sessions[slot]?.connection = nil
   }
 
-  private mutating func forget(_ stream: StreamID, fault: ChannelFault?, into outbox: inout Outbox) {
+  private mutating func forget(_ stream: StreamID, fault: ChannelFault?, into outbox: inout NodeIOOutbox) {
     slotByStream[stream] = nil
     outbox.close(stream, fault: fault)
   }
 
-  mutating func refuse(_ stream: StreamID, _ fault: ChannelFault, into outbox: inout Outbox) {
+  mutating func refuse(_ stream: StreamID, _ fault: ChannelFault, into outbox: inout NodeIOOutbox) {
     counters.count(fault)
     slotByStream[stream] = nil
     outbox.close(stream, fault: fault)
   }
 }
 
-extension Session {
+extension PeerMessageSession {
   enum Verdict {
     /// Use the connection that the peer has just made, and close any other.
     case take

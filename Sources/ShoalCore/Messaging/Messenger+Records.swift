@@ -2,7 +2,7 @@
 extension Messenger {
   /// Handles a frame from a peer.
   package mutating func received(
-    _ frame: RawSpan, on stream: StreamID, now: Instant, into outbox: inout Outbox
+    _ frame: RawSpan, on stream: StreamID, now: Instant, into outbox: inout NodeIOOutbox
   ) {
     guard let slot = slotByStream[stream], let session = sessions[slot], let connection = session.connection,
       connection.stream == stream
@@ -40,12 +40,12 @@ extension Messenger {
   }
 
   private mutating func takeRecords(
-    _ frame: RawSpan, _ session: Session, slot: Int, now: Instant, into outbox: inout Outbox
+    _ frame: RawSpan, _ session: PeerMessageSession, slot: Int, now: Instant, into outbox: inout NodeIOOutbox
   ) throws(ChannelFault) {
     var reader = ByteReader(frame)
     do {
       while !reader.isAtEnd {
-        guard let record = ChannelRecord.parse(try reader.readUInt8()) else { throw ChannelFault.unknownKind }
+        guard let record = MessageConnectionRecord.parse(try reader.readUInt8()) else { throw ChannelFault.unknownKind }
         switch record.kind {
         case .acknowledgement:
           let expected = try reader.readVarint()
@@ -56,8 +56,8 @@ extension Messenger {
           session.connection?.owedPong = try reader.readUInt64()
         case .pong:
           let token = try reader.readUInt64()
-          let limit = UInt32(exactly: token ^ ChannelRecord.limitToken).map(Int.init)
-          if token == ChannelRecord.lastToken { session.hasPeerStopped = true }
+          let limit = UInt32(exactly: token ^ MessageConnectionRecord.limitToken).map(Int.init)
+          if token == MessageConnectionRecord.lastToken { session.hasPeerStopped = true }
           if limit != nil || token <= counters.pingsSent {
             session.peerLimit.learn(limit, of: session.peer, counters: &counters, into: &outbox)
           }
@@ -94,8 +94,9 @@ extension Messenger {
   /// Follows up on a received chunk (piece of a message): counts its memory, hands over the message if it is whole now,
   /// and schedules the acknowledgement.
   private mutating func settle(
-    _ session: Session, _ slot: Int, _ lane: MessageLane, _ taken: ReceiveLane.Taken, bytes: Int, now: Instant,
-    into outbox: inout Outbox
+    _ session: PeerMessageSession, _ slot: Int, _ lane: MessageLane, _ taken: ReceiveLane.Taken, bytes: Int,
+    now: Instant,
+    into outbox: inout NodeIOOutbox
   ) {
     switch taken {
     case .duplicate: counters.duplicateChunks += 1
@@ -113,14 +114,16 @@ extension Messenger {
     oweAcknowledgement(session, lane, now: now)
   }
 
-  private func hand(over message: Message, _ session: Session, lane: MessageLane, into outbox: inout Outbox) {
+  private func hand(
+    over message: Message, _ session: PeerMessageSession, lane: MessageLane, into outbox: inout NodeIOOutbox
+  ) {
     if message.kind == .reply || message.kind == .failure { session.awaitedReplies.remove(message.request) }
     let event = MessengerEvent.received(
       message, from: MessengerEvent.Origin(peer: session.peer, generation: session.generation, lane: lane))
     outbox.messages.append(event)
   }
 
-  private func oweAcknowledgement(_ session: Session, _ lane: MessageLane, now: Instant) {
+  private func oweAcknowledgement(_ session: PeerMessageSession, _ lane: MessageLane, now: Instant) {
     let prompt = min(
       MessagingSettings.promptBytes, settings.share(connections: openConnections) / MessagingSettings.promptFraction)
     if session.receiving[lane].isPressing || session.receiving[lane].unacknowledged >= prompt {
@@ -131,7 +134,8 @@ extension Messenger {
   }
 
   private mutating func acknowledged(
-    _ session: Session, _ lane: MessageLane, _ expected: UInt64, window: UInt64, into outbox: inout Outbox
+    _ session: PeerMessageSession, _ lane: MessageLane, _ expected: UInt64, window: UInt64,
+    into outbox: inout NodeIOOutbox
   ) throws(ChannelFault) {
     session.peerLimit.learn(nil, of: session.peer, counters: &counters, into: &outbox)
     let before = session.sending[lane].cost
@@ -145,7 +149,7 @@ extension Messenger {
   // MARK: Writing to a connection
 
   /// Writes waiting messages and acknowledgements, until the connection takes no more or `burstBytes` are written.
-  mutating func pump(_ session: Session, _ slot: Int, now: Instant, into outbox: inout Outbox) {
+  mutating func pump(_ session: PeerMessageSession, _ slot: Int, now: Instant, into outbox: inout NodeIOOutbox) {
     var budget = MessagingSettings.burstBytes
     while let connection = session.connection, connection.isOpen, connection.isWritable {
       let start = outbox.bytes.count
@@ -174,15 +178,16 @@ extension Messenger {
   }
 
   private mutating func writeControl(
-    _ session: Session, _ slot: Int, _ connection: Session.Connection, into outbox: inout Outbox
+    _ session: PeerMessageSession, _ slot: Int, _ connection: PeerMessageSession.Connection,
+    into outbox: inout NodeIOOutbox
   ) {
     if connection.owesLimit {
-      outbox.bytes.write(ChannelRecord.pong.tag())
-      outbox.bytes.write(ChannelRecord.limitToken | UInt64(settings.messageLimit))
+      outbox.bytes.write(MessageConnectionRecord.pong.tag())
+      outbox.bytes.write(MessageConnectionRecord.limitToken | UInt64(settings.messageLimit))
       session.connection?.owesLimit = false
     }
     if let token = connection.owedPong {
-      outbox.bytes.write(ChannelRecord.pong.tag())
+      outbox.bytes.write(MessageConnectionRecord.pong.tag())
       outbox.bytes.write(token)
       session.connection?.owedPong = nil
     }
@@ -191,15 +196,15 @@ extension Messenger {
 
   /// Tells each client what this member has received, and that it takes nothing more. A client learns of a leave up to
   /// a second late, and can then send its latest messages elsewhere.
-  mutating func sendLastAcknowledgements(into outbox: inout Outbox) {
+  mutating func sendLastAcknowledgements(into outbox: inout NodeIOOutbox) {
     for slot in sessions.indices {
       guard let session = sessions[slot], session.isWithClient, let connection = session.connection, connection.isOpen
       else { continue }
       let start = outbox.bytes.count
       writeControl(session, slot, connection, into: &outbox)
       acknowledge(session, slot, onlyIfOwed: true, into: &outbox)
-      outbox.bytes.write(ChannelRecord.pong.tag())
-      outbox.bytes.write(ChannelRecord.lastToken)
+      outbox.bytes.write(MessageConnectionRecord.pong.tag())
+      outbox.bytes.write(MessageConnectionRecord.lastToken)
       outbox.streamActions.append(.write(connection.stream, start..<outbox.bytes.count))
       disconnect(slot, fault: nil, into: &outbox)
     }
@@ -207,7 +212,7 @@ extension Messenger {
 
   /// Acknowledges received chunks, and tells the peer how many more bytes it may send.
   private mutating func acknowledge(
-    _ session: Session, _ slot: Int, onlyIfOwed: Bool, into outbox: inout Outbox
+    _ session: PeerMessageSession, _ slot: Int, onlyIfOwed: Bool, into outbox: inout NodeIOOutbox
   ) {
     let share = settings.share(connections: openConnections)
     for lane in MessageLane.allCases {
@@ -217,7 +222,7 @@ extension Messenger {
       else { continue }
       let mayGrow = !session.receiving[lane].isAssembling || assembly.admits(slot, lane)
       let window = mayGrow ? session.receiving[lane].window(share: share) : 0
-      outbox.bytes.write(ChannelRecord.acknowledgement.tag(lane: lane))
+      outbox.bytes.write(MessageConnectionRecord.acknowledgement.tag(lane: lane))
       outbox.bytes.writeVarint(session.receiving[lane].expected)
       outbox.bytes.writeVarint(UInt64(window))
       session.receiving[lane].told(window: window)
@@ -229,7 +234,7 @@ extension Messenger {
 
   /// Fills a frame with messages of all lanes by deficit round robin (Shreedhar and Varghese 1995), until it is full or
   /// nothing more may be sent.
-  private func fill(_ session: Session, frameStart: Int, into outbox: inout Outbox) -> Bool {
+  private func fill(_ session: PeerMessageSession, frameStart: Int, into outbox: inout NodeIOOutbox) -> Bool {
     var isAnyWritten = false
     var idleLanes = 0
     var isFull = false
@@ -246,7 +251,7 @@ extension Messenger {
 
   /// Sends chunks of the lane whose turn it is, within its byte allowance (`deficit`).
   private func spend(
-    _ session: Session, frameStart: Int, isFull: inout Bool, into outbox: inout Outbox
+    _ session: PeerMessageSession, frameStart: Int, isFull: inout Bool, into outbox: inout NodeIOOutbox
   ) -> Bool {
     let lane = session.turn
     var isWritten = false
@@ -294,7 +299,7 @@ extension Messenger {
   // MARK: Timeouts of a session
 
   /// Handles a timeout of a session, such as for a silent peer or an unused connection.
-  mutating func expire(_ slot: Int, now: Instant, into outbox: inout Outbox) {
+  mutating func expire(_ slot: Int, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let session = sessions[slot] else { return }
     if let due = session.farewellEndsAt, due <= now { return endFarewell(slot, now: now, into: &outbox) }
     if let due = session.silenceDeadline(settings), due <= now {
@@ -327,12 +332,12 @@ extension Messenger {
 
   /// Pings the peer, to find out whether it still answers.
   mutating func ping(
-    _ slot: Int, _ connection: Session.Connection, now: Instant, into outbox: inout Outbox
+    _ slot: Int, _ connection: PeerMessageSession.Connection, now: Instant, into outbox: inout NodeIOOutbox
   ) {
     sessions[slot]?.connection?.pingedAt = now
     counters.pingsSent += 1
     let start = outbox.bytes.count
-    outbox.bytes.write(ChannelRecord.ping.tag())
+    outbox.bytes.write(MessageConnectionRecord.ping.tag())
     outbox.bytes.write(counters.pingsSent)
     outbox.streamActions.append(.write(connection.stream, start..<outbox.bytes.count))
   }

@@ -36,7 +36,7 @@ package struct Messenger: ~Copyable {
   package internal(set) var counters = MessagingCounters()
 
   // Sessions with peers. A session keeps its index, its slot, until it is forgotten. Free slots are nil.
-  var sessions: [Session?] = []
+  var sessions: [PeerMessageSession?] = []
   private var freeSlots: [Int] = []
   // Index in `sessions` for each peer. Never iterated, because a dictionary's order differs from run to run.
   private(set) var slotByPeer: [NodeID: Int] = [:]
@@ -49,9 +49,9 @@ package struct Messenger: ~Copyable {
   /// because their peers may remember them.
   private var generationFloor: UInt64 = 0
   /// Bytes of all messages that peers have yet to acknowledge, for each message lane, including overhead.
-  var laneCosts = Lanes { _ in 0 }
+  var laneCosts = PerMessageLaneValues { _ in 0 }
   var openConnections = 0
-  var assembly: AssemblyBudget
+  var assembly: ReassemblyMemoryBudget
   private(set) var isStopped = false
 
   /// - Parameter isClient: whether this process is a client, not a member.
@@ -62,7 +62,7 @@ package struct Messenger: ~Copyable {
     self.isClient = isClient
     settings = MessagingSettings(configuration)
     random = PRNG(seed: randomSeed)
-    assembly = AssemblyBudget(limit: settings.assemblyLimit, messageLimit: settings.messageLimit)
+    assembly = ReassemblyMemoryBudget(limit: settings.assemblyLimit, messageLimit: settings.messageLimit)
   }
 
   // MARK: State for the driver and for tests
@@ -114,7 +114,7 @@ package struct Messenger: ~Copyable {
     mark(slot)
   }
 
-  private func hasRoom(for cost: Int, in lane: MessageLane, of session: Session) -> Bool {
+  private func hasRoom(for cost: Int, in lane: MessageLane, of session: PeerMessageSession) -> Bool {
     let waiting: (forPeer: Int, inAll: Int)
     switch lane {
     case .messages, .bulk: waiting = (session.outboxCost, laneCosts[.messages] + laneCosts[.bulk])
@@ -146,7 +146,7 @@ package struct Messenger: ~Copyable {
   // MARK: Members and clients that come and go
 
   /// Ends the session with a peer that died, left or was replaced by a new process.
-  package mutating func peerGone(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func peerGone(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let slot = slotByPeer[peer], sessions[slot]?.isGone == false else { return }
     sessions[slot]?.isGone = true
     end(slot, .peerGone, now: now, into: &outbox)
@@ -155,7 +155,7 @@ package struct Messenger: ~Copyable {
 
   /// Handles a member that is leaving. It still answers what it has received, so an open connection is used until the
   /// member closes it, or for `farewellTime`. Then the session ends.
-  package mutating func peerLeft(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func peerLeft(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let slot = slotByPeer[peer], let session = sessions[slot], !session.isGone else { return }
     guard session.connection?.isOpen == true else { return peerGone(peer, now: now, into: &outbox) }
     session.isGone = true
@@ -165,7 +165,7 @@ package struct Messenger: ~Copyable {
 
   /// Handles a member that a client's list no longer has. The member may be leaving, and then still answers. So messages
   /// that are on their way get `unlistedTime` before the session is forgotten.
-  package mutating func peerUnlisted(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func peerUnlisted(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let slot = slotByPeer[peer], let session = sessions[slot] else { return }
     guard session.connection?.isOpen == true, session.isBusy, !session.isSilent else {
       peerGone(peer, now: now, into: &outbox)
@@ -177,7 +177,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// Ends the session with a peer that can give no more answers after its leave.
-  mutating func endFarewell(_ slot: Int, now: Instant, into outbox: inout Outbox) {
+  mutating func endFarewell(_ slot: Int, now: Instant, into outbox: inout NodeIOOutbox) {
     guard isClient, let peer = sessions[slot]?.peer else { return end(slot, .peerGone, now: now, into: &outbox) }
     peerForgotten(peer, now: now, into: &outbox)
   }
@@ -194,7 +194,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// Forgets the session with a peer that is gone.
-  package mutating func peerForgotten(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func peerForgotten(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let slot = slotByPeer[peer], let session = sessions[slot], session.isGone else { return }
     if session.farewellEndsAt != nil { end(slot, .peerGone, now: now, into: &outbox) }
     generationFloor = max(generationFloor, session.generation &+ 1)
@@ -204,7 +204,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// For clients: the dialled member refuses this client. The messages that wait for that member get their outcome.
-  package mutating func peerRefused(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func peerRefused(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let slot = slotByPeer[peer], sessions[slot]?.isDialling == true else { return }
     sessions[slot]?.isDialling = false
     sessions[slot]?.owesGreeting = false
@@ -214,7 +214,7 @@ package struct Messenger: ~Copyable {
 
   /// For members: a client has said goodbye, was away for too long, or has become a member. Its session ends and is
   /// forgotten.
-  package mutating func clientGone(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
+  package mutating func clientGone(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let slot = slotByPeer[peer], sessions[slot]?.isWithClient == true else { return }
     peerGone(peer, now: now, into: &outbox)
     peerForgotten(peer, now: now, into: &outbox)
@@ -222,7 +222,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// Ends all sessions. After that, no message is sent or accepted.
-  package mutating func stop(now: Instant, into outbox: inout Outbox) {
+  package mutating func stop(now: Instant, into outbox: inout NodeIOOutbox) {
     guard !isStopped else { return }
     isStopped = true
     for slot in sessions.indices where sessions[slot] != nil { end(slot, .stopped, now: now, into: &outbox) }
@@ -232,7 +232,7 @@ package struct Messenger: ~Copyable {
   // MARK: Handling timeouts, and sending what waits
 
   /// Does all that is due at `now`, such as handling timeouts. A call that comes early or late does no harm.
-  package mutating func advance(to now: Instant, into outbox: inout Outbox) {
+  package mutating func advance(to now: Instant, into outbox: inout NodeIOOutbox) {
     while let timer = timers.popDue(at: now) {
       let slot = Int(truncatingIfNeeded: timer.key)
       // Only the session's earliest timer counts; others are outdated.
@@ -244,7 +244,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// Sends messages and dials peers, for all sessions that have changed since the last `flush`.
-  package mutating func flush(now: Instant, into outbox: inout Outbox) {
+  package mutating func flush(now: Instant, into outbox: inout NodeIOOutbox) {
     offerReleasedMemory()
     // The indexes stay valid, because nothing in this loop appends to `dirty`.
     for position in dirty.indices {
@@ -267,7 +267,7 @@ package struct Messenger: ~Copyable {
     dirty.append(slot)
   }
 
-  private mutating func arm(_ session: Session, _ slot: Int) {
+  private mutating func arm(_ session: PeerMessageSession, _ slot: Int) {
     guard let deadline = session.deadline(settings) else { return }
     if let wakeAt = session.wakeAt, wakeAt <= deadline { return }
     session.wakeAt = deadline
@@ -279,7 +279,7 @@ package struct Messenger: ~Copyable {
   /// Returns the index in `sessions` of the session with a peer. Creates the session if there is none.
   mutating func place(of peer: NodeID) -> Int {
     if let slot = slotByPeer[peer] { return slot }
-    let session = Session(peer: peer, generation: generationFloor)
+    let session = PeerMessageSession(peer: peer, generation: generationFloor)
     let slot: Int
     if let free = freeSlots.popLast() {
       slot = free
@@ -298,7 +298,7 @@ package struct Messenger: ~Copyable {
   /// session was used, the next one gets a higher number (generation).
   ///
   /// - Parameter reason: nil when nothing was under way, so that no event is needed.
-  mutating func end(_ slot: Int, _ reason: SessionEnd?, now: Instant, into outbox: inout Outbox) {
+  mutating func end(_ slot: Int, _ reason: SessionEnd?, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let session = sessions[slot] else { return }
     for message in session.peerLimit.takeUndecided() {
       Self.finish(message, to: session.peer, .unknown, counters: &counters, into: &outbox)
@@ -317,7 +317,7 @@ package struct Messenger: ~Copyable {
       counters.sessionsBroken += 1
       outbox.messages.append(.broken(session.peer, generation: session.generation, reason))
     }
-    sessions[slot]?.receiving = Lanes { _ in ReceiveLane() }
+    sessions[slot]?.receiving = PerMessageLaneValues { _ in ReceiveLane() }
     sessions[slot]?.isEstablished = false
     sessions[slot]?.farewellEndsAt = nil
     sessions[slot]?.waitsSince = nil
@@ -333,7 +333,7 @@ package struct Messenger: ~Copyable {
 
   static func finish(
     _ message: Message, to peer: NodeID, _ outcome: MessageOutcome, counters: inout MessagingCounters,
-    into outbox: inout Outbox
+    into outbox: inout NodeIOOutbox
   ) {
     switch outcome {
     case .delivered: counters.messagesDelivered += 1
@@ -352,7 +352,7 @@ enum MessengerTimer: UInt8, BitwiseCopyable {
 /// Limits the memory of partly received messages, over all sessions.
 ///
 /// When memory is short, only one message may continue. So at least one is always completed, and frees its memory.
-struct AssemblyBudget {
+struct ReassemblyMemoryBudget {
   private let softLimit: Int
   private(set) var used = 0
   private var holder: (slot: Int, lane: MessageLane)?

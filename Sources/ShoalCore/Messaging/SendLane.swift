@@ -73,7 +73,7 @@ struct SendLane {
     let start = position * ChunkLimits.bytes
     let length = ChunkLimits.length(of: position, total: total)
     let isLast = next + 1 == entry.end
-    let kind: ChannelRecord = position == 0 ? .firstChunk : .furtherChunk
+    let kind: MessageConnectionRecord = position == 0 ? .firstChunk : .furtherChunk
     bytes.write(kind.tag(lane: lane, isPressing: isLast && entry.isPressing))
     bytes.writeVarint(next)
     if position == 0 {

@@ -24,8 +24,8 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   package var messages: [(number: UInt64, payload: [UInt8], receiver: NodeID, after: UInt64)] = []
   /// The component's state, if it has yet to be written to disk.
   var unwritten: [UInt8]?
-  package var unwrittenRecords: [KeptRecord] = []
-  var unwrittenLog: LogChange?
+  package var unwrittenRecords: [PersistedComponentRecord] = []
+  var unwrittenLog: ComponentLogAppend?
   /// Counts what this process has saved: one higher after each call of `keep`, `append` or `replaceLog`.
   public private(set) var stateVersion: UInt64 = 0
   /// The highest `stateVersion` that is safe from a crash.
@@ -61,7 +61,8 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   /// Whether an epoch (number of a coordinator's term) is plausible. An epoch far above the known one must be a
   /// mistake.
   package func accepts(epoch: UInt64) -> Bool {
-    IncrementLimit.isAcceptable(from: max(coordinator?.epoch ?? 0, CoordinationView.clockLimit), to: epoch)
+    IncarnationJumpLimit.isAcceptable(
+      from: max(coordinator?.epoch ?? 0, CoordinatorCandidateIndex.clockLimit), to: epoch)
   }
 
   /// Sends bytes to the component of the same name on another member.
@@ -100,7 +101,7 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   /// Saves bytes on disk under a key, for after a restart; nil removes them. Messages sent after this call wait, as
   /// after `keep(_:)`.
   package mutating func keep(_ record: [UInt8]?, under key: [UInt8]) {
-    unwrittenRecords.append(KeptRecord(key: key, value: record))
+    unwrittenRecords.append(PersistedComponentRecord(key: key, value: record))
     stateVersion += 1
   }
 
@@ -109,14 +110,14 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   /// Messages sent after this call wait, as after `keep`. Records that are appended together share one sync. A crash
   /// can lose only the latest records, above `writtenVersion`.
   public mutating func append(_ record: [UInt8]) {
-    if unwrittenLog == nil { unwrittenLog = LogChange(records: [], replacesLog: false) }
+    if unwrittenLog == nil { unwrittenLog = ComponentLogAppend(records: [], replacesLog: false) }
     unwrittenLog?.records.append(record)
     stateVersion += 1
   }
 
   /// Replaces the whole log atomically, for compaction. Messages sent after this call wait, as after `keep`.
   public mutating func replaceLog(with records: [[UInt8]]) {
-    unwrittenLog = LogChange(records: records, replacesLog: true)
+    unwrittenLog = ComponentLogAppend(records: records, replacesLog: true)
     stateVersion += 1
   }
 
@@ -134,7 +135,7 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   public mutating func rejoin() { requests.append(.rejoin) }
 
   /// Puts a summary of the partitions into this member's record; nil removes it.
-  package mutating func publish(_ summary: PartitionSummary?) { requests.append(.summarize(summary)) }
+  package mutating func publish(_ summary: PartitionMapSummary?) { requests.append(.summarize(summary)) }
 
   /// Asks for one call of the component's `wake` after this span of time. A later request replaces an earlier one.
   public mutating func wake(after span: Duration) { wakeTime = time + Nanoseconds(roundingUp: span) }

@@ -48,7 +48,7 @@ struct ComponentHost {
 
   /// - Parameter states: what components had saved, by component name; nil without a state file.
   init(
-    _ components: [any Component], at identity: NodeID, randomSeed: UInt64, states: [String: ComponentMemory]?,
+    _ components: [any Component], at identity: NodeID, randomSeed: UInt64, states: [String: PersistedComponentData]?,
     messageLimit: Int
   ) {
     self.identity = identity
@@ -83,7 +83,7 @@ struct ComponentHost {
 
   var nextDeadline: Instant? { residents.reduce(nil) { .earlier($0, $1.context.wakeTime) } }
 
-  mutating func follow(_ event: Event, peers: [NodeID], seats: SeatHolders?, now: Instant) {
+  mutating func follow(_ event: MembershipEngineEvent, peers: [NodeID], seats: SeatHolders?, now: Instant) {
     let event = MeshEvent(event)
     for index in residents.indices {
       residents[index].context.peers = peers
@@ -143,7 +143,8 @@ struct ComponentHost {
   }
 
   /// Lets the components that had input finish their step. Returns what they ask of the membership engine.
-  mutating func finishStep(_ candidacy: Candidacy?, now: Instant, into outbox: inout Outbox) -> [ComponentRequest] {
+  mutating func finishStep(_ candidacy: Candidacy?, now: Instant, into outbox: inout NodeIOOutbox) -> [ComponentRequest]
+  {
     var requests: [ComponentRequest] = []
     for index in residents.indices where residents[index].hasStep || index == election?.index && isNew(candidacy) {
       residents[index].call(now: now, isCoordinating: isCoordinating) { $0.finishStep(in: &$1) }
@@ -185,13 +186,13 @@ struct ComponentHost {
   }
 
   /// Removes and returns the states that are to be written to disk. Without a state file, they count as written.
-  mutating func takeStates(now: Instant) -> [ComponentState] {
-    var taken: [ComponentState] = []
+  mutating func takeStates(now: Instant) -> [ComponentStateChange] {
+    var taken: [ComponentStateChange] = []
     for index in residents.indices where residents[index].hasUnwritten {
       let context = residents[index].context
       residents[index].context.unwritten = nil
       residents[index].context.unwrittenRecords = []
-      let state = ComponentState(
+      let state = ComponentStateChange(
         name: residents[index].name, version: context.stateVersion, state: context.unwritten,
         records: context.unwrittenRecords, log: residents[index].context.unwrittenLog.take())
       if keepsStates { taken.append(state) } else { written(state.version, of: state.name, now: now) }

@@ -4,7 +4,7 @@ package enum MessageCommand: Sendable {
   ///
   /// `isPressing`: the receiver acknowledges the message at once, because a task waits for the outcome.
   case send(Message, to: NodeID, lane: MessageLane, isPressing: Bool)
-  /// Sends a message to all living members. `BroadcastEvent.settled` reports the outcome.
+  /// Sends a message to all living members. `PubSubEvent.settled` reports the outcome.
   case publish(Message, to: Topic)
   /// The application has handled messages of one sender, which may now send `cost` more bytes.
   case consumed(cost: Int, from: MessengerEvent.Origin)

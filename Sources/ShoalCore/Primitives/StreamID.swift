@@ -6,7 +6,7 @@ package struct StreamID: Hashable, Sendable, BitwiseCopyable {
 }
 
 /// Number of a request to look up a host name.
-package struct ResolveID: Hashable, Sendable, BitwiseCopyable {
+package struct DNSLookupID: Hashable, Sendable, BitwiseCopyable {
   package let raw: UInt64
   package init(_ raw: UInt64) { self.raw = raw }
 }

@@ -3,7 +3,8 @@
 extension AntiEntropy {
   /// Answers another member's digest of its member list with the members that are known here where the lists differ.
   mutating func answerDigest(
-    differingIn set: BucketSet, sequence: UInt32, from index: SlotIndex, in context: inout Context
+    differingIn set: DigestBucketBitmap, sequence: UInt32, from index: MemberSlotIndex,
+    in context: inout ProtocolEngineContext
   ) {
     // Records that are on their way to this member need no repair.
     guard context.phase == .admitted, !context.isDownloading, context.now >= heldUntil,
@@ -14,9 +15,9 @@ extension AntiEntropy {
     if set.isEmpty {
       // No bucket (group of members) differs, so no entries are needed. The fingerprint in the header tells whether the
       // member lists really agree.
-      RepairHeader.rest.write(to: &context.outbox.bytes)
+      AntiEntropyHeader.rest.write(to: &context.outbox.bytes)
     } else {
-      RepairHeader.buckets(set).write(to: &context.outbox.bytes)
+      AntiEntropyHeader.buckets(set).write(to: &context.outbox.bytes)
       if !writeAllEntries(in: set, limit: start + context.settings.datagramBytes, in: &context) {
         context.outbox.bytes.removeSubrange((start + DatagramHeader.byteCount)...)
         outline(set, in: &context).write(to: &context.outbox.bytes)
@@ -27,16 +28,17 @@ extension AntiEntropy {
 
   /// Returns a hash of each member in some buckets (groups by NodeID), or a request for a stream when the hashes do not
   /// fit in a datagram. While many members join, covers as many buckets as fit.
-  private mutating func outline(_ set: BucketSet, in context: inout Context) -> RepairHeader {
-    let headBytes = DatagramHeader.byteCount + 1 + BucketSet.byteCount + MemberHashes.headBytes
+  private mutating func outline(_ set: DigestBucketBitmap, in context: inout ProtocolEngineContext) -> AntiEntropyHeader
+  {
+    let headBytes = DatagramHeader.byteCount + 1 + DigestBucketBitmap.byteCount + MemberHashes.headBytes
     let limit = (context.settings.datagramBytes - headBytes) / MemberHashes.bytesPerMember
     let salt = UInt32(truncatingIfNeeded: context.random.next())
     // Begin at a random bucket (group of members), so that each gets its turn when not all fit in a datagram.
-    let first = context.random.below(Digest.bucketCount)
-    var told = BucketSet()
+    let first = context.random.below(MemberListDigest.bucketCount)
+    var told = DigestBucketBitmap()
     var hashes: [UInt32] = []
-    for step in 0..<Digest.bucketCount {
-      let bucket = (first + step) % Digest.bucketCount
+    for step in 0..<MemberListDigest.bucketCount {
+      let bucket = (first + step) % MemberListDigest.bucketCount
       guard set.contains(bucket) else { continue }
       let end = hashes.count
       appendHashes(in: bucket, salt: salt, to: &hashes, in: &context)
@@ -50,21 +52,23 @@ extension AntiEntropy {
   /// Whether many newcomers arrive at a large cluster. All member lists differ then, and a stream for each difference
   /// would keep the cluster busy. Members exchange what fits in a datagram, and the rest when the newcomers have
   /// arrived.
-  private func isMassJoin(in context: borrowing Context) -> Bool {
+  private func isMassJoin(in context: borrowing ProtocolEngineContext) -> Bool {
     context.members.livingCount > Self.fewMembers && context.members.newcomers.inRow >= RecentJoiners.burst
       && context.areNewcomersArriving
   }
 
-  private mutating func appendHashes(in bucket: Int, salt: UInt32, to hashes: inout [UInt32], in context: inout Context)
-  {
+  private mutating func appendHashes(
+    in bucket: Int, salt: UInt32, to hashes: inout [UInt32], in context: inout ProtocolEngineContext
+  ) {
     context.forEachMember(inBucket: bucket) { hashes.append(MemberHashes.hash(of: $1.members.record($0), salt: salt)) }
   }
 
   /// Returns the hashes in a peer's answer that stand for members unknown here.
-  private mutating func unknown(of outlines: MemberHashes, in set: BucketSet, in context: inout Context) -> MemberHashes
-  {
+  private mutating func unknown(
+    of outlines: MemberHashes, in set: DigestBucketBitmap, in context: inout ProtocolEngineContext
+  ) -> MemberHashes {
     var hashes: [UInt32] = []
-    for bucket in 0..<Digest.bucketCount where set.contains(bucket) {
+    for bucket in 0..<MemberListDigest.bucketCount where set.contains(bucket) {
       appendHashes(in: bucket, salt: outlines.salt, to: &hashes, in: &context)
     }
     return outlines.subtracting(MemberHashes(salt: outlines.salt, of: hashes))
@@ -76,8 +80,9 @@ extension AntiEntropy {
   ///   - offered: the members that the peer reports as living.
   ///   - contradicted: the offered members that are dead here, or have left.
   mutating func answerEntries(
-    _ head: RepairHeader, offered: [Update.Claim], contradicted: [SlotIndex], sequence: UInt32, from sender: NodeID,
-    in context: inout Context
+    _ head: AntiEntropyHeader, offered: [MembershipUpdate.Claim], contradicted: [MemberSlotIndex], sequence: UInt32,
+    from sender: NodeID,
+    in context: inout ProtocolEngineContext
   ) {
     guard let index = context.members.find(sender) else { return }
     if head.isAnswer {
@@ -107,7 +112,7 @@ extension AntiEntropy {
 
   /// The most members that are requested in a datagram; more need a stream. Where records are long, as with identities,
   /// fewer fit in the answer. This member's own record stands for the others.
-  private static func wantedLimit(in context: borrowing Context) -> Int {
+  private static func wantedLimit(in context: borrowing ProtocolEngineContext) -> Int {
     let length = context.members.me.body.count
     guard length >= longRecordBytes else { return MemberHashes.wantedLimit }
     return min(MemberHashes.wantedLimit, context.settings.datagramBytes / (length + 24))
@@ -119,8 +124,8 @@ extension AntiEntropy {
   /// Sends the members that the peer lacks, if any, in one datagram. If they do not fit, and this member began the
   /// comparison of lists, it opens a stream for them. Otherwise the rest waits for another comparison.
   private mutating func reply(
-    _ head: RepairHeader, to peer: SlotIndex, about contradicted: [SlotIndex], _ choice: EntryChoice?,
-    sequence: UInt32, in context: inout Context
+    _ head: AntiEntropyHeader, to peer: MemberSlotIndex, about contradicted: [MemberSlotIndex], _ choice: EntryChoice?,
+    sequence: UInt32, in context: inout ProtocolEngineContext
   ) {
     guard let endpoint = context.members.endpoint(peer) else { return }
     let start = context.beginDatagram(.entries, sequence: sequence)
@@ -145,18 +150,21 @@ extension AntiEntropy {
   }
 
   /// Writes the living members of some buckets (groups by NodeID) to the datagram; false when not all of them fit.
-  private mutating func writeAllEntries(in set: BucketSet, limit: Int, in context: inout Context) -> Bool {
+  private mutating func writeAllEntries(in set: DigestBucketBitmap, limit: Int, in context: inout ProtocolEngineContext)
+    -> Bool
+  {
     var fits = true
-    for bucket in 0..<Digest.bucketCount where fits && set.contains(bucket) {
+    for bucket in 0..<MemberListDigest.bucketCount where fits && set.contains(bucket) {
       context.forEachMember(inBucket: bucket) { if fits { fits = writeEntry($0, limit: limit, in: &$1) } }
     }
     return fits
   }
 
   /// Writes the members that `choice` selects to the datagram, as many as fit; false when that is not all of them.
-  private mutating func writeEntries(_ choice: EntryChoice, limit: Int, in context: inout Context) -> Bool {
+  private mutating func writeEntries(_ choice: EntryChoice, limit: Int, in context: inout ProtocolEngineContext) -> Bool
+  {
     var fits = true
-    for bucket in 0..<Digest.bucketCount where choice.set.contains(bucket) {
+    for bucket in 0..<MemberListDigest.bucketCount where choice.set.contains(bucket) {
       context.forEachMember(inBucket: bucket) { index, context in
         guard choice.includes(context.members.record(index)) else { return }
         fits = writeEntry(index, limit: limit, in: &context) && fits
@@ -167,14 +175,16 @@ extension AntiEntropy {
 
   /// Writes a living member, and the accusation against it, if any. Writes nothing and returns false when that does not
   /// fit.
-  private mutating func writeEntry(_ index: SlotIndex, limit: Int, in context: inout Context) -> Bool {
+  private mutating func writeEntry(_ index: MemberSlotIndex, limit: Int, in context: inout ProtocolEngineContext)
+    -> Bool
+  {
     let end = context.outbox.bytes.count
     context.members.writeEntry(index, to: &context.outbox.bytes)
     return context.outbox.bytes.cut(to: end, beyond: limit)
   }
 
   /// Exchanges member lists over a stream, unless this member has begun such a repair already.
-  mutating func startStreamRepair(with index: SlotIndex, in context: inout Context) {
+  mutating func startStreamRepair(with index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
     guard activeRepair == nil, let endpoint = context.members.endpoint(index),
       context.streams.count < context.settings.streamLimit
     else { return }
@@ -185,11 +195,11 @@ extension AntiEntropy {
 /// Selects which members of some buckets (groups by NodeID) are sent to a peer.
 private enum EntryChoice {
   /// All members except those that the peer has listed with an equal or newer incarnation.
-  case besides([Update.Claim], in: BucketSet)
-  case among(MemberHashes, in: BucketSet)
-  case notAmong(MemberHashes, in: BucketSet)
+  case besides([MembershipUpdate.Claim], in: DigestBucketBitmap)
+  case among(MemberHashes, in: DigestBucketBitmap)
+  case notAmong(MemberHashes, in: DigestBucketBitmap)
 
-  var set: BucketSet {
+  var set: DigestBucketBitmap {
     switch self {
     case .besides(_, let set), .among(_, let set), .notAmong(_, let set): set
     }
@@ -198,7 +208,7 @@ private enum EntryChoice {
   /// Whether the choice is made by the member that began the comparison of member lists.
   var isOfComparer: Bool { if case .among = self { false } else { true } }
 
-  func includes(_ record: Record) -> Bool {
+  func includes(_ record: MemberRecord) -> Bool {
     switch self {
     case .besides(let offered, _): !offered.contains { $0.id == record.id && $0.incarnation >= record.incarnation }
     case .among(let outlines, _): outlines.contains(record)
@@ -216,13 +226,15 @@ extension [UInt8] {
   }
 }
 
-extension Context {
+extension ProtocolEngineContext {
   /// Calls `body` with each living member of a bucket (a group by NodeID). `body` must not change the member list.
-  fileprivate mutating func forEachMember(inBucket bucket: Int, _ body: (SlotIndex, inout Context) -> Void) {
+  fileprivate mutating func forEachMember(
+    inBucket bucket: Int, _ body: (MemberSlotIndex, inout ProtocolEngineContext) -> Void
+  ) {
     let zones = members.locations.zones.count
     for zone in 0..<max(1, zones) {
       let ring = members.settledRing(ofZone: zones == 0 ? nil : zone)
-      let stretch = ring.stretch(Digest.range(of: bucket), in: members.table)
+      let stretch = ring.stretch(MemberListDigest.range(of: bucket), in: members.table)
       for offset in 0..<stretch.count { body(ring.member(offset, of: stretch), &self) }
     }
   }

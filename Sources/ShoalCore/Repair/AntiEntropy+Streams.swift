@@ -1,7 +1,7 @@
 /// Repairs member lists over a stream: two members whose lists stay different fetch each other's, page by page.
 extension AntiEntropy {
   /// Starts to repair the difference between this member's member list and that of another one.
-  mutating func startRepair(with index: SlotIndex, in context: inout Context) {
+  mutating func startRepair(with index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
     guard !context.isComparing else {
       compare(with: index, in: &context)
       return
@@ -17,7 +17,7 @@ extension AntiEntropy {
   ///
   /// - Parameter isWithSeed: whether the peer is only known by a seed address, and may belong to another cluster. It is
   ///   then told this cluster's UID and this member's record first. Earlier releases accept no field behind a digest, so none is sent.
-  mutating func beginRepair(_ id: StreamID, peer: NodeID, isWithSeed: Bool, in context: inout Context) {
+  mutating func beginRepair(_ id: StreamID, peer: NodeID, isWithSeed: Bool, in context: inout ProtocolEngineContext) {
     let introduces = isWithSeed && (context.cluster.uid != nil || context.settings.remembers)
     guard !context.isComparing || introduces else {
       context.streams[id] = .comparing(peer: peer)
@@ -39,7 +39,9 @@ extension AntiEntropy {
   }
 
   /// Exchanges only the members in the groups (by NodeID) that differ, which the peer has named.
-  mutating func repairGroups(_ set: GroupSet, on id: StreamID, peer: NodeID, in context: inout Context) {
+  mutating func repairGroups(
+    _ set: DigestGroupBitmap, on id: StreamID, peer: NodeID, in context: inout ProtocolEngineContext
+  ) {
     context.streams[id] = .repairing(peer: peer, dialled: true, pulled: false, served: false, groups: set)
     context.write(.pageRequest(cursor: 0), on: id)
   }
@@ -47,7 +49,8 @@ extension AntiEntropy {
   /// Exchanges member lists with a peer that has asked for it. If the peer has sent a digest (hashes of its list), only
   /// the buckets (groups of members) that differ are exchanged.
   mutating func serveRepair(
-    _ id: StreamID, peer: NodeID, digest: CompactDigest? = nil, fine: BucketDigest? = nil, in context: inout Context
+    _ id: StreamID, peer: NodeID, digest: CompactDigest? = nil, fine: BucketDigest? = nil,
+    in context: inout ProtocolEngineContext
   ) {
     guard context.phase == .admitted, context.streams.servedRepairs < Self.servingLimit else {
       context.drop(id)
@@ -57,13 +60,13 @@ extension AntiEntropy {
     let buckets = digest.map { context.members.table.digest.differences(from: $0) }
     let groups = fine?.differences(salt: digest?.salt ?? 0) { context.members.forEachLivingRecord($0) }
     context.streams[id] = .repairing(
-      peer: peer, dialled: false, pulled: false, served: false, groups: groups ?? buckets.map(GroupSet.init))
+      peer: peer, dialled: false, pulled: false, served: false, groups: groups ?? buckets.map(DigestGroupBitmap.init))
     if let buckets { context.write(.buckets(buckets), on: id) { groups?.write(to: &$0) } }
     context.write(.pageRequest(cursor: 0), on: id)
   }
 
   /// Notes that this member has received the last page of the peer's member list.
-  mutating func repairPulled(_ id: StreamID, in context: inout Context) {
+  mutating func repairPulled(_ id: StreamID, in context: inout ProtocolEngineContext) {
     guard case .repairing(let peer, let dialled, _, let served, let groups) = context.streams[id] else { return }
     context.streams[id] = .repairing(peer: peer, dialled: dialled, pulled: true, served: served, groups: groups)
     context.write(.done, on: id)
@@ -71,7 +74,7 @@ extension AntiEntropy {
   }
 
   /// Notes that the peer has received the last page of this member's member list.
-  mutating func repairServed(_ id: StreamID, in context: inout Context) {
+  mutating func repairServed(_ id: StreamID, in context: inout ProtocolEngineContext) {
     guard case .repairing(let peer, let dialled, let pulled, _, let groups) = context.streams[id] else { return }
     context.streams[id] = .repairing(peer: peer, dialled: dialled, pulled: pulled, served: true, groups: groups)
     endRepairIfOver(id, in: &context)
@@ -79,7 +82,7 @@ extension AntiEntropy {
 
   /// Closes the stream when both members have each other's list. Only the member that opened the stream does so, which
   /// tells its peer that the repair is over.
-  private mutating func endRepairIfOver(_ id: StreamID, in context: inout Context) {
+  private mutating func endRepairIfOver(_ id: StreamID, in context: inout ProtocolEngineContext) {
     guard case .repairing(_, dialled: true, pulled: true, served: true, _) = context.streams[id] else { return }
     context.drop(id)
     repairEnded(id, in: &context)
@@ -91,7 +94,7 @@ extension AntiEntropy {
     if activeRepair == attempt { activeRepair = id }
   }
 
-  mutating func repairEnded(_ id: StreamID, in context: inout Context) {
+  mutating func repairEnded(_ id: StreamID, in context: inout ProtocolEngineContext) {
     guard activeRepair == id else { return }
     activeRepair = nil
     paceComparison(in: &context)
@@ -100,7 +103,9 @@ extension AntiEntropy {
   /// Writes one page of the list of living members, limited to some groups (by NodeID) unless `groups` is nil.
   /// `cursor` is where the page before ended. Returns where this page ends; 0 after the last one.
   @discardableResult
-  func writePage(from cursor: UInt32, on id: StreamID, of groups: GroupSet?, in context: inout Context) -> UInt32 {
+  func writePage(
+    from cursor: UInt32, on id: StreamID, of groups: DigestGroupBitmap?, in context: inout ProtocolEngineContext
+  ) -> UInt32 {
     if cursor != 0 { context.streams.noteProgress(on: id) }
     let start = context.outbox.bytes.count
     let next = context.members.writePage(from: cursor, of: groups, to: &context.outbox.bytes)
@@ -109,7 +114,7 @@ extension AntiEntropy {
   }
 }
 
-extension Context {
+extension ProtocolEngineContext {
   /// Connects to a member in order to repair member lists. With `.unknown` as `peer`, connects to a seed that is not
   /// among the members.
   @discardableResult

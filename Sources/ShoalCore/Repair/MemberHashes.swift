@@ -40,11 +40,11 @@ package struct MemberHashes: Equatable, Sendable {
   }
 
   /// Returns the hash that stands for a member. It depends on the salt, which each comparison chooses anew.
-  package static func hash(of record: Record, salt: UInt32) -> UInt32 {
-    UInt32(truncatingIfNeeded: StableHash.combine(UInt64(salt), Fingerprint.contribution(of: record)))
+  package static func hash(of record: MemberRecord, salt: UInt32) -> UInt32 {
+    UInt32(truncatingIfNeeded: StableHash.combine(UInt64(salt), MemberListFingerprint.contribution(of: record)))
   }
 
-  package func contains(_ record: Record) -> Bool { contains(Self.hash(of: record, salt: salt)) }
+  package func contains(_ record: MemberRecord) -> Bool { contains(Self.hash(of: record, salt: salt)) }
 
   private func contains(_ hash: UInt32) -> Bool {
     var low = 0

@@ -21,9 +21,11 @@ package struct BucketDigest: Equatable, Sendable {
   }
 
   /// - Parameter forEachMember: calls its argument with the record of each living member.
-  package init(bits: Int, salt: UInt32, _ forEachMember: ((Record) -> Void) -> Void) {
-    var sums = [Fingerprint](repeating: Fingerprint(), count: 1 << bits)
-    forEachMember { sums[GroupSet.group(of: $0.id, bits: bits)].insert(Fingerprint.contribution(of: $0)) }
+  package init(bits: Int, salt: UInt32, _ forEachMember: ((MemberRecord) -> Void) -> Void) {
+    var sums = [MemberListFingerprint](repeating: MemberListFingerprint(), count: 1 << bits)
+    forEachMember {
+      sums[DigestGroupBitmap.group(of: $0.id, bits: bits)].insert(MemberListFingerprint.contribution(of: $0))
+    }
     self.bits = bits
     words = sums.map { UInt16(truncatingIfNeeded: StableHash.combine(UInt64(salt), $0.value)) }
   }
@@ -42,15 +44,15 @@ package struct BucketDigest: Equatable, Sendable {
   }
 
   /// Returns the groups in which another member list differs from the summarized one.
-  package func differences(salt: UInt32, _ forEachMember: ((Record) -> Void) -> Void) -> GroupSet {
+  package func differences(salt: UInt32, _ forEachMember: ((MemberRecord) -> Void) -> Void) -> DigestGroupBitmap {
     let other = BucketDigest(bits: bits, salt: salt, forEachMember)
-    return GroupSet(bits: bits) { words[$0] != other.words[$0] }
+    return DigestGroupBitmap(bits: bits) { words[$0] != other.words[$0] }
   }
 }
 
-/// Some groups of members, by the leading bits of their NodeIDs. It follows the `BucketSet` of a `buckets` frame, in
+/// Some groups of members, by the leading bits of their NodeIDs. It follows the `DigestBucketBitmap` of a `buckets` frame, in
 /// answer to a `BucketDigest`: the number of bits (1), then a bit for each group, the first one the highest.
-package struct GroupSet: Equatable, Sendable {
+package struct DigestGroupBitmap: Equatable, Sendable {
   private let bits: Int
   private let marks: [UInt8]
 
@@ -59,7 +61,9 @@ package struct GroupSet: Equatable, Sendable {
     marks = (0..<(1 << bits) / 8).map { byte in (0..<8).reduce(0) { $0 << 1 | (contains(8 * byte + $1) ? 1 : 0) } }
   }
 
-  init(_ buckets: BucketSet) { self.init(bits: BucketSet.bucketCount.trailingZeroBitCount, contains: buckets.contains) }
+  init(_ buckets: DigestBucketBitmap) {
+    self.init(bits: DigestBucketBitmap.bucketCount.trailingZeroBitCount, contains: buckets.contains)
+  }
 
   package init(from reader: inout ByteReader) throws(WireError) {
     bits = Int(try reader.readUInt8())

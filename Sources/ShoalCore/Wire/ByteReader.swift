@@ -150,7 +150,7 @@ extension RawSpan {
   }
 
   fileprivate var isWireText: Bool {
-    for position in 0..<byteCount where !WireText.isAllowed(unsafeLoad(at: position)) { return false }
+    for position in 0..<byteCount where !WireTextValidator.isAllowed(unsafeLoad(at: position)) { return false }
     return isValidUTF8
   }
 

@@ -15,8 +15,8 @@ package struct CompactDigest: Equatable, Sendable {
   package init(from reader: inout ByteReader) throws(WireError) {
     salt = try reader.readUInt32()
     var words: [UInt16] = []
-    words.reserveCapacity(BucketSet.bucketCount)
-    for _ in 0..<BucketSet.bucketCount { words.append(try reader.readUInt16()) }
+    words.reserveCapacity(DigestBucketBitmap.bucketCount)
+    for _ in 0..<DigestBucketBitmap.bucketCount { words.append(try reader.readUInt16()) }
     self.words = words
   }
 
@@ -28,7 +28,7 @@ package struct CompactDigest: Equatable, Sendable {
 
 /// Some of the 256 buckets (groups by NodeID) into which members are divided. Each bucket has one of 256 bits, the
 /// first one the highest.
-package struct BucketSet: Equatable, Sendable, BitwiseCopyable {
+package struct DigestBucketBitmap: Equatable, Sendable, BitwiseCopyable {
   package static let bucketCount = 256
   package static let byteCount = bucketCount / 8
 

@@ -95,7 +95,7 @@ package enum DatagramType: UInt8, Sendable, BitwiseCopyable, CaseIterable {
 /// skip fields whose tags they do not know.
 ///
 /// Some types have more between the header and the fields: a `pingRequest` has the target's NodeID (16 bytes), a
-/// `digest` has a `CompactDigest` (516), and `entries` has an `RepairHeader`.
+/// `digest` has a `CompactDigest` (516), and `entries` has an `AntiEntropyHeader`.
 ///
 /// A `tree` and a `treeAck` have only the first 5 bytes. A `tree` continues with the start (4) and the end (4) of a
 /// range of the ring, and the number of members that the sender knows there (varint). Equal ends ask the receiver to
@@ -127,7 +127,7 @@ package struct DatagramHeader: Equatable, Sendable, BitwiseCopyable {
   package var epoch: UInt64 = 0
 
   /// Whether the datagram is one of a broadcast tree that is sent again, because no acknowledgement came.
-  package var isRetransmission: Bool { type == .tree && Exchange.attempt(of: sequence) > 0 }
+  package var isRetransmission: Bool { type == .tree && DatagramAttemptNumbering.attempt(of: sequence) > 0 }
 
   package init(
     type: DatagramType, sequence: UInt32, age: UInt8, fingerprint: UInt64, coordinationFingerprint: UInt32,

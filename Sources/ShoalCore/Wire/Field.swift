@@ -1,13 +1,13 @@
 /// The tags of the fields at the end of datagrams, frames and records. A field is a tag (1 byte), a length (varint) and
 /// the content.
 package enum FieldTag {
-  /// Field of a datagram or frame: one `Update`, which is an update about a member.
+  /// Field of a datagram or frame: one `MembershipUpdate`, which is an update about a member.
   package static let update: UInt8 = 1
-  /// Field of a datagram: one `RecordChange`, which is the difference between two versions of a member's record.
+  /// Field of a datagram: one `MemberRecordDelta`, which is the difference between two versions of a member's record.
   package static let change: UInt8 = 3
-  /// First field of a broadcast tree's datagram: a `TreeScope`, the zones to which the receiver forwards it.
+  /// First field of a broadcast tree's datagram: a `BroadcastTreeZoneRange`, the zones to which the receiver forwards it.
   package static let scope: UInt8 = 10
-  /// Field of a broadcast tree's datagram: a `CutReport`, which says whether another region answers.
+  /// Field of a broadcast tree's datagram: a `RegionReachabilityReport`, which says whether another region answers.
   package static let cut: UInt8 = 11
   /// Field of a redirect or an admission: a member that the joiner may turn to, as NodeID (16 bytes) and endpoint.
   /// Field of a request for the member list: the member that has admitted the joiner.
@@ -20,7 +20,7 @@ package enum FieldTag {
   package static let answersChecks: UInt8 = 7
   /// Field of a refusal or a `repair`: the address at which the joiner was not reached, or else the sender's address.
   package static let endpoint: UInt8 = 6
-  /// Field of an answer to a `MemberListQuery`: up to which of the member's changes the answer goes, counted from the
+  /// Field of an answer to a `MemberListPageRequest`: up to which of the member's changes the answer goes, counted from the
   /// member's start, and how many are left to fetch. Both are varints.
   package static let position: UInt8 = 12
   /// First field of the first page of a long member list: the number (varint) of members in all pages.
@@ -32,14 +32,14 @@ package enum FieldTag {
   package static let cluster: UInt8 = 15
   /// Field of a joiner's admission: the quorum's voters, a `VoterSet`.
   package static let voters: UInt8 = 16
-  /// Field of a refusal: the `Record.origin` (8 bytes) of the member that has the joiner's name.
+  /// Field of a refusal: the `MemberRecord.origin` (8 bytes) of the member that has the joiner's name.
   package static let holder: UInt8 = 17
   /// Field of a broadcast tree's datagram: an invitation to a feed, with a random number (8 bytes). Empty field of an
   /// admission: the joiner subscribes to the feed.
   package static let feed: UInt8 = 18
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
-  /// `RecordLimits.tagCount`, sorted by name.
+  /// `MemberRecordSizeLimits.tagCount`, sorted by name.
   package static let recordTag: UInt8 = 1
   /// Field of a member's record: the NodeID of the older process whose name the member has taken over.
   package static let recordSupersedes: UInt8 = 2
@@ -66,7 +66,7 @@ package enum FieldTag {
   package static let recordCluster: UInt8 = 12
   /// Empty field of a member's record: no TCP connection between the member and others works.
   package static let recordNoStreams: UInt8 = 13
-  /// Field of a member's record: a `PartitionSummary`; absent in clusters where all members run placement.
+  /// Field of a member's record: a `PartitionMapSummary`; absent in clusters where all members run placement.
   package static let recordPartitions: UInt8 = 14
   /// Field of a member's record: its origin (8 bytes); absent unless an earlier process has written its state file.
   package static let recordOrigin: UInt8 = 15

@@ -42,7 +42,7 @@
 /// | 7 | updates | field 1 each: updates |
 /// | 8 | done | |
 /// | 9 | digest | `CompactDigest` (516): our views differ, take this instead of a `repair`; a `BucketDigest` may follow |
-/// | 10 | buckets | `BucketSet` (32): pages from here on hold only these, or only the `GroupSet` that follows |
+/// | 10 | buckets | `DigestBucketBitmap` (32): pages from here on hold only these, or only the `DigestGroupBitmap` that follows |
 /// | 11 | redirect | field 2 each: a member to ask instead; sent by releases before 0.5 |
 /// | 12 | metadataRequest | owner (16), version (8), offset (4), flags (1): bit 0 may wait |
 /// | 13 | metadataChunk | version (8), length of all (4), offset (4), then 1 to 32,768 bytes |
@@ -54,7 +54,7 @@
 /// | 19 | reversed | the number of the `dialRequest` (4) |
 /// | 20 | relay | the member to connect to (16) |
 /// | 21 | relayed | the member that has asked (16), then its `channel` frame |
-/// | 23 | subscribe | `Subscription` (1); with the list, field 1: the joiner's record |
+/// | 23 | subscribe | `MemberFeedSubscribeFrame` (1); with the list, field 1: the joiner's record |
 /// | 24 | feed | field 1 each: updates |
 ///
 /// Type 22 never reaches the engine. Its body is a piece of a stream that the two ends of a relay encrypt themselves.
@@ -95,7 +95,7 @@ package enum FrameHeader: Equatable, Sendable {
   case updates
   case done
   case digest(CompactDigest)
-  case buckets(BucketSet)
+  case buckets(DigestBucketBitmap)
   case redirect
   case metadataRequest(MetadataRequest)
   case metadataChunk(MetadataChunk)
@@ -107,7 +107,7 @@ package enum FrameHeader: Equatable, Sendable {
   case reversed(request: UInt32)
   case relay(to: NodeID)
   case relayed(from: NodeID)
-  case subscribe(Subscription)
+  case subscribe(MemberFeedSubscribeFrame)
   case feed
 
   package init(from reader: inout ByteReader) throws(WireError) {
@@ -124,7 +124,7 @@ package enum FrameHeader: Equatable, Sendable {
     case .updates: self = .updates
     case .done: self = .done
     case .digest: self = .digest(try CompactDigest(from: &reader))
-    case .buckets: self = .buckets(try BucketSet(from: &reader))
+    case .buckets: self = .buckets(try DigestBucketBitmap(from: &reader))
     case .redirect: self = .redirect
     case .metadataRequest: self = .metadataRequest(try MetadataRequest(from: &reader))
     case .metadataChunk: self = .metadataChunk(try MetadataChunk(from: &reader))
@@ -136,7 +136,7 @@ package enum FrameHeader: Equatable, Sendable {
     case .reversed: self = .reversed(request: try reader.readUInt32())
     case .relay: self = .relay(to: try reader.readNodeID())
     case .relayed: self = .relayed(from: try reader.readNodeID())
-    case .subscribe: self = .subscribe(Subscription(rawValue: try reader.readUInt8()))
+    case .subscribe: self = .subscribe(MemberFeedSubscribeFrame(rawValue: try reader.readUInt8()))
     case .feed: self = .feed
     }
   }
@@ -209,7 +209,7 @@ package enum FrameHeader: Equatable, Sendable {
 extension ByteReader {
   /// Reads the next update about a member among the fields, skipping fields of unknown tags; nil at the end.
   @_lifetime(self: copy self)
-  package mutating func nextUpdate() throws(WireError) -> Update? {
+  package mutating func nextUpdate() throws(WireError) -> MembershipUpdate? {
     guard let received = try nextReceivedUpdate() else { return nil }
     return try received.decoded()
   }

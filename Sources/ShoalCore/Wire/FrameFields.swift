@@ -7,7 +7,7 @@ struct FrameFields {
   /// The name of an election strategy; empty for the built-in rule.
   private(set) var election: String?
   private(set) var voters: VoterSet?
-  /// The `Record.origin` of the member that has a joiner's name.
+  /// The `MemberRecord.origin` of the member that has a joiner's name.
   private(set) var holderOrigin: UInt64?
   private(set) var hasFeed = false
 
@@ -18,7 +18,7 @@ struct FrameFields {
       var content = ByteReader(field.bytes)
       switch field.tag {
       case FieldTag.endpoint: endpoint = try Endpoint(from: &content)
-      case FieldTag.election: election = try content.readString(limit: RecordLimits.nameBytes)
+      case FieldTag.election: election = try content.readString(limit: MemberRecordSizeLimits.nameBytes)
       case FieldTag.voters: voters = try VoterSet(from: &content)
       case FieldTag.holder: holderOrigin = try content.readUInt64()
       case FieldTag.feed: hasFeed = true

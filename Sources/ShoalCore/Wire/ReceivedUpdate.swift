@@ -3,7 +3,7 @@
 /// These three show whether the update is known already, as most of it is. Only a new update is decoded completely.
 package struct ReceivedUpdate: ~Escapable {
   package let kind: MemberStatus
-  package let claim: Update.Claim
+  package let claim: MembershipUpdate.Claim
   /// What the update says about the member, still encoded: its record, the evidence against it, or why it has left.
   let rest: RawSpan
 
@@ -14,7 +14,7 @@ package struct ReceivedUpdate: ~Escapable {
     let id = try reader.readNodeID()
     guard id != .unknown else { throw .malformed }
     self.kind = kind
-    claim = Update.Claim(id: id, incarnation: try reader.readVarint())
+    claim = MembershipUpdate.Claim(id: id, incarnation: try reader.readVarint())
     rest = try reader.readSpan(reader.remaining)
   }
 
@@ -29,12 +29,12 @@ package struct ReceivedUpdate: ~Escapable {
   func isRecord(of speaker: NodeID) -> Bool { kind == .alive && claim.id == speaker }
 
   /// Decodes the update completely, including the member's record or the evidence against it.
-  package func decoded(sharing interner: RecordInterner? = nil) throws(WireError) -> Update {
+  package func decoded(sharing interner: MemberRecordInterner? = nil) throws(WireError) -> MembershipUpdate {
     var reader = ByteReader(rest)
     switch kind {
     case .alive:
       if let interner { return .alive(try interner.record(claim, body: rest)) }
-      return .alive(try Record(id: claim.id, incarnation: claim.incarnation, body: rest))
+      return .alive(try MemberRecord(id: claim.id, incarnation: claim.incarnation, body: rest))
     case .suspect: return .suspect(claim, try Evidence(from: &reader))
     case .dead: return .dead(claim, try Evidence(from: &reader))
     case .left:

@@ -424,6 +424,19 @@ internal enum Shoal_V1_Shoal: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "RenewBatch" metadata.
+        internal enum RenewBatch: Sendable {
+            /// Request type for "RenewBatch".
+            internal typealias Input = Shoal_V1_RenewBatchRequest
+            /// Response type for "RenewBatch".
+            internal typealias Output = Shoal_V1_RenewBatchResponse
+            /// Descriptor for "RenewBatch".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "RenewBatch",
+                type: .unary
+            )
+        }
         /// Namespace for "DeleteConsumer" metadata.
         internal enum DeleteConsumer: Sendable {
             /// Request type for "DeleteConsumer".
@@ -470,6 +483,7 @@ internal enum Shoal_V1_Shoal: Sendable {
             FetchBatch.descriptor,
             AcknowledgeBatch.descriptor,
             ReleaseBatch.descriptor,
+            RenewBatch.descriptor,
             DeleteConsumer.descriptor
         ]
     }
@@ -1058,6 +1072,24 @@ extension Shoal_V1_Shoal {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_ReleaseBatchResponse>
 
+        /// Handle the "RenewBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Extends the lease of a batch. Fails if the batch was acknowledged, released, or given to another worker.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_RenewBatchRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_RenewBatchResponse` messages.
+        func renewBatch(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_RenewBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_RenewBatchResponse>
+
         /// Handle the "DeleteConsumer" method.
         ///
         /// > Source IDL Documentation:
@@ -1645,6 +1677,24 @@ extension Shoal_V1_Shoal {
             request: GRPCCore.ServerRequest<Shoal_V1_ReleaseBatchRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Shoal_V1_ReleaseBatchResponse>
+
+        /// Handle the "RenewBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Extends the lease of a batch. Fails if the batch was acknowledged, released, or given to another worker.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_RenewBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_RenewBatchResponse` message.
+        func renewBatch(
+            request: GRPCCore.ServerRequest<Shoal_V1_RenewBatchRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_RenewBatchResponse>
 
         /// Handle the "DeleteConsumer" method.
         ///
@@ -2237,6 +2287,24 @@ extension Shoal_V1_Shoal {
             context: GRPCCore.ServerContext
         ) async throws -> Shoal_V1_ReleaseBatchResponse
 
+        /// Handle the "RenewBatch" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Extends the lease of a batch. Fails if the batch was acknowledged, released, or given to another worker.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_RenewBatchRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_RenewBatchResponse` to respond with.
+        func renewBatch(
+            request: Shoal_V1_RenewBatchRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_RenewBatchResponse
+
         /// Handle the "DeleteConsumer" method.
         ///
         /// > Source IDL Documentation:
@@ -2603,6 +2671,17 @@ extension Shoal_V1_Shoal.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.RenewBatch.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_RenewBatchRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_RenewBatchResponse>(),
+            handler: { request, context in
+                try await self.renewBatch(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Shoal_V1_Shoal.Method.DeleteConsumer.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_DeleteConsumerRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_DeleteConsumerResponse>(),
@@ -2943,6 +3022,17 @@ extension Shoal_V1_Shoal.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_ReleaseBatchResponse> {
         let response = try await self.releaseBatch(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func renewBatch(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_RenewBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_RenewBatchResponse> {
+        let response = try await self.renewBatch(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -3380,6 +3470,19 @@ extension Shoal_V1_Shoal.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Shoal_V1_ReleaseBatchResponse> {
         return GRPCCore.ServerResponse<Shoal_V1_ReleaseBatchResponse>(
             message: try await self.releaseBatch(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func renewBatch(
+        request: GRPCCore.ServerRequest<Shoal_V1_RenewBatchRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_RenewBatchResponse> {
+        return GRPCCore.ServerResponse<Shoal_V1_RenewBatchResponse>(
+            message: try await self.renewBatch(
                 request: request.message,
                 context: context
             ),

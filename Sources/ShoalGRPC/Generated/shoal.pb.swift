@@ -1469,6 +1469,12 @@ nonisolated struct Shoal_V1_FetchBatchRequest: Sendable {
   /// How many batches all workers of the consumer may hold together: up to 1000. 0 means 1, which keeps the order.
   var maxInFlight: UInt32 = 0
 
+  /// The durable topic to which a publication moves that has failed max_attempts times alone. Empty means none.
+  var deadLetterTopic: String = String()
+
+  /// Up to 1000. 0 means 3.
+  var maxAttempts: UInt32 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1503,7 +1509,7 @@ nonisolated struct Shoal_V1_Batch: Sendable {
 
   var publications: [Shoal_V1_DurablePublication] = []
 
-  /// AcknowledgeBatch and ReleaseBatch need it, at any agent.
+  /// AcknowledgeBatch, RenewBatch and ReleaseBatch need it, at any agent.
   var token: String = String()
 
   /// The offsets just before `publications` that the topic no longer has. Both are 0 if nothing was missed.
@@ -1562,6 +1568,35 @@ nonisolated struct Shoal_V1_ReleaseBatchRequest: Sendable {
 }
 
 nonisolated struct Shoal_V1_ReleaseBatchResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct Shoal_V1_RenewBatchRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var topic: String = String()
+
+  var consumer: String = String()
+
+  var token: String = String()
+
+  /// The lease ends this long from now: 1 to 86400. 0 means 30.
+  var leaseSeconds: Double = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct Shoal_V1_RenewBatchResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -4105,7 +4140,7 @@ nonisolated extension Shoal_V1_DeleteTopicResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Shoal_V1_FetchBatchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".FetchBatchRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topic\0\u{1}consumer\0\u{3}batch_size\0\u{3}lease_seconds\0\u{3}wait_seconds\0\u{3}max_in_flight\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topic\0\u{1}consumer\0\u{3}batch_size\0\u{3}lease_seconds\0\u{3}wait_seconds\0\u{3}max_in_flight\0\u{3}dead_letter_topic\0\u{3}max_attempts\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4119,6 +4154,8 @@ nonisolated extension Shoal_V1_FetchBatchRequest: SwiftProtobuf.Message, SwiftPr
       case 4: try { try decoder.decodeSingularDoubleField(value: &self.leaseSeconds) }()
       case 5: try { try decoder.decodeSingularDoubleField(value: &self.waitSeconds) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.maxInFlight) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.deadLetterTopic) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.maxAttempts) }()
       default: break
       }
     }
@@ -4143,6 +4180,12 @@ nonisolated extension Shoal_V1_FetchBatchRequest: SwiftProtobuf.Message, SwiftPr
     if self.maxInFlight != 0 {
       try visitor.visitSingularUInt32Field(value: self.maxInFlight, fieldNumber: 6)
     }
+    if !self.deadLetterTopic.isEmpty {
+      try visitor.visitSingularStringField(value: self.deadLetterTopic, fieldNumber: 7)
+    }
+    if self.maxAttempts != 0 {
+      try visitor.visitSingularUInt32Field(value: self.maxAttempts, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4153,6 +4196,8 @@ nonisolated extension Shoal_V1_FetchBatchRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.leaseSeconds != rhs.leaseSeconds {return false}
     if lhs.waitSeconds != rhs.waitSeconds {return false}
     if lhs.maxInFlight != rhs.maxInFlight {return false}
+    if lhs.deadLetterTopic != rhs.deadLetterTopic {return false}
+    if lhs.maxAttempts != rhs.maxAttempts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4355,6 +4400,70 @@ nonisolated extension Shoal_V1_ReleaseBatchResponse: SwiftProtobuf.Message, Swif
   }
 
   static func ==(lhs: Shoal_V1_ReleaseBatchResponse, rhs: Shoal_V1_ReleaseBatchResponse) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Shoal_V1_RenewBatchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RenewBatchRequest"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topic\0\u{1}consumer\0\u{1}token\0\u{3}lease_seconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.topic) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.consumer) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.token) }()
+      case 4: try { try decoder.decodeSingularDoubleField(value: &self.leaseSeconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.topic.isEmpty {
+      try visitor.visitSingularStringField(value: self.topic, fieldNumber: 1)
+    }
+    if !self.consumer.isEmpty {
+      try visitor.visitSingularStringField(value: self.consumer, fieldNumber: 2)
+    }
+    if !self.token.isEmpty {
+      try visitor.visitSingularStringField(value: self.token, fieldNumber: 3)
+    }
+    if self.leaseSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.leaseSeconds, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: Shoal_V1_RenewBatchRequest, rhs: Shoal_V1_RenewBatchRequest) -> Bool {
+    if lhs.topic != rhs.topic {return false}
+    if lhs.consumer != rhs.consumer {return false}
+    if lhs.token != rhs.token {return false}
+    if lhs.leaseSeconds != rhs.leaseSeconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Shoal_V1_RenewBatchResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RenewBatchResponse"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: Shoal_V1_RenewBatchResponse, rhs: Shoal_V1_RenewBatchResponse) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -22,9 +22,9 @@ public final class MeshGRPCServer: Service {
 
   /// The address of the server, with the port that the system chose if 0 was asked for.
   package let address: AdminAddress
-  private let server: GRPCServer<HTTP2ServerTransport.Custom<CallListener>>
+  private let server: GRPCServer<HTTP2ServerTransport.Custom<GRPCConnectionListener>>
   private let running: Task<(any Error)?, Never>
-  private let gate: CallGate
+  private let gate: GRPCAuthAndLimitGate
 
   /// Serves the mesh of an HTTP API.
   ///
@@ -46,18 +46,20 @@ public final class MeshGRPCServer: Service {
   ) async throws(AdminError) -> MeshGRPCServer {
     let address = AdminAddress(host: ListeningHost.found(for: address.host), port: address.port)
     try admin.access.configuration.requireTokens(for: "gRPC", at: address)
-    let connections = ConcurrencyLimiter(limit: CallBudgets.connectionLimit)
+    let connections = ConcurrencyLimiter(limit: APIConcurrencyLimits.connectionLimit)
     let transport = HTTP2ServerTransport.Custom(
-      listenerFactory: CallListener(
+      listenerFactory: GRPCConnectionListener(
         address: address, makeContext: try admin.access.makeContexts(for: ["h2"]), connections: connections),
-      config: CallListener.configuration)
-    let gate = CallGate(
+      config: GRPCConnectionListener.configuration)
+    let gate = GRPCAuthAndLimitGate(
       makeGuard: admin.access.makeGuard(at: address), admin: admin,
-      budgets: CallBudgets(
+      budgets: APIConcurrencyLimits(
         ordinary: callLimit, connections: connections.limit, logger: admin.access.configuration.logger))
     let server = GRPCServer(
       transport: transport,
-      services: [ContractService(admin: admin, answersRequests: answersRequests), StandardServices(admin: admin)],
+      services: [
+        ShoalGRPCService(admin: admin, answersRequests: answersRequests), GRPCHealthAndReflection(admin: admin),
+      ],
       interceptors: [gate])
     let running = Task { () -> (any Error)? in
       do {
@@ -74,7 +76,8 @@ public final class MeshGRPCServer: Service {
   }
 
   private init(
-    address: AdminAddress, gate: CallGate, server: GRPCServer<HTTP2ServerTransport.Custom<CallListener>>,
+    address: AdminAddress, gate: GRPCAuthAndLimitGate,
+    server: GRPCServer<HTTP2ServerTransport.Custom<GRPCConnectionListener>>,
     running: Task<(any Error)?, Never>
   ) {
     self.address = address

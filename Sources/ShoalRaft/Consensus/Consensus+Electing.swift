@@ -1,4 +1,3 @@
-import NIOCore
 import Shoal
 
 /// One attempt of a replica to become leader.
@@ -12,9 +11,6 @@ struct Campaign: Sendable {
 }
 
 /// Leader election (§3.4, §3.6.1).
-///
-/// The first election needs the votes of all initial voters. Their disk IDs then become the first entry. So a minority
-/// that has lost its disks can never found the group a second time.
 extension Consensus {
   /// Whether this replica may become leader. Until its removal is committed, it may have the only complete log (§4.2.2).
   var mayStand: Bool {
@@ -50,6 +46,7 @@ extension Consensus {
     guard last >= (log.lastTerm, log.lastIndex) else {
       return false
     }
+    if last.index == 0, !founding.holders.isEmpty { return false }
     if isPreVote {
       return leadership == nil && leader.map { context.now - $0.heardAt >= configuration.electionTimeout } ?? true
     }
@@ -78,13 +75,14 @@ extension Consensus {
     var first = Entry.Content.blank
     if log.lastIndex == 0 {
       let founders = voterNames.compactMap { name in campaign.supporters.last { $0.name == name } }
-      guard founders.count == voterNames.count else { return }
-      first = .voters(VoterList(group: Int.random(in: 1..<ByteBuffer.numberLimit, using: &context), voters: founders))
+      guard founders.count == voterNames.count, mayFound(in: &context) else { return }
+      if !campaign.isPreVote { first = found(by: founders, in: &context) }
     } else if !log.list.hasMajority(campaign.supporters.contains) {
       return
     }
     if campaign.isPreVote { return stand(isPreVote: false, in: &context) }
     log.put(Entry(term: log.term, content: first), at: log.lastIndex + 1, in: &context)
+    (search, checks.group) = (LeaderSearch(), ReplicaStatus())
     leadership = Leadership(firstIndex: log.lastIndex, electedAt: context.now)
     (self.campaign, leader, tickDue) = (nil, (context.nodeID, context.now), context.now)
   }

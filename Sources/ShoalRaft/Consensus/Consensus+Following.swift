@@ -68,7 +68,9 @@ extension Consensus {
     guard offset + part.state.count >= length, let snapshot = incoming.take() else { return (0, true) }
     if snapshot.index > commit {
       log.compact(to: snapshot, in: &context)
-      commit = snapshot.index
+      (commit, hasNewSnapshot, founding, checks.repair) = (snapshot.index, true, Founding(), nil)
+    } else if snapshot.index >= repairIndex ?? .max, log.term(at: snapshot.index) == snapshot.term {
+      checks.repair = snapshot
     }
     return (snapshot.index, true)
   }
@@ -96,6 +98,11 @@ extension Consensus {
 
   /// Says what an election needs, and which voters are missing.
   func leaderAdvice(in context: ComponentContext) -> String {
+    if log.lastIndex == 0, let holder = founding.holders.min() {
+      return
+        "this member's log is empty, and \(holder) has the log of an existing group, which needs a majority of its "
+        + "logs; to found a new group instead, delete all logs, and restart the members"
+    }
     let missing = voterNames.filter { context.member(named: $0) == nil }
     let needed =
       log.lastIndex == 0

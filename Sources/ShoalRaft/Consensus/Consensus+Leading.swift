@@ -17,6 +17,8 @@ struct Leadership: Sendable {
   var reads: [(stamp: Int, caller: NodeID, call: Int)] = []
   /// The size of this term's commands that are not committed, in bytes.
   var backlog = 0
+  /// When the last blank entry was appended for a checksum.
+  var checkedAt: Duration?
   /// The latest leadership transfer. Until its end, no entry is appended (§3.10).
   var transfer: (target: NodeID, end: Duration, isOffered: Bool)?
 
@@ -48,7 +50,9 @@ extension Consensus {
   /// Answers a replica that looks for the leader.
   mutating func greet(_ member: Member, in context: inout ComponentContext) {
     // A learner must not adopt the group's ID before that is committed.
-    if commit > 0 { leadership?.enroll(member, lastIndex: log.lastIndex, in: context) }
+    if commit > 1 || commit == leadership?.firstIndex {
+      leadership?.enroll(member, lastIndex: log.lastIndex, in: context)
+    }
     send(.hint(leader?.id ?? context.nodeID), to: member.id, in: &context)
   }
 
@@ -65,6 +69,7 @@ extension Consensus {
     }
     if case .propose(let commands) = request, !leading.isTransferring(at: context.now) {
       for command in commands where leading.backlog < Self.backlogLimit {
+        guard isSafe(command, of: caller, leading, in: &context) else { continue }
         log.put(Entry(term: log.term, content: .command(command)), at: log.lastIndex + 1, in: &context)
         leading.backlog += command.count
       }
@@ -81,6 +86,7 @@ extension Consensus {
     if heartbeat > 0 {
       tickDue = context.now + configuration.heartbeatInterval
       tendFollowers(&leading, in: &context)
+      review(&leading, in: &context)
     }
     advanceCommit(&leading, in: context)
     answerReads(&leading, in: &context)
@@ -127,7 +133,7 @@ extension Consensus {
     leading.reads.removeFirst(done)
   }
 
-  private mutating func reply(_ answer: Message.Answer, to caller: NodeID, in context: inout ComponentContext) {
+  mutating func reply(_ answer: Message.Answer, to caller: NodeID, in context: inout ComponentContext) {
     if caller == context.nodeID { answers.append(answer) } else { send(.answer(answer), to: caller, in: &context) }
   }
 }

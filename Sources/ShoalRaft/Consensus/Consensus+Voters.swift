@@ -55,9 +55,12 @@ extension Consensus {
       leading.enroll(member, lastIndex: log.lastIndex, in: context)
     }
     let candidates = current(leading, at: now)
-    if !log.list.voters.contains(me) && log.listIndex <= commit || !isFit(context.nodeID, in: context),
-      let successor = candidates.filter({ log.list.voters.contains($0.voter) && isFit($0.id, in: context) })
-        .max(by: { $0.acknowledgedStamp < $1.acknowledgedStamp })
+    var successors = candidates.filter { log.list.voters.contains($0.voter) && $0.status.repairIndex == 0 }
+    // A leader that has diverged needs any successor that can repair it.
+    successors.removeAll { checks.hasDiverged ? $0.status.checksum == nil : !isFit($0.id, in: context) }
+    if !log.list.voters.contains(me) && log.listIndex <= commit || !isFit(context.nodeID, in: context)
+      || checks.hasDiverged,
+      let successor = successors.max(by: { $0.acknowledgedStamp < $1.acknowledgedStamp })
     {
       beginTransfer(to: successor.id, &leading, at: now)
     }
@@ -100,7 +103,7 @@ extension Consensus {
   }
 
   /// The followers that answer and have caught up.
-  private func current(_ leading: Leadership, at now: Duration) -> [Progress] {
+  func current(_ leading: Leadership, at now: Duration) -> [Progress] {
     leading.followers.filter { $0.isCurrent(since: now - configuration.electionTimeout) }
   }
 

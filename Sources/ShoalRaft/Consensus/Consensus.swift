@@ -15,7 +15,14 @@ import Shoal
 /// (§10.2.1).
 struct Consensus: Sendable {
   let configuration: RaftConfiguration
+  /// This program's `machineVersion`, and the highest one of any applied command.
+  let version: Int
+  var appliedVersion = 0
   var log = RaftLog()
+  /// Whether the log has a snapshot from which the state has yet to be restored.
+  var hasNewSnapshot = false
+  var founding = Founding()
+  var checks = StateChecks()
   var commit = 0
   /// The highest commit index of any leader that this replica has heard. It may be beyond this replica's log.
   var heardCommit = 0
@@ -42,7 +49,9 @@ struct Consensus: Sendable {
   /// A replica whose disk has finished no write for this time acts as if it had crashed, so that nothing piles up.
   private static let diskPatience = Duration.seconds(5)
 
-  init(_ configuration: RaftConfiguration) { self.configuration = configuration }
+  init(_ configuration: RaftConfiguration, version: Int) {
+    (self.configuration, self.version) = (configuration, version)
+  }
 
   var me: Voter { Voter(name: name, disk: log.disk) }
   var voterNames: [String] { log.lastIndex == 0 ? configuration.initialVoters.sorted() : log.list.voters.map(\.name) }
@@ -77,6 +86,7 @@ struct Consensus: Sendable {
         "\(member.name) belongs to another Raft group of this name, and is ignored; give all members the same initial voters"
       )
     }
+    if log.lastIndex == 0 { founding.heard(member, hasLog: message.group != 0) }
     if message.term > log.term {
       stepDown(in: &context)
       log.set(term: message.term, vote: 0, in: &context)
@@ -93,6 +103,7 @@ struct Consensus: Sendable {
     case .vote(let isPreVote, let isGranted): count(voter, isPreVote: isPreVote, isGranted: isGranted, in: &context)
     case .append(let stamp, let after, let afterTerm, let commit, let entries):
       guard heard(leader: sender, in: &context) else { return }
+      checks.group = message.status
       // Nested in the next call, this would copy the whole log.
       let verdict = append(entries, after: (after, afterTerm), commit: commit, in: &context)
       acknowledge(verdict, stamp, in: &context)
@@ -102,7 +113,10 @@ struct Consensus: Sendable {
       acknowledge(verdict, stamp, in: &context)
     case .ack(let stamp, let index, let isAccepted):
       let index = min(index, log.lastIndex)
-      leadership?.update(sender) { $0.acknowledge(stamp, index: index, isAccepted: isAccepted, disk: message.disk) }
+      leadership?.update(sender) {
+        $0.acknowledge(stamp, index: index, isAccepted: isAccepted, disk: message.disk)
+        $0.status = message.status
+      }
     case .timeoutNow: if leadership == nil, mayStand { stand(isPreVote: false, in: &context) }
     case .propose, .read, .change: serve(message.body, from: sender, in: &context)
     case .answer(let answer): answers.append(answer)
@@ -123,6 +137,7 @@ struct Consensus: Sendable {
       lead(&leading, in: &context)
       leadership = leading
     }
+    compareChecksum(in: &context)
     if commit > log.commit, context.now >= commitRecordDue {
       log.set(commit: commit, in: &context)
       commitRecordDue = context.now + .seconds(1)
@@ -171,6 +186,7 @@ struct Consensus: Sendable {
   }
 
   private func encoded(_ body: Message.Body) -> [UInt8] {
-    Message(group: log.list.group, disk: log.disk, term: log.term, body: body).bytes
+    let status = if case .append = body { checks.group } else { status }
+    return Message(group: log.list.group, disk: log.disk, term: log.term, body: body, status: status).bytes
   }
 }

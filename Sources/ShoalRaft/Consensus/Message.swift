@@ -44,6 +44,8 @@ struct Message {
   let disk: Int
   let term: Int
   var body: Body
+  /// Follows `append` and `ack`. Shoal 0.4 sends none.
+  var status = ReplicaStatus()
 }
 
 extension Message {
@@ -51,12 +53,21 @@ extension Message {
     var fields = ByteBuffer(bytes: bytes)
     (group, disk, term) = try (fields.number(), fields.number(), fields.number())
     body = try fields.body()
+    if hasStatus, fields.readableBytes > 0 { status = try ReplicaStatus(from: &fields) }
   }
 
   var bytes: [UInt8] {
     ByteBuffer.encode {
       $0.put(group, disk, term)
       $0.put(body)
+      if hasStatus { status.write(to: &$0) }
+    }
+  }
+
+  private var hasStatus: Bool {
+    switch body {
+    case .append, .ack: true
+    default: false
     }
   }
 }

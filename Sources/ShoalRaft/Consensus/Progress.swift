@@ -13,7 +13,11 @@ struct Progress: Sendable {
   private(set) var acknowledgedStamp = 0
   /// The follower has a call that waits for this entry, so it is told of commits at once.
   var awaited = 0
+  /// What the follower has said with its latest ack.
+  var status = ReplicaStatus()
   private var next: Int
+  /// The stamp of the latest part of a snapshot.
+  private var snapshotStamp = 0
   private var sentCommit = 0
   private var sentStamp = 0
   /// Rejections of messages up to this stamp have been handled.
@@ -52,6 +56,14 @@ struct Progress: Sendable {
     }
   }
 
+  /// Begins to send a snapshot if the follower asks for a repair, although it has got all earlier snapshots.
+  mutating func repairIfAsked(with snapshot: Snapshot) {
+    guard status.repairIndex > 0, status.repairIndex <= snapshot.index, transfer == nil,
+      acknowledgedStamp >= snapshotStamp
+    else { return }
+    (transfer, next) = ((snapshot, 0), snapshot.index)
+  }
+
   /// Returns the next message for the follower; nil when there is nothing to send.
   ///
   /// - Parameter round: the follower must get a stamp of at least this value, if only in an empty message.
@@ -79,6 +91,7 @@ struct Progress: Sendable {
     transfer = end > 0 && end < whole.state.count ? (whole, end) : nil
     if end == whole.state.count { next = whole.index + 1 }
     noteSent(size: part.state.count)
+    snapshotStamp = sentStamp
     return .snapshot(stamp: sentStamp, offset: offset, length: whole.state.count, part)
   }
 

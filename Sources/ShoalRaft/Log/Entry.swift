@@ -44,7 +44,8 @@ struct VoterList: Hashable, Sendable {
 /// One entry of the replicated log.
 struct Entry: Hashable, Sendable {
   enum Content: Hashable, Sendable {
-    /// The first entry of a term. With it, the leader commits the entries of earlier terms (§3.6.2).
+    /// The first entry of a term. With it, the leader commits the entries of earlier terms (§3.6.2). Replicas
+    /// compute a checksum of their state at a blank entry.
     case blank
     case command([UInt8])
     case voters(VoterList)

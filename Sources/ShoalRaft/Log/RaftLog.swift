@@ -20,6 +20,8 @@ struct RaftLog: Sendable {
   /// The entry before the first one in memory. Memory also has the entries since the previous snapshot, so that a
   /// follower that is slightly behind needs no snapshot.
   private(set) var base = (index: 0, term: 0)
+  /// The index of the latest blank entry; 0 if none is known.
+  private(set) var lastBlank = 0
   private var entries: [Entry] = []
   /// The lists of voters in the entries after the snapshot.
   private var lists: [(index: Int, list: VoterList)] = []
@@ -108,6 +110,7 @@ struct RaftLog: Sendable {
       lists.removeAll { $0.index >= index }
     }
     entries.append(entry)
+    if case .blank = entry.content { lastBlank = index }
     if case .voters(let list) = entry.content { lists.append((index, list)) }
   }
 

@@ -1,17 +1,34 @@
 import NIOCore
 import Shoal
 
+/// A command or a snapshot that only a later release of the program may use.
+struct NewerMachine: Error, CustomStringConvertible {
+  let needed, own: Int
+
+  var description: String { "the Raft group needs machineVersion \(needed), but this program has \(own)" }
+}
+
 /// The state machine and its sessions, after the entries up to `index`.
+///
+/// A snapshot's state has the sessions, the machine's bytes, `version` and `writerVersion`. Shoal 0.4 writes no versions.
 struct AppliedState<Machine: RaftStateMachine>: Sendable {
   private(set) var machine: Machine
   private(set) var index = 0
-  private var sessions = Sessions<Machine.Output>()
+  /// The highest version of any applied command.
+  private(set) var version = 0
   /// The size of the entries since the last attempt at a snapshot, in bytes.
-  private var growth = 0
+  var growth = 0
+  /// What another release has put into the snapshot, and this one passes on.
+  var unknown: UnknownFields?
+  /// The highest `machineVersion` that has written this state. A program with a higher one drops unknown fields.
+  private var writerVersion = Machine.machineVersion
+  private var sessions = Sessions<Machine.Output>()
+  /// The initial machine's `hasValueSemantics`.
+  let isCopyable: Bool
   private let configuration: RaftConfiguration
 
   init(_ machine: Machine, _ configuration: RaftConfiguration) {
-    (self.machine, self.configuration) = (machine, configuration)
+    (self.machine, self.configuration, isCopyable) = (machine, configuration, machine.hasValueSemantics)
   }
 
   /// Applies the next entry. For a command, returns its output, which is nil if its session has expired.
@@ -19,6 +36,7 @@ struct AppliedState<Machine: RaftStateMachine>: Sendable {
     var result: (CallKey, Machine.Output?)?
     if case .command(let bytes) = entry.content {
       let proposal = try Proposal(bytes)
+      try require(version: proposal.version)
       let command = try configuration.serializer.decode(Machine.Command.self, from: proposal.command)
       result = (proposal.key, sessions.output(of: proposal, at: index + 1) { machine.apply(command) })
     }
@@ -27,24 +45,62 @@ struct AppliedState<Machine: RaftStateMachine>: Sendable {
     return result
   }
 
-  mutating func restore(_ snapshot: Snapshot) throws {
-    var fields = ByteBuffer(bytes: snapshot.state)
-    try sessions.read(from: &fields, with: configuration.serializer)
-    try machine.restore(fields.block())
-    (index, growth) = (snapshot.index, 0)
+  private mutating func require(version needed: Int) throws {
+    guard needed <= Machine.machineVersion else { throw NewerMachine(needed: needed, own: Machine.machineVersion) }
+    version = max(version, needed)
   }
 
-  /// Returns a snapshot once the log is larger than the last one, so that snapshots cost a fixed share of all writes
-  /// (§5.1.2).
-  mutating func snapshotIfDue(of log: RaftLog) throws -> Snapshot? {
-    guard growth >= max(configuration.snapshotThreshold, log.snapshot.state.count), let term = log.term(at: index)
-    else {
-      return nil
+  /// Replaces this state by a snapshot, and returns the snapshot's checksum.
+  mutating func restore(_ snapshot: Snapshot) throws -> Checksum? {
+    var fields = ByteBuffer(bytes: snapshot.state)
+    try sessions.read(from: &fields, with: configuration.serializer)
+    let bytes = try fields.block()
+    let (needed, writer) = try fields.readableBytes > 0 ? (fields.number(), fields.number()) : (0, 0)
+    try require(version: needed)
+    do { try machine.restore(bytes) } catch {
+      // A release may add a property to a group that has only the founder's snapshot. It starts with its initial value.
+      guard snapshot.index == 1, let added = UnknownFields(in: try machine.snapshot(), known: Array("{}".utf8)) else {
+        throw error
+      }
+      try machine.restore(added.added(to: bytes))
     }
-    growth = 0
+    (index, growth, unknown, writerVersion) = (snapshot.index, 0, nil, max(writer, Machine.machineVersion))
+    let known = try? machine.snapshot()
+    if isCopyable, writer >= Machine.machineVersion, let known { unknown = UnknownFields(in: bytes, known: known) }
+    return checksum(known: known ?? bytes, whole: bytes)
+  }
+
+  /// Returns the state for a snapshot, and updates `unknown` to match it.
+  mutating func encode() throws -> [UInt8] {
     var fields = ByteBuffer()
     try sessions.write(to: &fields, with: configuration.serializer)
-    fields.put(try machine.snapshot())
-    return Snapshot(index: index, term: term, list: log.list(at: index), state: Array(buffer: fields))
+    fields.put(try addingUnknown(to: machine.snapshot()))
+    fields.put(version, writerVersion)
+    return Array(buffer: fields)
+  }
+
+  mutating func checksum() -> Checksum? {
+    guard let known = try? machine.snapshot(), let whole = try? addingUnknown(to: known) else { return nil }
+    return checksum(known: known, whole: whole)
+  }
+
+  private func checksum(known: [UInt8], whole: [UInt8]) -> Checksum? {
+    func sum(_ bytes: [UInt8]) -> Int? {
+      Machine.checksum(ofSnapshot: bytes).map { Int($0 % UInt64(ByteBuffer.numberLimit)) }
+    }
+    guard let first = sum(known) else { return nil }
+    return Checksum(
+      index: index, version: Machine.machineVersion, known: first, whole: whole == known ? first : sum(whole) ?? first)
+  }
+
+  private mutating func addingUnknown(to known: [UInt8]) throws -> [UInt8] {
+    guard let whole = unknown.take()?.added(to: known), whole != known else { return known }
+    // A machine may read a field that it does not write, such as one with an old name. That field is dropped.
+    var copy = machine
+    guard (try? copy.restore(whole)) != nil, UnknownFields(in: try copy.snapshot(), known: known) == nil else {
+      return known
+    }
+    unknown = UnknownFields(in: whole, known: known)
+    return whole
   }
 }

@@ -4,7 +4,7 @@ import Shoal
 struct Calls: Sendable {
   enum Request {
     /// In the session of this process, `since` is set when the command is first sent.
-    case command([UInt8], CallKey, since: Int?)
+    case command([UInt8], CallKey, since: Int?, version: Int)
     case read
     case change(RaftChange)
   }
@@ -49,7 +49,7 @@ struct Calls: Sendable {
     }
     let number = exchange(&nextNumber, with: nextNumber + 1)
     calls[number] = Call(request: request, deadline: deadline)
-    if case .command(let bytes, let key, _) = request {
+    if case .command(let bytes, let key, _, _) = request {
       numbers[key, default: []].append(number)
       size += bytes.count
     }
@@ -76,7 +76,7 @@ struct Calls: Sendable {
       case .change(let change):
         call.repeatAt = context.now + consensus.configuration.heartbeatInterval
         consensus.ask(.change(call: number, known: applied, change), in: &context)
-      case .command(let command, let key, let since):
+      case .command(let command, let key, let since, let version):
         if call.attempts == 0 {
           guard sentSize < Self.window else {
             unsent.append(number)
@@ -85,9 +85,10 @@ struct Calls: Sendable {
           sentSize += command.count
         }
         let since = since ?? max(consensus.commit, consensus.heardCommit)
-        call.request = .command(command, key, since: since)
+        call.request = .command(command, key, since: since, version: version)
         let floor = key.session == context.nodeID ? floor : key.sequence
-        let bytes = Proposal(key: key, floor: floor, since: since, command: command).bytes
+        let bytes = Proposal(key: key, floor: floor, since: since, command: command, version: version, call: number)
+          .bytes
         if !batch.isEmpty, batchSize + bytes.count > consensus.batchSize(in: context) {
           consensus.ask(.propose(exchange(&batch, with: [])), in: &context)
           batchSize = 0
@@ -172,7 +173,7 @@ struct Calls: Sendable {
 
   private mutating func remove(_ number: Int) -> Call? {
     guard let call = calls.removeValue(forKey: number) else { return nil }
-    if case .command(let bytes, let key, _) = call.request {
+    if case .command(let bytes, let key, _, _) = call.request {
       let others = numbers[key, default: []].filter { $0 != number }
       numbers[key] = others.isEmpty ? nil : others
       size -= bytes.count

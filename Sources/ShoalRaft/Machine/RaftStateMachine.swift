@@ -2,7 +2,7 @@ import Shoal
 
 /// The state that a Raft group replicates. Every replica applies the same commands in the same order.
 ///
-/// Use a value type. Its methods run on the member's event loop, so they must return quickly and never block.
+/// Use a value type. `apply` runs on the member's event loop, so it must return quickly and never block.
 public protocol RaftStateMachine: Sendable {
   /// A change of the state.
   associatedtype Command: Codable & Sendable
@@ -21,6 +21,41 @@ public protocol RaftStateMachine: Sendable {
 
   /// Replaces the whole state by a snapshot. A `Codable` type gets an implementation with JSON.
   mutating func restore(_ snapshot: [UInt8]) throws
+
+  /// The version of this program's state machine. Default 0. Raise it in a release that adds a command or a field.
+  static var machineVersion: Int { get }
+
+  /// The lowest `machineVersion` that applies a command correctly. Default 0.
+  ///
+  /// The leader refuses the command until all voters, and all running learners, have that version. Once the command is
+  /// committed, a program with a lower version cannot run a replica.
+  static func machineVersion(for command: Command) -> Int
+
+  /// Whether a copy of the machine shares no mutable state with the original. Then snapshots are made from a copy, off
+  /// the event loop. Read once, from the initial state. Default: true for a `Codable` value in which reflection
+  /// finds no class instance.
+  var hasValueSemantics: Bool { get }
+
+  /// Returns a checksum of a snapshot that is equal for equal states; nil if replicas are not to be compared.
+  ///
+  /// Default: for JSON, a checksum that ignores the order of fields and of elements; otherwise nil.
+  static func checksum(ofSnapshot snapshot: [UInt8]) -> UInt64?
+}
+
+extension RaftStateMachine {
+  public static var machineVersion: Int { 0 }
+  public static func machineVersion(for command: Command) -> Int { 0 }
+  public static func checksum(ofSnapshot snapshot: [UInt8]) -> UInt64? { UnknownFields.checksum(ofJSON: snapshot) }
+
+  public var hasValueSemantics: Bool {
+    func isPlain(_ value: Any) -> Bool {
+      let mirror = Mirror(reflecting: value)
+      // The first elements of a collection stand for all.
+      let limit = [.collection, .set, .dictionary].contains(mirror.displayStyle) ? 4 : Int.max
+      return !(type(of: value) is AnyClass) && mirror.children.prefix(limit).allSatisfy { isPlain($0.value) }
+    }
+    return self is any Codable && isPlain(self)
+  }
 }
 
 extension RaftStateMachine where Self: Codable {

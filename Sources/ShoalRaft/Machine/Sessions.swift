@@ -37,6 +37,10 @@ struct Proposal {
   /// A commit index from before the command was first sent. No copy of the command is at or below it.
   let since: Int
   let command: [UInt8]
+  /// The `machineVersion` that the command needs.
+  var version = 0
+  /// The number of the sender's call, for a refusal. It is written only with a version, and is 0 otherwise.
+  var call = 0
 }
 
 extension Proposal {
@@ -44,6 +48,7 @@ extension Proposal {
     var fields = ByteBuffer(bytes: bytes)
     key = try fields.key()
     (floor, since, command) = try (fields.number(), fields.number(), fields.block())
+    if fields.readableBytes > 0 { (version, call) = try (fields.number(), fields.number()) }
   }
 
   var bytes: [UInt8] {
@@ -51,7 +56,13 @@ extension Proposal {
       $0.put(key)
       $0.put(floor, since)
       $0.put(command)
+      if version > 0 { $0.put(version, call) }
     }
+  }
+
+  /// The answer that refuses this command; nil if the sender's call is not known.
+  func refusal(_ reason: String, for sender: NodeID) -> Message.Answer? {
+    call > 0 || key.session == sender ? Message.Answer(call: call > 0 ? call : key.sequence, refusal: reason) : nil
   }
 }
 

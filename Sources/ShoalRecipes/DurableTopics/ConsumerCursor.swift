@@ -2,9 +2,13 @@
 struct ConsumerCursor: Codable, Equatable, Sendable {
   /// Offsets that were delivered, but are not acknowledged yet.
   struct Claim: Codable, Equatable, Sendable {
-    let offsets: Range<UInt64>
+    var offsets: Range<UInt64>
     /// The end of the lease, in milliseconds since 1970. The offsets are delivered again afterwards.
     var until: UInt64
+    /// The first end of a renewed lease, which its token has; nil until the first renewal.
+    var firstUntil: UInt64?
+    /// How often a single publication was delivered in a batch of its own; nil for never.
+    var attempts: Int?
   }
 
   /// The generation of the topic; 0 until the topic exists.
@@ -43,11 +47,28 @@ struct ConsumerCursor: Codable, Equatable, Sendable {
   }
 
   /// Ends a lease, unless its offsets were delivered again meanwhile.
-  mutating func release(_ claim: Claim) { if let place = claims.firstIndex(of: claim) { claims[place].until = 0 } }
+  mutating func release(_ claim: Claim) {
+    if let place = place(of: claim) { (claims[place].until, claims[place].firstUntil) = (0, nil) }
+  }
+
+  /// Extends a lease. Returns false if its offsets were acknowledged, released or delivered again.
+  mutating func renew(_ claim: Claim, until time: UInt64) -> Bool {
+    guard let place = place(of: claim) else { return false }
+    (claims[place].until, claims[place].firstUntil) = (max(claims[place].until, time), claim.until)
+    return true
+  }
+
+  private func place(of claim: Claim) -> Int? {
+    claims.firstIndex { $0.offsets == claim.offsets && $0.firstUntil ?? $0.until == claim.until }
+  }
 
   private mutating func removeClaims(_ offsets: Range<UInt64>) {
     claims = claims.flatMap { claim in
-      RangeSet(claim.offsets).subtracting(RangeSet(offsets)).ranges.map { Claim(offsets: $0, until: claim.until) }
+      RangeSet(claim.offsets).subtracting(RangeSet(offsets)).ranges.map { rest in
+        var part = claim
+        part.offsets = rest
+        return part
+      }
     }
   }
 }

@@ -12,7 +12,7 @@ public import Shoal
 /// ```
 /// All publications of a topic have one order, and are as safe as other store entries. The guarantees need a quorum.
 public struct DurableTopic<Value: Codable & Sendable>: Sendable {
-  let log: StoredLog
+  let log: DurableTopicLog
   let cursors: Store<ConsumerCursor>
 
   /// Names a topic. It is created by the first `publish` or `setRetention`.
@@ -31,7 +31,7 @@ public struct DurableTopic<Value: Codable & Sendable>: Sendable {
   }
 
   private init(_ name: String, on node: any AnyObject & MessageSender, clock: MeshClock, store: (String) -> ByteStore) {
-    log = StoredLog(
+    log = DurableTopicLog(
       name: name, heads: Store(bytes: store("shoal.topics"), serializer: node.serializer),
       segments: store("shoal.topics.segments"), node: node, clock: clock)
     cursors = Store(bytes: store("shoal.topics.consumers"), serializer: node.serializer)
@@ -107,7 +107,7 @@ public struct DurableTopic<Value: Codable & Sendable>: Sendable {
     for key in try await cursors.bytes.keys(under: "\(log.name)/") { try await cursors.remove(key) }
   }
 
-  func publications(_ records: [LogRecord]) -> [DurablePublication<Value>] {
+  func publications(_ records: [DurableTopicRecord]) -> [DurablePublication<Value>] {
     records.map {
       DurablePublication(
         offset: $0.mark.offset, timeSince1970: .milliseconds($0.mark.time), bytes: Array($0.payload),

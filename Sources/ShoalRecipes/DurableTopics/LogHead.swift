@@ -7,7 +7,7 @@ import Foundation
 #endif
 
 /// One publication as it is stored: the three numbers of its mark, the length of its payload, and the payload.
-struct LogRecord: Equatable, Sendable {
+struct DurableTopicRecord: Equatable, Sendable {
   /// The facts from which the retention decides about a record.
   struct Mark: Codable, Equatable, Sendable {
     let offset: UInt64
@@ -22,14 +22,14 @@ struct LogRecord: Equatable, Sendable {
 
   var bytes: [UInt8] { [mark.offset, mark.position, mark.time, UInt64(payload.count)].bytes + payload }
 
-  static func all(in bytes: [UInt8]) throws(StoreError) -> [LogRecord] {
-    var (rest, records) = (bytes[...], [LogRecord]())
+  static func all(in bytes: [UInt8]) throws(StoreError) -> [DurableTopicRecord] {
+    var (rest, records) = (bytes[...], [DurableTopicRecord]())
     while !rest.isEmpty {
       let numbers = try rest.takeNumbers(4)
       guard numbers[3] <= rest.count else { throw .unreadableTopic }
       let payload = rest.prefix(Int(numbers[3]))
       records.append(
-        LogRecord(mark: Mark(offset: numbers[0], position: numbers[1], time: numbers[2]), payload: payload))
+        DurableTopicRecord(mark: Mark(offset: numbers[0], position: numbers[1], time: numbers[2]), payload: payload))
       rest = rest.dropFirst(payload.count)
     }
     return records
@@ -49,21 +49,21 @@ struct LogHead: Equatable, Sendable {
   /// The numbers of the segments with older records. The tail will get the next number.
   private(set) var segments: Range<UInt64> = 0..<0
   /// The last record of the oldest segment, or of the tail if there are no segments; nil without records.
-  private(set) var firstEnd: LogRecord.Mark?
+  private(set) var firstEnd: DurableTopicRecord.Mark?
   /// The latest records, encoded.
   private(set) var tail: [UInt8] = []
 
   /// The next segments, as far as the tail has all their records. Later publications do not change them.
   var fullSegments: [[UInt8]] {
     var (full, open) = ([[UInt8]](), [UInt8]())
-    for record in (try? LogRecord.all(in: tail)) ?? [] {
+    for record in (try? DurableTopicRecord.all(in: tail)) ?? [] {
       open += record.bytes
       if open.count >= Self.segmentSize { (full, open) = (full + [open], []) }
     }
     return full
   }
 
-  func retains(_ mark: LogRecord.Mark, at time: UInt64) -> Bool {
+  func retains(_ mark: DurableTopicRecord.Mark, at time: UInt64) -> Bool {
     let count = nextOffset &- mark.offset
     return count <= retention.count ?? .max && (count == 1 || nextPosition &- mark.position <= retention.bytes)
       && retention.age.map { time <= mark.time + $0.milliseconds } ?? true
@@ -78,7 +78,7 @@ struct LogHead: Equatable, Sendable {
       case append(payload: Data, copied: UInt64?)
       case retain(count: UInt64, bytes: UInt64, age: UInt64)
       /// Notes that the segments before `first` are removed, and drops the tail too if nothing in it is retained.
-      case trim(first: UInt64, end: LogRecord.Mark?)
+      case trim(first: UInt64, end: DurableTopicRecord.Mark?)
     }
 
     struct Answer: Codable {
@@ -128,18 +128,18 @@ struct LogHead: Equatable, Sendable {
   }
 
   private mutating func append(_ payload: [UInt8], at time: UInt64) -> UInt64 {
-    let mark = LogRecord.Mark(offset: nextOffset, position: nextPosition, time: time)
-    let bytes = LogRecord(mark: mark, payload: payload[...]).bytes
+    let mark = DurableTopicRecord.Mark(offset: nextOffset, position: nextPosition, time: time)
+    let bytes = DurableTopicRecord(mark: mark, payload: payload[...]).bytes
     tail += bytes
     (nextOffset, nextPosition) = (nextOffset + 1, nextPosition + UInt64(bytes.count))
     if segments.isEmpty { firstEnd = mark }
     return mark.offset
   }
 
-  private mutating func trim(before first: UInt64, end: LogRecord.Mark?, at time: UInt64) {
+  private mutating func trim(before first: UInt64, end: DurableTopicRecord.Mark?, at time: UInt64) {
     guard (segments.lowerBound...segments.upperBound).contains(first) else { return }
     (segments, firstEnd) = (first..<segments.upperBound, end ?? firstEnd)
-    guard segments.isEmpty, let records = try? LogRecord.all(in: tail) else { return }
+    guard segments.isEmpty, let records = try? DurableTopicRecord.all(in: tail) else { return }
     firstEnd = records.last?.mark
     // The tail's numbers are skipped, because a slow publisher may still write segments under them.
     if !records.contains(where: { retains($0.mark, at: time) }) {

@@ -1,3 +1,4 @@
+import Logging
 public import Shoal
 
 /// Consecutive publications that one worker has until it acknowledges them, or until its lease ends.
@@ -8,8 +9,10 @@ public struct TopicBatch<Value: Codable & Sendable>: Sendable {
   public let missed: Range<UInt64>
   /// Whether the consumer has started over, because the topic has lost data and uses offsets again.
   public let isReset: Bool
-  /// Identifies the batch in `acknowledge` and `release`, on any member.
+  /// Identifies the batch in `acknowledge`, `renew` and `release`, on any member.
   public let token: String
+  /// Whether the batch is one publication that has used up its attempts.
+  let isDeadLetter: Bool
 }
 
 /// A named reader of a durable topic, whose position is kept in a store. Delivery is at least once, and in order.
@@ -24,17 +27,25 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   public let name: String
   /// The most publications in a batch. Default 100, 1 to 1,000. A batch also ends after 1 MiB.
   public var batchSize: Int = 100
-  /// How long a worker has a batch. An unacknowledged batch is delivered again afterwards. Default 30 s, 1 s to 1 day.
+  /// How long a worker has a batch, unless it renews the lease as `run` does. An unacknowledged batch is delivered again afterwards. Default 30 s, 1 s to 1 day.
   public var lease: Duration = .seconds(30)
   /// The number of batches that all workers together may hold. Default 1, which keeps the order; up to 1,000. With more,
   /// workers run in parallel, and a repeated batch can arrive after later ones.
   public var maxInFlight: Int = 1
+  /// Whether `run` renews the lease while its handler runs. Default true.
+  public var renewsLease: Bool = true
+  /// The durable topic to which a publication moves after `maxAttempts`. Default nil: a batch returns for ever.
+  ///
+  /// With it, the publications of a failed batch return one by one, so that only those move that fail by themselves.
+  public var deadLetterTopic: String?
+  /// How often a publication is delivered alone before it moves to `deadLetterTopic`. Default 3, 1 to 1,000.
+  public var maxAttempts: Int = 3
 
-  private var log: StoredLog { topic.log }
+  private var log: DurableTopicLog { topic.log }
   private var key: String {
     get throws(StoreError) {
-      try StoredLog.check(log.name, of: "durable topic")
-      try StoredLog.check(name, of: "consumer")
+      try DurableTopicLog.check(log.name, of: "durable topic")
+      try DurableTopicLog.check(name, of: "consumer")
       return "\(log.name)/\(name)"
     }
   }
@@ -49,12 +60,28 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   /// - Throws: the handler's error, after releasing the batch; `StoreError` if waiting cannot help.
   public func run(_ handler: (TopicBatch<Value>) async throws -> Void) async throws {
     while let batch = try await nextBatch() {
-      do { try await handler(batch) } catch {
+      do {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+          if renewsLease { group.addTask { await keepLease(of: batch) } }
+          defer { group.cancelAll() }
+          try await handler(batch)
+        }
+      } catch {
         try? await release(batch.token)
         if error is CancellationError, Task.isCancelled { return }
         throw error
       }
       try await persistently { try await acknowledge(batch.token) }
+    }
+  }
+
+  private func keepLease(of batch: TopicBatch<Value>) async {
+    while (try? await log.clock.sleep(for: lease / 3)) != nil {
+      guard (try? await persistently({ try await renew(batch.token) })) != true else { continue }
+      guard !Task.isCancelled else { return }
+      return log.segments.logger.warning(
+        "the lease of a batch could not be renewed, so another worker may handle it too",
+        metadata: ["topic": "\(log.name)", "consumer": "\(name)"])
     }
   }
 
@@ -85,15 +112,20 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   public func fetch(waiting wait: Duration = .zero) async throws(StoreError) -> TopicBatch<Value>? {
     try DurableTopics.check(batchSize, "batchSize")
     try DurableTopics.check(maxInFlight, "maxInFlight")
-    guard (.seconds(1) ... .seconds(86_400)).contains(lease) else {
-      throw StoreError(.invalidInput, "lease is \(lease), but must be 1 s to 1 day")
+    try DurableTopics.check(maxAttempts, "maxAttempts")
+    try checkLease()
+    try deadLetterTopic.map { name throws(StoreError) in try DurableTopicLog.check(name, of: "dead-letter topic") }
+    guard deadLetterTopic != log.name else {
+      throw StoreError(.invalidInput, "\(log.name) cannot be its own dead-letter topic; name another topic")
     }
     let (queue, end) = (WaitQueue("consumer/\(try key)", on: log.node), log.clock.now + wait)
     guard let turn = try? await queue.waitForTurn(atMost: (wait, log.clock)) else { return nil }
     defer { turn.end() }
     while !Task.isCancelled {
       let (batch, obstacle) = try await claim()
-      if let batch {
+      if let batch, batch.isDeadLetter {
+        try await moveToDeadLetters(batch)
+      } else if let batch {
         guard Task.isCancelled else { return batch }
         try await release(batch.token)
       } else if let obstacle {
@@ -103,6 +135,26 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
       }
     }
     return nil
+  }
+
+  private func checkLease() throws(StoreError) {
+    guard !(.seconds(1) ... .seconds(86_400)).contains(lease) else { return }
+    throw StoreError(.invalidInput, "lease is \(lease), but must be 1 s to 1 day")
+  }
+
+  /// After a failure, the batch returns when its lease ends, and is moved then.
+  private func moveToDeadLetters(_ batch: TopicBatch<Value>) async throws(StoreError) {
+    guard let deadLetterTopic, let publication = batch.publications.first else { return }
+    _ = try await DurableTopicLog(
+      name: deadLetterTopic, heads: log.heads, segments: log.segments, node: log.node, clock: log.clock
+    )
+    .append(publication.bytes)
+    log.segments.logger.warning(
+      "a publication has failed too often, and was moved to the dead-letter topic",
+      metadata: [
+        "topic": "\(log.name)", "consumer": "\(name)", "offset": "\(publication.offset)", "to": "\(deadLetterTopic)",
+      ])
+    try await acknowledge(batch.token)
   }
 
   /// Tries once to take a batch. Returns neither a batch nor an obstacle if another worker was faster.
@@ -129,13 +181,17 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   private func take(
     _ due: Range<UInt64>, of head: LogHead, with cursor: inout ConsumerCursor
   ) async throws(StoreError) -> TopicBatch<Value> {
+    let failed = deadLetterTopic == nil ? nil : cursor.claims.first { $0.offsets == due }
     let (records, hint) = try await log.read(
-      due, limit: batchSize, in: head, hint: due.lowerBound == cursor.next ? cursor.segment : 0)
+      due, limit: failed == nil ? batchSize : 1, in: head, hint: due.lowerBound == cursor.next ? cursor.segment : 0)
     let (end, until) = (records.last.map { $0.mark.offset + 1 } ?? due.upperBound, log.now + lease.milliseconds)
-    cursor.add(.init(offsets: due.lowerBound..<end, until: until), segment: hint)
+    let isAlone = deadLetterTopic != nil && records.count == 1
+    let attempts = isAlone ? min(failed?.attempts ?? 0, maxAttempts) + 1 : nil
+    cursor.add(.init(offsets: due.lowerBound..<end, until: until, attempts: attempts), segment: hint)
     return TopicBatch(
       publications: topic.publications(records), missed: due.lowerBound..<(records.first?.mark.offset ?? end),
-      isReset: cursor.isReset, token: "\(head.generation)-\(due.lowerBound)-\(end)-\(until)-\(checksum)")
+      isReset: cursor.isReset, token: "\(head.generation)-\(due.lowerBound)-\(end)-\(until)-\(checksum)",
+      isDeadLetter: attempts ?? 0 > maxAttempts)
   }
 
   /// Notes that a batch is done, also after its lease has ended. Repeating the call is safe.
@@ -144,11 +200,23 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   /// Gives a batch back, so that it is delivered again before its lease ends.
   public func release(_ token: String) async throws(StoreError) { try await settle(token) { $0.release($1) } }
 
+  /// Lets a batch's lease end `lease` from now. The token stays the same.
+  ///
+  /// - Returns: false if the batch was acknowledged, released, or given to another worker.
+  public func renew(_ token: String) async throws(StoreError) -> Bool {
+    try checkLease()
+    var isHeld = false
+    let hasCursor = try await settle(token) { isHeld = $0.renew($1, until: log.now + lease.milliseconds) }
+    return hasCursor && isHeld
+  }
+
   /// Forgets the consumer's position. Its next fetch starts at the oldest retained publication.
   public func delete() async throws(StoreError) { try await topic.cursors.remove(key) }
 
+  /// Changes the cursor for a token's batch. Returns false if the consumer or the topic was deleted.
+  @discardableResult
   private func settle(_ token: String, _ change: (inout ConsumerCursor, ConsumerCursor.Claim) -> Void)
-    async throws(StoreError)
+    async throws(StoreError) -> Bool
   {
     let numbers = token.split(separator: "-").compactMap { UInt64($0) }
     guard numbers.count == 5, numbers[4] == checksum, numbers[1] < numbers[2] else {
@@ -159,8 +227,9 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     while let stored = try await topic.cursors.get(key), stored.value.generation == numbers[0] {
       var cursor = stored.value
       change(&cursor, .init(offsets: numbers[1]..<numbers[2], until: numbers[3]))
-      guard cursor != stored.value, try await !replace(stored, by: cursor) else { return }
+      guard cursor != stored.value, try await !replace(stored, by: cursor) else { return true }
     }
+    return false
   }
 
   /// Writes the cursor, and returns false if another worker has changed it meanwhile.

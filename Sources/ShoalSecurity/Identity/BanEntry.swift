@@ -69,7 +69,7 @@ package struct BanEntry: Sendable, Hashable {
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
-    name = try reader.readString(limit: RecordLimits.nameBytes)
+    name = try reader.readString(limit: MemberRecordSizeLimits.nameBytes)
     guard let scope = Scope(rawValue: try reader.readUInt8()) else { throw .malformed }
     (self.scope, since, version) = (scope, try reader.readVarint(), try reader.readVarint())
     let length = Int(try reader.readUInt8())
@@ -84,13 +84,13 @@ package struct BanEntry: Sendable, Hashable {
     var bytes: [UInt8] = []
     write(to: &bytes)
     // The comment comes last, so that the text also works without its line breaks, as `curl -d` sends it.
-    return KeyText.ban.line(bytes)
+    return KeyTextEncoding.ban.line(bytes)
       + "# \(scope == .everything ? "Bans" : "Lifts the ban of") \(name). Apply it with: shoal ban --signed FILE\n"
   }
 
   /// Reads a signed entry from its `text`. Checks no signature.
   package init(text: String) throws(KeyError) {
-    let all = try KeyText.ban.all(in: text)
+    let all = try KeyTextEncoding.ban.all(in: text)
     guard all.count == 1 else { throw KeyError(message: "it holds \(all.count) signed bans; apply them one at a time") }
     let bytes = all[0]
     var reader = ByteReader(bytes.rawSpan)

@@ -31,7 +31,7 @@ package struct Credential: Sendable, Equatable {
 
   /// Reads the credential in a member's record. Checks no signature. Nil when the record has none, or when the
   /// credential does not belong to the record's NodeID and name.
-  package init?(of record: Record, clusterID: String) {
+  package init?(of record: MemberRecord, clusterID: String) {
     guard let bytes = record.credential else { return nil }
     var reader = ByteReader(bytes.rawSpan)
     guard
@@ -42,7 +42,7 @@ package struct Credential: Sendable, Equatable {
   }
 
   /// Whether `init(of:clusterID:)` would succeed. Every member asks this about every record, so it allocates nothing.
-  static func belongs(to record: Record) -> Bool {
+  static func belongs(to record: MemberRecord) -> Bool {
     record.checkCredential { name, reader throws(WireError) in
       _ = try MeshCertificate.readTerms(&reader)
       _ = try reader.readSpan(SigningKey.publicBytes + SigningKey.signatureBytes)

@@ -19,7 +19,7 @@ public struct MeshAuthority: Sendable, CustomStringConvertible, CustomReflectabl
     ///
     /// - Throws: `KeyError` when the text has no public key of a CA, or a damaged one.
     public static func all(in text: String) throws(KeyError) -> [PublicKey] {
-      let keys = try KeyText.authority.all(in: text)
+      let keys = try KeyTextEncoding.authority.all(in: text)
       guard keys.allSatisfy({ $0.count == SigningKey.publicBytes }) else { throw .damaged }
       return keys.map(PublicKey.init)
     }
@@ -27,7 +27,9 @@ public struct MeshAuthority: Sendable, CustomStringConvertible, CustomReflectabl
     /// Eight hexadecimal digits that name the CA in certificates, errors and logs.
     public var id: String { ClusterKey.ID(raw: number).description }
     /// The content of the file `ca.pub`.
-    public var text: String { "# Shoal CA \(id). Public: give it to all members.\n" + KeyText.authority.line(bytes) }
+    public var text: String {
+      "# Shoal CA \(id). Public: give it to all members.\n" + KeyTextEncoding.authority.line(bytes)
+    }
     public var description: String { "CA \(id)" }
   }
 
@@ -41,13 +43,15 @@ public struct MeshAuthority: Sendable, CustomStringConvertible, CustomReflectabl
   /// Reads a CA from its `text`.
   ///
   /// - Throws: `KeyError`, which says what is wrong and never repeats the text.
-  public init(text: String) throws(KeyError) { key = try SigningKey(seed: try KeyText.authoritySecret.last(in: text)) }
+  public init(text: String) throws(KeyError) {
+    key = try SigningKey(seed: try KeyTextEncoding.authoritySecret.last(in: text))
+  }
 
   /// The key that members need in order to trust this CA.
   public var publicKey: PublicKey { PublicKey(bytes: key.publicKey) }
   /// The content of the file `ca.key`, with the secret.
   public var text: String {
-    "# Shoal CA \(publicKey.id). Secret: keep it offline.\n" + KeyText.authoritySecret.line(key.secret.bytes)
+    "# Shoal CA \(publicKey.id). Secret: keep it offline.\n" + KeyTextEncoding.authoritySecret.line(key.secret.bytes)
   }
   public var description: String { "MeshAuthority(id: \(publicKey.id))" }
   public var customMirror: Mirror { Mirror(self, children: ["id": publicKey.id]) }
@@ -73,7 +77,7 @@ public struct MeshAuthority: Sendable, CustomStringConvertible, CustomReflectabl
 
   /// Throws for a name that no member or cluster can have.
   package static func require(_ name: String, as title: String) throws(KeyError) {
-    guard !name.isEmpty, WireText.isValid(name, limit: RecordLimits.nameBytes) else {
+    guard !name.isEmpty, WireTextValidator.isValid(name, limit: MemberRecordSizeLimits.nameBytes) else {
       throw KeyError(
         message: "the \(title) \(name.debugDescription) must have 1 to 64 bytes, and no control characters")
     }

@@ -37,7 +37,7 @@ public struct MeshCertificate: Sendable, Hashable {
     var bytes = subject
     writeTerms(to: &bytes)
     return "# \(role) \(name) of cluster \(clusterID), valid until \(UTCTime.text(validity.upperBound)), "
-      + "signed by CA \(authorityID)\n" + KeyText.certificate.line(bytes + signature)
+      + "signed by CA \(authorityID)\n" + KeyTextEncoding.certificate.line(bytes + signature)
   }
 
   /// The bytes that the CA signs.
@@ -73,10 +73,10 @@ extension MeshCertificate {
   ///
   /// - Throws: `KeyError` when the text has no certificate, or a damaged one. The signature is not checked.
   public init(text: String) throws(KeyError) {
-    let bytes = try KeyText.certificate.last(in: text)
+    let bytes = try KeyTextEncoding.certificate.last(in: text)
     var reader = ByteReader(bytes.rawSpan)
     do throws(WireError) {
-      let clusterID = try reader.readString(limit: RecordLimits.nameBytes)
+      let clusterID = try reader.readString(limit: MemberRecordSizeLimits.nameBytes)
       try self.init(namedIn: &reader, clusterID: clusterID)
     } catch { throw .damaged }
     guard reader.isAtEnd else { throw .damaged }
@@ -84,7 +84,7 @@ extension MeshCertificate {
 
   /// Reads role, name, terms and signature.
   init(namedIn reader: inout ByteReader, clusterID: String) throws(WireError) {
-    let (role, name) = (try reader.readUInt8(), try reader.readString(limit: RecordLimits.nameBytes))
+    let (role, name) = (try reader.readUInt8(), try reader.readString(limit: MemberRecordSizeLimits.nameBytes))
     guard role == 1 || role == 2, !name.isEmpty else { throw .malformed }
     try self.init(termsIn: &reader, name: name, role: role == 1 ? .member : .client, clusterID: clusterID)
   }

@@ -15,12 +15,12 @@ public struct MeshIdentity: Sendable, CustomStringConvertible, CustomReflectable
     /// Reads a key from its `text`, or from the text of an identity.
     ///
     /// - Throws: `KeyError`, which says what is wrong and never repeats the text.
-    public init(text: String) throws(KeyError) { key = try SigningKey(seed: try KeyText.secret.last(in: text)) }
+    public init(text: String) throws(KeyError) { key = try SigningKey(seed: try KeyTextEncoding.secret.last(in: text)) }
 
     /// The key that a CA certifies.
     public var publicKey: PublicKey { PublicKey(bytes: key.publicKey) }
     /// The secret as text. Store it where only its member can read it.
-    public var text: String { "# Secret: keep it on one machine.\n" + KeyText.secret.line(key.secret.bytes) }
+    public var text: String { "# Secret: keep it on one machine.\n" + KeyTextEncoding.secret.line(key.secret.bytes) }
     public var description: String { "MeshIdentity.SecretKey" }
     public var customMirror: Mirror { Mirror(self, children: []) }
   }
@@ -35,12 +35,12 @@ public struct MeshIdentity: Sendable, CustomStringConvertible, CustomReflectable
     ///
     /// - Throws: `KeyError` when the text has no public key, or a damaged one.
     public init(text: String) throws(KeyError) {
-      bytes = try KeyText.publicKey.last(in: text)
+      bytes = try KeyTextEncoding.publicKey.last(in: text)
       guard bytes.count == SigningKey.publicBytes else { throw .damaged }
     }
 
     /// The key as one line of text.
-    public var text: String { KeyText.publicKey.line(bytes) }
+    public var text: String { KeyTextEncoding.publicKey.line(bytes) }
   }
 
   /// The name, role and validity that a CA has signed.

@@ -42,7 +42,7 @@ private struct PermanentFaultRun {
   private final class Calls: PlacementObserver {
     let acknowledged = Mutex<Set<UInt64>>([])
 
-    func publish(_ map: PlacementMap, moves: [MoveKey], at member: NodeID) -> Bool { false }
+    func publish(_ map: PlacementMap, moves: [PartitionMoveID], at member: NodeID) -> Bool { false }
     func fail(_ failure: PlacementFailure) {}
     func finished(_ call: UInt64, _ outcome: StoreOutcome) {
       if case .done = outcome { acknowledged.withLock { _ = $0.insert(call) } }
@@ -130,7 +130,9 @@ private struct PermanentFaultRun {
     world.run(for: .seconds(10))
     world.healEverything()
     if world.run(until: \.isOneView, limit: Self.convergenceLimit) == nil {
-      report(.convergence, at: world.admitted[0], "views differ \(Clock.text(Self.convergenceLimit)) after the repair")
+      report(
+        .convergence, at: world.admitted[0],
+        "views differ \(SimulationClock.text(Self.convergenceLimit)) after the repair")
     }
     expectWrites(within: scenario.limit, "after the repair")
     world.run(for: .seconds(20))
@@ -193,7 +195,8 @@ private struct PermanentFaultRun {
     for (name, tokens) in writes where missing(of: tokens) > 0 {
       report(
         .storesAgree, at: name,
-        "\(missing(of: tokens)) of \(tokens.count) partitions took no write within \(Clock.text(limit)) \(occasion)")
+        "\(missing(of: tokens)) of \(tokens.count) partitions took no write within \(SimulationClock.text(limit)) \(occasion)"
+      )
     }
   }
 

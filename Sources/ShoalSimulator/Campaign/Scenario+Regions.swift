@@ -53,7 +53,9 @@ extension Topology {
     let names = regions.map {
       "\($0.name) (\($0.members) of \(regions.reduce(0) { $0 + $1.members }), \($0.zones) zones)"
     }
-    let latencies = regionLatencies.map { ", \(Clock.text($0.lowerBound)) to \(Clock.text($0.upperBound)) apart" }
+    let latencies = regionLatencies.map {
+      ", \(SimulationClock.text($0.lowerBound)) to \(SimulationClock.text($0.upperBound)) apart"
+    }
     return names.joined(separator: ", ") + (latencies ?? "") + ", loss \(lossPerMillion / 10_000) %"
   }
 }

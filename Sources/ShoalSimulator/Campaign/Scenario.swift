@@ -106,15 +106,17 @@ extension Scenario: CustomStringConvertible {
   /// The options of the scenario as lines of text, without the faults.
   public var options: [String] {
     let network =
-      "latency \(Clock.text(conditions.latency)) + \(Clock.text(conditions.jitter)), loss \(conditions.lossPerMillion / 10_000) %, "
+      "latency \(SimulationClock.text(conditions.latency)) + \(SimulationClock.text(conditions.jitter)), loss \(conditions.lossPerMillion / 10_000) %, "
       + "duplicates \(conditions.duplicatePerMillion / 10_000) %, spikes \(conditions.spikesPerMillion / 10_000) %"
     let kinds = allowed.isEmpty ? "as written" : allowed.map(\.rawValue).joined(separator: " ")
     return [
       "\(nodeCount) nodes, \(seedCount) seeds, preset \(preset), tombstones "
-        + "\(Clock.text(configuration.membership.tombstoneLifetime)), \(Clock.text(length)) of faults",
+        + "\(SimulationClock.text(configuration.membership.tombstoneLifetime)), \(SimulationClock.text(length)) of faults",
       "network: \(network)" + (conditions.topology.map { "; regions: \($0.summary)" } ?? ""),
       coordinationText,
-      messages.map { "messages: one every \(Clock.text($0.interval)) or many at once, up to \($0.largest) bytes" }
+      messages.map {
+        "messages: one every \(SimulationClock.text($0.interval)) or many at once, up to \($0.largest) bytes"
+      }
         ?? "no messages",
       placement.map { "placement: \($0.partitions) partitions, \($0.copies) copies" } ?? "no placement",
       "kinds of fault: \(kinds); \(faults.count) in all",
@@ -127,8 +129,8 @@ extension Scenario: CustomStringConvertible {
     let quorum =
       switch coordination.quorum {
       case .none: "no quorum"
-      case .voters(let names): "\(names.count) voters, lease \(Clock.text(coordination.leaseTime))"
-      case .expectedSize(let size): "\(size) seats, lease \(Clock.text(coordination.leaseTime))"
+      case .voters(let names): "\(names.count) voters, lease \(SimulationClock.text(coordination.leaseTime))"
+      case .expectedSize(let size): "\(size) seats, lease \(SimulationClock.text(coordination.leaseTime))"
       }
     return "coordinator: \(coordination.policy.name), \(quorum), \(keepsState ? "state files" : "no state files")"
       + (notEligible.isEmpty ? "" : ", never \(notEligible.joined(separator: " "))")

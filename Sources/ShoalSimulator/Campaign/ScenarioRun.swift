@@ -47,7 +47,7 @@ struct ScenarioRun {
         }
       }
       if isOneRegister, loss == nil, !scenario.allowed.isEmpty {
-        StoreFaults.schedule(
+        SimulatedStoreFaults.schedule(
           in: world, nodes: scenario.nodeCount, until: scenario.length, mayWipe: scenario.placement?.isOnDisk == true,
           random: PRNG(seed: StableHash.combine(scenario.seed, 12)))
       }

@@ -51,17 +51,18 @@ final class ScenarioTimeline {
   /// Returns the faults of the scenario and the observed events as lines, in the order of time.
   func lines(of scenario: Scenario, outcome: ScenarioOutcome) -> [String] {
     var all = scenario.faults.map { fault in
-      let span = fault.lasts.map { " for \(Clock.text($0))" } ?? ""
+      let span = fault.lasts.map { " for \(SimulationClock.text($0))" } ?? ""
       return Line(time: fault.starts, text: "▸ \(fault.fault)\(span)")
     }
     all.append(Line(time: .zero, text: "▸ \(scenario.nodeCount) nodes start"))
     all.append(Line(time: scenario.length, text: "▸ everything heals"))
     if let healedAfter = outcome.healedAfter {
-      all.append(Line(time: scenario.length + healedAfter, text: "▸ one view, \(Clock.text(healedAfter)) after that"))
+      all.append(
+        Line(time: scenario.length + healedAfter, text: "▸ one view, \(SimulationClock.text(healedAfter)) after that"))
     }
     all += lines + going.map(Self.line)
     // The standard sort is stable, so a fault stands before the events that it causes at the same moment.
-    return all.sorted { $0.time < $1.time }.map { "\(Self.padded(Clock.text($0.time))) \($0.text)" }
+    return all.sorted { $0.time < $1.time }.map { "\(Self.padded(SimulationClock.text($0.time))) \($0.text)" }
   }
 
   private static func line(_ burst: Burst) -> Line {
@@ -69,7 +70,7 @@ final class ScenarioTimeline {
     let others = burst.subjects.count - namesShown
     var text = "  \(burst.news): \(names)\(others > 0 ? " and \(others) more" : "")"
     let span = burst.ends - burst.begins
-    let within = span > .zero ? " within \(Clock.text(span))" : ""
+    let within = span > .zero ? " within \(SimulationClock.text(span))" : ""
     if burst.isAboutItself { text += within } else { text += ", seen by \(burst.witnesses.count)\(within)" }
     return Line(time: burst.begins, text: text)
   }

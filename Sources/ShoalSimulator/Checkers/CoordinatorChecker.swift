@@ -10,13 +10,13 @@ package struct CoordinatorChecker {
 
   /// Checks that nodes with equal fingerprints name the same coordinator. `fingerprint` covers everything that the
   /// choice may depend on.
-  package mutating func check(named: NodeID?, fingerprint: UInt64) -> Finding? {
+  package mutating func check(named: NodeID?, fingerprint: UInt64) -> InvariantViolation? {
     guard let first = namedByView[fingerprint] else {
       namedByView[fingerprint] = .some(named)
       return nil
     }
     guard first != named else { return nil }
-    return Finding(
+    return InvariantViolation(
       invariant: .coordinatorFollowsFromView,
       sentence: "it names \(Self.text(named)), but the same view named \(Self.text(first)) before")
   }
@@ -24,10 +24,10 @@ package struct CoordinatorChecker {
   /// Checks that a node names the coordinator that the policy picks among its living candidates.
   package static func check(
     named: NodeID?, among candidates: [CoordinatorCandidate], policy: CoordinatorPolicy
-  ) -> Finding? {
+  ) -> InvariantViolation? {
     let expected = policy.coordinator(among: candidates)
     guard expected != named else { return nil }
-    return Finding(
+    return InvariantViolation(
       invariant: .coordinatorFollowsFromView,
       sentence: "it names \(text(named)), but of its \(candidates.count) candidates the policy \(policy.name) names "
         + "\(text(expected))")
@@ -49,27 +49,27 @@ package struct EventSourcedCoordinator {
   package init(mayFollowAgain: Bool = false) { self.mayFollowAgain = mayFollowAgain }
 
   /// Records which coordinator a node follows from now on. Returns the rule that the change breaks, or nil.
-  package mutating func apply(_ reign: Reign?) -> Finding? {
+  package mutating func apply(_ reign: Reign?) -> InvariantViolation? {
     let before = followed
     let highest = highestEpoch
     followed = reign
     highestEpoch = max(highest, reign?.epoch ?? 0)
     guard reign != before else {
-      return Finding(
+      return InvariantViolation(
         invariant: .eventsAreDifferences, sentence: "it told of a change of its coordinator, and there was none")
     }
     guard let reign else { return nil }
     let isAgain = mayFollowAgain && reign.epoch == highest && reign.coordinator == latest
     latest = reign.coordinator
     guard reign.epoch <= highest, !isAgain else { return nil }
-    return Finding(
+    return InvariantViolation(
       invariant: .epochsRise, sentence: "it follows \(reign.name) under epoch \(reign.epoch) after epoch \(highest)")
   }
 
   /// Compares the coordinator that the engine follows with the coordinator that its latest event named.
-  package func compare(_ reign: Reign?) -> Finding? {
+  package func compare(_ reign: Reign?) -> InvariantViolation? {
     guard reign != followed else { return nil }
-    return Finding(
+    return InvariantViolation(
       invariant: .eventsAreDifferences,
       sentence: "it follows \(Self.text(reign)), but its events said \(Self.text(followed))")
   }

@@ -38,7 +38,7 @@ struct DataLossChecker {
   private var records: [Record] = []
   private(set) var losses: [Loss] = []
 
-  /// Number of owners after which replicas may have no common history left; see `OwnerHistory`.
+  /// Number of owners after which replicas may have no common history left; see `PartitionOwnerHistory`.
   private static let ownerLimit = 16
 
   /// Takes a map that may never come into force. The next coordinator must assume that its holders have acknowledged
@@ -98,14 +98,14 @@ extension World {
   func isExplained(_ loss: DataLossChecker.Loss, _ configuration: PlacementConfiguration) -> Bool {
     guard loss.hadWrites else { return true }
     let processes = loss.replicas.compactMap { nodeByID[$0.id].map { nodes[Int($0)] } }
-    func hadLeft(_ node: VirtualNode) -> Bool {
-      node.hasHandedOver && node.endedAt.map { Clock.elapsed(at: $0) <= loss.time } == true
+    func hadLeft(_ node: SimulatedNode) -> Bool {
+      node.hasHandedOver && node.endedAt.map { SimulationClock.elapsed(at: $0) <= loss.time } == true
     }
     guard processes.isEmpty || !processes.allSatisfy(hadLeft) else { return false }
     // Clocks run fast by up to a twentieth, and a map takes time to come into force.
     let wait = configuration.isOnDisk ? configuration.lostPartitionWait : max(configuration.returnTime, .seconds(12))
     if let wait, loss.waited >= wait * 3 / 4 { return true }
-    func isLost(_ node: VirtualNode) -> Bool {
+    func isLost(_ node: SimulatedNode) -> Bool {
       evicted.contains(node.name)
         || (configuration.isOnDisk ? wiped.contains(node.name) : node.state == .crashed || node.state == .stopped)
     }

@@ -22,7 +22,7 @@ package struct EventSourcedView {
   ///
   /// - Parameter isGone: whether the process that the event is about ended long ago, so that no member can have heard
   ///   from it since.
-  package mutating func apply(_ event: Event, isGone: Bool) -> Finding? {
+  package mutating func apply(_ event: MembershipEngineEvent, isGone: Bool) -> InvariantViolation? {
     guard let member = event.member else { return nil }
     switch event {
     case .joined: return join(member, isGone: isGone)
@@ -45,33 +45,33 @@ package struct EventSourcedView {
   }
 
   /// Compares the protocol engine's record of a member with what the node's events have said of it.
-  package func compare(_ member: Member) -> Finding? {
+  package func compare(_ member: Member) -> InvariantViolation? {
     guard let expected = known(member.id) else {
-      return Finding(
+      return InvariantViolation(
         invariant: .eventsAreDifferences, sentence: "the view holds it as \(member.status), but no event said so")
     }
     guard expected != member else { return nil }
-    return Finding(
+    return InvariantViolation(
       invariant: .eventsAreDifferences,
       sentence: "the view holds \(Self.text(member)), but the events said \(Self.text(expected))")
   }
 
-  private mutating func join(_ member: Member, isGone: Bool) -> Finding? {
+  private mutating func join(_ member: Member, isGone: Bool) -> InvariantViolation? {
     let before = entries[member.id]
     entries[member.id] = .known(member)
     guard member.status == .alive else {
       if case .known = before {} else { count += 1 }
-      return Finding(invariant: .legalTransitions, sentence: "it joined as \(member.status)")
+      return InvariantViolation(invariant: .legalTransitions, sentence: "it joined as \(member.status)")
     }
     switch before {
     case .known(let old):
-      return Finding(
+      return InvariantViolation(
         invariant: .eventsAreDifferences, sentence: "it joined, but was known already as \(Self.text(old))")
     case .reaped(let incarnation, let hadLeft):
       count += 1
       // A forgotten member that answers may come back at the same incarnation. A process that is gone cannot answer.
       guard hadLeft || (isGone && member.incarnation <= incarnation) else { return nil }
-      return Finding(
+      return InvariantViolation(
         invariant: .noResurrection,
         sentence:
           "it joined again at \(member.incarnation) after it was \(hadLeft ? "left" : "dead") at \(incarnation) and forgotten"
@@ -84,35 +84,35 @@ package struct EventSourcedView {
 
   private mutating func change(
     _ member: Member, as status: MemberStatus, from isLegal: (MemberStatus) -> Bool
-  ) -> Finding? {
+  ) -> InvariantViolation? {
     let before = known(member.id)
     entries[member.id] = .known(member)
     guard let before else {
       count += 1
-      return Finding(invariant: .eventsAreDifferences, sentence: "it is \(status), but was not known before")
+      return InvariantViolation(invariant: .eventsAreDifferences, sentence: "it is \(status), but was not known before")
     }
     guard member.status == status else { return unequal(member, "\(status)") }
     guard member.incarnation >= before.incarnation else {
-      return Finding(
+      return InvariantViolation(
         invariant: .incarnationNeverDecreases,
         sentence: "its incarnation fell from \(before.incarnation) to \(member.incarnation)")
     }
     if before.status == .left, status != .left {
-      return Finding(invariant: .noResurrection, sentence: "it is \(status) after it left")
+      return InvariantViolation(invariant: .noResurrection, sentence: "it is \(status) after it left")
     }
     if before.status == .dead, status.isLiving, member.incarnation <= before.incarnation {
-      return Finding(
+      return InvariantViolation(
         invariant: .noResurrection,
         sentence: "it is \(status) at \(member.incarnation) after it was dead at \(before.incarnation)")
     }
     guard isLegal(before.status) else {
-      return Finding(
+      return InvariantViolation(
         invariant: .legalTransitions, sentence: "it went from \(Self.text(before)) to \(Self.text(member))")
     }
     if status != .left, status == .alive || before.status.rawValue >= status.rawValue,
       member.incarnation == before.incarnation
     {
-      return Finding(
+      return InvariantViolation(
         invariant: .legalTransitions,
         sentence: "it went from \(Self.text(before)) to \(Self.text(member)) at one incarnation")
     }
@@ -121,7 +121,7 @@ package struct EventSourcedView {
 
   /// Applies a new record of a member whose status has not changed. For a suspect, the record of the suspected
   /// incarnation may arrive late.
-  private mutating func update(_ member: Member) -> Finding? {
+  private mutating func update(_ member: Member) -> InvariantViolation? {
     guard let before = known(member.id), before.status == .suspect, member.status == .suspect,
       member.incarnation == before.incarnation
     else { return change(member, as: .alive) { $0 == .alive } }
@@ -129,19 +129,19 @@ package struct EventSourcedView {
     return nil
   }
 
-  private mutating func reap(_ member: Member) -> Finding? {
+  private mutating func reap(_ member: Member) -> InvariantViolation? {
     let before = known(member.id)
     entries[member.id] = .reaped(incarnation: member.incarnation, hadLeft: member.status == .left)
     guard let before else {
-      return Finding(invariant: .eventsAreDifferences, sentence: "it was forgotten, but was not known")
+      return InvariantViolation(invariant: .eventsAreDifferences, sentence: "it was forgotten, but was not known")
     }
     count -= 1
     return before.status.isLiving
-      ? Finding(invariant: .legalTransitions, sentence: "it was forgotten while \(before.status)") : nil
+      ? InvariantViolation(invariant: .legalTransitions, sentence: "it was forgotten while \(before.status)") : nil
   }
 
-  private func unequal(_ member: Member, _ what: String) -> Finding {
-    Finding(
+  private func unequal(_ member: Member, _ what: String) -> InvariantViolation {
+    InvariantViolation(
       invariant: .eventsAreDifferences,
       sentence: "the event \(what) holds \(Self.text(member)), which its kind does not allow")
   }

@@ -24,7 +24,7 @@ final class PlacementChecker: PlacementObserver {
   /// Checks changes that stores answer when a majority of the copies has them.
   let majority = MajorityWriteChecker()
   /// Receives the changes of all store entries.
-  let follower = StoreFollower()
+  let follower = SimulatedStoreWatcher()
   /// Whether coordinators need a quorum. Without one, each side of a split has maps of its own, so owners are compared
   /// only between maps of one coordinator.
   private let hasQuorum: Bool
@@ -48,7 +48,7 @@ final class PlacementChecker: PlacementObserver {
 
   func offer(_ map: PlacementMap) { state.withLock { $0.losses.offer(map) } }
 
-  func publish(_ map: PlacementMap, moves: [MoveKey], at member: NodeID) -> Bool {
+  func publish(_ map: PlacementMap, moves: [PartitionMoveID], at member: NodeID) -> Bool {
     state.withLock { state in
       if let latest = state.latest[member], map.version < latest {
         state.findings.append((member, "it went back from version \(latest) to \(map.version)"))
@@ -92,7 +92,7 @@ final class PlacementChecker: PlacementObserver {
     if !follower.finished(call, outcome), !majority.finished(call, outcome) { stores.finished(call, outcome) }
   }
 
-  func update(_ work: UpdateWork) { stores.update(work) }
+  func update(_ work: EntryUpdateBatch) { stores.update(work) }
 
   private func takeover(from old: PlacementMap, to new: PlacementMap) -> String? {
     for (number, (before, after)) in zip(old.partitions, new.partitions).enumerated() {

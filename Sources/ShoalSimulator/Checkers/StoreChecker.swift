@@ -11,8 +11,8 @@ final class StoreChecker: Sendable {
   /// What a call to a store does.
   enum Intent: Hashable {
     case read
-    case write(life: Duration?, StoreRegister.Condition)
-    case remove(StoreRegister.Condition)
+    case write(life: Duration?, KeyLinearizabilityChecker.Condition)
+    case remove(KeyLinearizabilityChecker.Condition)
     /// The call adds one to a counter.
     case raise
     /// The call takes one from a stock, if any is left.
@@ -25,7 +25,7 @@ final class StoreChecker: Sendable {
     let begun: Duration
     /// The newest version of the entry that any call had shown when this call began. This call must not return an older
     /// one.
-    let floor: StoreRegister.Place
+    let floor: KeyLinearizabilityChecker.Place
     /// How often the partition had lost all its entries when the call began. After another loss, the call is not
     /// checked.
     let losses: Int
@@ -43,7 +43,7 @@ final class StoreChecker: Sendable {
   private struct State {
     var now = Duration.zero
     var calls: [UInt64: Call] = [:]
-    var registers: [String: StoreRegister] = [:]
+    var registers: [String: KeyLinearizabilityChecker] = [:]
     var refused: Set<UInt64> = []
     var seen: Set<UInt64> = []
     var losses: [Int: Int] = [:]
@@ -58,13 +58,13 @@ final class StoreChecker: Sendable {
     /// change them.
     var uncounted: Set<String> = []
     /// Updates of entries that the application still has to carry out for the owners.
-    var work: [UpdateWork] = []
+    var work: [EntryUpdateBatch] = []
     var findings: [String] = []
 
     func partition(of key: String) -> Int { KeyHash.partition(of: key, count: partitionCount) }
 
     mutating func report(_ finding: String?, _ key: String) {
-      if let finding { findings.append("\(key) \(finding), at \(Clock.text(now))") }
+      if let finding { findings.append("\(key) \(finding), at \(SimulationClock.text(now))") }
     }
 
     /// Records that a partition has lost all its entries and begins anew.
@@ -174,7 +174,7 @@ final class StoreChecker: Sendable {
   func begin(_ token: UInt64, key: String, _ intent: Intent, at now: Duration) {
     state.withLock { state in
       state.now = now
-      var register = state.registers[key] ?? StoreRegister(haveClocksJumped: haveClocksJumped)
+      var register = state.registers[key] ?? KeyLinearizabilityChecker(haveClocksJumped: haveClocksJumped)
       switch intent {
       case .read: break
       case .write(let life, _): register.beginWrite(token, life: life, at: now)
@@ -189,10 +189,10 @@ final class StoreChecker: Sendable {
     }
   }
 
-  func update(_ work: UpdateWork) { state.withLock { $0.work.append(work) } }
+  func update(_ work: EntryUpdateBatch) { state.withLock { $0.work.append(work) } }
 
   /// Returns the updates of entries that were not carried out yet, and forgets them.
-  func takeWork() -> [UpdateWork] {
+  func takeWork() -> [EntryUpdateBatch] {
     state.withLock { state in
       defer { state.work = [] }
       return state.work
@@ -275,7 +275,7 @@ extension World {
     let missed = isAtEnd ? ledger.present.filter { placements.follower.hasMissed($0.version, of: $0.key) } : []
     let counts = ledger.close { isAtEnd ? placements.follower.latest(of: $0) : nil }
     let losses = placements.losses.filter { !isExplained($0, configuration) }.map { loss in
-      "partition \(loss.partition) restarted at \(Clock.text(loss.time)), although \(loss.replicas.map(\.name)) had it"
+      "partition \(loss.partition) restarted at \(SimulationClock.text(loss.time)), although \(loss.replicas.map(\.name)) had it"
     }
     let setAside = placements.needlesslySetAside.map { "entries of partition \($0) were set aside without a loss" }
     let findings = losses + setAside + ledger.takeFindings() + placements.majority.takeFindings() + counts
@@ -332,7 +332,7 @@ extension World {
     let key = "key-\(random.below(6))"
     let version = ledger.latest(of: key)
     let life: Duration? = random.below(4) == 0 ? .seconds(1 << random.below(6)) : nil
-    let condition = version == 0 ? StoreRegister.Condition.isAbsent : .hasVersion(version)
+    let condition = version == 0 ? KeyLinearizabilityChecker.Condition.isAbsent : .hasVersion(version)
     let intent: StoreChecker.Intent =
       switch random.below(10) {
       case 0...4: .read
@@ -352,14 +352,14 @@ extension World {
     case .read: .get
     case .write(let life, let condition): .set(value, life: life, condition: StoreCondition(condition))
     case .remove(let condition): .set(nil, life: nil, condition: StoreCondition(condition))
-    case .raise: .update(StoreUpdate(name: "raise", argument: []))
-    case .take: .update(StoreUpdate(name: "take", argument: []))
+    case .raise: .update(StoreReadModifyWrite(name: "raise", argument: []))
+    case .take: .update(StoreReadModifyWrite(name: "take", argument: []))
     }
   }
 }
 
 extension StoreCondition {
-  fileprivate init(_ condition: StoreRegister.Condition) {
+  fileprivate init(_ condition: KeyLinearizabilityChecker.Condition) {
     switch condition {
     case .always: self = .always
     case .isAbsent: self = .isAbsent

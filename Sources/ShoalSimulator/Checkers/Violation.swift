@@ -13,7 +13,7 @@ public struct Violation: Sendable, Hashable, CustomStringConvertible {
 
   public var description: String {
     let about = subject.map { " about \($0)" } ?? ""
-    return "[\(invariant.rawValue) \(invariant)] \(Clock.text(time)) \(observer)\(about): \(finding)"
+    return "[\(invariant.rawValue) \(invariant)] \(SimulationClock.text(time)) \(observer)\(about): \(finding)"
   }
 }
 

@@ -13,8 +13,8 @@ extension Fault: CustomStringConvertible {
     case .changeTags(let nodes): "new tags for \(nodes)"
     case .changeMetadata(let nodes, let bytes): "\(bytes) bytes of new metadata for \(nodes)"
     case .renewSalt(let nodes): "new salts for \(nodes)"
-    case .jumpWallClock(let nodes, let span): "the wall clock jumps by \(Clock.text(span)) at \(nodes)"
-    case .drain(let nodes, let timeout): "drain \(nodes) within \(Clock.text(timeout))"
+    case .jumpWallClock(let nodes, let span): "the wall clock jumps by \(SimulationClock.text(span)) at \(nodes)"
+    case .drain(let nodes, let timeout): "drain \(nodes) within \(SimulationClock.text(timeout))"
     case .undrain(let nodes): "undrain \(nodes)"
     case .abdicate(let nodes): "the coordinator abdicates, if it is one of \(nodes)"
     case .elect(let nodes): "a new reign is asked for at \(nodes)"
@@ -24,23 +24,25 @@ extension Fault: CustomStringConvertible {
     case .blockIO(let nodes): "block the input and output of \(nodes)"
     case .starve(let nodes): "starve \(nodes) of input"
     case .smallBuffers(let nodes, let bytes): "receive buffers of \(bytes) bytes at \(nodes)"
-    case .slow(let nodes, let span): "\(nodes) do everything \(Clock.text(span)) late"
+    case .slow(let nodes, let span): "\(nodes) do everything \(SimulationClock.text(span)) late"
     case .clockRate(let nodes, let rate): "clocks run \(rate) millionths fast at \(nodes)"
     case .loss(let links, let percent): "\(percent) % lost on \(links)"
     case .bursts(let links, let percent, let length): "\(percent) % lost in bursts of \(length) on \(links)"
     case .duplicates(let links, let percent): "\(percent) % doubled on \(links)"
-    case .reorder(let links, let percent, let span): "\(percent) % overtaken within \(Clock.text(span)) on \(links)"
-    case .spikes(let links, let percent, let span): "\(percent) % late by \(Clock.text(span)) on \(links)"
+    case .reorder(let links, let percent, let span):
+      "\(percent) % overtaken within \(SimulationClock.text(span)) on \(links)"
+    case .spikes(let links, let percent, let span): "\(percent) % late by \(SimulationClock.text(span)) on \(links)"
     case .corruption(let links, let percent): "\(percent) % corrupted on \(links)"
     case .truncation(let links, let percent): "\(percent) % cut off on \(links)"
     case .sizeLimit(let links, let bytes): "what is longer than \(bytes) bytes vanishes on \(links)"
     case .replay(let links, let percent, let span, let elsewhere):
-      "\(percent) % replayed\(elsewhere ? " to anybody" : "") within \(Clock.text(span)) on \(links)"
+      "\(percent) % replayed\(elsewhere ? " to anybody" : "") within \(SimulationClock.text(span)) on \(links)"
     case .forge(let nodes, let rate): "\(rate) forged datagrams a second to \(nodes)"
     case .rotateKeys(let nodes): "a new key, used at once by \(nodes)"
     case .split(let groups): "split off \(groups.map { $0.joined(separator: " ") }.joined(separator: " | "))"
     case .cut(let links): "cut \(links)"
-    case .flap(let links, let down, let up): "flap, \(Clock.text(down)) down and \(Clock.text(up)) up, on \(links)"
+    case .flap(let links, let down, let up):
+      "flap, \(SimulationClock.text(down)) down and \(SimulationClock.text(up)) up, on \(links)"
     case .refuseStreams(let links): "refuse connections on \(links)"
     case .resetStreams(let links): "reset connections on \(links)"
     case .halfOpenStreams(let links): "connections lose everything on \(links)"
@@ -51,7 +53,7 @@ extension Fault: CustomStringConvertible {
 
 extension ScheduledFault: CustomStringConvertible {
   public var description: String {
-    let end = lasts.map { " for \(Clock.text($0))" } ?? ""
-    return "\(Clock.text(starts)) \(fault)\(end)"
+    let end = lasts.map { " for \(SimulationClock.text($0))" } ?? ""
+    return "\(SimulationClock.text(starts)) \(fault)\(end)"
   }
 }

@@ -3,14 +3,14 @@ import ShoalCore
 /// Tells the measurement of a simulated world what the nodes do.
 extension World {
   /// Begins to measure. Earlier measurements are dropped.
-  package func beginMeasuring() { measurement = Measurement() }
+  package func beginMeasuring() { measurement = SimulationMeasurements() }
 
   /// Begins to record details for pictures. Running members must have one view.
-  package func beginRecording() { recording = Recording(nodes, at: clock) }
+  package func beginRecording() { recording = SimulationRecording(nodes, at: clock) }
 
   /// Lets the recording follow the next update of this kind, unless it follows another update already. Without this call, it
   /// follows the first departure.
-  package func followUpdate(that name: String, _ topic: Recording.Topic) {
+  package func followUpdate(that name: String, _ topic: SimulationRecording.Topic) {
     if let node = node(named: name) { recording?.follow(topic, about: node, at: clock) }
   }
 
@@ -19,23 +19,23 @@ extension World {
 
   /// The running members, each with the virtual time at which its view last changed.
   package var lastViewChanges: [(name: String, time: Duration)] {
-    nodes.filter(\.isAdmitted).map { ($0.name, Clock.elapsed(at: $0.standingSince)) }
+    nodes.filter(\.isAdmitted).map { ($0.name, SimulationClock.elapsed(at: $0.standingSince)) }
   }
 
   /// Adds packets to the traffic of the node that sends them to the machine `receiver`.
-  func account(_ purpose: PacketPurpose, from node: VirtualNode, to receiver: Int32, _ add: (inout Traffic) -> Void) {
+  func account(_ purpose: PacketPurpose, from node: SimulatedNode, to receiver: Int32, _ add: (inout Traffic) -> Void) {
     let before = node.traffic.bytes
     add(&node.traffic)
     if network.crossesRegions(node.machine, receiver) { node.traffic.crossRegionBytes += node.traffic.bytes - before }
     recording?.sent(node.traffic.bytes - before, for: purpose, at: clock)
   }
 
-  func measure(_ node: VirtualNode) {
+  func measure(_ node: SimulatedNode) {
     guard measurement != nil else { return }
     measurement?.observe(node, at: now)
   }
 
-  func measure(_ event: Event, by node: VirtualNode, about subject: VirtualNode?) {
+  func measure(_ event: MembershipEngineEvent, by node: SimulatedNode, about subject: SimulatedNode?) {
     if let subject { recording?.observe(event, by: node, about: subject, at: clock) }
     guard measurement != nil else { return }
     measurement?.observe(event, by: node, about: subject, at: now)

@@ -29,7 +29,7 @@ public struct MessageLoad: Sendable, Hashable {
 extension World {
   /// Lets nodes send each other messages from now on until `end`. Replaces an earlier load.
   public func sendMessages(_ load: MessageLoad, until end: Duration) {
-    let traffic = MessageTraffic(load: load, end: end, random: PRNG(seed: StableHash.combine(seed, 6)))
+    let traffic = SimulatedMessageWorkload(load: load, end: end, random: PRNG(seed: StableHash.combine(seed, 6)))
     if messageTraffic == nil { queue.add(.messagesDue, at: clock + Nanoseconds(load.interval)) }
     messageTraffic = traffic
   }
@@ -46,7 +46,7 @@ extension World {
     messageTraffic = traffic
   }
 
-  private func sendSome(_ traffic: inout MessageTraffic, among running: [VirtualNode]) {
+  private func sendSome(_ traffic: inout SimulatedMessageWorkload, among running: [SimulatedNode]) {
     let sender = running[traffic.random.below(running.count)]
     if traffic.random.below(traffic.load.publishes) == 0 {
       publishSome(&traffic, from: sender)
@@ -65,8 +65,8 @@ extension World {
 }
 
 extension World {
-  private func publishSome(_ traffic: inout MessageTraffic, from node: VirtualNode) {
-    let topic = MessageTraffic.drawn[traffic.random.below(MessageTraffic.drawn.count)]
+  private func publishSome(_ traffic: inout SimulatedMessageWorkload, from node: SimulatedNode) {
+    let topic = SimulatedMessageWorkload.drawn[traffic.random.below(SimulatedMessageWorkload.drawn.count)]
     for _ in 0..<1 + traffic.random.below(4) {
       let bytes = traffic.random.below(8) == 0 ? traffic.random.below(traffic.load.largest) : traffic.random.below(300)
       publish(traffic.payload(bytes), from: node, to: topic)
@@ -74,7 +74,7 @@ extension World {
   }
 }
 
-struct MessageTraffic {
+struct SimulatedMessageWorkload {
   /// The topics that every node subscribes to. Totally ordered topics need no subscription here: they reach all members
   /// after a first publication.
   static let subscribed: Set<Topic> = [Topic("orders"), Topic("talk", order: .causal)]

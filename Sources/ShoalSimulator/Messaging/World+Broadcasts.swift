@@ -12,7 +12,7 @@ extension World {
     return true
   }
 
-  func publish(_ payload: [UInt8], from node: VirtualNode, to topic: Topic) {
+  func publish(_ payload: [UInt8], from node: SimulatedNode, to topic: Topic) {
     let message = node.draft(.send, payload)
     let members = node.engine.livingPeers()
     faults.publications += 1
@@ -28,7 +28,7 @@ extension World {
     act(node) { core, now, outbox in core.perform(.publish(message, to: topic), now: now, into: &outbox) }
   }
 
-  func take(_ event: BroadcastEvent, at node: VirtualNode) {
+  func take(_ event: PubSubEvent, at node: SimulatedNode) {
     switch event {
     case .received(let publication, let missed, let cost, let origin):
       faults.publicationsReceived += 1
@@ -68,8 +68,8 @@ extension World {
     }
   }
 
-  private func report(_ sentence: String?, _ invariant: Invariant, at node: VirtualNode) {
+  private func report(_ sentence: String?, _ invariant: Invariant, at node: SimulatedNode) {
     guard let sentence else { return }
-    safety.report(Finding(invariant: invariant, sentence: sentence), at: node, about: nil, now: clock)
+    safety.report(InvariantViolation(invariant: invariant, sentence: sentence), at: node, about: nil, now: clock)
   }
 }

@@ -26,8 +26,8 @@ extension World {
       return
     }
     let message = node.draft(.request, payload)
-    let key = AwaitedAnswer.Key(asker: node.id, number: message.number)
-    awaited[key] = AwaitedAnswer(then: then)
+    let key = SimulatedPendingRequest.Key(asker: node.id, number: message.number)
+    awaited[key] = SimulatedPendingRequest(then: then)
     after(timeout) { world in world.awaited.removeValue(forKey: key)?.then(world, nil) }
     _ = send(message, from: node, to: peer, lane: .messages)
   }
@@ -46,18 +46,18 @@ extension World {
     return result
   }
 
-  private func pair(_ name: String, _ other: String) -> (VirtualNode, NodeID)? {
+  private func pair(_ name: String, _ other: String) -> (SimulatedNode, NodeID)? {
     guard let node = machineByName[name].flatMap({ process(on: $0) }), node.state == .running,
       let peer = node.engine.livingMember(named: other)?.id, peer != node.id
     else { return nil }
     return (node, peer)
   }
 
-  func send(_ payload: [UInt8], from node: VirtualNode, to peer: NodeID, lane: MessageLane) -> Bool {
+  func send(_ payload: [UInt8], from node: SimulatedNode, to peer: NodeID, lane: MessageLane) -> Bool {
     send(node.draft(.send, payload), from: node, to: peer, lane: lane)
   }
 
-  private func send(_ message: Message, from node: VirtualNode, to peer: NodeID, lane: MessageLane) -> Bool {
+  private func send(_ message: Message, from node: SimulatedNode, to peer: NodeID, lane: MessageLane) -> Bool {
     var isAccepted = true
     act(node) { core, now, outbox in
       core.perform(
@@ -73,12 +73,12 @@ extension World {
   // MARK: What nodes report about messages
 
   /// Passes on what a node reports about messages and publications, and checks it.
-  func carryOutMessages(of node: VirtualNode) {
+  func carryOutMessages(of node: SimulatedNode) {
     takeMessages(of: node)
     if checks == .all { report(messageChecker.stepEnded(at: node.id), at: node) }
   }
 
-  private func takeMessages(of node: VirtualNode) {
+  private func takeMessages(of node: SimulatedNode) {
     guard !outbox.messages.isEmpty || !outbox.publications.isEmpty || !outbox.events.isEmpty else { return }
     if checks == .all {
       for member in outbox.events.compactMap(\.goneMember) {
@@ -91,14 +91,14 @@ extension World {
   }
 
   /// Stops the messaging of a node. For each message that still waits there, the node reports what became of it.
-  func stopMessages(of node: VirtualNode) {
+  func stopMessages(of node: SimulatedNode) {
     node.core.stop(now: node.now(at: clock), into: &outbox)
     // A session that never began has no end to report, so `stepEnded` is not called here.
     takeMessages(of: node)
     outbox.removeAll()
   }
 
-  private func take(_ event: MessengerEvent, at node: VirtualNode) {
+  private func take(_ event: MessengerEvent, at node: SimulatedNode) {
     switch event {
     case .received(let message, let origin):
       faults.messagesReceived += 1
@@ -110,7 +110,7 @@ extension World {
         into: &outbox)
       if checks == .all { report(messageChecker.received(message, from: origin, at: node.id), at: node) }
       if onMessage != nil || message.kind == .reply {
-        unhandled.append(ArrivedMessage(message: message, sender: origin.peer, receiver: node.index))
+        unhandled.append(SimulatedArrivedMessage(message: message, sender: origin.peer, receiver: node.index))
       }
     case .finished(let number, _, let peer, let outcome):
       switch outcome {
@@ -128,11 +128,11 @@ extension World {
   }
 
   /// Hands a message to the user's code, and sends its answer back.
-  func handle(_ arrived: ArrivedMessage) {
+  func handle(_ arrived: SimulatedArrivedMessage) {
     let node = nodes[Int(arrived.receiver)]
     let message = arrived.message
     if message.kind == .reply {
-      let key = AwaitedAnswer.Key(asker: node.id, number: message.request)
+      let key = SimulatedPendingRequest.Key(asker: node.id, number: message.request)
       awaited.removeValue(forKey: key)?.then(self, message.payload)
       return
     }
@@ -145,9 +145,9 @@ extension World {
     _ = send(node.draft(.reply, request: message.number, answer), from: node, to: arrived.sender, lane: .replies)
   }
 
-  private func report(_ sentence: String?, at node: VirtualNode) {
+  private func report(_ sentence: String?, at node: SimulatedNode) {
     guard let sentence else { return }
-    safety.report(Finding(invariant: .messagesArrive, sentence: sentence), at: node, about: nil, now: clock)
+    safety.report(InvariantViolation(invariant: .messagesArrive, sentence: sentence), at: node, about: nil, now: clock)
   }
 
   /// Returns what is wrong with messages and publications when the world has come to rest.
@@ -183,14 +183,14 @@ public struct NodeMessage: Sendable, Hashable {
 }
 
 /// A message that has reached its node and waits for the user's code.
-struct ArrivedMessage {
+struct SimulatedArrivedMessage {
   let message: Message
   let sender: NodeID
   let receiver: Int32
 }
 
 /// A request whose answer has not come yet.
-struct AwaitedAnswer {
+struct SimulatedPendingRequest {
   struct Key: Hashable {
     let asker: NodeID
     let number: UInt64

@@ -44,7 +44,7 @@ public struct Traffic: Sendable, Hashable {
 
   mutating func addDatagram(plaintextBytes: Int) {
     packets += 1
-    datagramBytes += UInt64(plaintextBytes + DatagramLimits.sealingOverhead + DatagramLimits.headerBytes)
+    datagramBytes += UInt64(plaintextBytes + DatagramOverheadBytes.sealingOverhead + DatagramOverheadBytes.headerBytes)
   }
 
   mutating func addHandshake() { streamBytes += UInt64(Self.handshakeBytes) }

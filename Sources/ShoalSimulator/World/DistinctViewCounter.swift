@@ -17,7 +17,7 @@ struct DistinctViewCounter {
   /// How many different views of the members there have ever been.
   var distinctEver: Int { everSeen.count }
 
-  mutating func change(from old: ViewRole, to new: ViewRole) {
+  mutating func change(from old: ConvergenceCheckRole, to new: ConvergenceCheckRole) {
     switch old {
     case .absent: break
     case .paused: paused -= 1

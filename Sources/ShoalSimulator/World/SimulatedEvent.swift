@@ -7,19 +7,19 @@ enum SimulatedEvent: BitwiseCopyable {
   /// Some nodes send random messages or publications to others.
   case messagesDue
   /// A datagram reaches a machine.
-  case packet(PacketID)
+  case packet(SimulatedPacketID)
   /// The dialling machine sends a SYN, the request to connect.
-  case dialAttempt(LinkID)
+  case dialAttempt(SimulatedConnectionID)
   /// A SYN, the request to connect, reaches the dialled machine.
-  case dialArrives(LinkID)
+  case dialArrives(SimulatedConnectionID)
   /// The dialling side learns that the other machine's kernel has accepted the connection.
-  case dialConnected(LinkID)
+  case dialConnected(SimulatedConnectionID)
   /// The time in which a connection must become ready is over.
-  case patienceEnds(LinkID, toDialer: Bool)
+  case patienceEnds(SimulatedConnectionID, toDialer: Bool)
   /// The next segment reaches the dialling (`toDialer`) or the accepting side.
-  case segment(LinkID, toDialer: Bool)
+  case segment(SimulatedConnectionID, toDialer: Bool)
   /// One side learns that a connection was refused or reset, before the segments that are still on their way to it.
-  case linkEnds(LinkID, LinkEnd, toDialer: Bool)
+  case linkEnds(SimulatedConnectionID, SimulatedCloseReason, toDialer: Bool)
   /// A look-up of a host name has ended.
   case resolved(process: Int32, raw: UInt64, machine: Int32)
   /// The coordination state of a process has been written safely to its disk.

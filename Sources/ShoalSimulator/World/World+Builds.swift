@@ -22,7 +22,7 @@ extension World {
   public func setReceiveBuffer(of name: String, to bytes: Int) -> Bool {
     guard let node = node(named: name), node.state == .running || node.state == .paused else { return false }
     node.receiveBuffer = max(0, bytes)
-    if node.receiveBuffer < SocketBuffer.bytes { faults.smallBuffers += 1 }
+    if node.receiveBuffer < SimulatedSocketBuffer.bytes { faults.smallBuffers += 1 }
     return true
   }
 
@@ -40,7 +40,7 @@ extension World {
   private static let laterDatagramEvery = 8
   private static let laterTag: UInt8 = 0xE0
 
-  func isLaterDatagramDue(from node: VirtualNode) -> Bool {
+  func isLaterDatagramDue(from node: SimulatedNode) -> Bool {
     node.traffic.packets % UInt64(Self.laterDatagramEvery) == 0
   }
 }

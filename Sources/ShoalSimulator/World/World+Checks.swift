@@ -34,17 +34,17 @@ extension World {
     queue.add(.checkpoint, at: clock + Self.checkpointInterval)
   }
 
-  private func checkCoordinator(of node: VirtualNode) {
+  private func checkCoordinator(of node: SimulatedNode) {
     guard configuration.coordination.isEnabled else { return }
     safety.checkCoordinator(of: node, policy: configuration.coordination.policy, now: clock)
   }
 
   /// Checks that a stopped engine holds no timer, stream or connection.
-  func checkStopped(_ node: VirtualNode) {
+  func checkStopped(_ node: SimulatedNode) {
     let left = node.engine.footprint
     guard left.timers > 0 || left.streams > 0 || !node.links.isEmpty || node.engine.nextDeadline != nil else { return }
     safety.report(
-      Finding(
+      InvariantViolation(
         invariant: .shutdownFreesAll,
         sentence: "it stopped with \(left.timers) timers, \(left.streams) streams and \(node.links.count) connections"),
       at: node, about: nil, now: clock)

@@ -7,7 +7,7 @@ extension World {
 
   /// Writes to a machine's state file. The content is there at once, even if the process crashes before it is told that
   /// the write has ended.
-  func keep(_ memory: (version: UInt64, content: CoordinationMemory), of node: VirtualNode) {
+  func keep(_ memory: (version: UInt64, content: DurableVoteState), of node: SimulatedNode) {
     machines[Int(node.machine)].memory = memory.content
     queue.add(.memoryKept(process: node.index, version: memory.version), at: clock + Self.diskTime)
   }
@@ -19,7 +19,7 @@ extension World {
   }
 
   /// Writes the state of a component. After a crash before the write ends, the former state is still there.
-  func write(_ state: ComponentState, of node: VirtualNode) {
+  func write(_ state: ComponentStateChange, of node: SimulatedNode) {
     node.unwritten.append(state)
     queue.add(.stateWritten(process: node.index), at: clock + Self.diskTime)
   }
@@ -28,27 +28,28 @@ extension World {
     let node = nodes[Int(process)]
     guard !isHeldBack(.stateWritten(process: process), for: node), !node.unwritten.isEmpty else { return }
     let state = node.unwritten.removeFirst()
-    machines[Int(node.machine)].states[state.name, default: ComponentMemory()].take(state)
+    machines[Int(node.machine)].states[state.name, default: PersistedComponentData()].take(state)
     act(node) { core, now, _ in core.written(state.version, of: state.name, now: now) }
   }
 
   /// The running members that may coordinate now, each by its own lease and clock.
-  package var coordinatorsNow: [VirtualNode] { nodes.filter { $0.isCoordinator(at: clock) } }
+  package var coordinatorsNow: [SimulatedNode] { nodes.filter { $0.isCoordinator(at: clock) } }
 
   /// Checks a new coordinator under a quorum: no other node may still coordinate, and none may have had this epoch
   /// before.
-  func checkNewTerm(_ reign: Reign, of node: VirtualNode) {
+  func checkNewTerm(_ reign: Reign, of node: SimulatedNode) {
     let others = nodes.filter {
       $0 !== node && ($0.state == .paused || $0.state == .running) && $0.holdsTerm(at: clock)
     }
     if let other = others.first {
       safety.report(
-        Finding(invariant: .minorityNeverCoordinates, sentence: "it coordinates while \(other.name) still may"),
+        InvariantViolation(
+          invariant: .minorityNeverCoordinates, sentence: "it coordinates while \(other.name) still may"),
         at: node, about: other.name, now: clock)
     }
     if let other = quorumEpochs[reign.epoch], other != node.id {
       safety.report(
-        Finding(
+        InvariantViolation(
           invariant: .epochsRise, sentence: "it coordinates under epoch \(reign.epoch), which \(other.short) has had"),
         at: node, about: nil, now: clock)
     }
@@ -72,19 +73,19 @@ extension World {
       node.inMinoritySince = since
       guard clock.since(since) > grace else { continue }
       safety.report(
-        Finding(
+        InvariantViolation(
           invariant: .minorityNeverCoordinates,
           sentence:
-            "it coordinates, and has reached no majority of the seats for \(Clock.text(.nanoseconds(Int64(clock.since(since)))))"
+            "it coordinates, and has reached no majority of the seats for \(SimulationClock.text(.nanoseconds(Int64(clock.since(since)))))"
         ),
         at: node, about: nil, now: clock)
     }
   }
 
-  private func reachesMajority(_ node: VirtualNode) -> Bool {
+  private func reachesMajority(_ node: SimulatedNode) -> Bool {
     // A node that hears nothing still has its own vote. If it is the only voter, it may coordinate alone.
     let hearing = nodes.filter { $0.state == .running && hearsLately($0) }
-    func reaches(_ sender: VirtualNode, _ receiver: VirtualNode) -> Bool {
+    func reaches(_ sender: SimulatedNode, _ receiver: SimulatedNode) -> Bool {
       reachesLately(sender.machine, receiver.machine)
         || hearing.contains { reachesLately(sender.machine, $0.machine) && reachesLately($0.machine, receiver.machine) }
     }
@@ -94,7 +95,7 @@ extension World {
 
   /// Whether a node receives input, or did until a moment ago. Voters answer one after the other, so a lease that
   /// begins now may rest on the vote that this node gave a moment ago.
-  private func hearsLately(_ node: VirtualNode) -> Bool {
+  private func hearsLately(_ node: SimulatedNode) -> Bool {
     guard node.holdsInput, let since = node.impairedSince else { return !node.holdsInput }
     return clock.since(since) < Nanoseconds(configuration.coordination.leaseTime) / 5
   }
@@ -145,7 +146,7 @@ extension World {
   /// Hashes of the names of the quorum's voters, as a node knows them; empty while it knows none.
   package func seats(at name: String) -> [UInt64] { node(named: name)?.engine.seats?.names ?? [] }
 
-  private func holdMajority(_ holders: [VirtualNode], of seats: VoterSet?) -> Bool {
+  private func holdMajority(_ holders: [SimulatedNode], of seats: VoterSet?) -> Bool {
     guard let seats else { return false }
     let names = Set(holders.map { StableHash.hash(of: $0.name) })
     return seats.names.count { names.contains($0) } >= seats.majority

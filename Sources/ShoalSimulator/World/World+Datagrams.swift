@@ -3,7 +3,7 @@ import ShoalSecurity
 
 /// Datagrams on their way, and what the network does to them.
 extension World {
-  func send(_ transmit: Outbox.Transmit, from node: VirtualNode) {
+  func send(_ transmit: NodeIOOutbox.Transmit, from node: SimulatedNode) {
     measure(datagram: transmit.range)
     guard node.build == .later else {
       send(outbox.bytes[transmit.range], to: transmit, from: node)
@@ -17,10 +17,10 @@ extension World {
     send(Self.laterDatagram[...], to: transmit, from: node)
   }
 
-  private func send(_ plaintext: ArraySlice<UInt8>, to transmit: Outbox.Transmit, from node: VirtualNode) {
-    var header = PacketHeader()
+  private func send(_ plaintext: ArraySlice<UInt8>, to transmit: NodeIOOutbox.Transmit, from node: SimulatedNode) {
+    var header = SimulatedPacketHeader()
     header.sender = node.index
-    header.machine = Machine.index(of: transmit.endpoint, count: machines.count) ?? -1
+    header.machine = SimulatedMachine.index(of: transmit.endpoint, count: machines.count) ?? -1
     account(PacketPurpose(datagramType: plaintext.first), from: node, to: header.machine) {
       $0.addDatagram(plaintextBytes: plaintext.count)
     }
@@ -32,7 +32,7 @@ extension World {
       header.label = label
     }
     guard sealing.isReal else {
-      post(header, bytes: plaintext, by: node, overhead: DatagramLimits.sealingOverhead)
+      post(header, bytes: plaintext, by: node, overhead: DatagramOverheadBytes.sealingOverhead)
       return
     }
     let size = plaintext.count + SealedDatagram.overhead
@@ -46,19 +46,19 @@ extension World {
   }
 
   /// Hands a datagram to the kernel: it leaves, or waits while the output of its process is blocked.
-  func post(_ header: PacketHeader, bytes: ArraySlice<UInt8>, by node: VirtualNode, overhead: Int) {
+  func post(_ header: SimulatedPacketHeader, bytes: ArraySlice<UInt8>, by node: SimulatedNode, overhead: Int) {
     guard node.isBlocked else {
       dispatch(header, bytes: bytes, overhead: overhead)
       return
     }
-    if node.unsent.count < VirtualNode.unsentLimit { node.unsent.append(pool.add(header, bytes: bytes)) }
+    if node.unsent.count < SimulatedNode.unsentLimit { node.unsent.append(pool.add(header, bytes: bytes)) }
   }
 
   /// Sends the datagrams that have waited while output was blocked.
-  func sendUnsent(of node: VirtualNode) {
+  func sendUnsent(of node: SimulatedNode) {
     let waiting = node.unsent
     node.unsent.removeAll()
-    let overhead = !sealing.isReal ? DatagramLimits.sealingOverhead : 0
+    let overhead = !sealing.isReal ? DatagramOverheadBytes.sealingOverhead : 0
     for id in waiting {
       let header = pool.header(id)
       let bytes = pool.take(id)
@@ -69,7 +69,7 @@ extension World {
 
   /// Passes one datagram to the network, which may lose, delay or damage it. `overhead` is the number of bytes that
   /// encryption would have added.
-  private func dispatch(_ header: PacketHeader, bytes: ArraySlice<UInt8>, overhead: Int) {
+  private func dispatch(_ header: SimulatedPacketHeader, bytes: ArraySlice<UInt8>, overhead: Int) {
     let origin = nodes[Int(header.sender)].machine
     guard header.machine >= 0 else {
       faults.packetsToNobody += 1
@@ -82,7 +82,7 @@ extension World {
     let size = bytes.count + overhead
     guard
       let wait = network.bandwidth.transmit(
-        datagram: size + DatagramLimits.headerBytes, from: origin, to: header.machine, at: clock)
+        datagram: size + DatagramOverheadBytes.headerBytes, from: origin, to: header.machine, at: clock)
     else {
       faults.packetsLost += 1
       return
@@ -104,14 +104,15 @@ extension World {
     }
   }
 
-  private func sendCopy(_ header: PacketHeader, _ bytes: ArraySlice<UInt8>, as kind: Tampering, after wait: Nanoseconds)
-  {
+  private func sendCopy(
+    _ header: SimulatedPacketHeader, _ bytes: ArraySlice<UInt8>, as kind: Tampering, after wait: Nanoseconds
+  ) {
     var copy = header
     copy.tampering = kind
     queue.add(.packet(pool.add(copy, bytes: bytes)), at: clock + wait + delay(at: header.machine))
   }
 
-  private func apply(_ damage: Network.Damage, to id: PacketID) {
+  private func apply(_ damage: SimulatedNetwork.Damage, to id: SimulatedPacketID) {
     let count = pool.length(id)
     guard count > 0 else { return }
     let position = network.anyPosition(in: count)
@@ -123,7 +124,7 @@ extension World {
     }
   }
 
-  private func count(_ passage: Network.Passage) {
+  private func count(_ passage: SimulatedNetwork.Passage) {
     if passage.isOverSize { faults.packetsTooLong += 1 } else if passage.trip == nil { faults.packetsLost += 1 }
     if passage.isLate { faults.packetsLate += 1 }
     if passage.secondTrip != nil { faults.packetsDuplicated += 1 }
@@ -144,7 +145,7 @@ extension World {
 
   // MARK: Arrival
 
-  func arrive(_ id: PacketID) {
+  func arrive(_ id: SimulatedPacketID) {
     let header = pool.header(id)
     guard let node = process(on: header.machine), !node.isFrozen else {
       faults.packetsToNobody += 1
@@ -152,7 +153,7 @@ extension World {
       return
     }
     if node.holdsInput {
-      let cost = SocketBuffer.cost(of: pool.length(id))
+      let cost = SimulatedSocketBuffer.cost(of: pool.length(id))
       guard node.buffered + cost <= node.receiveBuffer else {
         faults.packetsOverflowed += 1
         pool.discard(id)
@@ -179,11 +180,11 @@ extension World {
   // MARK: Forgeries
 
   /// Sends one forged datagram to each target.
-  func forge(_ forgery: ActiveForgery) {
+  func forge(_ forgery: ActivePacketForgeryFault) {
     for machine in forgery.targets {
       guard let target = process(on: machine) else { continue }
       let pretended = nodes[Int(network.anyMachine(of: nodes.count))]
-      var header = PacketHeader()
+      var header = SimulatedPacketHeader()
       header.tampering = .forged
       header.sender = pretended.index
       header.machine = machine

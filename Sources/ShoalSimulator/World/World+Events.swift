@@ -32,7 +32,7 @@ extension World {
     }
   }
 
-  func publish(_ event: Event, of node: VirtualNode) {
+  func publish(_ event: MembershipEngineEvent, of node: SimulatedNode) {
     viewVersion += 1
     trace.add(UInt64(node.index))
     trace.add(clock.nanoseconds)
@@ -56,7 +56,7 @@ extension World {
       now: clock)
   }
 
-  private func follow(_ reign: Reign?, at node: VirtualNode) {
+  private func follow(_ reign: Reign?, at node: SimulatedNode) {
     // Each new coordinator is counted once, when it reports itself.
     if let reign, reign.coordinator == node.id {
       faults.reigns += 1
@@ -75,7 +75,7 @@ extension World {
     }
   }
 
-  private func count(_ event: Event, by node: VirtualNode, subject: VirtualNode?) {
+  private func count(_ event: MembershipEngineEvent, by node: SimulatedNode, subject: SimulatedNode?) {
     switch event.kind {
     case .suspected: faults.suspicions += 1
     case .recovered: faults.recoveries += 1
@@ -94,7 +94,7 @@ extension World {
   }
 
   /// Whether a process is a member without a fault, and was not impaired or cut off for a while.
-  private func isHealthy(_ node: VirtualNode) -> Bool {
+  private func isHealthy(_ node: SimulatedNode) -> Bool {
     !node.isImpaired(at: clock, within: Self.calmAfter) && node.engine.phase == .admitted
       && (lastSplit.map { clock.since($0) > Self.calmAfter } ?? true)
   }
@@ -104,14 +104,14 @@ extension World {
   }
 
   /// What failure detection must achieve now; nil when a node was paused or cut off lately.
-  private var expectations: AccuracyChecker.Expectations? {
+  private var expectations: FailureDetectionChecker.Expectations? {
     guard tally.paused == 0, active.allSatisfy({ !$0.fault.kind.disturbs }) else { return nil }
     if let lastDisturbance, clock.since(lastDisturbance) <= Self.calmAfter { return nil }
     // Nodes that probe more than once a second, as on one machine, have shorter suspicions, and so tolerate less loss.
     let isPatient = configuration.detection.probeInterval >= .seconds(1)
     let tolerable = isPatient ? Self.tolerableLossPerMillion : Self.tolerableLossPerMillion / 20
     let loss = conditions.lossPerMillion + (conditions.topology?.lossPerMillion ?? 0)
-    return AccuracyChecker.Expectations(
+    return FailureDetectionChecker.Expectations(
       isLossless: loss == 0,
       isAccurate: loss <= tolerable && hasWholeDetection)
   }
@@ -121,9 +121,9 @@ extension World {
     configuration.features.isEmpty || configuration.features == .all
   }
 
-  private func facts(about subject: VirtualNode?, name: String) -> SafetyChecks.Subject {
+  private func facts(about subject: SimulatedNode?, name: String) -> SimulationInvariantChecks.Subject {
     guard let subject else {
-      return SafetyChecks.Subject(name: name, ownerIncarnation: nil, fate: .gone, isLongGone: false)
+      return SimulationInvariantChecks.Subject(name: name, ownerIncarnation: nil, fate: .gone, isLongGone: false)
     }
     // A member that has left cannot be told from a crashed one once other members may have removed its tombstone, the
     // record of its departure.
@@ -131,7 +131,7 @@ extension World {
       subject.endedAt.map { clock.since($0) > Nanoseconds(configuration.membership.tombstoneLifetime) } ?? false
     let departure = departureOf[subject.index].map { departures[$0].kind }
     let hasLeft = departure == .leave || departure == .evict
-    let fate: AccuracyChecker.Fate =
+    let fate: FailureDetectionChecker.Fate =
       switch subject.state {
       // A node that still has to show a stable connection counts as gone, since others rightly consider it dead.
       case .running where subject.engine.isProvingLinks: .gone
@@ -140,7 +140,7 @@ extension World {
       case .running, .stopped: hasLeft && !isForgotten ? .left : .gone
       case .paused, .crashed: .gone
       }
-    return SafetyChecks.Subject(
+    return SimulationInvariantChecks.Subject(
       name: subject.name, ownerIncarnation: subject.engine.ownIncarnation, fate: fate,
       isLongGone: subject.endedAt.map { clock.since($0) > .seconds(5) } ?? false)
   }

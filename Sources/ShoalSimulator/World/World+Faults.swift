@@ -8,7 +8,7 @@ struct ActiveFault {
 }
 
 /// An attacker that sends forged datagrams.
-struct ActiveForgery {
+struct ActivePacketForgeryFault {
   let id: FaultID
   let targets: [Int32]
   let interval: Nanoseconds
@@ -23,7 +23,8 @@ extension World {
   /// Schedules faults. Those with a start in the past begin at the next step.
   public func schedule(_ faults: [ScheduledFault]) {
     for fault in faults {
-      queue.add(.faultBegins(Int32(scheduled.count)), at: max(clock, Clock.origin + Nanoseconds(fault.starts)))
+      queue.add(
+        .faultBegins(Int32(scheduled.count)), at: max(clock, SimulationClock.origin + Nanoseconds(fault.starts)))
       scheduled.append(fault)
     }
   }
@@ -180,7 +181,7 @@ extension World {
     case .forge(let nodes, let rate):
       let targets = names(nodes).map { machine(named: $0) }
       forgeries.append(
-        ActiveForgery(id: id, targets: targets, interval: .seconds(1) / UInt64(max(1, rate))))
+        ActivePacketForgeryFault(id: id, targets: targets, interval: .seconds(1) / UInt64(max(1, rate))))
       queue.add(.forgeryDue(Int32(truncatingIfNeeded: id.raw)), at: clock)
     case .resetStreams: resetStreams()
     case .crash, .cutPower, .restart, .upgrade, .join, .leave, .changeTags, .changeMetadata, .renewSalt, .jumpWallClock,
@@ -217,7 +218,8 @@ extension World {
     case .pause(let nodes), .freeze(let nodes): for name in names(nodes) { resume(name) }
     case .blockIO(let nodes): for name in names(nodes) { unblockIO(name) }
     case .starve(let nodes): for name in names(nodes) { feed(name) }
-    case .smallBuffers(let nodes, _): for name in names(nodes) { setReceiveBuffer(of: name, to: SocketBuffer.bytes) }
+    case .smallBuffers(let nodes, _):
+      for name in names(nodes) { setReceiveBuffer(of: name, to: SimulatedSocketBuffer.bytes) }
     case .slow(let nodes, _): for name in names(nodes) { slow(name, by: .zero) }
     case .clockRate(let nodes, _): for name in names(nodes) { setClockRate(of: name, perMillion: 0) }
     case .crash, .cutPower, .restart, .upgrade, .join, .leave, .changeTags, .changeMetadata, .renewSalt, .jumpWallClock,
@@ -247,9 +249,9 @@ extension World {
   }
 
   /// The effect of a fault on links; nil when it has none.
-  private func rule(_ fault: Fault, id: FaultID) -> LinkRule? {
-    func make(_ links: Links, _ effect: LinkRule.Effect) -> LinkRule {
-      LinkRule(
+  private func rule(_ fault: Fault, id: FaultID) -> SimulatedLinkFaultRule? {
+    func make(_ links: Links, _ effect: SimulatedLinkFaultRule.Effect) -> SimulatedLinkFaultRule {
+      SimulatedLinkFaultRule(
         id: id, effect: effect, senders: machineSet(links.senders), receivers: machineSet(links.receivers),
         isMutual: links.isMutual, since: clock)
     }

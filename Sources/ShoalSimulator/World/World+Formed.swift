@@ -9,16 +9,16 @@ extension World {
   package func startFormed(_ count: Int) {
     precondition(checks == .off, "a cluster that starts formed publishes no joins that checkers could follow")
     let first = machines.count
-    let founder = SeedAddress.endpoint(Machine.endpoint(at: first))
-    var started: [VirtualNode] = []
-    var records: [Record] = []
+    let founder = SeedAddress.endpoint(SimulatedMachine.endpoint(at: first))
+    var started: [SimulatedNode] = []
+    var records: [MemberRecord] = []
     for position in 0..<count {
       let machine = machine(named: "node-\(first + position)")
       machines[Int(machine)].seeds = [founder]
       let node = launch(on: machine)
       started.append(node)
       records.append(
-        Record(
+        MemberRecord(
           id: node.id, incarnation: 1, seniority: UInt64(position + 1), role: .member, versions: .current,
           salt: node.salt, endpoint: machines[Int(machine)].endpoint, name: node.name, tags: network.tags(of: machine),
           supersedes: nil, release: ShoalVersion.current))

@@ -3,7 +3,7 @@ import ShoalSecurity
 
 /// A change of the cluster's key that is under way: the fault that began it, and the number (generation) of the new
 /// key.
-struct ActiveRotation {
+struct SimulatedKeyRotation {
   let id: FaultID
   let generation: Int
 }
@@ -17,7 +17,7 @@ extension World {
 
   func beginRotation(_ id: FaultID, by names: [String]) {
     guard let generation = sealing.addKey() else { return }
-    rotations.append(ActiveRotation(id: id, generation: generation))
+    rotations.append(SimulatedKeyRotation(id: id, generation: generation))
     faults.keyRotations += 1
     if active.contains(where: { [.split, .cut, .flap].contains($0.fault.kind) }) { faults.rotationsInSplits += 1 }
     for name in names { node(named: name)?.keyGeneration = generation }

@@ -22,22 +22,22 @@ extension World {
   }
 
   /// Whether a process has begun to leave, or was evicted.
-  func isDeparting(_ node: VirtualNode) -> Bool {
+  func isDeparting(_ node: SimulatedNode) -> Bool {
     departureOf[node.index] != nil || node.engine.myself.flags.contains(.leaving)
   }
 
   private var placement: PlacementComponent? { components.lazy.compactMap { $0 as? PlacementComponent }.first }
 
-  private func handover(of node: VirtualNode) -> Handover {
+  private func handover(of node: SimulatedNode) -> PendingPartitionHandover {
     let map = withComponent(PlacementComponent.self, at: node.name) { component, _ in
       component.configuration.hasData ? component.map : nil
     }
-    return Handover(
+    return PendingPartitionHandover(
       of: node.engine.myself, in: map ?? nil, among: members(at: node.name).filter(\.status.isLiving),
       seats: node.engine.seatHolders, hasVote: node.engine.hasVoteToHandOver(node.name))
   }
 
-  private func awaitHandover(of node: VirtualNode, until end: Duration, after span: Duration = .milliseconds(20)) {
+  private func awaitHandover(of node: SimulatedNode, until end: Duration, after span: Duration = .milliseconds(20)) {
     after(span) { world in
       guard node.state != .paused else { return world.awaitHandover(of: node, until: end) }
       guard node.isAdmitted, world.departureOf[node.index] == nil else { return }
@@ -47,7 +47,7 @@ extension World {
     }
   }
 
-  private func sayGoodbye(_ node: VirtualNode, hasHandedOver: Bool) {
+  private func sayGoodbye(_ node: SimulatedNode, hasHandedOver: Bool) {
     node.hasHandedOver = hasHandedOver
     beginDeparture(of: node, kind: .leave)
     call(node) { engine, now, outbox in engine.perform(.leave, now: now, into: &outbox) }

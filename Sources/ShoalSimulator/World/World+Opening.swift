@@ -8,7 +8,7 @@ extension World {
 
   /// Decrypts a datagram with the code of real nodes, and passes the content to the node's engine. Returns the buffer,
   /// to be used again.
-  func arriveSealed(_ header: PacketHeader, _ datagram: consuming [UInt8], at node: VirtualNode) -> [UInt8] {
+  func arriveSealed(_ header: SimulatedPacketHeader, _ datagram: consuming [UInt8], at node: SimulatedNode) -> [UInt8] {
     var bytes = datagram
     let envelope = PlaintextHeader(bytes)
     let isHostile = header.tampering.mustNotOpen
@@ -32,7 +32,8 @@ extension World {
     if isAnswered { sendReply(to: header, answering: length, by: node) }
     if let before, before != Standing(node) {
       safety.report(
-        Finding(invariant: .tamperingChangesNothing, sentence: "a datagram that was tampered with changed it"),
+        InvariantViolation(
+          invariant: .tamperingChangesNothing, sentence: "a datagram that was tampered with changed it"),
         at: node,
         about: nil, now: clock)
     }
@@ -41,7 +42,7 @@ extension World {
   }
 
   /// Sends a challenge or its echo back to the apparent sender of a datagram.
-  private func sendReply(to header: PacketHeader, answering length: Int, by node: VirtualNode) {
+  private func sendReply(to header: SimulatedPacketHeader, answering length: Int, by node: SimulatedNode) {
     guard let reply = node.sealed?.reply else { return }
     faults.challenges += 1
     account(.probe, from: node, to: nodes[Int(header.sender)].machine) {
@@ -51,20 +52,20 @@ extension World {
     if checks == .all, let finding = seals.answered(length, with: reply.count) {
       safety.report(finding, at: node, about: nil, now: clock)
     }
-    var answer = PacketHeader()
+    var answer = SimulatedPacketHeader()
     answer.sender = node.index
     answer.machine = nodes[Int(header.sender)].machine
     post(answer, bytes: reply[...], by: node, overhead: 0)
   }
 
-  func noteSealed(_ datagram: ArraySlice<UInt8>, by node: VirtualNode) {
+  func noteSealed(_ datagram: ArraySlice<UInt8>, by node: SimulatedNode) {
     guard checks == .all, let head = PlaintextHeader(datagram) else { return }
     if let finding = seals.sealed(handle: head.handle, salt: head.salt, counter: head.counter) {
       safety.report(finding, at: node, about: nil, now: clock)
     }
   }
 
-  private func noteOpened(_ head: PlaintextHeader, _ header: PacketHeader, at node: VirtualNode) {
+  private func noteOpened(_ head: PlaintextHeader, _ header: SimulatedPacketHeader, at node: SimulatedNode) {
     let finding = seals.opened(
       by: node.index, handle: head.handle, salt: head.salt, counter: head.counter,
       mustNotOpen: header.tampering.mustNotOpen)
@@ -74,7 +75,7 @@ extension World {
   // MARK: Simulated decryption
 
   /// Delivers a packet without decrypting it, for large worlds. Its header tells whether decryption would succeed.
-  func arriveCounted(_ header: PacketHeader, _ bytes: [UInt8], at node: VirtualNode) {
+  func arriveCounted(_ header: SimulatedPacketHeader, _ bytes: [UInt8], at node: SimulatedNode) {
     guard header.receiver == node.id, !header.tampering.mustNotOpen, header.tampering != .replay else {
       // The packet was sealed for a predecessor at this address, is forged or damaged, or is a replay: real
       // encryption would refuse it.
@@ -88,7 +89,7 @@ extension World {
     }
   }
 
-  private func openCounted(_ header: PacketHeader, _ bytes: [UInt8], at node: VirtualNode) {
+  private func openCounted(_ header: SimulatedPacketHeader, _ bytes: [UInt8], at node: SimulatedNode) {
     let sender = nodes[Int(header.sender)].id
     let peer = node.engine.peer(handle: sender.handle)
     let isKnown = peer.map { $0.id == sender && $0.salt == header.salt } ?? false
@@ -102,16 +103,17 @@ extension World {
     call(node) { _, _, _ in }
   }
 
-  private func answer(_ header: PacketHeader, as kind: PacketKind, bytes: Int, by node: VirtualNode) {
+  private func answer(_ header: SimulatedPacketHeader, as kind: SimulatedPacketKind, bytes: Int, by node: SimulatedNode)
+  {
     let asker = nodes[Int(header.sender)]
     account(.probe, from: node, to: asker.machine) { $0.addDatagram(plaintextBytes: bytes) }
-    var answer = PacketHeader()
+    var answer = SimulatedPacketHeader()
     answer.kind = kind
     answer.sender = node.index
     answer.machine = asker.machine
     answer.receiver = asker.id
     answer.salt = node.salt
-    post(answer, bytes: [], by: node, overhead: bytes + DatagramLimits.sealingOverhead)
+    post(answer, bytes: [], by: node, overhead: bytes + DatagramOverheadBytes.sealingOverhead)
   }
 
   /// Length of a challenge in bytes: a token, and the second half of the challenger's NodeID.
@@ -141,13 +143,13 @@ private struct PlaintextHeader {
 /// The visible state of an engine. It must be the same before and after a datagram that must not change anything, such
 /// as a forged one.
 private struct Standing: Equatable {
-  let footprint: Footprint
+  let footprint: EngineTableSizes
   let fingerprint: UInt64
-  let counters: Counters
+  let counters: ProtocolEngineCounters
   let deadline: Instant?
   let incarnation: UInt64
 
-  init(_ node: VirtualNode) {
+  init(_ node: SimulatedNode) {
     footprint = node.engine.footprint
     fingerprint = node.engine.fingerprint
     counters = node.engine.counters

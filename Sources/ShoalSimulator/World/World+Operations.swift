@@ -51,7 +51,7 @@ extension World {
   }
 
   private func operate(
-    _ operation: Operation, at node: VirtualNode, counting field: WritableKeyPath<FaultCounts, Int>
+    _ operation: OperatorRequest, at node: SimulatedNode, counting field: WritableKeyPath<FaultCounts, Int>
   ) -> Bool {
     var isDone = false
     call(node) { engine, now, outbox in isDone = (try? engine.perform(operation, now: now, into: &outbox)) != nil }

@@ -102,13 +102,13 @@ extension World {
   package func loseMap(of name: String) {
     guard let machine = machineByName[name] else { return }
     let records = machines[Int(machine)].states[PlacementComponent.name]?.records ?? [:]
-    machines[Int(machine)].states[PlacementComponent.name] = ComponentMemory(state: nil, records: records)
+    machines[Int(machine)].states[PlacementComponent.name] = PersistedComponentData(state: nil, records: records)
   }
 
   /// Puts an older copy of store entries on a machine's disk, while no process runs there.
   package func putBack(_ copy: [[UInt8]: [UInt8]]?, of name: String) {
     guard let copy, let machine = machineByName[name] else { return }
     let state = machines[Int(machine)].states[PlacementComponent.name]?.state
-    machines[Int(machine)].states[PlacementComponent.name] = ComponentMemory(state: state, records: copy)
+    machines[Int(machine)].states[PlacementComponent.name] = PersistedComponentData(state: state, records: copy)
   }
 }

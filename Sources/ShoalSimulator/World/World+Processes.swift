@@ -17,7 +17,7 @@ extension World {
   /// Builds a new machine, which has the name from now on.
   func buildMachine(named name: String) -> Int32 {
     let index = Int32(machines.count)
-    machines.append(Machine(name: name, endpoint: Machine.endpoint(at: Int(index)), seeds: []))
+    machines.append(SimulatedMachine(name: name, endpoint: SimulatedMachine.endpoint(at: Int(index)), seeds: []))
     network.addMachine(number: machineByName[name].map(network.number(of:)) ?? machineByName.count)
     if let before = machineByName[name] {
       machines[Int(index)].metadata = machines[Int(before)].metadata
@@ -31,7 +31,7 @@ extension World {
   }
 
   /// The process that runs on a machine, paused or not.
-  func process(on machine: Int32) -> VirtualNode? {
+  func process(on machine: Int32) -> SimulatedNode? {
     guard machine >= 0, machines[Int(machine)].process >= 0 else { return nil }
     let node = nodes[Int(machines[Int(machine)].process)]
     return node.state == .running || node.state == .paused ? node : nil
@@ -45,7 +45,7 @@ extension World {
   }
 
   /// Ends a process; nothing reaches it any more.
-  func end(_ node: VirtualNode, as state: ProcessState, isSilent: Bool = false) {
+  func end(_ node: SimulatedNode, as state: SimulatedProcessState, isSilent: Bool = false) {
     for case .packet(let id) in node.backlog { pool.discard(id) }
     for id in node.unsent { pool.discard(id) }
     node.backlog.removeAll()
@@ -61,19 +61,19 @@ extension World {
     if checks == .all, state == .stopped { checkStopped(node) }
   }
 
-  func beginDeparture(of node: VirtualNode, kind: Departure.Kind) {
+  func beginDeparture(of node: SimulatedNode, kind: Departure.Kind) {
     recording?.follow(kind == .crash ? .dead : .left, about: node, at: clock)
     departureOf[node.index] = departures.count
     departures.append(Departure(name: node.name, kind: kind, instant: clock))
   }
 
   /// Makes one call into a node's protocol engine, and carries out what the node asks for, such as sending datagrams.
-  func call(_ node: VirtualNode, _ body: (inout Engine, Now, inout Outbox) -> Void) {
+  func call(_ node: SimulatedNode, _ body: (inout Engine, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
     act(node) { core, now, outbox in body(&core.engine, now, &outbox) }
   }
 
   /// Makes one call into a node, and carries out what it asks for, as the driver of a real node does.
-  func act(_ node: VirtualNode, _ body: (inout Node<Engine>, Now, inout Outbox) -> Void) {
+  func act(_ node: SimulatedNode, _ body: (inout Node<Engine>, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
     let now = node.now(at: clock)
     body(&node.core, now, &outbox)
     repeat {
@@ -88,7 +88,7 @@ extension World {
     armWake(of: node)
   }
 
-  private func carryOut(_ node: VirtualNode) {
+  private func carryOut(_ node: SimulatedNode) {
     for transmit in outbox.transmits { send(transmit, from: node) }
     for action in outbox.streamActions { carryOut(action, of: node) }
     if let memory = outbox.memory { keep(memory, of: node) }
@@ -111,7 +111,7 @@ extension World {
   // MARK: Wake-ups of processes
 
   /// Schedules the node's only valid wake-up: at its next deadline, plus the delay of a slow process.
-  func armWake(of node: VirtualNode) {
+  func armWake(of node: SimulatedNode) {
     guard node.state == .running else { return }
     node.engine.dropVoidTimers()
     guard let deadline = node.core.nextDeadline else { return }
@@ -133,20 +133,20 @@ extension World {
   // MARK: Stalls
 
   /// How late a process is that has not run: the time since its first overdue timer.
-  func lag(of node: VirtualNode) -> Nanoseconds {
+  func lag(of node: SimulatedNode) -> Nanoseconds {
     guard let deadline = node.engine.nextDeadline else { return 0 }
     return node.now(at: clock).monotonic.since(deadline)
   }
 
   /// Does what a real node does first after a stall: takes a new salt if the stall was long, and tells the engine.
-  func tellStall(of node: VirtualNode, lag: Nanoseconds) {
+  func tellStall(of node: SimulatedNode, lag: Nanoseconds) {
     guard lag > Self.tolerableLag else { return }
     faults.stalls += 1
     if lag > Self.saltLag { changeSalt(of: node) }
     call(node) { engine, now, outbox in engine.stalled(by: lag, now: now, into: &outbox) }
   }
 
-  func changeSalt(of node: VirtualNode) {
+  func changeSalt(of node: SimulatedNode) {
     let salt = drawSalt()
     node.salt = salt
     node.sealed?.setSalt(salt)
@@ -154,7 +154,7 @@ extension World {
   }
 
   /// Delivers the events that have waited for a process, in the order of their arrival, then runs overdue timers.
-  func catchUp(_ node: VirtualNode) {
+  func catchUp(_ node: SimulatedNode) {
     var waiting: [SimulatedEvent] = []
     swap(&waiting, &node.backlog)
     node.buffered = 0
@@ -164,8 +164,8 @@ extension World {
   }
 
   /// Updates the count of different views of the members after a change at one node.
-  func countView(of node: VirtualNode) {
-    let standing: ViewRole =
+  func countView(of node: SimulatedNode) {
+    let standing: ConvergenceCheckRole =
       switch (node.state, node.engine.phase) {
       case (.running, .admitted): .admitted(fingerprint: node.engine.fingerprint, members: node.engine.livingCount)
       case (.running, .idle), (.running, .joining): .joining

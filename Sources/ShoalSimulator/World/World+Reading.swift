@@ -29,7 +29,7 @@ extension World {
     guard process(on: index) == nil else { return false }
     machines[Int(index)].seeds = seeds.map { seed in
       byHostName
-        ? .host(seed, port: Machine.port) : .endpoint(machines[Int(machine(named: seed))].endpoint)
+        ? .host(seed, port: SimulatedMachine.port) : .endpoint(machines[Int(machine(named: seed))].endpoint)
     }
     let own = SeedAddress.endpoint(machines[Int(index)].endpoint)
     // The founder of a cluster waits for no other seeds, even if some start later.
@@ -76,7 +76,7 @@ extension World {
 
   /// The addresses of up to three members and of the seed nodes (`keepsOneOf`); the machine's former seeds when there
   /// is not a member.
-  private func presentSeeds(for place: Machine) -> [SeedAddress] {
+  private func presentSeeds(for place: SimulatedMachine) -> [SeedAddress] {
     var addresses: [SeedAddress] = []
     for node in nodes where addresses.count < 3 && node.isAdmitted && node.name != place.name {
       addresses.append(.endpoint(machines[Int(node.machine)].endpoint))
@@ -166,7 +166,7 @@ extension World {
   }
 
   /// Lets a node's input or output go on, and tells its engine how long it has waited.
-  private func endStarvation(of node: VirtualNode) {
+  private func endStarvation(of node: SimulatedNode) {
     guard node.state == .running, !node.holdsInput else { return }
     let span = node.impairedSince.map { clock.since($0) } ?? 0
     recover(node)
@@ -177,7 +177,7 @@ extension World {
     catchUp(node)
   }
 
-  private func recover(_ node: VirtualNode) {
+  private func recover(_ node: SimulatedNode) {
     lastDisturbance = clock
     if !node.holdsInput { node.impairedSince = nil }
     node.recoveredAt = clock
@@ -265,7 +265,8 @@ extension World {
   /// The names of the nodes in a region of the topology, running or not. `split(nodes(in: "eu-west"))` cuts its uplink.
   public func nodes(in region: String) -> [String] {
     machines.indices.filter {
-      machineByName[machines[$0].name] == Int32($0) && network.tags(of: Int32($0))[Location.regionTag] == region
+      machineByName[machines[$0].name] == Int32($0)
+        && network.tags(of: Int32($0))[MemberRegionAndZone.regionTag] == region
     }.map { machines[$0].name }
   }
 

@@ -6,7 +6,7 @@ extension World {
   /// Maximum number of doublings of the retry time of a segment that cannot get through: 200 ms, 400 ms and so on.
   private static let retryDoublings: UInt64 = 4
 
-  func write(_ frame: ArraySlice<UInt8>, on stream: StreamID, by node: VirtualNode) {
+  func write(_ frame: ArraySlice<UInt8>, on stream: StreamID, by node: SimulatedNode) {
     guard let id = node.links[stream], let link = links[id] else { return }
     let isDialer = link.dialer.process == node.index && link.dialer.stream == stream
     account(.stream, from: node, to: link.machines(toDialer: !isDialer).receiver) {
@@ -24,29 +24,30 @@ extension World {
   }
 
   func sendSegment(
-    _ kind: PacketKind, _ bytes: ArraySlice<UInt8>, on link: StreamLink, toDialer: Bool, label: Recording.Label? = nil
+    _ kind: SimulatedPacketKind, _ bytes: ArraySlice<UInt8>, on link: SimulatedConnection, toDialer: Bool,
+    label: SimulationRecording.Label? = nil
   ) {
     guard link[toDialer: toDialer].isOpen else { return }
     let way = link.machines(toDialer: toDialer)
     let earliest = (link[toDialer: toDialer].inbox.last?.arrival ?? .zero) + 1
     let sent = network.bandwidth.transmit(segment: bytes.count, from: way.sender, to: way.receiver, at: clock)
     let arrival = max(earliest, sent + network.segmentTrip(from: way.sender, to: way.receiver))
-    var header = PacketHeader()
+    var header = SimulatedPacketHeader()
     header.kind = kind
     if let label { header.label = label }
     link[toDialer: toDialer].inbox.append(
-      LinkSide.Segment(packet: pool.add(header, bytes: bytes), arrival: arrival))
+      SimulatedConnectionSide.Segment(packet: pool.add(header, bytes: bytes), arrival: arrival))
     scheduleNext(link, toDialer: toDialer)
   }
 
-  private func scheduleNext(_ link: StreamLink, toDialer: Bool) {
+  private func scheduleNext(_ link: SimulatedConnection, toDialer: Bool) {
     guard !link[toDialer: toDialer].isDelivering, let first = link[toDialer: toDialer].inbox.first else { return }
     link[toDialer: toDialer].isDelivering = true
     let delay = nodes[Int(link[toDialer: toDialer].process)].delay
     queue.add(.segment(link.id, toDialer: toDialer), at: max(clock, first.arrival) + delay)
   }
 
-  func segmentArrives(_ id: LinkID, toDialer: Bool) {
+  func segmentArrives(_ id: SimulatedConnectionID, toDialer: Bool) {
     guard let link = links[id], link[toDialer: toDialer].isOpen else { return }
     let node = nodes[Int(link[toDialer: toDialer].process)]
     let way = link.machines(toDialer: toDialer)
@@ -80,16 +81,18 @@ extension World {
     if links[id] != nil { scheduleNext(link, toDialer: toDialer) }
   }
 
-  private func retry(_ link: StreamLink, toDialer: Bool) {
+  private func retry(_ link: SimulatedConnection, toDialer: Bool) {
     faults.segmentsRetried += 1
-    let wait = Network.segmentRetry << min(link[toDialer: toDialer].retries, Self.retryDoublings)
+    let wait = SimulatedNetwork.segmentRetry << min(link[toDialer: toDialer].retries, Self.retryDoublings)
     link[toDialer: toDialer].retries += 1
     queue.add(.segment(link.id, toDialer: toDialer), at: clock + wait)
   }
 
   // MARK: Delivery
 
-  private func deliver(_ packet: PacketID, on link: StreamLink, toDialer: Bool, to node: VirtualNode) {
+  private func deliver(
+    _ packet: SimulatedPacketID, on link: SimulatedConnection, toDialer: Bool, to node: SimulatedNode
+  ) {
     let kind = pool.header(packet).kind
     recording?.arrived(pool.header(packet).label, at: node, time: clock)
     let bytes = pool.take(packet)
@@ -110,11 +113,11 @@ extension World {
     pool.recycle(packet, bytes)
   }
 
-  private func received(_ frame: RawSpan, on stream: StreamID, by node: VirtualNode) {
+  private func received(_ frame: RawSpan, on stream: StreamID, by node: SimulatedNode) {
     act(node) { core, now, outbox in core.streamReceived(stream, frame: frame, now: now, into: &outbox) }
   }
 
-  private func opened(_ link: StreamLink, toDialer: Bool, node: VirtualNode) {
+  private func opened(_ link: SimulatedConnection, toDialer: Bool, node: SimulatedNode) {
     guard link[toDialer: toDialer].isOpen else { return }
     link[toDialer: toDialer].isReady = true
     if !toDialer { account(.stream, from: node, to: link.dialerMachine) { $0.addHandshake() } }
@@ -128,14 +131,15 @@ extension World {
   // MARK: Handshake
 
   /// Sends the first message of a handshake, from the dialling side.
-  func greet(_ link: StreamLink, by node: VirtualNode) {
+  func greet(_ link: SimulatedConnection, by node: SimulatedNode) {
     guard let key = sealing.key(node.keyGeneration) else {
       sendSegment(.hello, [], on: link, toDialer: false)
       return
     }
-    let end = ConnectionCipher(
+    let end = SimulatedConnectionCipher(
       SecureStream(
-        initiator: node.id, expecting: link.expected, keyring: Keyring(key), clusterID: WorldEncryption.clusterID,
+        initiator: node.id, expecting: link.expected, keyring: Keyring(key),
+        clusterID: SimulationEncryptionKeys.clusterID,
         ephemeral: sealing.drawSecret()))
     link.dialer.secure = end
     var output: [UInt8] = []
@@ -144,7 +148,7 @@ extension World {
   }
 
   /// Sends the accepting side's answer in a handshake, where encryption is only simulated.
-  private func welcome(_ link: StreamLink, by node: VirtualNode) {
+  private func welcome(_ link: SimulatedConnection, by node: SimulatedNode) {
     guard link.expected == .unknown || link.expected == node.id else {
       queue.add(.linkEnds(link.id, .wrongPeer, toDialer: true), at: arrival(on: link, toDialer: true))
       forgetSide(link, toDialer: false)
@@ -154,14 +158,15 @@ extension World {
   }
 
   /// Decrypts bytes of a stream, and handles the frames in them.
-  private func open(_ bytes: RawSpan, on link: StreamLink, toDialer: Bool, by node: VirtualNode) {
+  private func open(_ bytes: RawSpan, on link: SimulatedConnection, toDialer: Bool, by node: SimulatedNode) {
     if link[toDialer: toDialer].secure == nil, !toDialer,
       let keyring = sealing.keyring(sealingWith: node.keyGeneration),
       sealing.isReal
     {
-      link.acceptor.secure = ConnectionCipher(
+      link.acceptor.secure = SimulatedConnectionCipher(
         SecureStream(
-          responder: node.id, keyring: keyring, clusterID: WorldEncryption.clusterID, ephemeral: sealing.drawSecret()))
+          responder: node.id, keyring: keyring, clusterID: SimulationEncryptionKeys.clusterID,
+          ephemeral: sealing.drawSecret()))
     }
     guard let end = link[toDialer: toDialer].secure else { return }
     var output: [UInt8] = []
@@ -182,10 +187,11 @@ extension World {
     }
   }
 
-  private func checkPeer(_ peer: NodeID, on link: StreamLink, toDialer: Bool, at node: VirtualNode) {
+  private func checkPeer(_ peer: NodeID, on link: SimulatedConnection, toDialer: Bool, at node: SimulatedNode) {
     guard checks == .all, peer != nodes[Int(link[toDialer: !toDialer].process)].id else { return }
     safety.report(
-      Finding(invariant: .tamperingChangesNothing, sentence: "a stream names another peer than is there"), at: node,
+      InvariantViolation(invariant: .tamperingChangesNothing, sentence: "a stream names another peer than is there"),
+      at: node,
       about: nil, now: clock)
   }
 }

@@ -18,11 +18,11 @@ extension World {
     }
   }
 
-  private func runs(at seed: SeedAddress, besides node: VirtualNode) -> Bool {
-    let found: VirtualNode?
+  private func runs(at seed: SeedAddress, besides node: SimulatedNode) -> Bool {
+    let found: SimulatedNode?
     switch seed {
     case .endpoint(let endpoint):
-      found = Machine.index(of: endpoint, count: machines.count).flatMap { process(on: $0) }
+      found = SimulatedMachine.index(of: endpoint, count: machines.count).flatMap { process(on: $0) }
     case .host(let name, _): found = self.node(named: name)
     }
     guard let found, found !== node else { return false }

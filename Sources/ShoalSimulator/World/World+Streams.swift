@@ -13,7 +13,7 @@ import ShoalSecurity
 ///   streamOpened ── confirm ─────────────────────────────────────▶  streamOpened
 /// ```
 extension World {
-  func carryOut(_ action: Outbox.StreamAction, of node: VirtualNode) {
+  func carryOut(_ action: NodeIOOutbox.StreamAction, of node: SimulatedNode) {
     switch action {
     case .dial(let stream, let endpoint, let expected): dial(stream, endpoint, expected: expected, by: node)
     case .write(let stream, let range):
@@ -34,27 +34,28 @@ extension World {
     guard !isHeldBack(.resolved(process: process, raw: raw, machine: machine), for: node) else { return }
     let endpoints = machine >= 0 ? [machines[Int(machine)].endpoint] : nil
     call(node) { engine, now, outbox in
-      engine.resolved(ResolveID(raw), endpoints: endpoints, now: now, into: &outbox)
+      engine.resolved(DNSLookupID(raw), endpoints: endpoints, now: now, into: &outbox)
     }
   }
 
   // MARK: Opening connections
 
-  private func dial(_ stream: StreamID, _ endpoint: Endpoint, expected: NodeID, by node: VirtualNode) {
-    let machine = Machine.index(of: endpoint, count: machines.count) ?? -1
+  private func dial(_ stream: StreamID, _ endpoint: Endpoint, expected: NodeID, by node: SimulatedNode) {
+    let machine = SimulatedMachine.index(of: endpoint, count: machines.count) ?? -1
     let link = links.add { id in
-      StreamLink(
-        id: id, dialer: LinkSide(process: node.index, stream: stream, isOpen: true), dialerMachine: node.machine,
+      SimulatedConnection(
+        id: id, dialer: SimulatedConnectionSide(process: node.index, stream: stream, isOpen: true),
+        dialerMachine: node.machine,
         machine: machine, expected: expected, at: clock)
     }
     node.links[stream] = link.id
     dialCount += 1
     account(.stream, from: node, to: machine) { $0.addHandshake() }
-    queue.add(.patienceEnds(link.id, toDialer: true), at: clock + Network.dialDeadline)
+    queue.add(.patienceEnds(link.id, toDialer: true), at: clock + SimulatedNetwork.dialDeadline)
     if machine >= 0 { dialAttempt(link.id) }
   }
 
-  func dialAttempt(_ id: LinkID) {
+  func dialAttempt(_ id: SimulatedConnectionID) {
     guard let link = links[id], link.dialer.isOpen else { return }
     let isBlocked = nodes[Int(link.dialer.process)].isBlocked
     guard !isBlocked, !network.isCut(link.dialerMachine, link.machine, at: clock),
@@ -67,15 +68,15 @@ extension World {
   }
 
   /// Schedules the next SYN after one without an answer. The kernel sends it after 1, 2, 4 … seconds.
-  private func retryDial(_ link: StreamLink) {
+  private func retryDial(_ link: SimulatedConnection) {
     faults.connectsRetried += 1
     link.attempts += 1
-    let wait = Network.connectRetry << min(link.attempts - 1, 5)
-    guard clock.since(link.dialedAt) + wait < Network.dialDeadline else { return }
+    let wait = SimulatedNetwork.connectRetry << min(link.attempts - 1, 5)
+    guard clock.since(link.dialedAt) + wait < SimulatedNetwork.dialDeadline else { return }
     queue.add(.dialAttempt(link.id), at: clock + wait)
   }
 
-  func dialArrives(_ id: LinkID) {
+  func dialArrives(_ id: SimulatedConnectionID) {
     guard let link = links[id], link.dialer.isOpen, link.acceptor.process < 0 else { return }
     let node = process(on: link.machine)
     let isSilent =
@@ -91,13 +92,13 @@ extension World {
       return
     }
     let stream = node.drawInboundStream()
-    link.acceptor = LinkSide(process: node.index, stream: stream, isOpen: true)
+    link.acceptor = SimulatedConnectionSide(process: node.index, stream: stream, isOpen: true)
     node.links[stream] = id
-    queue.add(.patienceEnds(id, toDialer: false), at: clock + Network.dialDeadline)
+    queue.add(.patienceEnds(id, toDialer: false), at: clock + SimulatedNetwork.dialDeadline)
     queue.add(.dialConnected(id), at: arrival(on: link, toDialer: true))
   }
 
-  func dialConnected(_ id: LinkID) {
+  func dialConnected(_ id: SimulatedConnectionID) {
     guard let link = links[id], link.dialer.isOpen else { return }
     let node = nodes[Int(link.dialer.process)]
     guard !isHeldBack(.dialConnected(id), for: node) else { return }
@@ -110,7 +111,7 @@ extension World {
   }
 
   /// Ends a connection that has not become ready in time.
-  func patienceEnds(_ id: LinkID, toDialer: Bool) {
+  func patienceEnds(_ id: SimulatedConnectionID, toDialer: Bool) {
     guard let link = links[id], link[toDialer: toDialer].isOpen, !link[toDialer: toDialer].isReady else { return }
     let node = nodes[Int(link[toDialer: toDialer].process)]
     if node.state == .paused {
@@ -123,7 +124,7 @@ extension World {
 
   // MARK: Ending connections
 
-  func close(_ stream: StreamID, by node: VirtualNode) {
+  func close(_ stream: StreamID, by node: SimulatedNode) {
     guard let id = node.links[stream], let link = links[id] else { return }
     let isDialer = link.dialer.process == node.index && link.dialer.stream == stream
     sendSegment(.end, [], on: link, toDialer: !isDialer)
@@ -131,7 +132,7 @@ extension World {
   }
 
   /// Delivers a refusal or a reset, which do not wait for the bytes before them.
-  func linkEnds(_ id: LinkID, _ end: LinkEnd, toDialer: Bool) {
+  func linkEnds(_ id: SimulatedConnectionID, _ end: SimulatedCloseReason, toDialer: Bool) {
     guard let link = links[id], link[toDialer: toDialer].isOpen else { return }
     let node = nodes[Int(link[toDialer: toDialer].process)]
     guard !isHeldBack(.linkEnds(id, end, toDialer: toDialer), for: node) else { return }
@@ -139,7 +140,7 @@ extension World {
   }
 
   /// Ends one side of a connection, and tells its engine.
-  func endSide(_ link: StreamLink, _ end: LinkEnd, toDialer: Bool) {
+  func endSide(_ link: SimulatedConnection, _ end: SimulatedCloseReason, toDialer: Bool) {
     let side = link[toDialer: toDialer]
     guard side.isOpen else { return }
     let node = nodes[Int(side.process)]
@@ -153,7 +154,7 @@ extension World {
   }
 
   /// Releases one side of a connection, without telling its engine.
-  func forgetSide(_ link: StreamLink, toDialer: Bool) {
+  func forgetSide(_ link: SimulatedConnection, toDialer: Bool) {
     let side = link[toDialer: toDialer]
     guard side.isOpen else { return }
     nodes[Int(side.process)].links[side.stream] = nil
@@ -166,7 +167,7 @@ extension World {
 
   /// Breaks the connections of a process that has ended. Its kernel resets them, but a machine without power says
   /// nothing.
-  func breakLinks(of node: VirtualNode, isSilent: Bool) {
+  func breakLinks(of node: SimulatedNode, isSilent: Bool) {
     for link in links.links(of: node.index) {
       let isDialer = link.dialer.process == node.index
       guard link[toDialer: isDialer].isOpen else { continue }
@@ -176,14 +177,14 @@ extension World {
   }
 
   /// Tells one side of a connection that the other end is gone, unless the link is cut.
-  func reset(_ link: StreamLink, toDialer: Bool) {
+  func reset(_ link: SimulatedConnection, toDialer: Bool) {
     let way = link.machines(toDialer: toDialer)
     guard link[toDialer: toDialer].isOpen, !network.isCut(way.sender, way.receiver, at: clock) else { return }
     queue.add(.linkEnds(link.id, .reset, toDialer: toDialer), at: arrival(on: link, toDialer: toDialer))
   }
 
   /// When a segment that is sent now, and not lost, arrives at one side of a connection.
-  func arrival(on link: StreamLink, toDialer: Bool) -> Instant {
+  func arrival(on link: SimulatedConnection, toDialer: Bool) -> Instant {
     let way = link.machines(toDialer: toDialer)
     return clock + network.plainTrip(from: way.sender, to: way.receiver)
   }
@@ -192,7 +193,7 @@ extension World {
 
   /// Whether a process cannot take an event now. A process that is paused or does not read gets it later; an ended
   /// process never does.
-  func isHeldBack(_ event: SimulatedEvent, for node: VirtualNode) -> Bool {
+  func isHeldBack(_ event: SimulatedEvent, for node: SimulatedNode) -> Bool {
     switch node.state {
     case .running:
       guard node.holdsInput else { return false }

@@ -99,7 +99,7 @@ extension World {
   public var traffic: Traffic { nodes.reduce(Traffic()) { $0 + $1.traffic } }
 
   /// The latest process that was started under a name.
-  package func node(named name: String) -> VirtualNode? {
+  package func node(named name: String) -> SimulatedNode? {
     guard let machine = machineByName[name], machines[Int(machine)].process >= 0 else { return nil }
     return nodes[Int(machines[Int(machine)].process)]
   }
@@ -110,7 +110,7 @@ extension World {
     let names = Set([violation.observer, violation.subject ?? violation.observer])
     let concerned = nodes.filter { names.contains($0.name) }
     let entries = log.last(limit) { entry in
-      Clock.elapsed(at: entry.instant) <= violation.time
+      SimulationClock.elapsed(at: entry.instant) <= violation.time
         && concerned.contains { $0.index == entry.observer }
         && (violation.subject == nil || concerned.contains { $0.id == entry.subject })
     }
@@ -120,7 +120,7 @@ extension World {
       }
       let observer = nodes[Int(entry.observer)]
       return
-        "\(Clock.text(Clock.elapsed(at: entry.instant))) \(observer.name)/\(observer.id.short): \(entry.kind)\(subject ?? "")"
+        "\(SimulationClock.text(SimulationClock.elapsed(at: entry.instant))) \(observer.name)/\(observer.id.short): \(entry.kind)\(subject ?? "")"
     }
   }
 }
@@ -168,7 +168,7 @@ extension World {
   }
 
   private func pairs(
-    where isWanted: (Member, VirtualNode) -> Bool
+    where isWanted: (Member, SimulatedNode) -> Bool
   ) -> [(observer: String, subject: String)] {
     var found: [(observer: String, subject: String)] = []
     for node in nodes where node.isAdmitted {

@@ -23,32 +23,32 @@ public final class World {
   public let seed: UInt64
   let checks: Checks
 
-  var clock = Clock.origin
-  var queue = EventQueue()
-  var network: Network
-  var pool = PacketPool()
-  var links = StreamLinkTable()
-  var outbox = Outbox()
+  var clock = SimulationClock.origin
+  var queue = SimulationEventQueue()
+  var network: SimulatedNetwork
+  var pool = SimulatedPacketPool()
+  var links = SimulatedConnectionTable()
+  var outbox = NodeIOOutbox()
   var messageChecker = MessageChecker()
   var broadcastChecker = BroadcastChecker()
-  var orderChecker = OrderChecker()
-  var orderCalm = OrderStability()
+  var orderChecker = TotalOrderChecker()
+  var orderCalm = TotalOrderGapTolerance()
   /// The messages that nodes send each other all the time; nil for none.
-  var messageTraffic: MessageTraffic?
+  var messageTraffic: SimulatedMessageWorkload?
   package var configuration: CoreConfiguration
   private var identities: PRNG
-  var sealing: WorldEncryption
-  var forger: Forger
+  var sealing: SimulationEncryptionKeys
+  var forger: SimulatedPacketForger
   /// Buffer in which a datagram is sealed before it is sent.
   var scratch: [UInt8] = []
   /// Buffer in which a datagram of a later version is written before it is sealed.
   var laterBytes: [UInt8] = []
   /// Member records that all nodes share, to save memory.
-  private let interner = RecordInterner()
+  private let interner = MemberRecordInterner()
 
-  var machines: [Machine] = []
+  var machines: [SimulatedMachine] = []
   /// Every process that ever ran, in the order of their start.
-  package internal(set) var nodes: [VirtualNode] = []
+  package internal(set) var nodes: [SimulatedNode] = []
   // Index in `machines` of the latest machine of each name. Never iterated, since the order of dictionaries differs
   // between runs.
   var machineByName: [String: Int32] = [:]
@@ -60,9 +60,9 @@ public final class World {
   var evicted: Set<String> = []
   var nodeByID: [NodeID: Int32] = [:]
 
-  var trace = Trace()
-  package var log = EventLog()
-  var safety = SafetyChecks()
+  var trace = DeterminismTraceHash()
+  package var log = SimulationEventLog()
+  var safety = SimulationInvariantChecks()
   var tally = DistinctViewCounter()
   var seals = EncryptionChecker()
   var departures: [Departure] = []
@@ -77,9 +77,9 @@ public final class World {
   /// How many connections all processes have begun to open.
   package internal(set) var dialCount = 0
   /// The measurement; nil until `beginMeasuring`.
-  package var measurement: Measurement?
+  package var measurement: SimulationMeasurements?
   /// The details for pictures; nil until `beginRecording`.
-  package internal(set) var recording: Recording?
+  package internal(set) var recording: SimulationRecording?
   /// Called now and then while time passes, to show progress. It must not change the world.
   package var onProgress: ((World) -> Void)?
 
@@ -91,8 +91,8 @@ public final class World {
   /// Scheduled faults below this number do not begin any more, since `healEverything` was called later.
   var ordersOver: Int32 = 0
   var active: [ActiveFault] = []
-  var forgeries: [ActiveForgery] = []
-  var rotations: [ActiveRotation] = []
+  var forgeries: [ActivePacketForgeryFault] = []
+  var rotations: [SimulatedKeyRotation] = []
   private var nextFault = 0
   var lastDisturbance: Instant?
   /// When a fault last began or ended that can make healthy members look dead, such as a split. Evenly spread loss does
@@ -129,10 +129,10 @@ public final class World {
   /// bytes answer a request; nil gives no answer. The closure may call any method of the world, except those that let
   /// time pass.
   public var onMessage: ((World, NodeMessage) -> [UInt8]?)?
-  var unhandled: [ArrivedMessage] = []
+  var unhandled: [SimulatedArrivedMessage] = []
   /// Requests that wait for their answers, by asker and number. Never iterated, since the order of dictionaries differs
   /// between runs.
-  var awaited: [AwaitedAnswer.Key: AwaitedAnswer] = [:]
+  var awaited: [SimulatedPendingRequest.Key: SimulatedPendingRequest] = [:]
   private var actions: [(World) -> Void] = []
 
   /// Rises with each event and each change of a view at any node. `run(until:)` then checks its condition again.
@@ -176,17 +176,17 @@ public final class World {
     self.seed = seed
     self.configuration = configuration
     self.checks = checks
-    network = Network(conditions, seed: StableHash.combine(seed, 1))
+    network = SimulatedNetwork(conditions, seed: StableHash.combine(seed, 1))
     identities = PRNG(seed: StableHash.combine(seed, 2))
-    self.sealing = WorldEncryption(sealing, seed: StableHash.combine(seed, 3))
-    forger = Forger(seed: StableHash.combine(seed, 4))
+    self.sealing = SimulationEncryptionKeys(sealing, seed: StableHash.combine(seed, 3))
+    forger = SimulatedPacketForger(seed: StableHash.combine(seed, 4))
     if checks == .all { queue.add(.checkpoint, at: clock + Self.checkpointInterval) }
   }
 
   // MARK: Getters
 
   /// Virtual time since the simulated world began.
-  public var now: Duration { Clock.elapsed(at: clock) }
+  public var now: Duration { SimulationClock.elapsed(at: clock) }
   /// A hash over every byte that was delivered and every event that was published, with time and receiver.
   public var traceHash: UInt64 { trace.hash }
   /// The violations that checkers have found so far, earliest first; at most 64 are kept.
@@ -270,15 +270,15 @@ public final class World {
   // MARK: Processes
 
   /// Starts a process on a machine. The process does nothing before it is told to join.
-  func launch(on machine: Int32) -> VirtualNode {
+  func launch(on machine: Int32) -> SimulatedNode {
     let place = machines[Int(machine)]
-    let identity = LocalIdentity(
+    let identity = LocalMemberInfo(
       id: NodeID(drawnFrom: &identities), name: place.name, endpoint: place.endpoint, salt: identities.next(),
       tags: network.tags(of: machine), metadata: place.metadata, versions: place.build.versions)
     var configuration = configuration
     if place.build == .plain { configuration.features = [] }
     if notEligible.contains(place.name) { configuration.coordination.isEligible = false }
-    let node = VirtualNode(
+    let node = SimulatedNode(
       index: Int32(nodes.count), machine: machine, identity: identity, configuration: configuration,
       seed: identities.next(), interner: interner, memory: remembered(on: machine),
       components: restoredComponents(on: place),
@@ -291,7 +291,7 @@ public final class World {
     recording?.started(node, at: clock)
     orderCalm.disturb(at: clock)
     node.core.perform(
-      .subscribe(MessageTraffic.subscribed, gained: []), now: node.now(at: clock), into: &outbox)
+      .subscribe(SimulatedMessageWorkload.subscribed, gained: []), now: node.now(at: clock), into: &outbox)
     machines[Int(machine)].process = node.index
     machines[Int(machine)].isPowered = true
     if checks == .all {
@@ -300,7 +300,7 @@ public final class World {
     return node
   }
 
-  private func restoredComponents(on machine: Machine) -> [any Component] {
+  private func restoredComponents(on machine: SimulatedMachine) -> [any Component] {
     components.map { component in
       let (name, needsStateFile) = (type(of: component).name, type(of: component).needsStateFile)
       precondition(keepsState || !needsStateFile, "the component \(name) needs a disk; set keepsState")
@@ -313,9 +313,9 @@ public final class World {
   }
 
   /// The coordination state that a new process finds in its state file; nil when nothing is kept.
-  private func remembered(on machine: Int32) -> CoordinationMemory? {
+  private func remembered(on machine: Int32) -> DurableVoteState? {
     guard keepsState else { return nil }
-    if machines[Int(machine)].memory == nil { machines[Int(machine)].memory = CoordinationMemory() }
+    if machines[Int(machine)].memory == nil { machines[Int(machine)].memory = DurableVoteState() }
     return machines[Int(machine)].memory
   }
 

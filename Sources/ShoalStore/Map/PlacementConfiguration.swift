@@ -73,21 +73,21 @@ public struct PlacementConfiguration: Sendable, Hashable {
 
   private var homeProblem: String? {
     for region in ([home].compactMap(\.self) + storeHomes.values).map(\.region).sorted()
-    where !(1...RecordLimits.tagBytes).contains(region.utf8.count) || !WireText.isValid(region) {
+    where !(1...MemberRecordSizeLimits.tagBytes).contains(region.utf8.count) || !WireTextValidator.isValid(region) {
       return "a home in placement is \(region.debugDescription), but must be a value of the tag region"
     }
     for store in storeHomes.keys.sorted()
     where !(1...128).contains(store.utf8.count) || store == "*" || store.utf8.contains(UInt8(ascii: "/"))
-      || !WireText.isValid(store)
+      || !WireTextValidator.isValid(store)
     {
       return
         "placement.storeHomes names \(store.debugDescription), but a store's name has 1 to 128 bytes without \"/\"; for all stores, set placement.home"
     }
     guard storeHomes.isEmpty || hasStores else { return "placement.storeHomes needs placement.storeMemoryLimit" }
-    let total = StoreHomes(self).groups.last?.partitions.upperBound ?? partitions
-    guard storeHomes.count > StoreHomes.limit || total > PlacementMap.partitionLimit else { return nil }
+    let total = StoreHomeRegions(self).groups.last?.partitions.upperBound ?? partitions
+    guard storeHomes.count > StoreHomeRegions.limit || total > PlacementMap.partitionLimit else { return nil }
     return "placement.storeHomes names \(storeHomes.count) stores and makes \(total) partitions in all, but at most "
-      + "\(StoreHomes.limit) and \(PlacementMap.partitionLimit) are possible; lower placement.partitions"
+      + "\(StoreHomeRegions.limit) and \(PlacementMap.partitionLimit) are possible; lower placement.partitions"
   }
 }
 

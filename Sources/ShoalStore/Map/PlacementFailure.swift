@@ -3,11 +3,11 @@ package import ShoalCore
 /// A problem with placement or stores that the application should know about.
 package enum PlacementFailure: Sendable, Hashable {
   /// A member has said that it cannot copy a partition.
-  case failed(MoveKey)
+  case failed(PartitionMoveID)
   /// Entries that this member had kept on disk are damaged.
   case damagedRecords
   /// A member has neither copied a partition in time nor reported progress.
-  case silent(MoveKey)
+  case silent(PartitionMoveID)
   /// This member's disk has older entries than another member's disk. This member takes over the later ones.
   case olderDisk(than: NodeID)
   /// This member had entries that may have been acknowledged, and that the owner of their partition does not have.

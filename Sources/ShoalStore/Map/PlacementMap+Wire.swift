@@ -11,7 +11,7 @@ package import ShoalCore
 /// | version up to which losses are acknowledged | |
 /// | for each member, the identity of its disk | 0 for none |
 /// | for each partition, flags and what they announce | 1: eligible members; 2: majority set and lag; 4: latest loss |
-/// | 2, and the `StoreHomes` | only if stores have homes of their own |
+/// | 2, and the `StoreHomeRegions` | only if stores have homes of their own |
 /// | 3, and `firstEpoch` | unless it is 0; releases before 0.5 skip it |
 ///
 /// Partitions refer to a member by its position in the list of members plus 1; 0 means no member. A move has a target,
@@ -111,7 +111,7 @@ extension PlacementMap {
     for _ in 0..<(try count(&reader, limit: Self.memberLimit)) {
       let id = try reader.readNodeID()
       members.append(id)
-      let name = try reader.readString(limit: RecordLimits.nameBytes)
+      let name = try reader.readString(limit: MemberRecordSizeLimits.nameBytes)
       if !name.isEmpty { names[id] = name }
     }
     func optional(_ reader: inout ByteReader) throws(WireError) -> NodeID? {
@@ -155,14 +155,15 @@ extension PlacementMap {
         if flags & 1 != 0 { partitions[number].eligible = try list(&reader) }
         if flags & 2 != 0 {
           let members = try list(&reader)
-          partitions[number].majority = MajoritySet(members: members, lag: try count(&reader, limit: Self.listLimit))
+          partitions[number].majority = WriteQuorumReplicaSet(
+            members: members, lag: try count(&reader, limit: Self.listLimit))
         }
         if flags & 4 != 0 { partitions[number].lostAt = try Version(from: &reader) }
       }
       section = try next(&reader)
     }
     if section == 2 {
-      homes = try StoreHomes(from: &reader, total: number)
+      homes = try StoreHomeRegions(from: &reader, total: number)
       section = try next(&reader)
     }
     if section == 3 { firstEpoch = try reader.readVarint() }

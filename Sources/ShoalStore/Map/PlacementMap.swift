@@ -45,10 +45,10 @@ public struct PlacementMap: Sendable, Hashable {
     /// Members that had a replica, and are absent or returning. Each stays in this list until its replica is complete
     /// again, or `returnTime` is over.
     public package(set) var away: [NodeID]
-    /// Members that are not in `holders`, but have every acknowledged write; see `ReplicaRules`.
+    /// Members that are not in `holders`, but have every acknowledged write; see `InSyncReplicaTracker`.
     package var eligible: [NodeID] = []
     /// The replicas among which writes may be acknowledged by majority; nil when every write is on all holders.
-    package var majority: MajoritySet?
+    package var majority: WriteQuorumReplicaSet?
     /// Version of the last map before the partition restarted without some of its entries; nil if it never has.
     package var lostAt: Version?
 
@@ -106,7 +106,7 @@ public struct PlacementMap: Sendable, Hashable {
   /// The epoch in which the stores started empty, as in a new cluster; 0 if that is not known, or was a loss.
   var firstEpoch: UInt64 = 0
   /// The stores that have partitions of their own, at the end of `partitions`.
-  package var homes = StoreHomes()
+  package var homes = StoreHomeRegions()
 
   /// The number of partitions among which keys are divided: all of them, except for those of stores with a home of their
   /// own.
@@ -114,7 +114,7 @@ public struct PlacementMap: Sendable, Hashable {
 
   /// Creates the map with which a cluster begins.
   package init(_ configuration: PlacementConfiguration) {
-    let homes = StoreHomes(configuration)
+    let homes = StoreHomeRegions(configuration)
     self.init(count: homes.groups.last?.partitions.upperBound ?? configuration.partitions)
     self.homes = homes
   }

@@ -24,7 +24,7 @@ public enum StoreHome: Sendable, Hashable {
 
 /// The stores that have a home of their own. Each home has its own partitions, which follow those that all other stores
 /// share.
-package struct StoreHomes: Sendable, Hashable {
+package struct StoreHomeRegions: Sendable, Hashable {
   package struct Group: Sendable, Hashable {
     package let home: StoreHome
     /// Names of stores. A name that ends in `*` stands for all names that begin like it.
@@ -75,7 +75,7 @@ package struct StoreHomes: Sendable, Hashable {
   }
 
   /// Whether both give the same stores the same homes, whatever the numbers of their partitions.
-  package func hasRules(of other: StoreHomes) -> Bool {
+  package func hasRules(of other: StoreHomeRegions) -> Bool {
     groups.elementsEqual(other.groups) { $0.home == $1.home && $0.stores == $1.stores }
   }
 
@@ -104,7 +104,7 @@ package struct StoreHomes: Sendable, Hashable {
     var read: [(home: StoreHome, stores: [String], count: Int)] = []
     for _ in 0..<(try count(&reader, limit: Self.limit)) {
       let isBound = try reader.readUInt8() == 1
-      let region = try reader.readString(limit: RecordLimits.tagBytes)
+      let region = try reader.readString(limit: MemberRecordSizeLimits.tagBytes)
       let partitions = try count(&reader, limit: total)
       var stores: [String] = []
       for _ in 0..<(try count(&reader, limit: Self.limit)) { stores.append(try reader.readString(limit: 128)) }

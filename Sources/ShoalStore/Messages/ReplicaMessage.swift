@@ -2,7 +2,7 @@ import ShoalCore
 
 /// What a member tells the coordinator about its replicas, and what it asks for on behalf of an operator.
 ///
-/// Each message begins as a `MoveMessage` about the move 0. No move has this identifier, so a coordinator of Shoal 0.3
+/// Each message begins as a `PartitionMoveMessage` about the move 0. No move has this identifier, so a coordinator of Shoal 0.3
 /// ignores the message. A byte for the kind and the fields follow.
 enum ReplicaMessage {
   case report(ReplicaReport)
@@ -12,7 +12,7 @@ enum ReplicaMessage {
   case giveUp
 
   private enum Kind: UInt8 { case report, acknowledge, giveUp }
-  private static let prefix = MoveMessage(partition: 0, move: 0, outcome: .progress).bytes
+  private static let prefix = PartitionMoveMessage(partition: 0, move: 0, outcome: .progress).bytes
 
   var bytes: [UInt8] {
     var bytes = Self.prefix
@@ -43,7 +43,7 @@ enum ReplicaMessage {
 
 /// A member's report on its disk, and on the partitions that it owns. It is sent each second, and when it changes.
 struct ReplicaReport: Hashable {
-  /// What an owner has to say about a partition whose `MajoritySet` does not match its holders.
+  /// What an owner has to say about a partition whose `WriteQuorumReplicaSet` does not match its holders.
   enum State: UInt8 {
     /// All holders have every acknowledged write.
     case inSync

@@ -99,13 +99,13 @@ extension StoreCall {
       operation = .set(value, life: life, traits: traits, condition: try Self.readCondition(&reader))
     case .update:
       let name = try readKey(&reader).text
-      operation = .update(StoreUpdate(name: name, argument: try readBlock(&reader)))
+      operation = .update(StoreReadModifyWrite(name: name, argument: try readBlock(&reader)))
     case .list:
       let flags = try reader.readUInt8()
-      operation = .list(after: flags & 1 == 0 ? nil : try StorePosition(from: &reader), waits: flags & 2 != 0)
-    case .compare: operation = .compare(try OwnerHistory(from: &reader))
+      operation = .list(after: flags & 1 == 0 ? nil : try StoreChangeCursor(from: &reader), waits: flags & 2 != 0)
+    case .compare: operation = .compare(try PartitionOwnerHistory(from: &reader))
     case .merge:
-      let entry = try Entry(from: &reader)
+      let entry = try StoredKeyValueEntry(from: &reader)
       operation = .merge(entry, after: try reader.readVarint())
     }
     sending = reader.remaining > 0 ? try reader.readVarint() : 0

@@ -9,20 +9,20 @@ package protocol StoreObserver: AnyObject, Sendable {
   /// Reports the size of this member's entries in bytes.
   func noteUsage(_ bytes: Int)
   /// Asks the application to change an entry that this member owns. `PlacementComponent.updated` takes the result.
-  func update(_ work: UpdateWork)
+  func update(_ work: EntryUpdateBatch)
   /// Notifies the application of an entry that is due. Called again each second until the entry has changed.
-  func wake(for key: EntryKey, _ entry: Entry, at member: NodeID)
+  func wake(for key: EntryKey, _ entry: StoredKeyValueEntry, at member: NodeID)
   /// The name of the application's update that resolves a conflict between two sides of a split; nil when the later
   /// change wins.
   func conflictRule(for key: EntryKey) -> String?
   /// Reports that this member's changes from its side of a split were merged into the owners' entries.
-  func merged(_ report: MergeReport)
+  func merged(_ report: SplitBrainMergeReport)
 }
 
 extension StoreObserver {
   package func noteUsage(_ bytes: Int) {}
-  package func update(_ work: UpdateWork) {}
-  package func wake(for key: EntryKey, _ entry: Entry, at member: NodeID) {}
+  package func update(_ work: EntryUpdateBatch) {}
+  package func wake(for key: EntryKey, _ entry: StoredKeyValueEntry, at member: NodeID) {}
   package func conflictRule(for key: EntryKey) -> String? { nil }
-  package func merged(_ report: MergeReport) {}
+  package func merged(_ report: SplitBrainMergeReport) {}
 }

@@ -1,7 +1,7 @@
 package import ShoalCore
 
 /// Updates of one entry that the application is to carry out, in this order.
-package struct UpdateWork: Sendable {
+package struct EntryUpdateBatch: Sendable {
   /// Identifies these updates when their result is returned.
   package let ticket: UInt64
   /// The member that owns the entry.
@@ -11,11 +11,11 @@ package struct UpdateWork: Sendable {
   /// The entry's present value; nil when there is no entry.
   package let value: [UInt8]?
   package let timeLeft: Duration?
-  package let updates: [StoreUpdate]
+  package let updates: [StoreReadModifyWrite]
 }
 
 /// The result of the application's updates of an entry.
-package struct UpdateResult: Sendable {
+package struct EntryUpdateResult: Sendable {
   /// The new value; nil removes the entry.
   package let value: [UInt8]?
   package let life: Duration?
@@ -33,7 +33,7 @@ package struct UpdateResult: Sendable {
 }
 
 /// A change from another side of a split, as the application's conflict rule gets it.
-package struct MergedChange {
+package struct SplitBrainChange {
   package let value: [UInt8]?
   /// Whether this change from the other side of a split is later than this side's own change of the entry.
   package let isLater: Bool
@@ -63,7 +63,7 @@ package struct MergedChange {
 }
 
 /// The result of merging this member's changes after a split.
-package struct MergeReport: Sendable {
+package struct SplitBrainMergeReport: Sendable {
   package var entries = 0
   /// Number of entries that both sides of the split had changed.
   package var conflicts = 0

@@ -14,7 +14,7 @@ struct FollowerProgress {
   private var isReset = false
   /// An entry from the follower's disk. The owner tells the follower how long this entry still lives, and the follower
   /// corrects the expiry times of all entries by that.
-  private var sample: TTLSample?
+  private var sample: TTLClockSkewSample?
   /// Whether all entries that the follower lacked when its session began were sent to it.
   private(set) var isWhole = false
   /// Whether the follower was ever sent all entries. From then on, changes wait for it, since the partition map may
@@ -64,7 +64,7 @@ struct FollowerProgress {
   /// Whether a message is under way that will renew the follower's lease, during which it accepts no other owner.
   func isRenewing(at now: Duration) -> Bool { sent.last.map { $0.at + Self.lease > now } ?? false }
 
-  mutating func begin(session: UInt64, missing: [EntryKey], isReset: Bool, sample: TTLSample?) {
+  mutating func begin(session: UInt64, missing: [EntryKey], isReset: Bool, sample: TTLClockSkewSample?) {
     self.session = session
     self.sample = sample
     self.missing = missing[...]
@@ -91,9 +91,9 @@ struct FollowerProgress {
 
   /// Makes the next message with entries that the follower lacks; nil while the message before is unconfirmed, and when
   /// all were sent.
-  mutating func nextPart(of partition: Int, _ replica: Replica, at now: Duration) -> Patch? {
+  mutating func nextPart(of partition: Int, _ replica: PartitionReplica, at now: Duration) -> ReplicationBatch? {
     guard session != nil, !isWhole, lastPart == nil else { return nil }
-    var entries: [(key: EntryKey, entry: Entry?)] = []
+    var entries: [(key: EntryKey, entry: StoredKeyValueEntry?)] = []
     var size = 0
     while size < Self.partBytes, let key = missing.popFirst() {
       let entry = replica.entries[key]
@@ -117,9 +117,9 @@ struct FollowerProgress {
   /// Makes a patch, a message with changed entries, with the next number; nil before the follower has reported its
   /// changes.
   mutating func patch(
-    of partition: Int, _ replica: Replica, entries: [(key: EntryKey, entry: Entry?)],
-    notes: [RecordedResult], at now: Duration
-  ) -> Patch? {
+    of partition: Int, _ replica: PartitionReplica, entries: [(key: EntryKey, entry: StoredKeyValueEntry?)],
+    notes: [DeduplicatedCallResult], at now: Duration
+  ) -> ReplicationBatch? {
     guard let session else { return nil }
     number += 1
     toldSettled = replica.settled
@@ -127,7 +127,7 @@ struct FollowerProgress {
     // The first patch of a session has the history, so that the follower can tell what it is about to lose.
     let lineage = number == 1 || isWhole && announcedEpoch != replica.lineage.ownerEpoch ? replica.lineage : nil
     if isWhole, let lineage { announcedEpoch = lineage.ownerEpoch }
-    return Patch(
+    return ReplicationBatch(
       partition: partition, session: session, number: number, settled: replica.settled, isReset: isReset,
       isWhole: isWhole, lineage: lineage, entries: entries, notes: notes,
       isForgetful: replica.isForgetful(at: now), forgotten: replica.forgotten,

@@ -55,12 +55,12 @@ struct FollowerState {
   /// Ends the session with the owner.
   mutating func drop() { (session, isWhole) = (0, false) }
 
-  func takes(_ patch: Patch, from sender: NodeID) -> Bool {
+  func takes(_ patch: ReplicationBatch, from sender: NodeID) -> Bool {
     leader?.id == sender && session == patch.session
   }
 
   /// Counts a patch, a message with changed entries from the owner. Returns false when an earlier patch is missing.
-  mutating func count(_ patch: Patch) -> Bool {
+  mutating func count(_ patch: ReplicationBatch) -> Bool {
     guard patch.number == patches + 1 else { return false }
     patches = patch.number
     return true
@@ -68,7 +68,7 @@ struct FollowerState {
 
   /// Notes that changes from the owner were applied. From now on, the owner relies on this member to accept no other
   /// owner for a while.
-  mutating func confirm(_ patch: Patch, from sender: NodeID, at now: Duration) {
+  mutating func confirm(_ patch: ReplicationBatch, from sender: NodeID, at now: Duration) {
     isWhole = patch.isWhole
     promises.removeAll { $0.to == sender || $0.end <= now }
     promises.append((sender, now + Self.promise))
@@ -124,7 +124,7 @@ extension LocalPartition {
     if holder.session == 0 { tellState(in: &context) }
   }
 
-  mutating func apply(_ patch: Patch, from sender: NodeID, in context: inout StoreContext) {
+  mutating func apply(_ patch: ReplicationBatch, from sender: NodeID, in context: inout StoreContext) {
     guard holder.takes(patch, from: sender) else { return }
     guard holder.count(patch) else {
       beginGaps(in: &context)
@@ -153,7 +153,8 @@ extension LocalPartition {
     if patch.isWhole, replica.isNaming {
       removeUnnamed(in: &context)
       replica.become(
-        copyOf: patch.lineage ?? OwnerHistory(), settled: patch.settled, forgotten: patch.forgotten ?? patch.settled)
+        copyOf: patch.lineage ?? PartitionOwnerHistory(), settled: patch.settled,
+        forgotten: patch.forgotten ?? patch.settled)
     }
     if patch.isWhole {
       if let lineage = patch.lineage { replica.follow(lineage) }
@@ -164,7 +165,7 @@ extension LocalPartition {
     }
     if patch.lineage != nil { keepState(in: &context) } else { records.noteState(isOutdated: true) }
     holder.confirm(patch, from: sender, at: context.now)
-    // An owner of Shoal 0.3, which has no disk in the map, ignores the `MajoritySet`. So it has to wait for this copy.
+    // An owner of Shoal 0.3, which has no disk in the map, ignores the `WriteQuorumReplicaSet`. So it has to wait for this copy.
     let isPrepared = replica.reach?.isExact == true && (!context.hasQuorum || context.map.disks[sender] != nil)
     context.send(
       .have(partition: number, session: patch.session, number: patch.number, isPrepared: isPrepared), to: sender)
@@ -173,13 +174,13 @@ extension LocalPartition {
   /// Notes that this copy lacks entries, and how far it went before. After a loss of power the copy that goes furthest
   /// counts, and this one may be stopped before it is whole again.
   private mutating func beginGaps(in context: inout StoreContext) {
-    let wasWhole = records.isUnconfirmed || context.hasQuorum && replica.lineage != OwnerHistory()
+    let wasWhole = records.isUnconfirmed || context.hasQuorum && replica.lineage != PartitionOwnerHistory()
     if wasWhole, !records.hasGaps { replica.beginReach(at: replica.end) }
     noteGaps(in: &context)
   }
 
   /// Replaces an entry by another member's version of it; nil removes it.
-  mutating func take(_ entry: Entry?, for key: EntryKey, in context: inout StoreContext) {
+  mutating func take(_ entry: StoredKeyValueEntry?, for key: EntryKey, in context: inout StoreContext) {
     // A member of Shoal 0.3 may pass on the record of its `DiskIdentity`.
     guard number != 0 || key != "" else { return }
     replica.take(entry, for: key)

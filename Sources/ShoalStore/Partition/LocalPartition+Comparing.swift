@@ -50,13 +50,15 @@ extension LocalPartition {
     return context.map.partitions[number].hasAllWrites { comparison.states[$0] != nil }
   }
 
-  private mutating func fetch(from source: NodeID, after comparison: DiskComparison, in context: inout StoreContext) {
+  private mutating func fetch(
+    from source: NodeID, after comparison: RestartReplicaComparison, in context: inout StoreContext
+  ) {
     // If this process ends before it has all entries, the next process must know that some are missing.
     let place = comparison.place
     if !records.hasGaps { replica.beginReach(at: place.version) }
     noteGaps(in: &context)
     replica.breakReach()
-    let position = StorePosition(ownerEpoch: place.ownerEpoch, version: place.version, start: place.version)
+    let position = StoreChangeCursor(ownerEpoch: place.ownerEpoch, version: place.version, start: place.version)
     context.requests.fetch = .init(
       partition: number, position: comparison.hasGaps ? nil : position, source: source)
   }

@@ -1,14 +1,14 @@
 import ShoalCore
 
 /// A call that lists entries, and waits for the next change of them.
-struct PendingListing {
+struct PendingStoreLongPoll {
   /// How long a call that lists entries waits for a change. After that, the caller gets an empty page.
   static let time = Duration.seconds(20)
 
-  let call: CallID
+  let call: StoreCallID
   /// Prefix of the keys to list.
   let prefix: EntryKey
-  var position: StorePosition?
+  var position: StoreChangeCursor?
   /// When the call is answered although nothing has changed.
   let end: Duration
 }
@@ -17,12 +17,12 @@ struct PendingListing {
 extension LocalPartition {
   mutating func list(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {
     guard case .list(let position, let waits) = call.operation else { return }
-    let id = CallID(caller: caller, number: call.number)
+    let id = StoreCallID(caller: caller, number: call.number)
     owner?.dropList(of: id)
     answer(
-      PendingListing(
+      PendingStoreLongPoll(
         call: id, prefix: call.key, position: position,
-        end: context.now + (waits ? PendingListing.time : .zero)),
+        end: context.now + (waits ? PendingStoreLongPoll.time : .zero)),
       in: &context)
   }
 
@@ -37,7 +37,7 @@ extension LocalPartition {
     if next <= context.now { answerLists(in: &context) } else { context.wake(at: next) }
   }
 
-  private mutating func answer(_ list: PendingListing, in context: inout StoreContext) {
+  private mutating func answer(_ list: PendingStoreLongPoll, in context: inout StoreContext) {
     let page = replica.page(of: list.prefix, after: list.position, at: context.now)
     guard page.items.isEmpty, page.isWhole, !page.isReset, context.now < list.end else {
       return answer(

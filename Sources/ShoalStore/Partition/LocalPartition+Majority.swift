@@ -29,7 +29,7 @@ extension LocalPartition {
     return place.allowsMajority(copies: context.map.copies) ? place.majority?.lag : nil
   }
 
-  /// What this owner has to tell the coordinator, so that the partition's `MajoritySet` follows its holders; nil for
+  /// What this owner has to tell the coordinator, so that the partition's `WriteQuorumReplicaSet` follows its holders; nil for
   /// nothing.
   func majorityState(in context: borrowing StoreContext) -> ReplicaReport.State? {
     guard context.hasQuorum, owner != nil else { return nil }

@@ -4,7 +4,7 @@ import ShoalCore
 extension LocalPartition {
   mutating func serve(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {
     if tell(call, to: caller, in: &context) { return }
-    let verdict = StoreVerdict(sending: call.sending)
+    let verdict = StoreAnswerAttemptScope(sending: call.sending)
     if call.operation == .getNearest, owner.map({ $0.comparison == nil }) ?? holder.isWhole,
       context.map.partitions[number].holders.contains(context.nodeID)
     {
@@ -24,7 +24,7 @@ extension LocalPartition {
     if call.operation.isOfOneEntry, let hot = context.hotKeys.note(call.key, at: context.now) {
       context.observer?.fail(.hotKey(hot.text))
     }
-    let id = CallID(caller: caller, number: call.number)
+    let id = StoreCallID(caller: caller, number: call.number)
     let isForMajority = call.operation.isAnsweredByMajority
     if isForMajority { replica.beginMajorityAnswers() }
     if let note = replica.results[id] {
@@ -70,9 +70,9 @@ extension LocalPartition {
 
   private mutating func set(
     _ call: StoreCall, to value: [UInt8]?, life: Duration?, traits: EntryFlags, _ condition: StoreCondition,
-    for id: CallID, in context: inout StoreContext
+    for id: StoreCallID, in context: inout StoreContext
   ) {
-    let verdict = StoreVerdict(sending: call.sending)
+    let verdict = StoreAnswerAttemptScope(sending: call.sending)
     guard condition.holds(for: living(call.key, at: context.now)) else {
       let after = observed(call.key, in: context)
       return answer(id, .notApplied(.conditionFailed), verdict, after: after, isReading: true, in: &context)
@@ -80,7 +80,7 @@ extension LocalPartition {
     if let refusal = refusal(of: value, for: call.key, in: &context) {
       return answer(id, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
     }
-    let note = RecordedResult(call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context))
+    let note = DeduplicatedCallResult(call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context))
     let isAnsweredAtOnce = traits.contains(.isAnsweredAtOnce)
     let kept = traits.subtracting([.isAnsweredAtOnce, .isAnsweredByMajority])
     change(call.key, to: value, life: life, traits: kept, for: [note], in: &context)
@@ -105,9 +105,10 @@ extension LocalPartition {
   /// Merges a change from another side of a split. If this side has changed the entry as well, the application decides;
   /// without a rule of the application, the later change wins.
   private mutating func merge(
-    _ entry: Entry, changedAfter common: UInt64, for call: StoreCall, by id: CallID, in context: inout StoreContext
+    _ entry: StoredKeyValueEntry, changedAfter common: UInt64, for call: StoreCall, by id: StoreCallID,
+    in context: inout StoreContext
   ) {
-    let verdict = StoreVerdict(sending: call.sending)
+    let verdict = StoreAnswerAttemptScope(sending: call.sending)
     let stored = replica.entries[call.key]
     let isConflict = stored.map { $0.version > common && !$0.traits.contains(.hasExpired) } ?? false
     // The version in which the entry was last changed, here or on a third side.
@@ -115,9 +116,9 @@ extension LocalPartition {
     // Two sides that write at the same time by their clocks give equal versions to different values.
     let isOther = changed != entry.version || stored?.version == changed && stored?.value != entry.value
     if isConflict, isOther, let rule = context.observer?.conflictRule(for: call.key) {
-      let change = MergedChange(
+      let change = SplitBrainChange(
         value: entry.value, isLater: entry.version > changed, life: entry.value == nil ? nil : entry.end)
-      let update = StoreUpdate(name: rule, argument: change.bytes)
+      let update = StoreReadModifyWrite(name: rule, argument: change.bytes)
       return wait(
         .init(call: id, sending: call.sending, answeredBelow: call.answeredBelow, update: update), of: call.key,
         in: &context)
@@ -133,7 +134,7 @@ extension LocalPartition {
     if let refusal, refusal != .tooFewCopies || !context.isOnDisk {
       return answer(id, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
     }
-    let note = RecordedResult(
+    let note = DeduplicatedCallResult(
       call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context), reply: isConflict ? [] : nil)
     replica.noteOrigin(entry.version, of: note.version)
     change(call.key, to: entry.value, life: entry.end, traits: entry.traits, for: [note], in: &context)
@@ -147,11 +148,11 @@ extension LocalPartition {
   // MARK: Changes of entries
 
   mutating func change(
-    _ key: EntryKey, to value: [UInt8]?, life: Duration?, traits: EntryFlags, for notes: [RecordedResult],
+    _ key: EntryKey, to value: [UInt8]?, life: Duration?, traits: EntryFlags, for notes: [DeduplicatedCallResult],
     in context: inout StoreContext
   ) {
     let end = value == nil ? Self.endOfRemoved(at: context.now) : life.map { context.now + $0 }
-    let entry = Entry(value: value, version: nextVersion(in: context), end: end, traits: traits)
+    let entry = StoredKeyValueEntry(value: value, version: nextVersion(in: context), end: end, traits: traits)
     change(key, to: entry, for: notes, in: &context)
   }
 
@@ -162,13 +163,13 @@ extension LocalPartition {
 
   /// Changes an entry here, and sends the change to all other copies.
   mutating func change(
-    _ key: EntryKey, to entry: Entry, for notes: [RecordedResult], in context: inout StoreContext
+    _ key: EntryKey, to entry: StoredKeyValueEntry, for notes: [DeduplicatedCallResult], in context: inout StoreContext
   ) {
     if !context.hasQuorum { replica.keepFormer(key) }
     replica.put(entry, for: key)
     keep(key, in: &context)
     if entry.value != nil, entry.traits.contains(.isEvictable) {
-      context.evictables.append(key, in: number, size: Replica.size(of: entry, key))
+      context.evictables.append(key, in: number, size: PartitionReplica.size(of: entry, key))
     } else {
       context.evictables.remove(key)
     }
@@ -187,11 +188,14 @@ extension LocalPartition {
   func refusal(of value: [UInt8]?, for key: EntryKey, in context: inout StoreContext) -> StoreRefusal? {
     guard owner?.inSyncCount ?? 0 >= context.leastCopies, owner?.isFrozen == false else { return .tooFewCopies }
     let stored = replica.entries[key]
-    let next = Entry(value: value, version: 0)
-    let growth = Replica.size(of: next, key) - (stored.map { Replica.size(of: $0, key) } ?? 0)
+    let next = StoredKeyValueEntry(value: value, version: 0)
+    let growth = PartitionReplica.size(of: next, key) - (stored.map { PartitionReplica.size(of: $0, key) } ?? 0)
     guard growth > 0, value != nil else { return nil }
     let excess = context.byteCount + growth - context.settings.byteLimit
-    return excess <= 0 || context.evict(excess, besides: key) ? nil : .full
+    if excess <= 0 || context.evict(excess, besides: key) { return nil }
+    // Locks and consumers are what empties a full store, so they have room beyond the limit.
+    let isReserved = key.hasPrefix("locks/") || key.hasPrefix("shoal.topics.consumers/")
+    return isReserved && excess <= context.settings.byteLimit / 64 ? nil : .full
   }
 
   // MARK: Answers to callers
@@ -207,14 +211,15 @@ extension LocalPartition {
   ///
   /// - Parameter isForMajority: whether a majority of the copies is enough.
   mutating func answer(
-    _ id: CallID, _ outcome: StoreOutcome, _ verdict: StoreVerdict, after version: UInt64, isReading: Bool,
+    _ id: StoreCallID, _ outcome: StoreOutcome, _ verdict: StoreAnswerAttemptScope, after version: UInt64,
+    isReading: Bool,
     isForMajority: Bool = false, in context: inout StoreContext
   ) {
     let readiness = owner?.readiness(
       after: version, isReading: isReading, settled: replica.settled,
       isPermitted: context.isPermitted, at: context.now)
     guard readiness != .ready else { return context.answer(id.number, of: id.caller, outcome, verdict) }
-    let answer = Owner.WaitingAnswer(
+    let answer = PartitionOwnerState.WaitingAnswer(
       call: id, outcome: outcome, verdict: verdict, after: version, isReading: isReading, begun: context.now)
     owner?.wait(with: answer, forMajority: isForMajority)
     settle(in: &context)
@@ -303,7 +308,7 @@ extension LocalPartition {
   }
 
   private mutating func send(
-    _ entries: [(key: EntryKey, entry: Entry?)], _ notes: [RecordedResult],
+    _ entries: [(key: EntryKey, entry: StoredKeyValueEntry?)], _ notes: [DeduplicatedCallResult],
     to isMeant: (FollowerProgress) -> Bool = { _ in true },
     in context: inout StoreContext
   ) {

@@ -1,13 +1,13 @@
 import ShoalCore
 
 /// The updates of one entry that wait or run at its owner.
-struct UpdateQueue {
+struct EntryUpdateQueue {
   struct Item {
-    let call: CallID
+    let call: StoreCallID
     /// Number of the call's latest attempt that has arrived. The result answers this attempt and all before it.
     var sending: UInt64
     let answeredBelow: UInt64
-    let update: StoreUpdate
+    let update: StoreReadModifyWrite
   }
 
   var ticket: UInt64 = 0
@@ -36,7 +36,7 @@ struct UpdateQueue {
 /// How an owner has the application change entries. Updates that arrive meanwhile are carried out together afterwards,
 /// and make one change.
 extension LocalPartition {
-  mutating func wait(_ item: UpdateQueue.Item, of key: EntryKey, in context: inout StoreContext) {
+  mutating func wait(_ item: EntryUpdateQueue.Item, of key: EntryKey, in context: inout StoreContext) {
     owner?.append(item, for: key)
     if owner?.updates[key]?.running.isEmpty == true { runUpdates(of: key, in: &context) }
   }
@@ -53,14 +53,14 @@ extension LocalPartition {
     owner?.setUpdates(queue.running.isEmpty ? nil : queue, of: key)
     guard !queue.running.isEmpty else { return }
     context.observer?.update(
-      UpdateWork(
+      EntryUpdateBatch(
         ticket: queue.ticket, member: context.nodeID, key: key, value: entry?.value, timeLeft: queue.timeLeft,
         updates: queue.running.map(\.update)))
   }
 
   /// Takes the result of the application's updates. If another member owns the entry by now, the callers ask that
   /// member.
-  mutating func updated(_ key: EntryKey, ticket: UInt64, _ result: UpdateResult, in context: inout StoreContext) {
+  mutating func updated(_ key: EntryKey, ticket: UInt64, _ result: EntryUpdateResult, in context: inout StoreContext) {
     guard let queue = owner?.updates[key], queue.ticket == ticket else { return }
     let entry = living(key, at: context.now)
     defer { runUpdates(of: key, in: &context) }
@@ -73,14 +73,16 @@ extension LocalPartition {
     let isChanged = result.isChanged || result.value != entry?.value || isLifeChanged
     if isChanged, let refusal = refusal(of: result.value, for: key, in: &context) {
       for item in queue.running {
-        let verdict = StoreVerdict(sending: item.sending)
+        let verdict = StoreAnswerAttemptScope(sending: item.sending)
         answer(item.call, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
       }
       return
     }
     let version = nextVersion(in: context)
     let notes = zip(queue.running, result.replies).compactMap { item, reply in
-      reply.map { RecordedResult(call: item.call, answeredBelow: item.answeredBelow, version: version, reply: $0) }
+      reply.map {
+        DeduplicatedCallResult(call: item.call, answeredBelow: item.answeredBelow, version: version, reply: $0)
+      }
     }
     let after = isChanged ? version : observed(key, in: context)
     if isChanged {
@@ -90,7 +92,7 @@ extension LocalPartition {
     }
     for (item, reply) in zip(queue.running, result.replies) {
       let outcome = reply.map { StoreOutcome.replied($0) } ?? .notApplied(.notUnderstood)
-      let verdict = reply != nil && isChanged ? .ofAll : StoreVerdict(sending: item.sending)
+      let verdict = reply != nil && isChanged ? .ofAll : StoreAnswerAttemptScope(sending: item.sending)
       answer(
         item.call, outcome, verdict, after: after, isReading: !isChanged,
         isForMajority: isChanged && item.update.isAnsweredByMajority, in: &context)

@@ -11,15 +11,15 @@ import ShoalCore
 /// caller ── call ─▶ owner ── patch ─▶ copies       map changes ─▶ next owner ── open ─▶ copies ── state ─▶ next owner
 ///        ◀─ answer ──     ◀─ have ──                            ── what they lack ─▶ copies ── have ─▶ serves
 /// ```
-/// `StoreMessage` lists the messages. `Owner` has the owner's view of the other copies, `FollowerState` a copy's view of its
-/// owner, and `Replica` the entries.
+/// `StoreMessage` lists the messages. `PartitionOwnerState` has the owner's view of the other copies, `FollowerState` a copy's view of its
+/// owner, and `PartitionReplica` the entries.
 struct LocalPartition {
   let number: Int
-  var replica = Replica()
+  var replica = PartitionReplica()
   var holder = FollowerState()
   /// This member's state as the owner; nil while it does not own the partition.
-  var owner: Owner?
-  var records = PartitionRecords()
+  var owner: PartitionOwnerState?
+  var records = PartitionDiskState()
   /// Latest time until which this member keeps its copy while the changes in it are merged into the next owner's
   /// entries; nil without a merge.
   var mergingUntil: Duration?
@@ -30,7 +30,7 @@ struct LocalPartition {
 
   init(_ number: Int) { self.number = number }
 
-  // MARK: Methods that `Stores` calls
+  // MARK: Methods that `KeyValueStoreEngine` calls
 
   /// Clears `isBusy` before the stores check again whether this partition has to wait for something.
   mutating func endWait() { isBusy = false }
@@ -50,7 +50,7 @@ struct LocalPartition {
   func isMerging(at now: Duration) -> Bool { mergingUntil.map { now < $0 } ?? false }
 
   /// The entry under a key, unless it is removed or has expired.
-  func living(_ key: EntryKey, at now: Duration) -> Entry? {
+  func living(_ key: EntryKey, at now: Duration) -> StoredKeyValueEntry? {
     replica.entries[key].flatMap { $0.lives(at: now) ? $0 : nil }
   }
 
@@ -94,19 +94,19 @@ struct LocalPartition {
     if owner == nil {
       let version = context.map.version
       guard holder.lead(as: context.nodeID, since: version) else { return }
-      owner = Owner(since: version)
+      owner = PartitionOwnerState(since: version)
       // With a quorum, a restarted owner looks for later entries on other disks. Without one, other members merge
       // theirs into its entries.
       let isAfterLoss = predatesLoss(in: context)
       if records.isUnconfirmed || isAfterLoss, context.hasQuorum {
         let hasGaps = records.hasGaps
         owner?.compare(
-          from: DiskComparison(
+          from: RestartReplicaComparison(
             from: replica.place(hasGaps: hasGaps), hasGaps: hasGaps, isAfterLoss: isAfterLoss, at: context.now))
       } else {
         correctLives(by: .zero, in: &context)
         if let reach = replica.reach, !records.isUnconfirmed {
-          owner?.compare(from: DiskComparison(from: reach, of: replica.lineage, at: context.now))
+          owner?.compare(from: RestartReplicaComparison(from: reach, of: replica.lineage, at: context.now))
         }
       }
       records.noteOrigin(isRestored: false)
@@ -152,7 +152,7 @@ struct LocalPartition {
     guard !context.hasQuorum else { return }
     let entries = replica.takeConfirmed(isConfirmed)
     guard !entries.isEmpty else { return }
-    let divergence = Divergence(partition: number, begun: context.now, of: replica, entries: entries)
+    let divergence = UnmergedSplitBrainWrites(partition: number, begun: context.now, of: replica, entries: entries)
     mergingUntil = divergence.end
     context.requests.divergences.append(divergence)
     context.wake(after: .zero)

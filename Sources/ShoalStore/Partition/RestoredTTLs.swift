@@ -16,7 +16,7 @@ struct RestoredTTLs {
 
   var isEmpty: Bool { entries.isEmpty }
 
-  mutating func note(_ entry: Entry, _ key: EntryKey, latestEnd: Duration?) {
+  mutating func note(_ entry: StoredKeyValueEntry, _ key: EntryKey, latestEnd: Duration?) {
     guard let end = entry.end else { return }
     entries[key] = (entry.version, end, latestEnd)
     // Members compare their clocks by the entry that expires last. Removed entries do not count, since other members
@@ -26,15 +26,15 @@ struct RestoredTTLs {
 
   /// The entry by whose remaining lifetime members compare their clocks. This lifetime, `rest`, is negative when the
   /// entry has expired.
-  func sample(at now: Duration) -> TTLSample? {
-    last.flatMap { key, end in entries[key].map { TTLSample(key: key, version: $0.version, rest: end - now) } }
+  func sample(at now: Duration) -> TTLClockSkewSample? {
+    last.flatMap { key, end in entries[key].map { TTLClockSkewSample(key: key, version: $0.version, rest: end - now) } }
   }
 
   /// The corrected expiry times of the entries from disk that have not changed since. Entries whose time is correct are
   /// left out.
   ///
   /// - Parameter difference: how much longer the entries live at other members.
-  func ends(in replica: Replica, movedBy difference: Duration) -> [(key: EntryKey, end: Duration)] {
+  func ends(in replica: PartitionReplica, movedBy difference: Duration) -> [(key: EntryKey, end: Duration)] {
     let move = difference > Self.tolerance || difference < .zero - Self.tolerance ? difference : .zero
     return entries.compactMap { key, known in
       guard let entry = replica.entries[key], entry.version == known.version, entry.end == known.end else { return nil }

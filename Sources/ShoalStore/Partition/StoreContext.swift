@@ -16,13 +16,13 @@ struct StoreContext {
   private(set) var byteCount = 0
   /// When the stores have something to do; nil while nothing waits.
   private(set) var nextDeadline: Duration?
-  var timers = EntryTimers()
+  var timers = EntryExpiryTimers()
   var evictables = EvictionQueue()
   var hotKeys = HotKeyWatch()
   var echoes = ChannelBarriers()
   var parts = CatchUpWindow()
-  /// Work that a partition leaves to `Stores`.
-  var requests = PartitionRequests()
+  /// Work that a partition leaves to `KeyValueStoreEngine`.
+  var requests = DeferredPartitionWork()
   private var lastSession: UInt64 = 0
   private var lastTicket: UInt64 = 0
 
@@ -45,7 +45,7 @@ struct StoreContext {
   /// Number of members that must have a change before it is confirmed to the caller.
   var leastCopies: Int { now < awaitsMapUntil ? StoreSettings.leastCopies : min(StoreSettings.leastCopies, map.copies) }
 
-  // MARK: Methods that `Stores` calls
+  // MARK: Methods that `KeyValueStoreEngine` calls
 
   mutating func use(_ next: PlacementMap) { (map, awaitsMapUntil) = (next, .zero) }
 
@@ -55,10 +55,10 @@ struct StoreContext {
 
   /// Resets timers and sizes, which refer to partitions by number. The partitions get new numbers, and begin without
   /// entries.
-  mutating func forgetPartitions() { (timers, evictables, byteCount) = (EntryTimers(), EvictionQueue(), 0) }
+  mutating func forgetPartitions() { (timers, evictables, byteCount) = (EntryExpiryTimers(), EvictionQueue(), 0) }
 
-  mutating func takeRequests() -> PartitionRequests {
-    defer { requests = PartitionRequests() }
+  mutating func takeRequests() -> DeferredPartitionWork {
+    defer { requests = DeferredPartitionWork() }
     return requests
   }
 
@@ -98,7 +98,8 @@ struct StoreContext {
   }
 
   /// Answers a call of another member, or of this one.
-  mutating func answer(_ number: UInt64, of caller: NodeID, _ outcome: StoreOutcome, _ verdict: StoreVerdict) {
+  mutating func answer(_ number: UInt64, of caller: NodeID, _ outcome: StoreOutcome, _ verdict: StoreAnswerAttemptScope)
+  {
     if caller == nodeID {
       requests.answers.append((number, outcome, verdict))
     } else {
@@ -107,7 +108,7 @@ struct StoreContext {
   }
 
   /// Keeps entries for an operator that are about to be deleted, although no other member may have them.
-  mutating func setAside(_ entries: [(key: EntryKey, value: Entry)], of partition: Int) {
+  mutating func setAside(_ entries: [(key: EntryKey, value: StoredKeyValueEntry)], of partition: Int) {
     guard !entries.isEmpty else { return }
     for (key, entry) in entries {
       let kept = QuarantinedEntry(key: key, entry, in: node)
@@ -169,21 +170,21 @@ struct StoreSettings {
 
 /// Work that a partition leaves to the stores, since it concerns other partitions or calls of this member. The stores
 /// carry it out when the partition has finished.
-struct PartitionRequests {
+struct DeferredPartitionWork {
   /// Answers to calls of this member.
-  var answers: [(call: UInt64, outcome: StoreOutcome, verdict: StoreVerdict)] = []
+  var answers: [(call: UInt64, outcome: StoreOutcome, verdict: StoreAnswerAttemptScope)] = []
   /// Entries to remove, to make room.
   var evictions: [(partition: Int, key: EntryKey)] = []
   /// Changes that this member made as an owner, and that the next owner may lack.
-  var divergences: [Divergence] = []
+  var divergences: [UnmergedSplitBrainWrites] = []
   /// Request for later entries of a partition, to the member `source`.
   var fetch: Fetch?
   /// Request to the owner of a partition for the proof that other members have this member's entries.
-  var proof: (partition: Int, ticket: EntryKey, history: OwnerHistory)?
+  var proof: (partition: Int, ticket: EntryKey, history: PartitionOwnerHistory)?
 
   struct Fetch {
     let partition: Int
-    let position: StorePosition?
+    let position: StoreChangeCursor?
     let source: NodeID
   }
 

@@ -62,7 +62,7 @@ struct AbsentMembers {
   /// Whether an absent member gets its partitions back if it returns now.
   func keepsClaim(_ id: NodeID, at now: Duration) -> Bool { since[id].map { now < $0 + returnTime } ?? false }
 
-  func standing(of id: NodeID, at now: Duration) -> ReplicaRules.Standing {
+  func standing(of id: NodeID, at now: Duration) -> InSyncReplicaTracker.Standing {
     guard let since = since[id] else { return .living }
     if configuration.hasStores, !ended.contains(id), now < since + Self.permissionTime { return .permitted }
     guard !abandoned.contains(id) else { return .lost }

@@ -26,7 +26,7 @@ package struct PlacementComponent: RecordPersisting {
   private var coordinator: PlacementCoordinator?
   /// All present and former members that may run placement, so that returning members are recognized.
   private var members: [NodeID: Member] = [:]
-  private var moves = PendingMoves()
+  private var moves = PendingPartitionMoves()
   /// Records that an earlier process has left on disk, until the stores have taken them.
   private var records: [(key: [UInt8], value: [UInt8])] = []
   /// Whether the application was told that the cluster has other partitions than configured.
@@ -38,9 +38,9 @@ package struct PlacementComponent: RecordPersisting {
   /// The members without placement that say that the cluster had stores before they started empty.
   private var witnesses: Set<NodeID> = []
   /// The summary of the partitions in this member's record.
-  private var summary: PartitionSummary?
+  private var summary: PartitionMapSummary?
   /// The stores of this member; nil before this node is a member, and in clusters without stores.
-  private var stores: Stores?
+  private var stores: KeyValueStoreEngine?
   /// Tells from the partition maps when partitions move; nil when the observer does not want to hear of it.
   private var rebalancings: RebalancingWatch?
 
@@ -76,7 +76,7 @@ package struct PlacementComponent: RecordPersisting {
 
   package mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {
     if stores == nil, configuration.hasStores {
-      stores = Stores(map: map, configuration, observer: observer, in: context)
+      stores = KeyValueStoreEngine(map: map, configuration, observer: observer, in: context)
       if stores?.restore(&records, in: &context) == false { observer?.fail(.damagedRecords) }
       register.claim(stores?.recordedPartitions ?? [], at: context.nodeID)
     }
@@ -114,9 +114,9 @@ package struct PlacementComponent: RecordPersisting {
 
   /// Tells members without placement about the partitions, while this member coordinates.
   private mutating func summarize(in context: inout ComponentContext) {
-    var next: PartitionSummary?
+    var next: PartitionMapSummary?
     if register.hasOutsiders, register.isCoordinating, map.version.epoch > 0 {
-      next = PartitionSummary(map.summaryFlags(configuration), firstEpoch: map.firstEpoch)
+      next = PartitionMapSummary(map.summaryFlags(configuration), firstEpoch: map.firstEpoch)
     }
     if exchange(&summary, with: next) != next { context.publish(next) }
   }
@@ -138,7 +138,7 @@ package struct PlacementComponent: RecordPersisting {
       } else if let message = try ReplicaMessage(message) {
         take(message, from: sender, in: &context)
       } else {
-        moved(try MoveMessage(message.rawSpan), by: sender, in: &context)
+        moved(try PartitionMoveMessage(message.rawSpan), by: sender, in: &context)
       }
     } catch {
       if let answer = StoreMessage.answer(toUnreadable: message) { context.send(answer.bytes, to: sender) }
@@ -248,7 +248,7 @@ package struct PlacementComponent: RecordPersisting {
   }
 
   /// Handles a member's report on a partition that it copies.
-  private mutating func moved(_ report: MoveMessage, by target: NodeID, in context: inout ComponentContext) {
+  private mutating func moved(_ report: PartitionMoveMessage, by target: NodeID, in context: inout ComponentContext) {
     if coordinator?.moved(report, by: target, in: register.latest, at: context.now) == true { replan(in: &context) }
   }
 
@@ -287,7 +287,7 @@ package struct PlacementComponent: RecordPersisting {
 
   private mutating func use(in context: inout ComponentContext) {
     if !hasToldPartitions,
-      map.sharedCount != configuration.partitions || !map.homes.hasRules(of: StoreHomes(configuration))
+      map.sharedCount != configuration.partitions || !map.homes.hasRules(of: StoreHomeRegions(configuration))
     {
       hasToldPartitions = true
       observer?.fail(
@@ -296,7 +296,7 @@ package struct PlacementComponent: RecordPersisting {
     tellLosses()
     summarize(in: &context)
     let own = map.partitions.enumerated().flatMap { number, partition in
-      partition.moves.filter { $0.target == context.nodeID }.map { MoveKey(partition: number, move: $0) }
+      partition.moves.filter { $0.target == context.nodeID }.map { PartitionMoveID(partition: number, move: $0) }
     }
     moves.follow(own, hasApplicationData: observer?.publish(map, moves: own, at: context.nodeID) == true)
     let name = members[context.nodeID]?.name
@@ -332,7 +332,9 @@ package struct PlacementComponent: RecordPersisting {
   }
 
   /// Handles the application's report that it is still copying a partition, has copied it, or has failed to.
-  package mutating func report(_ outcome: MoveReport, of key: MoveKey, in context: inout ComponentContext) {
+  package mutating func report(
+    _ outcome: PartitionMoveProgress, of key: PartitionMoveID, in context: inout ComponentContext
+  ) {
     guard map.partitions.indices.contains(key.partition), map.partitions[key.partition].moves.contains(key.move) else {
       return
     }
@@ -356,9 +358,11 @@ package struct PlacementComponent: RecordPersisting {
     for (key, outcome) in moves.ended { tell(outcome, key, in: &context) }
   }
 
-  private mutating func tell(_ outcome: MoveReport, _ key: MoveKey, in context: inout ComponentContext) {
+  private mutating func tell(
+    _ outcome: PartitionMoveProgress, _ key: PartitionMoveID, in context: inout ComponentContext
+  ) {
     guard let receiver = context.coordinator?.coordinator else { return }
-    let report = MoveMessage(partition: key.partition, move: key.move.id, outcome: outcome)
+    let report = PartitionMoveMessage(partition: key.partition, move: key.move.id, outcome: outcome)
     if receiver == context.nodeID {
       moved(report, by: receiver, in: &context)
     } else {
@@ -382,7 +386,7 @@ package struct PlacementComponent: RecordPersisting {
 
   // MARK: Calls to stores
 
-  /// Begins a call to a store; see `Stores.begin`. Without stores it ends at once.
+  /// Begins a call to a store; see `KeyValueStoreEngine.begin`. Without stores it ends at once.
   package mutating func begin(
     _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, at replica: NodeID? = nil, timeout: Duration,
     token: UInt64,
@@ -433,9 +437,9 @@ package struct PlacementComponent: RecordPersisting {
       in: &context)
   }
 
-  /// Takes the result of the application's updates of an entry; see `UpdateWork`.
+  /// Takes the result of the application's updates of an entry; see `EntryUpdateBatch`.
   package mutating func updated(
-    _ key: EntryKey, ticket: UInt64, _ result: UpdateResult, in context: inout ComponentContext
+    _ key: EntryKey, ticket: UInt64, _ result: EntryUpdateResult, in context: inout ComponentContext
   ) {
     stores?.updated(key, ticket: ticket, result, in: &context)
     followStores(in: &context)

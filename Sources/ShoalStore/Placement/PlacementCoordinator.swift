@@ -12,10 +12,10 @@ struct PlacementCoordinator {
   /// When the next partition map is planned; nil while there is no reason to.
   private var planAt: Duration?
   /// When the copying of a partition is given up, unless the member that copies it reports progress.
-  private var deadlines: [MoveKey: Duration] = [:]
+  private var deadlines: [PartitionMoveID: Duration] = [:]
   /// Copies of partitions that have been completed or given up since the latest partition map. The outcome is
   /// nil where the member has not reported in time.
-  private var ended: [(key: MoveKey, outcome: MoveReport?)] = []
+  private var ended: [(key: PartitionMoveID, outcome: PartitionMoveProgress?)] = []
   /// Until when a member does not get partitions that it could not copy.
   private var refusals: [Refusal: Duration] = [:]
   private var absences: AbsentMembers
@@ -144,7 +144,11 @@ struct PlacementCoordinator {
     let waiting = takeOwnersReports(&next)
     let tracksEligible = configuration.hasStores && context.seats != nil
     for number in next.partitions.indices {
-      if tracksEligible { ReplicaRules.begin(&next.partitions[number]) } else { next.partitions[number].eligible = [] }
+      if tracksEligible {
+        InSyncReplicaTracker.begin(&next.partitions[number])
+      } else {
+        next.partitions[number].eligible = []
+      }
     }
     endMoves(in: &next)
     if configuration.hasStores { expectReports(of: latest, among: peers, at: now) }
@@ -155,7 +159,7 @@ struct PlacementCoordinator {
     let absent = Set(next.partitions.flatMap(\.keepers)).subtracting(staying)
     absences.follow(absent, leaving: absent.intersection(living), replaced: replaced, members, at: now)
     let standing = { [absences] id in living.contains(id) ? .living : absences.standing(of: id, at: now) }
-    let rules = ReplicaRules(after: latest.version, standing: standing)
+    let rules = InSyncReplicaTracker(after: latest.version, standing: standing)
     for number in next.partitions.indices {
       rules.prepare(&next.partitions[number], isOwnerWaiting: waiting.contains(number))
     }
@@ -204,7 +208,7 @@ struct PlacementCoordinator {
         } else {
           // A holder of Shoal 0.3, which has no disk in the map, would lead without hearing from enough replicas.
           let isKnown = map.partitions[item.partition].holders.allSatisfy { map.disks[$0] != nil }
-          ReplicaRules.confirm(
+          InSyncReplicaTracker.confirm(
             &map.partitions[item.partition], copies: map.copies, wantsMajority: item.state == .wantsMajority && isKnown)
         }
       }
@@ -238,7 +242,7 @@ struct PlacementCoordinator {
   }
 
   /// Completes what a map says about the replicas of stores, after the planner has run.
-  private mutating func finish(_ next: inout PlacementMap, after latest: PlacementMap, by rules: ReplicaRules) {
+  private mutating func finish(_ next: inout PlacementMap, after latest: PlacementMap, by rules: InSyncReplicaTracker) {
     next.noteDisks { replicaReports[$0]?.disk }
     // Without a map, members have told what is on their disks. Partitions that none of them has are lost.
     let isRebuilt = latest.version.epoch == 0 && latest.hasPast
@@ -323,16 +327,18 @@ struct PlacementCoordinator {
   /// Handles a member's report on a partition that it copies.
   ///
   /// - Returns: whether the map lists that copy.
-  mutating func moved(_ report: MoveMessage, by target: NodeID, in latest: PlacementMap, at now: Duration) -> Bool {
+  mutating func moved(_ report: PartitionMoveMessage, by target: NodeID, in latest: PlacementMap, at now: Duration)
+    -> Bool
+  {
     guard latest.partitions.indices.contains(report.partition),
       let move = latest.partitions[report.partition].moves.first(where: { $0.target == target && $0.id == report.move })
     else { return false }
-    let key = MoveKey(partition: report.partition, move: move)
+    let key = PartitionMoveID(partition: report.partition, move: move)
     // A member copies one partition after the other, so its report on one partition also extends the deadlines of its
     // others.
     for other in latest.partitions.indices {
       for move in latest.partitions[other].moves where move.target == target {
-        deadlines[MoveKey(partition: other, move: move)] = now + configuration.moveTimeout
+        deadlines[PartitionMoveID(partition: other, move: move)] = now + configuration.moveTimeout
       }
     }
     switch report.outcome {
@@ -346,10 +352,10 @@ struct PlacementCoordinator {
   /// Sets a deadline for each copy of a partition that members are to make from now on, and removes the deadlines of
   /// copies that have ended.
   mutating func follow(_ map: PlacementMap, at now: Duration) {
-    var next: [MoveKey: Duration] = [:]
+    var next: [PartitionMoveID: Duration] = [:]
     for (number, partition) in map.partitions.enumerated() {
       for move in partition.moves {
-        let key = MoveKey(partition: number, move: move)
+        let key = PartitionMoveID(partition: number, move: move)
         next[key] = deadlines[key] ?? now + configuration.moveTimeout
       }
     }
@@ -361,7 +367,7 @@ struct PlacementCoordinator {
     for key in late { giveUp(key, isSilent: true, at: now) }
   }
 
-  private mutating func giveUp(_ key: MoveKey, isSilent: Bool, at now: Duration) {
+  private mutating func giveUp(_ key: PartitionMoveID, isSilent: Bool, at now: Duration) {
     deadlines[key] = nil
     // A silent member gets no partitions at all, but only for a short time: it may have been cut off for a while.
     let refusal = Refusal(partition: isSilent ? nil : key.partition, target: key.move.target)

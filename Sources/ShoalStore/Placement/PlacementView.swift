@@ -7,7 +7,7 @@ package protocol PlacementObserver: StoreObserver {
   ///
   /// - Parameter moves: copies of partitions that this member is to make.
   /// - Returns: whether the application makes these copies. Otherwise it has nothing to copy.
-  func publish(_ map: PlacementMap, moves: [MoveKey], at member: NodeID) -> Bool
+  func publish(_ map: PlacementMap, moves: [PartitionMoveID], at member: NodeID) -> Bool
   /// Shows a map that this coordinator offers. The next coordinator may go on from it even if it never comes into force.
   func offer(_ map: PlacementMap)
   /// Announces that a new partition map with more copies of each partition is expected, since a member has joined.
@@ -26,16 +26,16 @@ extension PlacementObserver {
 }
 
 /// What placement and stores need of the process that runs a node.
-package protocol PlacementApplication: AnyObject, Sendable {
+package protocol PlacementHostDelegate: AnyObject, Sendable {
   /// Reports a problem with placement or stores.
   func note(_ failure: PlacementFailure)
   /// Reports that partitions begin to move to other members, or that all of them have moved.
   func note(_ rebalancing: PlacementMap.Rebalancing)
   /// Runs the application's updates of an entry that this node owns.
-  func carryOut(_ work: UpdateWork)
+  func carryOut(_ work: EntryUpdateBatch)
   /// The name of the update that resolves a store's conflicts between two sides of a split; nil when there is none.
   func conflictRule(of store: String) -> String?
-  func note(_ report: MergeReport)
+  func note(_ report: SplitBrainMergeReport)
 }
 
 /// The partition map and the store calls of one node, for use from any task. `PlacementComponent` writes the map, and
@@ -53,7 +53,7 @@ package final class PlacementView: PlacementObserver {
     var nextWatcher = 0
     var isFinished = false
     /// Copies of partitions that the application was asked to make.
-    var assigned: Set<MoveKey> = []
+    var assigned: Set<PartitionMoveID> = []
     /// Calls to stores that wait for their outcomes.
     var calls: [UInt64: @Sendable (StoreOutcome) -> Void] = [:]
     var nextCall: UInt64 = 1
@@ -64,9 +64,9 @@ package final class PlacementView: PlacementObserver {
     var usage = 0
     /// New calls to stores, until `PlacementComponent` takes them.
     var newCalls: [NewStoreCall] = []
-    var application: (any PlacementApplication)?
+    var application: (any PlacementHostDelegate)?
     /// Streams of due entries, by the name of their store.
-    var woken: [EntryKey: AsyncStream<FiredEntry>.Continuation] = [:]
+    var woken: [EntryKey: AsyncStream<DueScheduledEntry>.Continuation] = [:]
     /// Problems with placement or stores that are reported once an application is connected.
     var untold: [PlacementFailure] = []
 
@@ -79,8 +79,8 @@ package final class PlacementView: PlacementObserver {
   private let keepsData: Bool
   private let now: @Sendable () -> Instant
   /// Copies of partitions that the application is to make. Supports one reader.
-  package let moves: AsyncStream<MoveKey>
-  private let mover: AsyncStream<MoveKey>.Continuation
+  package let moves: AsyncStream<PartitionMoveID>
+  private let mover: AsyncStream<PartitionMoveID>.Continuation
   /// A stream without elements, which ends when all calls have ended for which `close` waits.
   private let (quiet, quieter) = AsyncStream.makeStream(of: Never.self)
 
@@ -121,7 +121,7 @@ package final class PlacementView: PlacementObserver {
     return state.withLock { $0.map.partitions[$0.place(hash)].holders }
   }
 
-  package func publish(_ map: PlacementMap, moves: [MoveKey], at member: NodeID) -> Bool {
+  package func publish(_ map: PlacementMap, moves: [PartitionMoveID], at member: NodeID) -> Bool {
     state.withLock { state in
       state.map = map
       state.mapExpectedUntil = nil
@@ -246,7 +246,7 @@ package final class PlacementView: PlacementObserver {
   }
 
   /// Sets the application that handles the component's requests until `finish`.
-  package func connect(to application: any PlacementApplication) {
+  package func connect(to application: any PlacementHostDelegate) {
     let untold = state.withLock { state in
       defer { state.untold = [] }
       state.application = application
@@ -255,20 +255,21 @@ package final class PlacementView: PlacementObserver {
     for failure in untold { application.note(failure) }
   }
 
-  private var application: (any PlacementApplication)? { state.withLock { $0.application } }
+  private var application: (any PlacementHostDelegate)? { state.withLock { $0.application } }
 
-  package func update(_ work: UpdateWork) { application?.carryOut(work) }
+  package func update(_ work: EntryUpdateBatch) { application?.carryOut(work) }
   package func conflictRule(for key: EntryKey) -> String? { application?.conflictRule(of: key.store) }
-  package func merged(_ report: MergeReport) { application?.note(report) }
+  package func merged(_ report: SplitBrainMergeReport) { application?.note(report) }
 
-  package func wake(for key: EntryKey, _ entry: Entry, at member: NodeID) {
-    let woken = FiredEntry(key: key.name, entry: entry)
+  package func wake(for key: EntryKey, _ entry: StoredKeyValueEntry, at member: NodeID) {
+    let woken = DueScheduledEntry(key: key.name, entry: entry)
     _ = state.withLock { $0.woken[EntryKey(key.store)]?.yield(woken) }
   }
 
   /// Due entries of a store that this member owns. Supports one reader. Entries that the reader misses come again.
-  package func wokenEntries(of store: String) -> AsyncStream<FiredEntry> {
-    let (stream, continuation) = AsyncStream.makeStream(of: FiredEntry.self, bufferingPolicy: .bufferingNewest(1_024))
+  package func wokenEntries(of store: String) -> AsyncStream<DueScheduledEntry> {
+    let (stream, continuation) = AsyncStream.makeStream(
+      of: DueScheduledEntry.self, bufferingPolicy: .bufferingNewest(1_024))
     let (former, isFinished) = state.withLock { state in
       (state.woken.updateValue(continuation, forKey: EntryKey(store)), state.isFinished)
     }
@@ -310,10 +311,10 @@ package final class PlacementView: PlacementObserver {
 }
 
 /// An entry that is due, for the application to handle.
-package struct FiredEntry: Sendable {
+package struct DueScheduledEntry: Sendable {
   /// The entry's key in its store.
   package let key: String
-  package let entry: Entry
+  package let entry: StoredKeyValueEntry
 }
 
 /// A call to a store that a task has requested.

@@ -8,18 +8,18 @@ struct StoreCaller {
   /// Time after which the owner of an entry is asked again if it has not answered.
   private static let patience = Duration.seconds(1)
   /// Time after which a call that waits for changes of entries is sent again. Its owner may answer it late.
-  private static let longPatience = PendingListing.time + patience
+  private static let longPatience = PendingStoreLongPoll.time + patience
   /// Interval at which a call that is due again checks whether its last message has arrived.
   private static let echoPause = Duration.milliseconds(100)
 
   private let nodeID: NodeID
   /// The homes of stores in this member's own settings.
-  private let homes: StoreHomes
+  private let homes: StoreHomeRegions
   private let observer: (any StoreObserver)?
-  private var calls = CallTable()
-  private var endedMerges: [(call: OutgoingCall, outcome: StoreOutcome)] = []
+  private var calls = PendingStoreCallTable()
+  private var endedMerges: [(call: OutgoingStoreCall, outcome: StoreOutcome)] = []
 
-  init(at nodeID: NodeID, homes: StoreHomes, observer: (any StoreObserver)?) {
+  init(at nodeID: NodeID, homes: StoreHomeRegions, observer: (any StoreObserver)?) {
     self.homes = homes
     self.nodeID = nodeID
     self.observer = observer
@@ -35,7 +35,7 @@ struct StoreCaller {
     _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, at member: NodeID? = nil, timeout: Duration,
     token: UInt64?, map: PlacementMap, in context: inout ComponentContext
   ) -> StoreCall? {
-    let call = OutgoingCall(
+    let call = OutgoingStoreCall(
       token: token, key: key, partition: partition, member: member, operation: operation, begun: context.now,
       deadline: context.now + timeout)
     // After a second, this member knows whether its side of a split has a majority. If it has none, `pursue` ends the
@@ -46,7 +46,7 @@ struct StoreCaller {
 
   /// Takes an owner's answer. A call that was refused only for now is sent again later.
   mutating func answered(
-    _ number: UInt64, by owner: NodeID, _ outcome: StoreOutcome, _ verdict: StoreVerdict, at now: Duration
+    _ number: UInt64, by owner: NodeID, _ outcome: StoreOutcome, _ verdict: StoreAnswerAttemptScope, at now: Duration
   ) {
     guard var call = calls[number] else { return }
     // Answers to earlier attempts of this call do not count: a later attempt is on its way, and may still make the
@@ -109,12 +109,12 @@ struct StoreCaller {
   // MARK: Sending and ending calls
 
   /// The partition that a call names; otherwise the partition in which its key lies.
-  private static func partition(of call: OutgoingCall, in map: PlacementMap) -> Int {
+  private static func partition(of call: OutgoingStoreCall, in map: PlacementMap) -> Int {
     if let partition = call.partition { return min(partition, map.partitions.count - 1) }
     return map.partition(ofEntry: call.key)
   }
 
-  private static func owner(of call: OutgoingCall, in map: PlacementMap) -> NodeID? {
+  private static func owner(of call: OutgoingStoreCall, in map: PlacementMap) -> NodeID? {
     call.member ?? map.partitions[partition(of: call, in: map)].owner
   }
 
@@ -164,7 +164,7 @@ struct StoreCaller {
   }
 
   /// Takes the calls to merge or fetch entries that have ended.
-  mutating func takeEndedMerges() -> [(call: OutgoingCall, outcome: StoreOutcome)] {
+  mutating func takeEndedMerges() -> [(call: OutgoingStoreCall, outcome: StoreOutcome)] {
     defer { endedMerges = [] }
     return endedMerges
   }

@@ -55,7 +55,7 @@ extension TestCluster {
     let process = newProcess(on: machine)
     let member = machines.first?.mesh?.configuration
     var configuration = MeshClientConfiguration(clusterID: member?.clusterID ?? "")
-    configuration.transport = HostTransport(network: network, host: machine.address)
+    configuration.transport = InMemoryHostTransport(network: network, host: machine.address)
     configuration.logger = process.logger(to: history)
     configuration.insecure = member?.insecure ?? false
     let transport = configuration.transport
@@ -155,7 +155,7 @@ extension TestCluster {
   /// - Parameter offset: how far the clock is ahead of the others; negative for behind. At most 50 years.
   public func setClock(of member: some TestMember, offset: Duration) {
     guard let machine = machine(member) else { return }
-    guard VirtualRuntime.clockOffsets.contains(offset) else {
+    guard VirtualTimeRuntime.clockOffsets.contains(offset) else {
       return fail("the clock of \(machine.name) has the offset \(offset); give one of at most 50 years")
     }
     history.note(fault: "the clock of \(machine.name) is set to the offset \(offset)")

@@ -38,9 +38,9 @@ public final class TestCluster: Sendable {
   public let seed: UInt64
   let network: MemoryNetwork
   let key: ClusterKey
-  let history: Timeline
+  let history: TestClusterTimeline
   let state: Mutex<State>
-  let scheduler = Scheduler()
+  let scheduler = VirtualTimeScheduler()
   let configure: @Sendable (inout MeshConfiguration) -> Void
   let service: (@Sendable (Mesh) async throws -> Void)?
   /// Runs the test itself. It is never paused.
@@ -59,7 +59,7 @@ public final class TestCluster: Sendable {
     (self.seed, self.configure, self.service) = (seed, configure, service)
     key = try ClusterKey(bytes: (0..<32).map { _ in UInt8(truncatingIfNeeded: random.next()) })
     network = MemoryNetwork(seed: random.next(), topology: topology)
-    history = Timeline(scheduler)
+    history = TestClusterTimeline(scheduler)
     test = TestProcess("test", disk: MemoryDisk(), seed: random.next(), on: scheduler)
     start = test.runtime.clock.now
     state = Mutex(State(random: random, deadline: start + timeLimit))

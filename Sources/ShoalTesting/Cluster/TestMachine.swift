@@ -24,18 +24,18 @@ extension Mesh: TestMember {
 final class TestProcess: Sendable {
   let name: String
   let disk: MemoryDisk
-  let runtime: VirtualRuntime
+  let runtime: VirtualTimeRuntime
   /// Cancels each task of the application; nil once the process has ended.
   private let cancellations = Mutex<[@Sendable () -> Void]?>([])
 
-  init(_ name: String, disk: MemoryDisk, seed: UInt64, on scheduler: Scheduler) {
+  init(_ name: String, disk: MemoryDisk, seed: UInt64, on scheduler: VirtualTimeScheduler) {
     (self.name, self.disk) = (name, disk)
-    runtime = VirtualRuntime(scheduler, seed: seed, disk: disk)
+    runtime = VirtualTimeRuntime(scheduler, seed: seed, disk: disk)
   }
 
   var isAlive: Bool { cancellations.withLock { $0 != nil } }
 
-  func logger(to timeline: Timeline) -> Logger {
+  func logger(to timeline: TestClusterTimeline) -> Logger {
     Logger(label: "shoal") { _ in TimelineLogHandler(name: name, timeline: timeline) { self.isAlive } }
   }
 

@@ -32,7 +32,7 @@ public final class MemoryNetwork: Transport {
   }
 
   private struct State {
-    var ports: [Endpoint: MemoryPort] = [:]
+    var ports: [Endpoint: InMemoryNetworkPort] = [:]
     /// Hosts that have had a port.
     var hosts: Set<Endpoint> = []
     var poweredOff: Set<Endpoint> = []
@@ -103,7 +103,7 @@ public final class MemoryNetwork: Transport {
       guard state.ports[address] == nil else {
         throw MeshError(.portInUse, "port \(address.port) of \(address.host) is in use; bind another port")
       }
-      let port = MemoryPort(at: address, isListening: context.address != nil, in: self, on: context.eventLoop)
+      let port = InMemoryNetworkPort(at: address, isListening: context.address != nil, in: self, on: context.eventLoop)
       state.ports[address] = port
       state.hosts.insert(address.with(port: 0))
       return port
@@ -134,9 +134,9 @@ public final class MemoryNetwork: Transport {
 
   // MARK: Packets
 
-  func port(at address: Endpoint) -> MemoryPort? { state.withLock { $0.ports[address] } }
+  func port(at address: Endpoint) -> InMemoryNetworkPort? { state.withLock { $0.ports[address] } }
   func hasHost(of address: Endpoint) -> Bool { state.withLock { $0.hosts.contains(address.with(port: 0)) } }
-  func remove(_ port: MemoryPort) {
+  func remove(_ port: InMemoryNetworkPort) {
     state.withLock { if $0.ports[port.address] === port { $0.ports[port.address] = nil } }
   }
 
@@ -166,7 +166,7 @@ public final class MemoryNetwork: Transport {
 }
 
 /// The memory network as a client on one host sees it.
-struct HostTransport: Transport {
+struct InMemoryHostTransport: Transport {
   let network: MemoryNetwork
   let host: Endpoint
 

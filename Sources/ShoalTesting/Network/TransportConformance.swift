@@ -83,16 +83,18 @@ public struct TransportConformance: Sendable {
     if let failure { throw failure }
   }
 
-  private func open(at address: Endpoint?, on eventLoop: (any EventLoop)? = nil) async throws -> PortProbe {
+  private func open(at address: Endpoint?, on eventLoop: (any EventLoop)? = nil) async throws -> TransportEventRecorder
+  {
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
-    let probe = PortProbe(try await transport.open(TransportContext(address: address, eventLoop: loop)), on: loop)
+    let probe = TransportEventRecorder(
+      try await transport.open(TransportContext(address: address, eventLoop: loop)), on: loop)
     if address != nil { try await probe.call { $0.start(probe) } }
     return probe
   }
 
   // MARK: The checks
 
-  private func checkAddresses(_ one: PortProbe, _ other: PortProbe) async throws {
+  private func checkAddresses(_ one: TransportEventRecorder, _ other: TransportEventRecorder) async throws {
     try require(one.endpoint.port != 0 && one.endpoint != other.endpoint, "port 0 did not get a free port")
     do {
       try await open(at: one.endpoint).close()
@@ -102,7 +104,7 @@ public struct TransportConformance: Sendable {
     try await open(at: one.endpoint).close()
   }
 
-  private func checkDatagrams(_ one: PortProbe, _ other: PortProbe) async throws {
+  private func checkDatagrams(_ one: TransportEventRecorder, _ other: TransportEventRecorder) async throws {
     for (sender, receiver) in [(one, other), (other, one)] {
       let all = [64, 1_200, 4_096].map(Self.pattern)
       for bytes in all {
@@ -117,7 +119,7 @@ public struct TransportConformance: Sendable {
     }
   }
 
-  private func checkStreams(from client: PortProbe, to member: PortProbe) async throws {
+  private func checkStreams(from client: TransportEventRecorder, to member: TransportEventRecorder) async throws {
     let (near, far) = try await connect(from: client, to: member)
     let ends = try await near.call { ($0.remoteEndpoint, $0.localEndpoint) }
     try require(ends.0 == member.endpoint && ends.1 != nil, "a dialled stream does not know its addresses")
@@ -138,7 +140,7 @@ public struct TransportConformance: Sendable {
     try require(far.bytes == Self.greeting + bytes, "bytes before finish() were lost or changed")
   }
 
-  private func checkBackpressure(from one: PortProbe, to other: PortProbe) async throws {
+  private func checkBackpressure(from one: TransportEventRecorder, to other: TransportEventRecorder) async throws {
     let (near, _) = try await connect(from: one, to: other)
     try require(try await near.call { $0.isWritable }, "a new stream is not writable")
     let isFull = try await near.call { stream in
@@ -150,7 +152,7 @@ public struct TransportConformance: Sendable {
     try await wait("writabilityChanged() did not tell that a stream is writable again") { near.toldWritable == true }
   }
 
-  private func checkClosing(from one: PortProbe, to other: PortProbe) async throws {
+  private func checkClosing(from one: TransportEventRecorder, to other: TransportEventRecorder) async throws {
     let (near, far) = try await connect(from: one, to: other)
     try await far.call { $0.close() }
     try await wait("close() did not end both ends of a stream") { near.end != nil && far.end != nil }
@@ -166,7 +168,7 @@ public struct TransportConformance: Sendable {
     try await wait("a stream that was not accepted stays open") { rejected.end != nil }
   }
 
-  private func checkReentrancy(from one: PortProbe, to other: PortProbe) async throws {
+  private func checkReentrancy(from one: TransportEventRecorder, to other: TransportEventRecorder) async throws {
     let (near, far) = try await connect(from: one, to: other)
     let isWrittenThrough = try await near.call { stream in
       stream.write(ByteBuffer(bytes: Self.greeting))
@@ -182,7 +184,7 @@ public struct TransportConformance: Sendable {
   }
 
   private func checkFailedDial(
-    from port: PortProbe, to endpoint: Endpoint, timeout: TimeAmount, endsAs expected: StreamEnd
+    from port: TransportEventRecorder, to endpoint: Endpoint, timeout: TimeAmount, endsAs expected: StreamEnd
   ) async throws {
     let stream = try await port.dial(endpoint, timeout: timeout)
     try await wait("a dial that cannot succeed did not end") { stream.end != nil }
@@ -195,7 +197,9 @@ public struct TransportConformance: Sendable {
 
   private static func pattern(_ count: Int) -> [UInt8] { (0..<count).map { UInt8($0 % 251) } }
 
-  private func greet(_ other: PortProbe, from port: PortProbe) async throws -> StreamProbe {
+  private func greet(_ other: TransportEventRecorder, from port: TransportEventRecorder) async throws
+    -> StreamEventRecorder
+  {
     let stream = try await port.dial(other.endpoint, timeout: .seconds(20))
     try await wait("a dial did not succeed") { stream.isConnected }
     try await stream.call { stream in
@@ -205,8 +209,9 @@ public struct TransportConformance: Sendable {
     return stream
   }
 
-  private func connect(from port: PortProbe, to other: PortProbe) async throws -> (near: StreamProbe, far: StreamProbe)
-  {
+  private func connect(from port: TransportEventRecorder, to other: TransportEventRecorder) async throws -> (
+    near: StreamEventRecorder, far: StreamEventRecorder
+  ) {
     let near = try await greet(other, from: port)
     try await wait("a dialled stream was not accepted with its first bytes") {
       other.accepted.last?.bytes == Self.greeting

@@ -3,15 +3,15 @@ import Shoal
 import Synchronization
 
 /// Records what a transport passes to one port, and the rules that it breaks meanwhile.
-final class PortProbe: TransportReceiver {
+final class TransportEventRecorder: TransportReceiver {
   typealias Datagram = (bytes: [UInt8], source: Endpoint)
 
   private struct State {
     var datagrams: [Datagram] = []
     /// Datagrams that `readComplete()` has not followed yet.
     var batch: [Datagram] = []
-    var accepted: [StreamProbe] = []
-    var dialled: [StreamProbe] = []
+    var accepted: [StreamEventRecorder] = []
+    var dialled: [StreamEventRecorder] = []
     var isRejecting = false
     var isClosed = false
     var violation: String?
@@ -27,7 +27,7 @@ final class PortProbe: TransportReceiver {
   var datagrams: [Datagram] { state.withLock(\.datagrams) }
   /// The number of datagrams, whether or not `readComplete()` has followed.
   var datagramCount: Int { state.withLock { $0.datagrams.count + $0.batch.count } }
-  var accepted: [StreamProbe] { state.withLock(\.accepted) }
+  var accepted: [StreamEventRecorder] { state.withLock(\.accepted) }
   var violation: String? { state.withLock(\.violation) }
 
   func call(_ body: @escaping @Sendable (any TransportPort) -> Void) async throws {
@@ -37,8 +37,8 @@ final class PortProbe: TransportReceiver {
   /// Dials a stream, and passes it to `next` in the same turn of the event loop.
   func dial(
     _ endpoint: Endpoint, timeout: TimeAmount, then next: @escaping @Sendable (any TransportStream) -> Void = { _ in }
-  ) async throws -> StreamProbe {
-    let probe = StreamProbe(at: self)
+  ) async throws -> StreamEventRecorder {
+    let probe = StreamEventRecorder(at: self)
     state.withLock { $0.dialled.append(probe) }
     try await call { port in
       let stream = port.connect(to: endpoint, timeout: timeout, receiver: probe)
@@ -52,7 +52,7 @@ final class PortProbe: TransportReceiver {
 
   /// Closes the port and its streams, unless that was done before.
   func close() async throws {
-    let streams = state.withLock { state -> [StreamProbe]? in
+    let streams = state.withLock { state -> [StreamEventRecorder]? in
       defer { (state.isClosed, state.accepted, state.dialled) = (true, [], []) }
       return state.isClosed ? nil : state.accepted + state.dialled
     }
@@ -82,7 +82,7 @@ final class PortProbe: TransportReceiver {
   func accept(_ stream: any TransportStream) -> (any StreamReceiver)? {
     checkLoop()
     guard !state.withLock({ $0.isRejecting || $0.isClosed }) else { return nil }
-    let probe = StreamProbe(at: self)
+    let probe = StreamEventRecorder(at: self)
     probe.begin(on: stream)
     state.withLock { $0.accepted.append(probe) }
     return probe
@@ -90,7 +90,7 @@ final class PortProbe: TransportReceiver {
 }
 
 /// Records the events of one stream.
-final class StreamProbe: StreamReceiver {
+final class StreamEventRecorder: StreamReceiver {
   private struct State {
     var stream: (any TransportStream)?
     var isConnected = false
@@ -101,10 +101,10 @@ final class StreamProbe: StreamReceiver {
     var end: StreamEnd?
   }
 
-  private let port: PortProbe
+  private let port: TransportEventRecorder
   private let state = Mutex(State())
 
-  init(at port: PortProbe) { self.port = port }
+  init(at port: TransportEventRecorder) { self.port = port }
 
   var isConnected: Bool { state.withLock(\.isConnected) }
   var bytes: [UInt8] { state.withLock(\.bytes) }

@@ -3,7 +3,7 @@ import Shoal
 import Synchronization
 
 /// The files and store entries of one machine of a test cluster, as one process sees them.
-final class MemoryDisk: Disk, DiskThread, EntryStorage {
+final class MemoryDisk: StateFileSystem, DiskThread, EntryStorage {
   private struct Content {
     var files: [String: [UInt8]] = [:]
     var records: [[UInt8]: [UInt8]] = [:]

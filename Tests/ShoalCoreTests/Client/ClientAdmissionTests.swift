@@ -130,7 +130,7 @@ import Testing
   func roster() throws {
     var node = Self.node()
     node.meet(alice)
-    let answer = node.engine.memberListPage(for: MemberListQuery(cursor: 0, fingerprint: 0))
+    let answer = node.engine.memberListPage(for: MemberListPageRequest(cursor: 0, fingerprint: 0))
     var reader = ByteReader(answer.rawSpan)
     let fingerprint = try reader.readUInt64()
     let header = try FrameHeader(from: &reader)
@@ -141,6 +141,6 @@ import Testing
     #expect(fingerprint == node.engine.fingerprint)
     #expect(header == .page(next: 0))
     #expect(names.sorted() == ["alice", "me"])
-    #expect(node.engine.memberListPage(for: MemberListQuery(cursor: 0, fingerprint: fingerprint)).count == 8)
+    #expect(node.engine.memberListPage(for: MemberListPageRequest(cursor: 0, fingerprint: fingerprint)).count == 8)
   }
 }

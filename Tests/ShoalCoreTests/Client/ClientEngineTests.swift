@@ -94,7 +94,7 @@ import Testing
     #expect(client.handovers == [.gone(second.id)])
     client.advance(by: .seconds(1))
     let query = client.engine.takeQuery()?.query
-    #expect(query == MemberListQuery(cursor: 0, fingerprint: 10))
+    #expect(query == MemberListPageRequest(cursor: 0, fingerprint: 10))
     // The answer is a fingerprint alone: nothing has changed.
     var unchanged: [UInt8] = []
     unchanged.write(10 as UInt64)

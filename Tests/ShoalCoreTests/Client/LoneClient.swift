@@ -8,7 +8,7 @@ struct LoneClient {
   private(set) var written: [StreamID: [[UInt8]]] = [:]
   private(set) var closed: [StreamID] = []
   private(set) var handovers: [StreamHandover] = []
-  private var outbox = Outbox()
+  private var outbox = NodeIOOutbox()
 
   init(seeds ports: [UInt16], configuration: ClientConfiguration = .init(), messaging: MessagingConfiguration = .init())
   {
@@ -19,7 +19,7 @@ struct LoneClient {
     }
   }
 
-  mutating func act(_ body: (inout ClientEngine, Instant, inout Outbox) -> Void) {
+  mutating func act(_ body: (inout ClientEngine, Instant, inout NodeIOOutbox) -> Void) {
     body(&engine, now, &outbox)
     for action in outbox.streamActions {
       switch action {
@@ -69,7 +69,7 @@ struct LoneClient {
   }
 
   /// Answers the client's query for the members, in the name of its home, page by page.
-  mutating func answer(_ pages: [[Record]], fingerprint: UInt64 = 9) {
+  mutating func answer(_ pages: [[MemberRecord]], fingerprint: UInt64 = 9) {
     for (position, records) in pages.enumerated() {
       guard let (_, home, _) = engine.takeQuery() else { return }
       var bytes: [UInt8] = []
@@ -80,8 +80,8 @@ struct LoneClient {
     }
   }
 
-  static func record(_ number: UInt64) -> Record {
-    Record(
+  static func record(_ number: UInt64) -> MemberRecord {
+    MemberRecord(
       id: NodeID(high: number, low: number), incarnation: 1, seniority: number, role: .member, versions: .current,
       salt: 1, endpoint: Endpoint(v4: 0x0A00_0001, port: UInt16(number)), name: "node-\(number)", tags: [:],
       supersedes: nil)

@@ -23,7 +23,7 @@ import Testing
       while let (query, home, _) = client.engine.takeQuery() {
         let bytes = query.bytes
         var reader = ByteReader(bytes.rawSpan)
-        guard let received = try? MemberListQuery(from: &reader) else { break }
+        guard let received = try? MemberListPageRequest(from: &reader) else { break }
         let answer = node.engine.memberListPage(for: received)
         client.act { engine, now, outbox in engine.answered(answer.rawSpan, from: home, now: now, into: &outbox) }
         answers.append(answer)
@@ -43,11 +43,13 @@ import Testing
       return words(client.engine.members) == words(node.engine.members(living: true))
     }
 
-    mutating func tell(_ update: Update) { node.receive(.gossip, carrying: [update], from: NodeID(high: 2, low: 2)) }
+    mutating func tell(_ update: MembershipUpdate) {
+      node.receive(.gossip, carrying: [update], from: NodeID(high: 2, low: 2))
+    }
   }
 
-  private static func claim(_ number: UInt64) -> Update.Claim {
-    Update.Claim(id: NodeID(high: number, low: number), incarnation: 1)
+  private static func claim(_ number: UInt64) -> MembershipUpdate.Claim {
+    MembershipUpdate.Claim(id: NodeID(high: number, low: number), incarnation: 1)
   }
 
   @Test("a join, an update, a suspicion, a death and a leave take a few hundred bytes, and no change takes eight")

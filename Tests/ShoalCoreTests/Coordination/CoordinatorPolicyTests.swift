@@ -20,7 +20,7 @@ private struct ByName: CoordinatorOrder {
 
   private static func candidate(_ name: String, id: UInt64, seniority: UInt64) -> CoordinatorCandidate {
     CoordinatorCandidate(
-      Record(
+      MemberRecord(
         id: NodeID(high: id, low: 1), incarnation: 1, seniority: seniority, role: .member, versions: .current, salt: 1,
         endpoint: Endpoint(v4: 0x0A00_0001, port: 1), name: name, tags: [:], supersedes: nil))
   }

@@ -5,19 +5,21 @@ import Testing
 @Suite struct CoordinatorTests {
   private static func record(
     _ id: NodeID, _ name: String, at incarnation: UInt64 = 1, reign: TermClaim? = nil, role: MemberRole = .member
-  ) -> Record {
-    Record(
+  ) -> MemberRecord {
+    MemberRecord(
       id: id, incarnation: incarnation, seniority: 2, role: role, versions: .current, salt: 5,
       endpoint: Endpoint(v4: 0x0A00_0002, port: UInt16(truncatingIfNeeded: id.high)), name: name, tags: [:],
       supersedes: nil, reign: reign)
   }
 
-  private static func alice(_ incarnation: UInt64 = 1, epoch: UInt64? = nil) -> Record {
+  private static func alice(_ incarnation: UInt64 = 1, epoch: UInt64? = nil) -> MemberRecord {
     record(
       WireSamples.alice, "alice", at: incarnation, reign: epoch.map { TermClaim(epoch: $0, reason: .other) })
   }
 
-  private static func carol(_ incarnation: UInt64 = 1, epoch: UInt64? = nil, reason: ReignReason = .other) -> Record {
+  private static func carol(_ incarnation: UInt64 = 1, epoch: UInt64? = nil, reason: ReignReason = .other)
+    -> MemberRecord
+  {
     record(WireSamples.carol, "carol", at: incarnation, reign: epoch.map { TermClaim(epoch: $0, reason: reason) })
   }
 
@@ -44,7 +46,7 @@ import Testing
     }
   }
 
-  private static func changes(_ events: [Event]) -> [Reign?] {
+  private static func changes(_ events: [MembershipEngineEvent]) -> [Reign?] {
     events.compactMap { if case .coordinatorChanged(let reign) = $0 { .some(reign) } else { nil } }
   }
 
@@ -203,8 +205,9 @@ import Testing
       node.meet(Self.carol())
       node.advance(by: span)
       let me = node.engine.myself
-      let accusation = Update.dead(
-        Update.Claim(id: me.id, incarnation: me.incarnation), Evidence(accuser: WireSamples.alice, paths: .direct))
+      let accusation = MembershipUpdate.dead(
+        MembershipUpdate.Claim(id: me.id, incarnation: me.incarnation),
+        Evidence(accuser: WireSamples.alice, paths: .direct))
       node.receive(.ping, carrying: [accusation], from: WireSamples.alice)
       let after = node.engine.myself
       return (node.isCoordinator, after.incarnation - me.incarnation)

@@ -6,8 +6,8 @@ import Testing
   private static func record(
     _ id: NodeID, _ name: String, at incarnation: UInt64, epoch: UInt64?, reason: ReignReason = .other,
     flags: MemberFlags = []
-  ) -> Record {
-    Record(
+  ) -> MemberRecord {
+    MemberRecord(
       id: id, incarnation: incarnation, seniority: 2, role: .member, versions: .current, salt: 5,
       endpoint: Endpoint(v4: 0x0A00_0002, port: UInt16(truncatingIfNeeded: id.high)), name: name, tags: [:],
       supersedes: nil, flags: flags, reign: epoch.map { TermClaim(epoch: $0, reason: reason) })
@@ -15,7 +15,7 @@ import Testing
 
   private static func alice(
     _ incarnation: UInt64 = 1, epoch: UInt64? = nil, reason: ReignReason = .other, flags: MemberFlags = []
-  ) -> Record {
+  ) -> MemberRecord {
     record(WireSamples.alice, "alice", at: incarnation, epoch: epoch, reason: reason, flags: flags)
   }
 
@@ -222,7 +222,8 @@ import Testing
     var node = Self.coordinator()
     node.perform(.abdicate)
     node.receive(
-      .gossip, carrying: [.left(Update.Claim(id: WireSamples.alice, incarnation: 1), .left)], from: WireSamples.alice)
+      .gossip, carrying: [.left(MembershipUpdate.Claim(id: WireSamples.alice, incarnation: 1), .left)],
+      from: WireSamples.alice)
     node.advance(by: .milliseconds(250))
     let (flags, reigns) = (node.engine.myself.flags, node.isCoordinator)
     #expect(flags == [])
@@ -271,7 +272,8 @@ import Testing
     node.meet(Self.alice())
     // The member is alone again and needs no confirmation of its claims, so that only the rate limit holds it back.
     node.receive(
-      .gossip, carrying: [.left(Update.Claim(id: WireSamples.alice, incarnation: 1), .left)], from: WireSamples.alice)
+      .gossip, carrying: [.left(MembershipUpdate.Claim(id: WireSamples.alice, incarnation: 1), .left)],
+      from: WireSamples.alice)
     let before = node.engine.counters.reignsClaimed
     for _ in 0..<300 {
       node.receive(Self.election(above: node.engine.highestEpoch), from: WireSamples.alice)
@@ -343,7 +345,7 @@ import Testing
   func noMember() {
     var node = Self.coordinator()
     node.perform(.leave)
-    for operation in [Operation.drain(timeout: 0), .undrain, .abdicate, .elect, .evict(WireSamples.alice)] {
+    for operation in [OperatorRequest.drain(timeout: 0), .undrain, .abdicate, .elect, .evict(WireSamples.alice)] {
       let refusal = node.perform(operation)
       #expect(refusal == .notMember)
     }

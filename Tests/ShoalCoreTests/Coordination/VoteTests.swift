@@ -12,14 +12,14 @@ import Testing
     return configuration
   }
 
-  private static func record(_ id: NodeID, _ name: String) -> Record {
-    Record(
+  private static func record(_ id: NodeID, _ name: String) -> MemberRecord {
+    MemberRecord(
       id: id, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 5,
       endpoint: Endpoint(v4: 0x0A00_0002, port: UInt16(truncatingIfNeeded: id.high)), name: name, tags: [:],
       supersedes: nil)
   }
 
-  private static func node(memory: CoordinationMemory? = nil, waits: Bool = true, quorum: Quorum? = nil) -> LoneNode {
+  private static func node(memory: DurableVoteState? = nil, waits: Bool = true, quorum: Quorum? = nil) -> LoneNode {
     var configuration = configuration
     if let quorum { configuration.coordination.quorum = quorum }
     var node = LoneNode(name: "me", seed: 1, configuration: configuration, memory: memory)
@@ -98,7 +98,7 @@ import Testing
 
   @Test("a grant is told when it has been written down, and a restart keeps to it")
   func remembers() throws {
-    var node = Self.node(memory: CoordinationMemory())
+    var node = Self.node(memory: DurableVoteState())
     let unsafe = Self.ask(&node, for: Self.epoch, by: WireSamples.alice)
     #expect(unsafe == nil)
     let written = try #require(node.written.last)
@@ -116,7 +116,7 @@ import Testing
 
   @Test("after a restart the seats are those from before, whatever voters are configured")
   func otherVoters() {
-    var memory = CoordinationMemory()
+    var memory = DurableVoteState()
     memory.hasQuorum = true
     memory.seats = VoterSet(change: 9, epoch: 5, names: ["me", "bob", "carol"].map { StableHash.hash(of: $0) })
     var node = Self.node(memory: memory)

@@ -3,8 +3,10 @@ import Testing
 
 /// What a member tells the processes of a mass join, by their releases.
 @Suite struct AdmittingTests {
-  private static func record(_ number: Int, release: String = ShoalVersion.current, seniority: UInt64 = 0) -> Record {
-    Record(
+  private static func record(_ number: Int, release: String = ShoalVersion.current, seniority: UInt64 = 0)
+    -> MemberRecord
+  {
+    MemberRecord(
       id: NodeID(high: UInt64(100 + number), low: 1), incarnation: 1, seniority: seniority, role: .member,
       versions: .current, salt: 7, endpoint: Endpoint(v4: 0x0A01_0000 + UInt32(number), port: 1), name: "n\(number)",
       tags: [:], supersedes: nil, release: release)
@@ -92,7 +94,8 @@ import Testing
     if isMember { node.meet(peer) }
     let stream = node.openStream(from: peer.id)
     node.deliver(WireSamples.bytes(of: .subscribe(.feed)), on: stream)
-    let death = Update.dead(Update.Claim(id: other.id, incarnation: 1), Evidence(accuser: peer.id, paths: .direct))
+    let death = MembershipUpdate.dead(
+      MembershipUpdate.Claim(id: other.id, incarnation: 1), Evidence(accuser: peer.id, paths: .direct))
     node.deliver(WireSamples.bytes(of: .feed, carrying: [.alive(third), death]), on: stream)
     let (accused, announced) = (node.engine.member(other.id)?.status, node.engine.member(third.id))
     #expect(accused == .alive && (announced != nil) == isMember)

@@ -4,7 +4,7 @@ import Testing
 /// The bounds of a member that relays connections for others.
 struct ChannelRelayTests {
   private static let members = (1...2).map { (number: UInt32) in
-    Record(
+    MemberRecord(
       id: NodeID(high: UInt64(number) << 32, low: 1), incarnation: 1, seniority: UInt64(number) + 1, role: .member,
       versions: .current, salt: 1, endpoint: Endpoint(v4: 0x0A00_0001 + number, port: 1), name: "m\(number)", tags: [:],
       supersedes: nil)

@@ -20,7 +20,7 @@ struct ConfigurationTests {
     "names and tags are held to their limits",
     arguments: [("", 0), (String(repeating: "n", count: 65), 0), ("tab\t", 0), ("fine", 600)])
   func identity(name: String, tagBytes: Int) {
-    let identity = LocalIdentity(
+    let identity = LocalMemberInfo(
       id: WireSamples.alice, name: name, endpoint: Endpoint(v4: 1, port: 1), salt: 0,
       tags: tagBytes > 0 ? ["t": String(repeating: "v", count: tagBytes)] : [:])
     #expect(throws: ConfigurationError.self) { try identity.validate() }
@@ -30,7 +30,7 @@ struct ConfigurationTests {
     "what no reader accepts is refused where it is written",
     arguments: [["": "unnamed"], ["k": "two\nlines"], ["k\u{7F}": "v"]])
   func tags(tags: [String: String]) {
-    let identity = LocalIdentity(
+    let identity = LocalMemberInfo(
       id: WireSamples.alice, name: "fine", endpoint: Endpoint(v4: 1, port: 1), salt: 0, tags: tags)
     #expect(throws: ConfigurationError.self) { try identity.validate() }
   }

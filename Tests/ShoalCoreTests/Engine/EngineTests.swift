@@ -1,16 +1,16 @@
 import ShoalCore
 import Testing
 
-private let alice = Record(
+private let alice = MemberRecord(
   id: WireSamples.alice, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 5,
   endpoint: Endpoint(v4: 0x0A00_0002, port: 2), name: "alice", tags: [:], supersedes: nil)
 
-private let carol = Record(
+private let carol = MemberRecord(
   id: WireSamples.carol, incarnation: 1, seniority: 3, role: .member, versions: .current, salt: 6,
   endpoint: Endpoint(v4: 0x0A00_0003, port: 3), name: "carol", tags: [:], supersedes: nil)
 
-private func claim(_ id: NodeID, _ incarnation: UInt64) -> Update.Claim {
-  Update.Claim(id: id, incarnation: incarnation)
+private func claim(_ id: NodeID, _ incarnation: UInt64) -> MembershipUpdate.Claim {
+  MembershipUpdate.Claim(id: id, incarnation: incarnation)
 }
 
 private let accusation = Evidence(accuser: WireSamples.bob, paths: .direct)
@@ -50,12 +50,12 @@ struct EngineTests {
     let dialled = node.answerDial(as: NodeID(high: 9, low: 9))
     let stream = try #require(dialled)
     let myself = node.engine.myself
-    let granted = Record(
+    let granted = MemberRecord(
       id: myself.id, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 1,
       endpoint: myself.endpoint, name: "late", tags: [:], supersedes: nil)
     var frame: [UInt8] = []
     FrameHeader.admitted(version: 1).write(to: &frame)
-    frame.writeField(FieldTag.update) { Update.alive(granted).write(to: &$0) }
+    frame.writeField(FieldTag.update) { MembershipUpdate.alive(granted).write(to: &$0) }
     frame.writeField(FieldTag.update) { $0.append(contentsOf: [0, 0xFF, 0xFF]) }
     node.deliver(frame, on: stream)
     let malformed = node.engine.counters.rejectedMalformedFrame
@@ -96,7 +96,7 @@ struct EngineTests {
     var (request, page) = ([UInt8](), [UInt8]())
     FrameHeader.repair.write(to: &request)
     FrameHeader.page(next: 0).write(to: &page)
-    for record in [alice, carol] { page.writeField(FieldTag.update) { Update.alive(record).write(to: &$0) } }
+    for record in [alice, carol] { page.writeField(FieldTag.update) { MembershipUpdate.alive(record).write(to: &$0) } }
     for frame in [request, page] { node.deliver(frame, on: stream) }
     node.advance(by: .seconds(2))
     let living = node.engine.livingCount
@@ -147,7 +147,7 @@ struct EngineTests {
   func manyVerdicts() {
     var node = LoneNode(name: "me", seed: 1, configuration: .local)
     let members = (1...100).map { number in
-      Record(
+      MemberRecord(
         id: NodeID(high: UInt64(number) << 32, low: 9), incarnation: 1, seniority: UInt64(number), role: .member,
         versions: .current, salt: 5, endpoint: Endpoint(v4: 0x0A01_0000 + UInt32(number), port: 2), name: "m\(number)",
         tags: [:], supersedes: nil)
@@ -221,7 +221,7 @@ struct EngineTests {
   func supersedes() {
     var node = LoneNode(name: "me", seed: 1)
     node.meet(alice)
-    let restarted = Record(
+    let restarted = MemberRecord(
       id: WireSamples.carol, incarnation: 1, seniority: 3, role: .member, versions: .current, salt: 6,
       endpoint: alice.endpoint, name: "alice", tags: [:], supersedes: alice.id)
     node.meet(restarted)
@@ -306,7 +306,7 @@ struct EngineTests {
     node.clear()
     var hello: [UInt8] = []
     FrameHeader.hello(WireVersionRange(lowest: 7, highest: 9)).write(to: &hello)
-    hello.writeField(FieldTag.update) { Update.alive(alice).write(to: &$0) }
+    hello.writeField(FieldTag.update) { MembershipUpdate.alive(alice).write(to: &$0) }
     node.deliver(hello, on: stream)
     let frames = node.frames
     #expect(frames == [[FrameType.refused.rawValue, Refusal.noCommonVersion.rawValue]])
@@ -319,7 +319,7 @@ struct EngineTests {
     node.clear()
     var hello: [UInt8] = []
     FrameHeader.hello(.current).write(to: &hello)
-    hello.writeField(FieldTag.update) { Update.alive(alice).write(to: &$0) }
+    hello.writeField(FieldTag.update) { MembershipUpdate.alive(alice).write(to: &$0) }
     node.deliver(hello, on: stream)
     try node.answerCheck(as: alice.id)
     node.advance(by: .milliseconds(20))
@@ -334,7 +334,7 @@ struct EngineTests {
     node.clear()
     var hello: [UInt8] = []
     FrameHeader.hello(.current).write(to: &hello)
-    hello.writeField(FieldTag.update) { Update.alive(alice).write(to: &$0) }
+    hello.writeField(FieldTag.update) { MembershipUpdate.alive(alice).write(to: &$0) }
     node.deliver(hello, on: stream)
     let frames = node.frames
     #expect(frames == [[FrameType.refused.rawValue, Refusal.invalidRecord.rawValue]])
@@ -389,7 +389,7 @@ struct EngineTests {
 
   @Test("every counter has a name of its own")
   func counterNames() {
-    let names = Counters().all.map(\.name)
+    let names = ProtocolEngineCounters().all.map(\.name)
     #expect(Set(names).count == names.count)
   }
 }

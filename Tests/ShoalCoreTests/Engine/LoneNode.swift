@@ -3,17 +3,17 @@ import ShoalCore
 /// The engine of one member. The test controls its clock, and sees what it sends.
 struct LoneNode: ~Copyable {
   var engine: Engine
-  private(set) var now: Now
+  private(set) var now: CurrentClockReadings
   private(set) var transmits: [(receiver: NodeID, bytes: [UInt8])] = []
   private(set) var frames: [[UInt8]] = []
-  private(set) var actions: [Outbox.StreamAction] = []
-  private(set) var events: [Event] = []
+  private(set) var actions: [NodeIOOutbox.StreamAction] = []
+  private(set) var events: [MembershipEngineEvent] = []
   private(set) var pingResults: [PingResult] = []
   /// The states that the engine has asked to write down.
-  private(set) var written: [(version: UInt64, content: CoordinationMemory)] = []
+  private(set) var written: [(version: UInt64, content: DurableVoteState)] = []
   private(set) var handovers: [StreamHandover] = []
-  private(set) var notices: [Notice] = []
-  private var outbox = Outbox()
+  private(set) var notices: [OperatorWarning] = []
+  private var outbox = NodeIOOutbox()
   private var nextStream: UInt64 = 2
 
   /// Founds a cluster of its own.
@@ -21,10 +21,11 @@ struct LoneNode: ~Copyable {
     name: String, seed: UInt64, endpoint: Endpoint = Endpoint(v4: 0x0A00_0001, port: 1),
     followsSeenAddress: Bool = false,
     configuration: CoreConfiguration = .lan, seeds: [SeedAddress] = [],
-    memory: CoordinationMemory? = nil, now: Now = Now(monotonic: Instant(nanoseconds: 1), wallMilliseconds: 1_000)
+    memory: DurableVoteState? = nil,
+    now: CurrentClockReadings = CurrentClockReadings(monotonic: Instant(nanoseconds: 1), wallMilliseconds: 1_000)
   ) {
     self.now = now
-    let identity = LocalIdentity(
+    let identity = LocalMemberInfo(
       id: NodeID(high: seed << 8 | 1, low: seed), name: name, endpoint: endpoint,
       followsSeenAddress: followsSeenAddress, salt: seed)
     engine = Engine(identity: identity, configuration: configuration, randomSeed: seed, memory: memory, now: now)
@@ -35,14 +36,14 @@ struct LoneNode: ~Copyable {
   var isCoordinator: Bool { engine.isCoordinator(at: now.monotonic) }
   var coordinationState: CoordinationState { engine.coordinationState(at: now.monotonic) }
 
-  mutating func perform(_ command: Command) {
+  mutating func perform(_ command: NodeCommand) {
     engine.perform(command, now: now, into: &outbox)
     take()
   }
 
   /// - Returns: the reason for a refusal, or nil if the operation was carried out.
   @discardableResult
-  mutating func perform(_ operation: ShoalCore.Operation) -> OperationRefusal? {
+  mutating func perform(_ operation: ShoalCore.OperatorRequest) -> OperationRefusal? {
     defer { take() }
     do throws(OperationRefusal) {
       try engine.perform(operation, now: now, into: &outbox)
@@ -60,7 +61,7 @@ struct LoneNode: ~Copyable {
     take()
   }
 
-  mutating func receive(_ type: DatagramType, carrying updates: [Update], from sender: NodeID) {
+  mutating func receive(_ type: DatagramType, carrying updates: [MembershipUpdate], from sender: NodeID) {
     receive(WireSamples.datagram(type, carrying: updates), from: sender)
   }
 
@@ -90,7 +91,7 @@ struct LoneNode: ~Copyable {
   }
 
   /// Makes a member known.
-  mutating func meet(_ record: Record) { receive(.gossip, carrying: [.alive(record)], from: record.id) }
+  mutating func meet(_ record: MemberRecord) { receive(.gossip, carrying: [.alive(record)], from: record.id) }
 
   /// Opens a stream from `peer`, delivers one frame on it, and closes it again.
   mutating func receiveFrame(_ bytes: [UInt8], from peer: NodeID) {
@@ -100,7 +101,7 @@ struct LoneNode: ~Copyable {
     take()
   }
 
-  mutating func openStream(from peer: NodeID, path: StreamPath? = nil) -> StreamID {
+  mutating func openStream(from peer: NodeID, path: StreamEndpoints? = nil) -> StreamID {
     let id = StreamID(nextStream)
     nextStream += 2
     engine.streamOpened(id, peer: peer, inbound: true, path: path, now: now, into: &outbox)
@@ -139,7 +140,7 @@ struct LoneNode: ~Copyable {
   }
 
   /// The look-ups of names that the engine has asked for.
-  var lookups: [ResolveID] {
+  var lookups: [DNSLookupID] {
     actions.compactMap { if case .resolve(let id, _, _) = $0 { id } else { nil } }
   }
 
@@ -223,10 +224,10 @@ struct LoneNode: ~Copyable {
   }
 }
 
-extension Record {
+extension MemberRecord {
   /// This record at another port.
-  func at(endpointPort port: UInt16) -> Record {
-    Record(
+  func at(endpointPort port: UInt16) -> MemberRecord {
+    MemberRecord(
       id: id, incarnation: incarnation, seniority: seniority, role: role, versions: versions, salt: salt,
       endpoint: endpoint.with(port: port), name: name, tags: tags, supersedes: supersedes, metadata: metadata)
   }

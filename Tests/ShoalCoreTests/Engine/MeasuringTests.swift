@@ -3,8 +3,8 @@ import Testing
 
 @Suite("Pings that measure")
 struct MeasuringTests {
-  private static func record(_ id: NodeID, name: String, port: UInt16) -> Record {
-    Record(
+  private static func record(_ id: NodeID, name: String, port: UInt16) -> MemberRecord {
+    MemberRecord(
       id: id, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 5,
       endpoint: Endpoint(v4: 0x0A00_0002, port: port), name: name, tags: [:], supersedes: nil)
   }
@@ -12,7 +12,7 @@ struct MeasuringTests {
   private let alice = Self.record(WireSamples.alice, name: "alice", port: 2)
   private let carol = Self.record(WireSamples.carol, name: "carol", port: 3)
 
-  private func node(knowing members: [Record], configuration: CoreConfiguration = .lan) -> LoneNode {
+  private func node(knowing members: [MemberRecord], configuration: CoreConfiguration = .lan) -> LoneNode {
     var node = LoneNode(name: "me", seed: 1, configuration: configuration)
     for member in members { node.meet(member) }
     node.clear()

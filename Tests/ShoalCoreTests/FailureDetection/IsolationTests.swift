@@ -4,14 +4,14 @@ import Testing
 /// A member that was cut off: the deaths that it has made up meanwhile, and its return.
 @Suite struct IsolationTests {
   private let others = (1...4).map { position in
-    Record(
+    MemberRecord(
       id: NodeID(high: 0xAAAA << 32 | UInt64(position), low: 7), incarnation: 1, seniority: UInt64(position) + 1,
       role: .member, versions: .current, salt: 9, endpoint: Endpoint(v4: 0x0A00_0100 + UInt32(position), port: 1),
       name: "other-\(position)", tags: [:], supersedes: nil)
   }
 
-  private func accusation(of id: NodeID, incarnation: UInt64 = 1) -> Update {
-    .dead(Update.Claim(id: id, incarnation: incarnation), Evidence(accuser: others[0].id, paths: .direct))
+  private func accusation(of id: NodeID, incarnation: UInt64 = 1) -> MembershipUpdate {
+    .dead(MembershipUpdate.Claim(id: id, incarnation: incarnation), Evidence(accuser: others[0].id, paths: .direct))
   }
 
   @Test("a member that was cut off alone and finds itself dead does not come back before its links have proven sound")
@@ -54,7 +54,7 @@ import Testing
   func madeUp() {
     var node = LoneNode(name: "me", seed: 1)
     for other in others { node.meet(other) }
-    let claim = Update.Claim(id: others[1].id, incarnation: 1)
+    let claim = MembershipUpdate.Claim(id: others[1].id, incarnation: 1)
     node.receive(.gossip, carrying: [.dead(claim, Evidence(accuser: others[0].id, paths: .alone))], from: others[0].id)
     let kept = node.engine.member(others[1].id)?.status
     #expect(kept == .alive)

@@ -35,10 +35,12 @@ struct ProbeRoundTests {
   @Test("nodes of one machine wake up at the same time, whatever part of a millisecond has passed when they plan it")
   func fractions() {
     var early = LoneNode(
-      name: "me", seed: 1, now: Now(monotonic: Instant(nanoseconds: 1_000_000), wallMilliseconds: 1_000))
+      name: "me", seed: 1,
+      now: CurrentClockReadings(monotonic: Instant(nanoseconds: 1_000_000), wallMilliseconds: 1_000))
     var late = LoneNode(
       name: "me", seed: 1,
-      now: Now(monotonic: Instant(nanoseconds: 1_700_000), wallMilliseconds: 1_000, wallFraction: 700_000))
+      now: CurrentClockReadings(
+        monotonic: Instant(nanoseconds: 1_700_000), wallMilliseconds: 1_000, wallFraction: 700_000))
     for _ in 0..<5 {
       early.advance(by: .seconds(1))
       late.advance(by: .seconds(1))
@@ -75,10 +77,10 @@ struct ProbeRoundTests {
 /// Engines of one cluster that has formed, whose datagrams arrive at once and are never lost.
 private final class Ensemble {
   private final class Node {
-    let record: Record
+    let record: MemberRecord
     var engine: Engine
 
-    init(_ record: Record, _ engine: consuming Engine) {
+    init(_ record: MemberRecord, _ engine: consuming Engine) {
       self.record = record
       self.engine = engine
     }
@@ -86,7 +88,7 @@ private final class Ensemble {
 
   private var nodes: [Node] = []
   private var configuration = CoreConfiguration.lan
-  private var now = Now(monotonic: Instant(nanoseconds: 5_000_000_000), wallMilliseconds: 5_000)
+  private var now = CurrentClockReadings(monotonic: Instant(nanoseconds: 5_000_000_000), wallMilliseconds: 5_000)
   private var next = 0
   /// The first pings of all probes in the present run, in the order in which they were sent.
   private var probes: [(prober: NodeID, target: NodeID)] = []
@@ -126,7 +128,7 @@ private final class Ensemble {
   func leave(_ count: Int) {
     let gone = nodes.suffix(count).map(\.record)
     nodes.removeLast(count)
-    tell(gone.map { .left(Update.Claim(id: $0.id, incarnation: 1), .left) })
+    tell(gone.map { .left(MembershipUpdate.Claim(id: $0.id, incarnation: 1), .left) })
   }
 
   /// Adds members. They know all others, and all others know them at once.
@@ -139,26 +141,26 @@ private final class Ensemble {
 
   // MARK: Inside
 
-  private func makeRecord() -> Record {
+  private func makeRecord() -> MemberRecord {
     next += 1
-    return Record(
+    return MemberRecord(
       id: NodeID(high: StableHash.finalize(UInt64(next)), low: 1), incarnation: 1, seniority: UInt64(next),
       role: .member,
       versions: .current, salt: 1, endpoint: Endpoint(v4: 0x0A00_0000 + UInt32(next), port: 7_946), name: "n\(next)",
       tags: [:], supersedes: nil)
   }
 
-  private func start(_ record: Record, among records: [Record]) {
-    let identity = LocalIdentity(
+  private func start(_ record: MemberRecord, among records: [MemberRecord]) {
+    let identity = LocalMemberInfo(
       id: record.id, name: record.name, endpoint: record.endpoint, salt: record.salt)
     var engine = Engine(
       identity: identity, configuration: configuration, randomSeed: record.seniority, now: now)
-    var outbox = Outbox()
+    var outbox = NodeIOOutbox()
     engine.adopt(PrebuiltMemberList(records, now: now), seeds: [], now: now, into: &outbox)
     nodes.append(Node(record, engine))
   }
 
-  private func tell(_ updates: [Update]) {
+  private func tell(_ updates: [MembershipUpdate]) {
     for update in updates {
       for node in nodes {
         let bytes = WireSamples.datagram(.gossip, carrying: [update])
@@ -180,8 +182,8 @@ private final class Ensemble {
     now.wallMilliseconds += 1
   }
 
-  private func call(_ node: Node, _ body: (inout Engine, Now, inout Outbox) -> Void) {
-    var outbox = Outbox()
+  private func call(_ node: Node, _ body: (inout Engine, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
+    var outbox = NodeIOOutbox()
     body(&node.engine, now, &outbox)
     for transmit in outbox.transmits {
       let bytes = Array(outbox.bytes[transmit.range])

@@ -27,7 +27,7 @@ struct VerdictTests {
 
   @Test("a node may declare eight dead at once, and then one a period")
   func budget() {
-    var budget = AccusationBudget.bucket(interval: .seconds(1), now: .zero)
+    var budget = DeathDeclarationLimiter.bucket(interval: .seconds(1), now: .zero)
     var now = Instant.zero
     for _ in 0..<8 {
       let isGranted = budget.take(at: now)

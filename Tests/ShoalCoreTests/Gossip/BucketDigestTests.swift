@@ -4,7 +4,7 @@ import Testing
 /// Anti-entropy over a stream between members with long lists.
 @Suite struct BucketDigestTests {
   private static let records = (2..<UInt64(4_002)).map { number in
-    Record(
+    MemberRecord(
       id: NodeID(high: StableHash.finalize(number), low: number), incarnation: 1, seniority: number, role: .member,
       versions: .current, salt: 1, endpoint: Endpoint(v4: 0x0A00_0001, port: UInt16(number)), name: "node-\(number)",
       tags: [:], supersedes: nil)
@@ -12,11 +12,13 @@ import Testing
 
   /// Sends a digest of a list that lacks the first 100 records to a member that has all. Returns the member's `buckets`
   /// frame, and the members in its pages.
-  private func repair(adding trailer: (_ list: [Record]) -> [UInt8]) throws -> (frame: [UInt8]?, sent: Set<NodeID>) {
+  private func repair(adding trailer: (_ list: [MemberRecord]) -> [UInt8]) throws -> (
+    frame: [UInt8]?, sent: Set<NodeID>
+  ) {
     var node = LoneNode(name: "me", seed: 1)
     for record in Self.records { node.meet(record) }
     let list = [node.engine.myself.record] + Self.records.dropFirst(100)
-    var digest = Digest()
+    var digest = MemberListDigest()
     for record in list { digest.insert(record) }
     let stream = node.openStream(from: Self.records[200].id)
     node.clear()
@@ -35,7 +37,7 @@ import Testing
     return (frame, sent)
   }
 
-  private func fine(_ list: [Record]) -> [UInt8] {
+  private func fine(_ list: [MemberRecord]) -> [UInt8] {
     var bytes: [UInt8] = []
     BucketDigest(bits: 12, salt: 7) { list.forEach($0) }.write(to: &bytes)
     return bytes
@@ -44,14 +46,14 @@ import Testing
   @Test("the pages hold all missing members, and few others")
   func groups() throws {
     let (frame, sent) = try repair(adding: fine)
-    #expect(frame?.count == 1 + BucketSet.byteCount + 1 + 512)
+    #expect(frame?.count == 1 + DigestBucketBitmap.byteCount + 1 + 512)
     #expect(sent.isSuperset(of: Self.records.prefix(100).map(\.id)) && sent.count < 300)
   }
 
   @Test("a member of release 0.3 sends no fine digest, and gets whole buckets")
   func buckets() throws {
     let (frame, sent) = try repair { _ in [] }
-    #expect(frame?.count == 1 + BucketSet.byteCount)
+    #expect(frame?.count == 1 + DigestBucketBitmap.byteCount)
     #expect(sent.isSuperset(of: Self.records.prefix(100).map(\.id)) && (1_000..<2_000).contains(sent.count))
   }
 

@@ -4,8 +4,8 @@ import Testing
 
 @Suite("Digest")
 struct DigestTests {
-  private static func record(_ random: inout PRNG, incarnation: UInt64 = 1) -> Record {
-    Record(
+  private static func record(_ random: inout PRNG, incarnation: UInt64 = 1) -> MemberRecord {
+    MemberRecord(
       id: NodeID(drawnFrom: &random), incarnation: incarnation, seniority: 1, role: .member, versions: .current,
       salt: 1,
       endpoint: Endpoint(v4: 0x0A00_0001, port: 1), name: "a", tags: [:], supersedes: nil)
@@ -15,8 +15,8 @@ struct DigestTests {
   func equal() {
     var random = PRNG(seed: 1)
     let records = (0..<500).map { _ in Self.record(&random) }
-    var one = Digest()
-    var other = Digest()
+    var one = MemberListDigest()
+    var other = MemberListDigest()
     for record in records { one.insert(record) }
     for record in records.reversed() { other.insert(record) }
     #expect(one == other)
@@ -26,18 +26,18 @@ struct DigestTests {
   @Test("different views differ in exactly the buckets of the members that differ", arguments: 1...20)
   func differences(seed: UInt64) {
     var random = PRNG(seed: seed)
-    var one = Digest()
-    var other = Digest()
+    var one = MemberListDigest()
+    var other = MemberListDigest()
     for _ in 0..<1_000 {
       let record = Self.record(&random)
       one.insert(record)
       other.insert(record)
     }
-    var expected = BucketSet()
+    var expected = DigestBucketBitmap()
     for missing in 0..<3 {
       let record = Self.record(&random, incarnation: UInt64(missing) + 1)
       one.insert(record)
-      expected.insert(Digest.bucket(of: record.id))
+      expected.insert(MemberListDigest.bucket(of: record.id))
     }
     #expect(one.differences(from: other.compact(salt: 1)) == expected)
     #expect(other.differences(from: one.compact(salt: 2)) == expected)
@@ -46,18 +46,18 @@ struct DigestTests {
   @Test("a difference that hides under one salt is seen under the next")
   func hidden() throws {
     var random = PRNG(seed: 4)
-    let known = Digest()
+    let known = MemberListDigest()
     // One record in 65,536 does not change the bits that are sent.
     let hidden = try #require(
       (0..<1_000_000).lazy.map { _ in Self.record(&random) }.first { record in
-        var other = Digest()
+        var other = MemberListDigest()
         other.insert(record)
         return known.differences(from: other.compact(salt: 1)).isEmpty
       })
-    var other = Digest()
+    var other = MemberListDigest()
     other.insert(hidden)
-    var expected = BucketSet()
-    expected.insert(Digest.bucket(of: hidden.id))
+    var expected = DigestBucketBitmap()
+    expected.insert(MemberListDigest.bucket(of: hidden.id))
     #expect(known.differences(from: other.compact(salt: 2)) == expected)
   }
 
@@ -89,11 +89,11 @@ struct DigestTests {
 
   @Test("a set of buckets holds exactly what was put in")
   func sets() {
-    for bucket in 0..<Digest.bucketCount {
-      var set = BucketSet()
+    for bucket in 0..<MemberListDigest.bucketCount {
+      var set = DigestBucketBitmap()
       set.insert(bucket)
       #expect(set.count == 1)
-      #expect((0..<Digest.bucketCount).filter { set.contains($0) } == [bucket])
+      #expect((0..<MemberListDigest.bucketCount).filter { set.contains($0) } == [bucket])
     }
   }
 

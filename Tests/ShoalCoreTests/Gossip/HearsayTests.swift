@@ -3,16 +3,16 @@ import Testing
 
 @Suite("Hearsay")
 struct HearsayTests {
-  private static func record(_ id: NodeID, port: UInt16, name: String) -> Record {
-    Record(
+  private static func record(_ id: NodeID, port: UInt16, name: String) -> MemberRecord {
+    MemberRecord(
       id: id, incarnation: 1, seniority: UInt64(port), role: .member, versions: .current, salt: 5,
       endpoint: Endpoint(v4: 0x0A00_0002, port: port), name: name, tags: [:], supersedes: nil)
   }
 
   private static let alice = record(WireSamples.alice, port: 2, name: "alice")
   private static let carol = record(WireSamples.carol, port: 3, name: "carol")
-  private static let death = Update.dead(
-    Update.Claim(id: WireSamples.carol, incarnation: 1), Evidence(accuser: WireSamples.bob, paths: .direct))
+  private static let death = MembershipUpdate.dead(
+    MembershipUpdate.Claim(id: WireSamples.carol, incarnation: 1), Evidence(accuser: WireSamples.bob, paths: .direct))
 
   /// A member that holds Carol alive, and learns of her death in a comparison of views.
   private static func told(_ configuration: CoreConfiguration = .lan) -> LoneNode {
@@ -22,7 +22,7 @@ struct HearsayTests {
     node.clear()
     var bytes: [UInt8] = []
     WireSamples.header(.entries).write(to: &bytes)
-    RepairHeader.rest.write(to: &bytes)
+    AntiEntropyHeader.rest.write(to: &bytes)
     bytes.writeField(FieldTag.update) { death.write(to: &$0) }
     node.receive(bytes, from: alice.id)
     return node
@@ -62,7 +62,7 @@ struct HearsayTests {
     var ack: [UInt8] = []
     DatagramHeader(type: .ack, sequence: header.sequence, age: 0, fingerprint: 0, coordinationFingerprint: 0)
       .write(to: &ack)
-    ack.writeField(FieldTag.update) { Update.alive(Self.carol.with(incarnation: 2)).write(to: &$0) }
+    ack.writeField(FieldTag.update) { MembershipUpdate.alive(Self.carol.with(incarnation: 2)).write(to: &$0) }
     node.receive(ack, from: Self.carol.id)
     let carol = node.engine.member(Self.carol.id)
     #expect(carol?.status == .alive)

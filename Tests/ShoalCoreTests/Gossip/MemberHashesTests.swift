@@ -4,10 +4,10 @@ import Testing
 @Suite("Outlines")
 struct MemberHashesTests {
   /// Makes members that share a bucket.
-  private static func neighbours(_ count: Int) -> [Record] {
+  private static func neighbours(_ count: Int) -> [MemberRecord] {
     var random = PRNG(seed: 1)
     return (1...count).map { number in
-      Record(
+      MemberRecord(
         id: NodeID(high: 0xA1 << 56 | random.next() >> 8, low: random.next()), incarnation: 1,
         seniority: UInt64(number), role: .member, versions: .current, salt: 5,
         endpoint: Endpoint(v4: 0x0A00_0002, port: UInt16(number)), name: "neighbour-\(number)", tags: [:],

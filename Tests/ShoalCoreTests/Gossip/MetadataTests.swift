@@ -15,8 +15,8 @@ import Testing
   /// A member with metadata; number 1 is the owner in most scenarios.
   private static func record(
     _ number: UInt64, incarnation: UInt64 = 1, version: UInt64 = 1, _ bytes: [UInt8]? = bytes
-  ) -> Record {
-    Record(
+  ) -> MemberRecord {
+    MemberRecord(
       id: NodeID(high: number << 40, low: number), incarnation: incarnation, seniority: number + 1, role: .member,
       versions: .current, salt: number, endpoint: Endpoint(v4: 0x0A00_0100 + UInt32(number), port: 1),
       name: "member-\(number)", tags: [:], supersedes: nil,
@@ -39,7 +39,7 @@ import Testing
   }
 
   /// A node that has heard of `record` from `teller`.
-  private static func node(hearing record: Record, from teller: Record) -> LoneNode {
+  private static func node(hearing record: MemberRecord, from teller: MemberRecord) -> LoneNode {
     var node = LoneNode(name: "me", seed: 1, configuration: quiet)
     node.meet(teller)
     node.clear()
@@ -234,7 +234,7 @@ import Testing
   func gone() {
     var node = Self.node(hearing: Self.record(1, [1]), from: Self.teller)
     let stream = node.dialled[0].id
-    let claim = Update.Claim(id: Self.owner.id, incarnation: 1)
+    let claim = MembershipUpdate.Claim(id: Self.owner.id, incarnation: 1)
     node.receive(
       .gossip, carrying: [.dead(claim, Evidence(accuser: Self.teller.id, paths: .direct))], from: Self.teller.id)
     node.advance(by: .seconds(5))
@@ -249,7 +249,8 @@ import Testing
     let held = node.engine.metadata(of: Self.owner.id)
     #expect(held == [1])
     node.receive(
-      .gossip, carrying: [.left(Update.Claim(id: Self.owner.id, incarnation: 2), .left)], from: Self.teller.id)
+      .gossip, carrying: [.left(MembershipUpdate.Claim(id: Self.owner.id, incarnation: 2), .left)], from: Self.teller.id
+    )
     let (after, bytes) = (node.engine.metadata(of: Self.owner.id), node.engine.metadataByteCount)
     #expect(after == nil)
     #expect(bytes == 0)

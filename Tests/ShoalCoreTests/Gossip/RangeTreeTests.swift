@@ -12,7 +12,7 @@ struct RangeTreeTests {
       // Ring order begins at the start of the range.
       let positions = inside.filter { $0 >= range.from } + inside.filter { $0 < range.from }
       let own = positions.firstIndex(of: position)
-      for part in RangeTree.cut(range, count: positions.count, own: own, position: { positions[$0] }) {
+      for part in RingBroadcastTree.cut(range, count: positions.count, own: own, position: { positions[$0] }) {
         let head = positions[part.places.lowerBound + random.below(part.places.count)]
         visits[head, default: 0] += 1
         pending.append((part.range, head))
@@ -57,10 +57,10 @@ struct RangeTreeTests {
   @Test("two processes at one position always share a part, so that neither is lost")
   func sharedPosition() {
     let whole = RingRange(from: 7, to: 7)
-    let parts = RangeTree.cut(whole, count: 3, own: 0) { _ in 7 }
+    let parts = RingBroadcastTree.cut(whole, count: 3, own: 0) { _ in 7 }
     #expect(parts.allSatisfy { !$0.range.isWhole })
     #expect(parts.contains { Self.isInside($0.range, 7) })
-    let others = RangeTree.cut(RingRange(from: 1, to: 9), count: 5, own: nil) { _ in 3 }
+    let others = RingBroadcastTree.cut(RingRange(from: 1, to: 9), count: 5, own: nil) { _ in 3 }
     #expect(others.allSatisfy { !$0.range.isWhole })
     #expect(others.contains { Self.isInside($0.range, 3) })
   }
@@ -68,15 +68,15 @@ struct RangeTreeTests {
   @Test("parts are of nearly equal size, and there are at most four")
   func balance() {
     let positions = (0..<1_001).map { UInt32($0) * 1_000 }
-    let parts = RangeTree.cut(RingRange(from: 0, to: 0), count: positions.count, own: 0) { positions[$0] }
-    #expect(parts.count == RangeTree.fanOut)
+    let parts = RingBroadcastTree.cut(RingRange(from: 0, to: 0), count: positions.count, own: 0) { positions[$0] }
+    #expect(parts.count == RingBroadcastTree.fanOut)
     #expect(parts.allSatisfy { $0.places.count == 250 })
   }
 
   @Test("the wait for an acknowledgement doubles after every second send, and never overflows")
   func waits() {
-    let waits = (1...6).map { RangeTree.wait(afterSends: $0, timeout: 20) }
+    let waits = (1...6).map { RingBroadcastTree.wait(afterSends: $0, timeout: 20) }
     #expect(waits == [20, 20, 40, 40, 80, 80])
-    #expect(RangeTree.wait(afterSends: .max, timeout: 20) == 20 << 8)
+    #expect(RingBroadcastTree.wait(afterSends: .max, timeout: 20) == 20 << 8)
   }
 }

@@ -11,8 +11,8 @@ struct TreeForwardTests {
     let sequence: UInt32
   }
 
-  private static func record(_ number: UInt64) -> Record {
-    Record(
+  private static func record(_ number: UInt64) -> MemberRecord {
+    MemberRecord(
       id: NodeID(high: number << 56 | number, low: number), incarnation: 1, seniority: number + 1, role: .member,
       versions: WireVersionRange.current, salt: number, endpoint: Endpoint(v4: 0x0A00_0100 + UInt32(number), port: 1),
       name: "peer-\(number)", tags: [:], supersedes: nil)
@@ -113,7 +113,7 @@ struct TreeForwardTests {
     node.perform(.setTags(["news": "1"]))
     try run(&node, for: 5)
     let first = Set(forwards(of: node).map(\.exchange))
-    #expect(first.count == RangeTree.fanOut)
+    #expect(first.count == RingBroadcastTree.fanOut)
     for _ in 0..<4 { try goOn() }
     let sent = forwards(of: node).filter { first.contains($0.exchange) }
     #expect(sent.count > first.count)
@@ -129,17 +129,17 @@ struct TreeForwardTests {
       // All but the first few members.
       let range = RingRange(from: RingRange.position(of: Self.record(8).id), to: 0)
       DatagramHeader(tree: .tree, sequence: sequence, range: range, members: 33).write(to: &bytes)
-      bytes.writeField(FieldTag.update) { Update.alive(Self.record(2).with(incarnation: 2)).write(to: &$0) }
+      bytes.writeField(FieldTag.update) { MembershipUpdate.alive(Self.record(2).with(incarnation: 2)).write(to: &$0) }
       node.receive(bytes, from: sender)
     }
     func acknowledged() -> Int { node.transmits.count { $0.bytes.first == DatagramType.treeAck.rawValue } }
 
     // The last three bits of a sequence number tell which send it is. The first send of a tree is passed on, even if the news is known.
     bring(8, from: Self.record(1).id)
-    #expect(forwards(of: node).count == RangeTree.fanOut)
+    #expect(forwards(of: node).count == RingBroadcastTree.fanOut)
     node.clear()
     bring(16, from: Self.record(3).id)
-    #expect(forwards(of: node).count == RangeTree.fanOut)
+    #expect(forwards(of: node).count == RingBroadcastTree.fanOut)
     node.clear()
     bring(24 + 2, from: Self.record(4).id)
     #expect(forwards(of: node).isEmpty)
@@ -148,6 +148,6 @@ struct TreeForwardTests {
     try run(&node, for: 3_000)
     node.clear()
     bring(32 + 2, from: Self.record(5).id)
-    #expect(forwards(of: node).count == RangeTree.fanOut)
+    #expect(forwards(of: node).count == RingBroadcastTree.fanOut)
   }
 }

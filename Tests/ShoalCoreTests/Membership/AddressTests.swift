@@ -3,16 +3,17 @@ import Testing
 
 /// Addresses of members. Newcomers have to answer at their address, and members without a configured address use the address that others see.
 @Suite struct AddressTests {
-  private static let alice = Record(
+  private static let alice = MemberRecord(
     id: WireSamples.alice, incarnation: 1, seniority: 0, role: .member, versions: .current, salt: 7,
     endpoint: Endpoint("10.0.0.5:7946")!, name: "alice", tags: [:], supersedes: nil)
 
   /// Says hello, and returns the stream.
   private static func hello(
-    _ record: Record, to node: inout LoneNode, from remote: String = "10.0.0.5:50000", isAddressSeen: Bool = false,
+    _ record: MemberRecord, to node: inout LoneNode, from remote: String = "10.0.0.5:50000",
+    isAddressSeen: Bool = false,
     answersChecks: Bool = true
   ) throws -> StreamID {
-    let path = StreamPath(remote: try #require(Endpoint(remote)), local: try #require(Endpoint("10.0.0.1:1")))
+    let path = StreamEndpoints(remote: try #require(Endpoint(remote)), local: try #require(Endpoint("10.0.0.1:1")))
     let stream = node.openStream(from: record.id, path: path)
     node.clear()
     var hello = WireSamples.bytes(of: .hello(.current), carrying: [.alive(record)])
@@ -73,7 +74,7 @@ import Testing
     _ = try Self.hello(Self.alice, to: &node, answersChecks: false)
     node.advance(by: .seconds(1))
     node.reachPort(of: try #require(node.dialled.last?.id))
-    let successor = Record(
+    let successor = MemberRecord(
       id: WireSamples.bob, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 1,
       endpoint: Self.alice.endpoint, name: "alice", tags: [:], supersedes: nil)
     node.meet(successor)
@@ -143,8 +144,8 @@ import Testing
   func outsiders() {
     var node = LoneNode(name: "me", seed: 1)
     node.meet(Self.alice.with(seniority: 2))
-    let claim = Update.Claim(id: Self.alice.id, incarnation: 1)
-    let accusation = Update.dead(claim, Evidence(accuser: WireSamples.carol, paths: .direct))
+    let claim = MembershipUpdate.Claim(id: Self.alice.id, incarnation: 1)
+    let accusation = MembershipUpdate.dead(claim, Evidence(accuser: WireSamples.carol, paths: .direct))
     node.receive(.gossip, carrying: [accusation, .alive(WireSamples.bobsRecord)], from: WireSamples.carol)
     let (before, bob) = (node.engine.member(Self.alice.id)?.status, node.engine.member(WireSamples.bob))
     #expect(before == .alive)

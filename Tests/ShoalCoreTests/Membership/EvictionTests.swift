@@ -4,14 +4,14 @@ import Testing
 /// Members that an operator evicts, and how they react.
 @Suite struct EvictionTests {
   private static let alice = WireSamples.recordV6.with(salt: 4)
-  private static var claim: Update.Claim { Update.Claim(id: WireSamples.alice, incarnation: 1) }
+  private static var claim: MembershipUpdate.Claim { MembershipUpdate.Claim(id: WireSamples.alice, incarnation: 1) }
 
   /// The types of the datagrams that told a receiver of Alice's eviction.
   private static func told(_ node: borrowing LoneNode, to receiver: NodeID) -> [DatagramType] {
     node.transmits.compactMap { transmit in
       var reader = ByteReader(transmit.bytes.rawSpan)
       guard transmit.receiver == receiver, let header = try? DatagramHeader(from: &reader) else { return nil }
-      guard let field = try? reader.nextField(), let update = try? Update(from: field.bytes),
+      guard let field = try? reader.nextField(), let update = try? MembershipUpdate(from: field.bytes),
         case .left(let claim, .evicted) = update, claim.id == WireSamples.alice
       else { return nil }
       return header.type
@@ -39,7 +39,7 @@ import Testing
   func dead() {
     var node = LoneNode(name: "me", seed: 1)
     node.meet(Self.alice)
-    let death = Update.dead(Self.claim, Evidence(accuser: WireSamples.carol, paths: .direct))
+    let death = MembershipUpdate.dead(Self.claim, Evidence(accuser: WireSamples.carol, paths: .direct))
     node.receive(.gossip, carrying: [death], from: WireSamples.alice)
     let refusal = node.perform(.evict(WireSamples.alice))
     let reason = node.engine.member(WireSamples.alice)?.leaveReason
@@ -68,7 +68,7 @@ import Testing
     node.meet(Self.alice)
     node.clear()
     let me = node.engine.myself
-    let eviction = Update.left(Update.Claim(id: me.id, incarnation: 0), .evicted)
+    let eviction = MembershipUpdate.left(MembershipUpdate.Claim(id: me.id, incarnation: 0), .evicted)
     node.receive(.ping, carrying: [eviction], from: WireSamples.alice)
     let (early, refuted) = (node.engine.phase, node.engine.counters.refutationsSent)
     #expect(early == .leaving)

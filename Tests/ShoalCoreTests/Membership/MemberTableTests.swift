@@ -3,8 +3,8 @@ import Testing
 
 @Suite("Member table")
 struct MemberTableTests {
-  private static func record(_ number: Int, name: String? = nil, seniority: UInt64? = nil) -> Record {
-    Record(
+  private static func record(_ number: Int, name: String? = nil, seniority: UInt64? = nil) -> MemberRecord {
+    MemberRecord(
       id: id(number), incarnation: 1, seniority: seniority ?? UInt64(number) + 2, role: .member, versions: .current,
       salt: UInt64(number), endpoint: Endpoint(v4: 0x0A01_0000 + UInt32(number), port: 7946),
       name: name ?? "member-\(number)", tags: [:], supersedes: nil)
@@ -14,7 +14,9 @@ struct MemberTableTests {
     NodeID(high: StableHash.finalize(UInt64(number) + 1), low: UInt64(number))
   }
 
-  private static func claim(_ number: Int) -> Update.Claim { Update.Claim(id: id(number), incarnation: 1) }
+  private static func claim(_ number: Int) -> MembershipUpdate.Claim {
+    MembershipUpdate.Claim(id: id(number), incarnation: 1)
+  }
 
   @Test("a member costs at most 48 bytes of the table, however far its arrays have just grown")
   func bytesPerMember() {
@@ -80,11 +82,11 @@ struct MemberTableTests {
   }
 
   /// Asks for admission. Returns the granted record, or nil if the next batch does not grant one.
-  private func admitted(_ wanted: Record, by node: inout LoneNode) throws -> Record? {
+  private func admitted(_ wanted: MemberRecord, by node: inout LoneNode) throws -> MemberRecord? {
     let stream = node.openStream(from: wanted.id)
     node.clear()
     var hello = WireSamples.bytes(of: FrameHeader.hello(.current))
-    hello.writeField(FieldTag.update) { Update.alive(wanted).write(to: &$0) }
+    hello.writeField(FieldTag.update) { MembershipUpdate.alive(wanted).write(to: &$0) }
     node.deliver(hello, on: stream)
     // After many joins, newcomers wait for a larger batch.
     node.advance(by: .milliseconds(400))

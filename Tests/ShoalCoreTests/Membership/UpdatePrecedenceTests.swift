@@ -40,9 +40,9 @@ struct UpdatePrecedenceTests {
 
   @Test("numbers that only rise may not jump further than their limit")
   func jumps() {
-    #expect(IncrementLimit.isAcceptable(from: 5, to: 5 + IncrementLimit.limit))
-    #expect(!IncrementLimit.isAcceptable(from: 5, to: 6 + IncrementLimit.limit))
-    #expect(IncrementLimit.isAcceptable(from: .max, to: 0))
-    #expect(!IncrementLimit.isAcceptable(from: 0, to: .max))
+    #expect(IncarnationJumpLimit.isAcceptable(from: 5, to: 5 + IncarnationJumpLimit.limit))
+    #expect(!IncarnationJumpLimit.isAcceptable(from: 5, to: 6 + IncarnationJumpLimit.limit))
+    #expect(IncarnationJumpLimit.isAcceptable(from: .max, to: 0))
+    #expect(!IncarnationJumpLimit.isAcceptable(from: 0, to: .max))
   }
 }

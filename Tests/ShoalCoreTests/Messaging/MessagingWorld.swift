@@ -107,7 +107,7 @@ final class MessagingWorld {
   }
 
   /// Makes one call into a messenger and carries out what it wants.
-  func act(_ node: MessagingNode, _ body: (inout Messenger, Instant, inout Outbox) -> Void) {
+  func act(_ node: MessagingNode, _ body: (inout Messenger, Instant, inout NodeIOOutbox) -> Void) {
     guard node.isAlive else { return }
     body(&node.messenger, clock, &node.outbox)
     node.messenger.flush(now: clock, into: &node.outbox)
@@ -336,7 +336,7 @@ final class MessagingNode {
   /// Number of this member's messages that their receivers have dropped.
   var refusals = 0
   var messenger: Messenger
-  var outbox = Outbox()
+  var outbox = NodeIOOutbox()
   var isAlive = true
   /// The members that this one holds alive.
   var living: Set<NodeID> = []

@@ -52,7 +52,7 @@ struct GoldenBytesTests {
 
   @Test("a digest and the heads of entries keep their bytes")
   func comparison() {
-    func hexadecimal(_ head: RepairHeader) -> String {
+    func hexadecimal(_ head: AntiEntropyHeader) -> String {
       var bytes: [UInt8] = []
       head.write(to: &bytes)
       return WireSamples.hexadecimal(bytes)
@@ -68,7 +68,7 @@ struct GoldenBytesTests {
 
   @Test("an idle ping and ack stay within their budgets on the wire: 98 and 92 bytes")
   func budgets() {
-    let overhead = DatagramLimits.sealingOverhead + DatagramLimits.headerBytes
+    let overhead = DatagramOverheadBytes.sealingOverhead + DatagramOverheadBytes.headerBytes
     #expect(WireSamples.datagram(.ping).count + overhead <= 98)
     #expect(WireSamples.datagram(.ack).count + overhead <= 92)
   }
@@ -95,7 +95,7 @@ struct GoldenBytesTests {
       "00\(Self.alice)01" + "01" + "00" + "0101" + "0000000000000009" + "040a0000051f0a" + "0161"
       + "030b" + "ac02" + "05" + "a49465ffbdfc6de5"
     #expect(WireSamples.hexadecimal(bytes) == expected)
-    guard case .alive(let read) = try Update(from: bytes.rawSpan) else {
+    guard case .alive(let read) = try MembershipUpdate(from: bytes.rawSpan) else {
       Issue.record("it is another update")
       return
     }
@@ -108,14 +108,14 @@ struct GoldenBytesTests {
     let record = WireSamples.recordV6.with(reign: .some(TermClaim(epoch: 300, reason: .merged)))
     var bytes = WireSamples.bytes(of: .alive(record))
     #expect(WireSamples.hexadecimal(bytes).hasSuffix("0403" + "ac02" + "05"))
-    guard case .alive(let read) = try Update(from: bytes.rawSpan) else {
+    guard case .alive(let read) = try MembershipUpdate(from: bytes.rawSpan) else {
       Issue.record("it is another update")
       return
     }
     #expect(read.reign == TermClaim(epoch: 300, reason: .merged))
     #expect(read.with(reign: .some(nil)) == WireSamples.recordV6)
     bytes[bytes.count - 1] = 77
-    guard case .alive(let later) = try Update(from: bytes.rawSpan) else {
+    guard case .alive(let later) = try MembershipUpdate(from: bytes.rawSpan) else {
       Issue.record("it is another update")
       return
     }
@@ -138,7 +138,7 @@ struct GoldenBytesTests {
     #expect(record.with(flags: []) == WireSamples.recordV6)
     bytes[bytes.count - 2] = 2
     bytes.append(0xFF)
-    guard case .alive(let later) = try Update(from: bytes.rawSpan) else {
+    guard case .alive(let later) = try MembershipUpdate(from: bytes.rawSpan) else {
       Issue.record("it is another update")
       return
     }
@@ -157,9 +157,9 @@ struct GoldenBytesTests {
   }
 
   @Test("every update reads back as it was written", arguments: WireSamples.updates)
-  func updateRoundTrip(update: Update) throws {
+  func updateRoundTrip(update: MembershipUpdate) throws {
     let bytes = WireSamples.bytes(of: update)
-    #expect(try Update(from: bytes.rawSpan) == update)
+    #expect(try MembershipUpdate(from: bytes.rawSpan) == update)
   }
 
   @Test("every frame reads back as it was written", arguments: WireSamples.frames)
@@ -182,7 +182,7 @@ struct GoldenBytesTests {
 
     var later = WireSamples.bytes(of: WireSamples.updates[0])
     later.writeField(200) { $0.append(contentsOf: [7, 7]) }
-    let relayed = try Update(from: later.rawSpan)
+    let relayed = try MembershipUpdate(from: later.rawSpan)
     #expect(WireSamples.bytes(of: relayed) == later)
   }
 

@@ -55,7 +55,7 @@ struct MutationTests {
       do throws(WireError) {
         var reader = ByteReader(bytes.rawSpan)
         let header = try DatagramHeader(from: &reader)
-        if header.type == .entries { _ = try RepairHeader(from: &reader) }
+        if header.type == .entries { _ = try AntiEntropyHeader(from: &reader) }
         while try reader.nextUpdate() != nil {}
         return true
       } catch { return false }
@@ -68,7 +68,7 @@ struct MutationTests {
         return true
       } catch { return false }
     }()
-    let asUpdate = (try? Update(from: bytes.rawSpan)) != nil
+    let asUpdate = (try? MembershipUpdate(from: bytes.rawSpan)) != nil
     return asDatagram || asFrame || asUpdate
   }
 

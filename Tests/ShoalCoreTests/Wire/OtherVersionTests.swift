@@ -4,8 +4,8 @@ import Testing
 
 /// Messages from members of earlier and later versions.
 struct OtherVersionTests {
-  private static func record(_ bytes: [UInt8]) throws -> Record? {
-    guard case .alive(let record) = try Update(from: bytes.rawSpan) else { return nil }
+  private static func record(_ bytes: [UInt8]) throws -> MemberRecord? {
+    guard case .alive(let record) = try MembershipUpdate(from: bytes.rawSpan) else { return nil }
     return record
   }
 
@@ -53,7 +53,7 @@ struct OtherVersionTests {
   func leaveReason() throws {
     var bytes = WireSamples.bytes(of: .left(WireSamples.claim, .evicted))
     bytes[bytes.count - 1] = 99
-    #expect(try Update(from: bytes.rawSpan) == .left(WireSamples.claim, .left))
+    #expect(try MembershipUpdate(from: bytes.rawSpan) == .left(WireSamples.claim, .left))
   }
 
   @Test("a request for a lease by Shoal 0.1, which names neither its span nor the number of seats, is understood")

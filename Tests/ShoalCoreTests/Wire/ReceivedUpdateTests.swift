@@ -6,7 +6,7 @@ struct ReceivedUpdateTests {
   private static let accusation = Evidence(accuser: WireSamples.bob, paths: .direct)
 
   /// An alive update of a known process whose body is nonsense.
-  private static func damaged(_ claim: Update.Claim) -> [UInt8] {
+  private static func damaged(_ claim: MembershipUpdate.Claim) -> [UInt8] {
     var bytes = WireSamples.datagram(.gossip)
     bytes.writeField(FieldTag.update) {
       $0.write(MemberStatus.alive.rawValue)
@@ -21,12 +21,12 @@ struct ReceivedUpdateTests {
   func staleIsNotRead() {
     var node = LoneNode(name: "me", seed: 1)
     node.meet(WireSamples.record)
-    node.receive(Self.damaged(Update.Claim(id: WireSamples.alice, incarnation: 2)), from: WireSamples.alice)
+    node.receive(Self.damaged(MembershipUpdate.Claim(id: WireSamples.alice, incarnation: 2)), from: WireSamples.alice)
     let older = node.engine.counters
     #expect(older.updatesStale == 1)
     #expect(older.rejectedMalformedDatagram == 0)
     #expect(older.rejectedConflictingRecord == 0)
-    node.receive(Self.damaged(Update.Claim(id: WireSamples.alice, incarnation: 4)), from: WireSamples.alice)
+    node.receive(Self.damaged(MembershipUpdate.Claim(id: WireSamples.alice, incarnation: 4)), from: WireSamples.alice)
     let newer = node.engine.counters
     #expect(newer.rejectedMalformedDatagram == 1)
     let member = node.engine.member(WireSamples.alice)
@@ -37,7 +37,7 @@ struct ReceivedUpdateTests {
   func conflicting() {
     var node = LoneNode(name: "me", seed: 1)
     node.meet(WireSamples.record)
-    node.receive(Self.damaged(Update.Claim(id: WireSamples.alice, incarnation: 3)), from: WireSamples.alice)
+    node.receive(Self.damaged(MembershipUpdate.Claim(id: WireSamples.alice, incarnation: 3)), from: WireSamples.alice)
     node.meet(WireSamples.record)
     let counters = node.engine.counters
     #expect(counters.rejectedConflictingRecord == 1)
@@ -48,7 +48,7 @@ struct ReceivedUpdateTests {
   func knownEvidence() {
     var node = LoneNode(name: "me", seed: 1)
     node.meet(WireSamples.record)
-    let claim = Update.Claim(id: WireSamples.alice, incarnation: 3)
+    let claim = MembershipUpdate.Claim(id: WireSamples.alice, incarnation: 3)
     for _ in 0..<3 { node.receive(.gossip, carrying: [.suspect(claim, Self.accusation)], from: WireSamples.alice) }
     let (status, stale) = (node.engine.member(WireSamples.alice)?.status, node.engine.counters.updatesStale)
     #expect(status == .suspect)
@@ -56,7 +56,7 @@ struct ReceivedUpdateTests {
   }
 
   @Test("an unknown process that is accused or gone is not remembered", arguments: WireSamples.updates.dropFirst(2))
-  func outsiders(update: Update) {
+  func outsiders(update: MembershipUpdate) {
     var node = LoneNode(name: "me", seed: 1)
     node.receive(.gossip, carrying: [update], from: WireSamples.bob)
     let member = node.engine.member(WireSamples.alice)
@@ -66,15 +66,15 @@ struct ReceivedUpdateTests {
 
 @Suite("Record interner")
 struct RecordInternerTests {
-  private static func shared(_ record: Record, in interner: RecordInterner) throws -> Record {
+  private static func shared(_ record: MemberRecord, in interner: MemberRecordInterner) throws -> MemberRecord {
     let body = [UInt8](record.body)
     return try interner.record(
-      Update.Claim(id: record.id, incarnation: record.incarnation), body: body.rawSpan)
+      MembershipUpdate.Claim(id: record.id, incarnation: record.incarnation), body: body.rawSpan)
   }
 
   @Test("the same bytes give the same memory, other bytes their own")
   func sharing() throws {
-    let interner = RecordInterner()
+    let interner = MemberRecordInterner()
     let first = try Self.shared(WireSamples.record, in: interner)
     #expect(try Self.shared(WireSamples.record, in: interner).isSameMemory(as: first))
     #expect(first == WireSamples.record)
@@ -87,7 +87,7 @@ struct RecordInternerTests {
 
   @Test("it never holds more than two generations, and keeps what is asked for")
   func bounded() throws {
-    let interner = RecordInterner(limit: 10)
+    let interner = MemberRecordInterner(limit: 10)
     let kept = try Self.shared(WireSamples.record, in: interner)
     for incarnation in UInt64(10)..<200 {
       _ = try Self.shared(WireSamples.record.with(incarnation: incarnation), in: interner)
@@ -97,9 +97,9 @@ struct RecordInternerTests {
   }
 }
 
-extension Record {
+extension MemberRecord {
   /// Whether both are one and the same piece of memory.
-  fileprivate func isSameMemory(as other: Record) -> Bool {
+  fileprivate func isSameMemory(as other: MemberRecord) -> Bool {
     body.rawSpan.isIdentical(to: other.body.rawSpan)
   }
 }

@@ -3,9 +3,9 @@ import Testing
 
 @Suite("Record change")
 struct RecordChangeTests {
-  private static func change(_ older: Record, _ newer: Record) -> [UInt8] {
+  private static func change(_ older: MemberRecord, _ newer: MemberRecord) -> [UInt8] {
     var bytes: [UInt8] = []
-    RecordChange.write(from: older, to: newer, into: &bytes)
+    MemberRecordDelta.write(from: older, to: newer, into: &bytes)
     return bytes
   }
 
@@ -25,7 +25,7 @@ struct RecordChangeTests {
   @Test("a change of the version that is held gives the newer record byte by byte")
   func applies() throws {
     let bytes = Self.change(WireSamples.record, Self.newer)
-    let change = try RecordChange(from: bytes.rawSpan)
+    let change = try MemberRecordDelta(from: bytes.rawSpan)
     let body = change.body(from: WireSamples.record)
     #expect(body == [UInt8](Self.newer.body))
   }
@@ -33,10 +33,10 @@ struct RecordChangeTests {
   @Test("a change cannot be applied to another version, nor to another member")
   func needsItsBase() throws {
     let bytes = Self.change(WireSamples.record, Self.newer)
-    let change = try RecordChange(from: bytes.rawSpan)
+    let change = try MemberRecordDelta(from: bytes.rawSpan)
     let ofOther = change.body(from: WireSamples.record.with(incarnation: 4))
     #expect(ofOther == nil)
-    let bob = Record(
+    let bob = MemberRecord(
       id: WireSamples.bob, incarnation: 3, seniority: 300, role: .observer, versions: .current, salt: 1,
       endpoint: WireSamples.record.endpoint, name: "bob", tags: [:], supersedes: nil)
     let ofBob = change.body(from: bob)
@@ -50,7 +50,7 @@ struct RecordChangeTests {
     bytes.writeVarint(5)
     bytes.writeVarint(2)
     bytes.writeVarint(.max)
-    let change = try RecordChange(from: bytes.rawSpan)
+    let change = try MemberRecordDelta(from: bytes.rawSpan)
     let body = change.body(from: WireSamples.record)
     #expect(body == nil)
     for distance in [0, 6] as [UInt64] {
@@ -66,7 +66,7 @@ struct RecordChangeTests {
 
   private static func isRefused(_ bytes: [UInt8]) -> Bool {
     do throws(WireError) {
-      let change = try RecordChange(from: bytes.rawSpan)
+      let change = try MemberRecordDelta(from: bytes.rawSpan)
       return change.claim.incarnation == 0
     } catch { return error == .malformed }
   }

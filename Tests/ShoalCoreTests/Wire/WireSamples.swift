@@ -6,20 +6,20 @@ enum WireSamples {
   static let bob = NodeID(high: 0xB1B1_B1B1_B1B1_B1B1, low: 0xB2B2_B2B2_B2B2_B2B2)
   static let carol = NodeID(high: 0xC1C1_C1C1_C1C1_C1C1, low: 0xC2C2_C2C2_C2C2_C2C2)
 
-  static let record = Record(
+  static let record = MemberRecord(
     id: alice, incarnation: 3, seniority: 300, role: .observer, versions: .current, salt: 0x0102_0304_0506_0708,
     endpoint: Endpoint(v4: 0x0A00_0005, port: 7946), name: "alice", tags: ["zone": "a"], supersedes: bob)
-  static let recordV6 = Record(
+  static let recordV6 = MemberRecord(
     id: alice, incarnation: 1, seniority: 1, role: .member, versions: .current, salt: 9,
     endpoint: Endpoint("[2001:db8::1]:7946")!, name: "a6", tags: [:], supersedes: nil)
 
   /// The record of Bob, for tests in which he is a member.
-  static let bobsRecord = Record(
+  static let bobsRecord = MemberRecord(
     id: bob, incarnation: 1, seniority: 400, role: .member, versions: .current, salt: 11,
     endpoint: Endpoint(v4: 0x0A00_0006, port: 7946), name: "bob", tags: [:], supersedes: nil)
 
   /// Alice's record at incarnation 1, with the metadata "shoal" in its version 300.
-  static let recordWithMetadata = Record(
+  static let recordWithMetadata = MemberRecord(
     id: alice, incarnation: 1, seniority: 1, role: .member, versions: .current, salt: 9,
     endpoint: Endpoint(v4: 0x0A00_0005, port: 7946), name: "a", tags: [:], supersedes: nil,
     metadata: MetadataStamp(version: 300, of: Array("shoal".utf8)))
@@ -30,9 +30,9 @@ enum WireSamples {
     return evidence
   }
 
-  static let claim = Update.Claim(id: alice, incarnation: 200)
+  static let claim = MembershipUpdate.Claim(id: alice, incarnation: 200)
 
-  static let updates: [Update] = [
+  static let updates: [MembershipUpdate] = [
     .alive(record), .alive(recordV6), .suspect(claim, evidence), .dead(claim, evidence), .left(claim, .evicted),
   ]
 
@@ -47,8 +47,8 @@ enum WireSamples {
   ]
 
   /// A view of Alice alone.
-  static var digest: Digest {
-    var digest = Digest()
+  static var digest: MemberListDigest {
+    var digest = MemberListDigest()
     digest.insert(record)
     return digest
   }
@@ -59,8 +59,8 @@ enum WireSamples {
     return Array(bytes[4 + 2 * 0xA1..<4 + 2 * 0xA1 + 2])
   }
 
-  static var buckets: BucketSet {
-    var set = BucketSet()
+  static var buckets: DigestBucketBitmap {
+    var set = DigestBucketBitmap()
     set.insert(0xA1)
     return set
   }
@@ -83,24 +83,24 @@ enum WireSamples {
       coordinationFingerprint: 0x99AA_BBCC, target: type == .pingRequest ? carol : .unknown)
   }
 
-  static func bytes(of update: Update) -> [UInt8] {
+  static func bytes(of update: MembershipUpdate) -> [UInt8] {
     var bytes: [UInt8] = []
     update.write(to: &bytes)
     return bytes
   }
 
-  static func bytes(of frame: FrameHeader, carrying updates: [Update] = []) -> [UInt8] {
+  static func bytes(of frame: FrameHeader, carrying updates: [MembershipUpdate] = []) -> [UInt8] {
     var bytes: [UInt8] = []
     frame.write(to: &bytes)
     for update in updates { bytes.writeField(FieldTag.update) { update.write(to: &$0) } }
     return bytes
   }
 
-  static func datagram(_ type: DatagramType, carrying updates: [Update] = []) -> [UInt8] {
+  static func datagram(_ type: DatagramType, carrying updates: [MembershipUpdate] = []) -> [UInt8] {
     var bytes: [UInt8] = []
     header(type).write(to: &bytes)
     if type == .digest { digest.compact(salt: 7).write(to: &bytes) }
-    if type == .entries { RepairHeader.buckets(buckets).write(to: &bytes) }
+    if type == .entries { AntiEntropyHeader.buckets(buckets).write(to: &bytes) }
     for update in updates { bytes.writeField(FieldTag.update) { update.write(to: &$0) } }
     return bytes
   }
@@ -108,7 +108,7 @@ enum WireSamples {
   static let outlines = MemberHashes(salt: 9, of: [4, 3])
 
   /// Entries with the given head, and some updates.
-  static func entries(_ head: RepairHeader) -> [UInt8] {
+  static func entries(_ head: AntiEntropyHeader) -> [UInt8] {
     var bytes: [UInt8] = []
     header(.entries).write(to: &bytes)
     head.write(to: &bytes)
@@ -120,7 +120,7 @@ enum WireSamples {
   static var treeWithChange: [UInt8] {
     var bytes = datagram(.tree)
     bytes.writeField(FieldTag.change) {
-      RecordChange.write(from: record, to: record.with(incarnation: 5, tags: ["zone": "b"]), into: &$0)
+      MemberRecordDelta.write(from: record, to: record.with(incarnation: 5, tags: ["zone": "b"]), into: &$0)
     }
     bytes.writeField(FieldTag.target) {
       $0.write(carol)

@@ -33,19 +33,19 @@ import Testing
 
   @Test("an engine over its bounds is found")
   func bounds() {
-    let small = Footprint(
+    let small = EngineTableSizes(
       living: 3, tombstones: 1, timers: 10, pendingPings: 2, queuedUpdates: 4, streams: 1, suspicions: 1)
-    #expect(SizeBounds.check(small, tombstoneLimit: 16) == nil)
+    #expect(ResourceBoundsCheck.check(small, tombstoneLimit: 16) == nil)
     var broken = small
     broken.timers = 10_000
-    #expect(SizeBounds.check(broken, tombstoneLimit: 16)?.invariant == .withinBounds)
+    #expect(ResourceBoundsCheck.check(broken, tombstoneLimit: 16)?.invariant == .withinBounds)
     broken = small
     broken.suspicions = 5
-    #expect(SizeBounds.check(broken, tombstoneLimit: 16)?.invariant == .withinBounds)
+    #expect(ResourceBoundsCheck.check(broken, tombstoneLimit: 16)?.invariant == .withinBounds)
     broken = small
     broken.tombstones = 17
-    #expect(SizeBounds.check(broken, tombstoneLimit: 16)?.invariant == .withinBounds)
-    #expect(SizeBounds.check(sent: 100, received: 10, members: 3, seconds: 1) == nil)
-    #expect(SizeBounds.check(sent: 10_000, received: 10, members: 3, seconds: 1)?.invariant == .withinBudget)
+    #expect(ResourceBoundsCheck.check(broken, tombstoneLimit: 16)?.invariant == .withinBounds)
+    #expect(ResourceBoundsCheck.check(sent: 100, received: 10, members: 3, seconds: 1) == nil)
+    #expect(ResourceBoundsCheck.check(sent: 10_000, received: 10, members: 3, seconds: 1)?.invariant == .withinBudget)
   }
 }

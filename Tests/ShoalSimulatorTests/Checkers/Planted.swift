@@ -8,7 +8,7 @@ enum Planted {
     _ status: MemberStatus, at incarnation: UInt64, tags: [String: String] = [:], seniority: UInt64 = 3
   ) -> Member {
     Member(
-      Record(
+      MemberRecord(
         id: id, incarnation: incarnation, seniority: seniority, role: .member, versions: .current, salt: 1,
         endpoint: Endpoint(v4: 0x0A00_0001, port: 1), name: "a", tags: tags, supersedes: nil),
       status: status, leaveReason: status == .left ? .left : nil)

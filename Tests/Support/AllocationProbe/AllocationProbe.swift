@@ -47,7 +47,7 @@ struct AllocationProbe {
   /// because it shares them with an earlier engine.
   private static func joined(_ size: Int, faults: inout [String]) -> Subject {
     let crowd = Crowd(count: size)
-    let interner = RecordInterner()
+    let interner = MemberRecordInterner()
     Subject(crowd: crowd, interner: interner).join()
     let (subject, bytes) = Measurement.keeping {
       let subject = Subject(crowd: crowd, interner: interner)

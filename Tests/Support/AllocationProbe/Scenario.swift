@@ -11,7 +11,7 @@ struct Scenario {
   /// The allocations that each step may make for news that the engine has to keep.
   var allowance = Allowance.nothing
   /// A counter of the engine that shows whether the intended traffic has taken place, and its smallest rise per step.
-  let proof: (counter: (Counters) -> UInt64, perStep: Double)
+  let proof: (counter: (ProtocolEngineCounters) -> UInt64, perStep: Double)
   /// Prepares the batch of steps with this number. Its allocations are not counted.
   let prepare: (Subject, Int) -> Void
   /// Makes the step with this number in its batch, and may allocate within `allowance`.
@@ -47,7 +47,7 @@ struct Scenario {
   }
 
   static func all(for subject: Subject) -> [Scenario] {
-    let known = subject.crowd.members.suffix(8).map { Update.alive($0) }
+    let known = subject.crowd.members.suffix(8).map { MembershipUpdate.alive($0) }
     return [
       exchange("ping → ack", subject.datagram(.ping), ({ $0.datagramsSent }, 1)),
       exchange("ping → ack, known news", subject.datagram(.ping, carrying: known), ({ $0.updatesStale }, 8)),
@@ -62,7 +62,7 @@ struct Scenario {
 
   /// Delivers a datagram once in each step, from changing members.
   private static func exchange(
-    _ name: String, _ bytes: [UInt8], _ proof: (counter: (Counters) -> UInt64, perStep: Double)
+    _ name: String, _ bytes: [UInt8], _ proof: (counter: (ProtocolEngineCounters) -> UInt64, perStep: Double)
   ) -> Scenario {
     Scenario(name: name, steps: 20_000, proof: proof) { subject, _ in
       subject.script = .answer
@@ -75,7 +75,7 @@ struct Scenario {
   private static func accusedAgain(_ subject: Subject) -> Scenario {
     let members = subject.crowd.members
     let evidence = Evidence(accuser: members[1].id, witnesses: [members[2].id, members[3].id], paths: .direct)
-    let updates: [Update] = [
+    let updates: [MembershipUpdate] = [
       .suspect(claim(members[members.count - 12]), evidence), .dead(claim(members[members.count - 13]), evidence),
       .left(claim(members[members.count - 14]), .left),
     ]
@@ -89,8 +89,8 @@ struct Scenario {
     }
   }
 
-  private static func claim(_ record: Record) -> Update.Claim {
-    Update.Claim(id: record.id, incarnation: 1 << 20)
+  private static func claim(_ record: MemberRecord) -> MembershipUpdate.Claim {
+    MembershipUpdate.Claim(id: record.id, incarnation: 1 << 20)
   }
 
   /// Sends pings whose acks carry news that the engine has just learned.
@@ -101,7 +101,7 @@ struct Scenario {
       name: "ping → ack, fresh news in the ack", steps: 4, batches: 500, proof: ({ $0.updatesSent }, 6)
     ) { subject, round in
       subject.script = .answer
-      let news = members[16..<32].map { Update.alive($0.with(incarnation: UInt64(2 + round))) }
+      let news = members[16..<32].map { MembershipUpdate.alive($0.with(incarnation: UInt64(2 + round))) }
       for update in news { subject.receive(subject.datagram(.gossip, carrying: [update]), from: members[2].id) }
     } step: { subject, step in
       subject.receive(bytes, from: subject.crowd.sender(step))
@@ -210,9 +210,9 @@ struct Scenario {
       subject.script = .answer
       let accuser = subject.crowd.members[1].id
       subject.prepared = subject.crowd.members.suffix(30).prefix(20).flatMap { member in
-        let claim = Update.Claim(id: member.id, incarnation: UInt64(2_000 + 2 * batch))
-        let death = Update.dead(claim, Evidence(accuser: accuser, paths: .direct))
-        let comeback = Update.alive(member.with(incarnation: claim.incarnation + 1))
+        let claim = MembershipUpdate.Claim(id: member.id, incarnation: UInt64(2_000 + 2 * batch))
+        let death = MembershipUpdate.dead(claim, Evidence(accuser: accuser, paths: .direct))
+        let comeback = MembershipUpdate.alive(member.with(incarnation: claim.incarnation + 1))
         return [
           (accuser, subject.datagram(.gossip, carrying: [death])),
           (member.id, subject.datagram(.gossip, carrying: [comeback])),

@@ -20,7 +20,7 @@ package enum CrowdProcess {
     await mesh.addStandIns(
       (0..<UInt64(100_000)).map { number in
         // The test's network has no route to these addresses.
-        Record(
+        MemberRecord(
           id: NodeID(high: StableHash.finalize(number + 1), low: number), incarnation: 1, seniority: number + 2,
           role: .member, versions: .current, salt: 1, endpoint: Endpoint(v4: 0x0A80_0001 + UInt32(number), port: 7946),
           name: "member-\(number)", tags: ["service": "web"], supersedes: nil, release: ShoalVersion.current)

@@ -58,6 +58,7 @@ final class RaftChecker: @unchecked Sendable {
     let wasLeader = before?.state.isLeader == true && before?.state.term == now.term
     checkLog(now, after: before?.state, isLeading: wasLeader && now.isLeader)
     checkState(now, chain, after: before)
+    require(!now.hasDiverged, "checksums: replicas are reported to differ")
     guard now.isLeader else { return nil }
     require(leaders.updateValue(id, forKey: now.term) ?? id == id, "election safety: term \(now.term) has two leaders")
     // By log matching, a log with the last committed entry has all earlier ones.

@@ -105,7 +105,7 @@ extension ReplicaModel {
     for other in 0..<4 where state.replicas[other].follows == Int8(member) { state.replicas[other].follows = nil }
   }
 
-  private func handover(of member: Int, in state: State) -> Handover {
+  private func handover(of member: Int, in state: State) -> PendingPartitionHandover {
     var map = PlacementMap(count: 1)
     (map.partitions[0], map.copies) = (maps[Int(state.map)].partition, maps[Int(state.map)].copies)
     let members = (0..<4).map { number in
@@ -114,7 +114,7 @@ extension ReplicaModel {
         flags: state.replicas[number].status == .leaving ? .leaving : [])
     }
     let living = members.filter { state.replicas[Self.member($0.id)].runs }
-    return Handover(of: members[member], in: map, among: living, seats: nil, hasVote: false)
+    return PendingPartitionHandover(of: members[member], in: map, among: living, seats: nil, hasVote: false)
   }
 
   // MARK: The coordinator
@@ -160,10 +160,12 @@ extension ReplicaModel {
     let latest = maps[Int(state.map)]
     var map = PlacementMap(count: 1)
     map.partitions[0] = latest.partition
-    if news == 1 { ReplicaRules.confirm(&map.partitions[0], copies: latest.copies, wantsMajority: limits.isByMajority) }
-    if flaw != .forgetsEligible { ReplicaRules.begin(&map.partitions[0]) }
+    if news == 1 {
+      InSyncReplicaTracker.confirm(&map.partitions[0], copies: latest.copies, wantsMajority: limits.isByMajority)
+    }
+    if flaw != .forgetsEligible { InSyncReplicaTracker.begin(&map.partitions[0]) }
     if news >= 3 { map.complete(0, target: Self.ids[Int(news) - 3]) }
-    let standing = { (id: NodeID) -> ReplicaRules.Standing in
+    let standing = { (id: NodeID) -> InSyncReplicaTracker.Standing in
       guard id != Self.ids[4], state.replicas[Self.member(id)].status != .gone else { return .lost }
       return state.replicas[Self.member(id)].reports ? .living : state.hasTimedOut ? .lost : .awaited
     }
@@ -171,7 +173,7 @@ extension ReplicaModel {
     if !partition.holders.isEmpty, !partition.holders.contains(where: { standing($0) == .living }) {
       (partition.away, partition.holders, partition.moves) = (partition.holders, [], [])
     }
-    let rules = ReplicaRules(after: map.version, standing: standing)
+    let rules = InSyncReplicaTracker(after: map.version, standing: standing)
     rules.prepare(&partition, isOwnerWaiting: news == 2)
     let nodes = (0..<4).filter { state.replicas[$0].reports }.map { member in
       let isLeaving = state.replicas[member].status == .leaving

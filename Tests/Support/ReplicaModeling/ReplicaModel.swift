@@ -4,7 +4,7 @@ import ShoalStore
 /// Searches all states of one partition with three copies on four members, through crashes, a wiped disk, graceful
 /// leaves and broken links.
 ///
-/// The rules of the partition map are the real ones: `ReplicaRules`, `PlacementPlanner` and `Handover`. Replicas are
+/// The rules of the partition map are the real ones: `InSyncReplicaTracker`, `PlacementPlanner` and `PendingPartitionHandover`. Replicas are
 /// reduced to whether they have one write, which may come at any time. An owner with a broken link misses maps, and
 /// goes on with its old one until other members refuse it. Reads and leases are not part of the model.
 package struct ReplicaModel {

@@ -62,7 +62,7 @@ struct AccessTests {
         .init(address: AdminAddress("127.0.0.1:0"), tokenFile: "\(folder)/tokens", logger: AgentHarness.silent),
         for: mesh)
       func status(_ token: String) async throws -> Int {
-        try await HTTPExchange(address: server.address, timeout: .seconds(60)).perform(
+        try await AdminHTTPTransport(address: server.address, timeout: .seconds(60)).perform(
           "GET", "/v1/stores/a/entries", headers: [("Authorization", "bearer  \(token)")]
         ).status
       }

@@ -12,7 +12,7 @@ struct AdminServerTests {
     _ status: Int, _ server: AdminServer, _ method: String, _ path: String, _ headers: [(String, String)] = [],
     sourceLocation: SourceLocation = #_sourceLocation
   ) async throws {
-    let answer = try await HTTPExchange(address: server.address, timeout: .seconds(60))
+    let answer = try await AdminHTTPTransport(address: server.address, timeout: .seconds(60))
       .perform(method, path, headers: headers)
     #expect(answer.status == status, sourceLocation: sourceLocation)
     if answer.status != 200 {
@@ -25,7 +25,7 @@ struct AdminServerTests {
   @Test("the members are listed with exactly the documented keys")
   func members() async throws {
     try await AgentHarness.run { agent in
-      let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60))
+      let answer = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
         .perform("GET", "/v1/members")
       let object = try #require(try JSONSerialization.jsonObject(with: answer.body) as? [String: Any])
       #expect(Set(object.keys) == ["fingerprint", "converged", "isolated", "members"])
@@ -136,7 +136,7 @@ struct AdminServerTests {
         ("POST", "/v1/broadcast?topic=t&order=causal&order=total", "order"), ("POST", "/v1/listen?topics=t", "topics"),
         ("POST", "/v1/broadcast?order=total", "topic="),
       ] {
-        let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60))
+        let answer = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
           .perform(method, path, headers: [("Authorization", agent.token.bearer)])
         #expect(answer.status == 400)
         let report = try ReportCoding.decode(ErrorReport.self, from: answer.body)
@@ -221,12 +221,14 @@ struct AdminServerTests {
   @Test("a server that stops answers every request of callers that ask one thing after the other")
   func lastAnswers() async throws {
     try await AgentHarness.run { agent in
-      let exchange = HTTPExchange(address: agent.server.address, timeout: .seconds(60))
+      let exchange = AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
       let (answers, answered) = AsyncStream.makeStream(of: Void.self)
       let callers = (0..<16).map { _ in
-        Task { () -> HTTPExchange.Failure in
+        Task { () -> AdminHTTPTransport.Failure in
           while true {
-            do throws(HTTPExchange.Failure) { _ = try await exchange.perform("GET", "/v1/self") } catch { return error }
+            do throws(AdminHTTPTransport.Failure) { _ = try await exchange.perform("GET", "/v1/self") } catch {
+              return error
+            }
             answered.yield()
           }
         }

@@ -28,7 +28,7 @@ struct AgentMemoryTests {
       let address = try #require(first).components(separatedBy: "control API on 127.0.0.1:")
       let port = try #require(address.last.flatMap { UInt16($0.prefix(while: \.isNumber)) })
       let token = try #require(try AdminTokens.read(from: "\(folder)/shoal/admin-\(port).token").strongest)
-      let exchange = HTTPExchange(address: AdminAddress(host: "127.0.0.1", port: port), timeout: .seconds(60))
+      let exchange = AdminHTTPTransport(address: AdminAddress(host: "127.0.0.1", port: port), timeout: .seconds(60))
       try await body { method, path, body in
         while true {
           let answer = try await exchange.perform(
@@ -62,7 +62,7 @@ struct AgentMemoryTests {
       }
       let restarted = try await peak(in: folder) { ask in
         let list = try await ask("GET", "/v1/stores/files/entries", Data())
-        let entries = try ReportCoding.decode(EntriesReport.self, from: list.body).entries
+        let entries = try ReportCoding.decode(StoreEntryListReport.self, from: list.body).entries
         #expect(entries.count == 800 && entries.allSatisfy { $0.bytes == 64 << 10 })
         let value = try await ask("GET", "/v1/stores/files/entries/7", Data()).body
         #expect(value == Data(repeating: 7, count: 64 << 10))

@@ -9,7 +9,7 @@ import Testing
   private func ask<Report: Decodable>(
     _ path: String, _ type: Report.Type, of agent: AgentHarness
   ) async throws -> Report {
-    let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform("GET", path)
+    let answer = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60)).perform("GET", path)
     return try ReportCoding.decode(type, from: answer.body)
   }
 
@@ -36,7 +36,7 @@ import Testing
   @Test("an agent knows since when each member runs, and how far apart their clocks are")
   func details() async throws {
     try await AgentHarness.run(beside: ["b", "c"]) { agent, _ in
-      let members = try await ask("/v1/details", DetailsReport.self, of: agent).members
+      let members = try await ask("/v1/details", ClusterMemberStatsReport.self, of: agent).members
       #expect(members.map(\.name) == ["a", "b", "c"])
       let now = Date().timeIntervalSince1970 * 1_000
       for member in members {
@@ -77,7 +77,7 @@ import Testing
 
   private func status(of agent: AgentHarness, from origin: String) async throws -> Int {
     let headers = [("Origin", origin), ("Authorization", agent.token.bearer)]
-    return try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform(
+    return try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60)).perform(
       "POST", "/v1/undrain", headers: headers
     ).status
   }

@@ -8,7 +8,7 @@ struct MemberPageTests {
   func pages() async throws {
     try await AgentHarness.run { agent in
       func get(_ query: String) async throws -> HTTPAnswer {
-        try await HTTPExchange(address: agent.server.address, timeout: .seconds(90)).perform(
+        try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(90)).perform(
           "GET", "/v1/members?\(query)")
       }
       var others: [Mesh] = []

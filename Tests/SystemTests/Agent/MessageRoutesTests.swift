@@ -19,7 +19,7 @@ struct MessageRoutesTests {
       others[0].handlers.onMessage { message in seen.withLock { $0.append(message.bytes) } }
       let id = others[0].myself.id.description
       let report = try await agent.client.send("größe", to: "b", awaitingReceipt: true)
-      #expect(report.receiver == RecordReport.Node(id: id, name: "b"))
+      #expect(report.receiver == MemberRecordReport.Node(id: id, name: "b"))
       #expect(report.acknowledged)
       #expect(report.correlation.count == 32)
       let second = try await agent.client.send("", to: String(id.prefix(8)))

@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct MonitoringTests {
   private func get(_ path: String, of agent: AgentHarness) async throws -> (status: Int, text: String) {
-    let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform("GET", path)
+    let answer = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60)).perform("GET", path)
     return (Int(answer.status), String(decoding: answer.body, as: UTF8.self))
   }
 
@@ -54,7 +54,8 @@ import Testing
   func probes() async throws {
     try await AgentHarness.run { agent in
       for path in ["/live", "/ready"] { #expect(try await get(path, of: agent).status == 200) }
-      let head = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform("HEAD", "/live")
+      let head = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60)).perform(
+        "HEAD", "/live")
       #expect(head.status == 200 && head.body.isEmpty)
       _ = try await agent.client.drain(timeout: 0)
       #expect(try await get("/live", of: agent).status == 200)

@@ -30,7 +30,8 @@ struct OperationTests {
         #expect(error?.code == .noToken)
       }
       for path in ["/v1/undrain", "/v1/abdicate", "/v1/elect", "/v1/members/a/evict", "/v1/trace"] {
-        let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform("GET", path)
+        let answer = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60)).perform(
+          "GET", path)
         #expect(answer.status == 404)
       }
       #expect(agent.mesh.myself.flags == [])
@@ -61,7 +62,7 @@ struct OperationTests {
   @Test("a timeout out of range is refused with its value", arguments: ["-1", "nonsense", "3601"])
   func badTimeout(text: String) async throws {
     try await AgentHarness.run { agent in
-      let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60))
+      let answer = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
         .perform("POST", "/v1/drain?timeout=\(text)", headers: [("Authorization", agent.token.bearer)])
       #expect(answer.status == 400)
       #expect(String(decoding: answer.body, as: UTF8.self).contains(text))

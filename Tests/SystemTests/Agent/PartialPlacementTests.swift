@@ -11,7 +11,7 @@ struct PartialPlacementTests {
       let keeper = try await AgentHarness.mesh(named: "keeper", seeds: seeds, placement: PlacementConfiguration())
       let plain = try await AgentHarness.mesh(named: "plain", seeds: seeds)
       func safety(of name: String) async throws -> HTTPAnswer {
-        try await HTTPExchange(address: agent.server.address, timeout: .seconds(90)).perform(
+        try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(90)).perform(
           "GET", "/safe?member=\(name)")
       }
       #expect(try await agent.waits { agent.mesh.members.count == 3 && agent.mesh.isConverged })

@@ -8,7 +8,7 @@ import Testing
 /// The placement of keys, over the control API.
 struct PlacementRoutesTests {
   private func get(_ path: String, _ server: AdminServer, known: String? = nil) async throws -> HTTPAnswer {
-    try await HTTPExchange(address: server.address, timeout: .seconds(90))
+    try await AdminHTTPTransport(address: server.address, timeout: .seconds(90))
       .perform("GET", path, headers: known.map { [("If-None-Match", $0)] } ?? [])
   }
 

@@ -15,7 +15,7 @@ import Testing
   private func ask(
     _ method: String, _ path: String, _ agent: AgentHarness, body: String = ""
   ) async throws -> HTTPAnswer {
-    try await HTTPExchange(address: agent.server.address, timeout: .seconds(90))
+    try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(90))
       .perform(method, path, headers: [("Authorization", agent.token.bearer)], body: Data(body.utf8))
   }
 
@@ -57,11 +57,17 @@ import Testing
         let batch = try await call("POST", "/consumers/a/fetch")
         #expect([#""missed":{"first":1,"last":1}"#, #""text":"Grüße""#, "w=="].allSatisfy(batch.contains), "\(batch)")
         let token = try #require(batch.firstMatch(of: /"token":"(.*?)"/)).1
+        #expect(try await call("POST", "/consumers/a/renew?token=\(token)&lease=60") == "204 ")
         #expect(try await call("POST", "/consumers/a/\(step)?token=\(token)") == "204 ")
+        #expect(try await call("POST", "/consumers/a/renew?token=\(token)").hasPrefix("409"))
       }
       #expect(try await call("GET", "").contains(#""consumers":{"a":4}"#))
       #expect(try await call("GET", "/publications?from=2&limit=1").contains("Grüße"))
-      let outsider = HTTPExchange(address: agent.server.address, timeout: .seconds(90))
+      let fetch = "/consumers/b/fetch?batchSize=1&deadLetterTopic=dead&maxAttempts=1&lease=1&wait=30"
+      while try await DurableTopic("dead", on: agent.mesh, of: [UInt8].self).read().isEmpty {
+        try #require(try await call("POST", fetch).hasPrefix("200"))
+      }
+      let outsider = AdminHTTPTransport(address: agent.server.address, timeout: .seconds(90))
       #expect(try await outsider.perform("GET", "/v1/topics/log/publications").status == 401)
       #expect(try await call("PUT", "", body: "count=9").hasPrefix("400"))
       for wrong in ["a/ack", "a/fetch?batchSize=1001", "a%2Fb/fetch"] {
@@ -77,14 +83,15 @@ import Testing
     try await run { agent in
       func isAllowed(_ key: String) async throws -> Bool {
         let answer = try await ask("POST", "/v1/limits/mail/take?limit=2&per=100000&key=\(key)", agent)
-        return try ReportCoding.decode(LimitReport.self, from: answer.body).allowed
+        return try ReportCoding.decode(RateLimitDecisionReport.self, from: answer.body).allowed
       }
       var answers: [Bool] = []
       for key in ["a", "a", "a", "b"] { answers.append(try await isAllowed(key)) }
       #expect(answers == [true, true, false, true])
       let window = "/v1/limits/sms/take?limit=1&per=100000&algorithm=sliding-window"
       #expect(try await ask("POST", window, agent).body == Data("{\"allowed\":true}\n".utf8))
-      let refusal = try ReportCoding.decode(LimitReport.self, from: try await ask("POST", window, agent).body)
+      let refusal = try ReportCoding.decode(
+        RateLimitDecisionReport.self, from: try await ask("POST", window, agent).body)
       #expect(!refusal.allowed && (99_000...102_000).contains(refusal.retryAfter ?? 0))
       for query in ["", "?limit=2&per=1&algorithm=window", "?limit=2", "?limit=0&per=1", "?limit=2&per=0"] {
         #expect(try await ask("POST", "/v1/limits/mail/take\(query)", agent).status == 400, "\(query)")
@@ -101,7 +108,7 @@ import Testing
       #expect(try await ask("POST", "/v1/jobs/mails/take", agent).status == 204)
       async let waiting = ask("POST", "/v1/jobs/mails/take?wait=60&lease=600", agent)
       #expect(try await ask("PUT", "/v1/jobs/mails/42?every=5000", agent, body: job).status == 204)
-      let taken = try ReportCoding.decode(JobReport.self, from: try await waiting.body)
+      let taken = try ReportCoding.decode(LeasedJobReport.self, from: try await waiting.body)
       #expect(taken.id == "42")
       #expect(String(decoding: try await waiting.body, as: UTF8.self).contains(job))
       #expect(try await ask("POST", "/v1/jobs/mails/take", agent).status == 204)

@@ -14,7 +14,7 @@ import Testing
   }
 
   private func get(_ path: String, of agent: AgentHarness) async throws -> Data {
-    try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform("GET", path).body
+    try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60)).perform("GET", path).body
   }
 
   private var placement: PlacementConfiguration {

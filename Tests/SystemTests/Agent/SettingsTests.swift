@@ -34,7 +34,7 @@ import Testing
   @Test(
     "a mistake is told with the file, the setting and the rule",
     arguments: [
-      ("sead: 10.0.0.5:7946", "mean seed"), ("help: true", "no setting"), ("name:", "no value"),
+      ("sead: 10.0.0.5:7946", "mean seed"), ("help: true", "not a setting"), ("name:", "no value"),
       ("bind: [10.0.0.5:1, 10.0.0.5:2]", "one value"), ("bind: nowhere", "HOST:PORT"), ("seed: x:y", "HOST:PORT"),
       ("tolerated-freeze: 2x", "500ms"), ("store-limit: 1XB", "512MiB"), ("seed-header: secret", "NAME=VALUE"),
       ("admin-allow-origin: '*'", "https://app.example.com"),
@@ -44,7 +44,7 @@ import Testing
       ("tag: {role: null}", "no value for role"),
       ("voter: {a: 10.0.0.1}", "voter takes a list"), ("bind: [::]:7946", "needs quotes"), ("name: '\"a\"'", "a quote"),
       ("seed: ''", "no value"), ("tolerated-freeze: nan", "0.1 to 60"),
-      ("advertise: 0.0.0.0:1", "no address of one machine"), ("{\"copies\": 1, \"copies\": 2}", "more than once"),
+      ("advertise: 0.0.0.0:1", "not the address of one machine"), ("{\"copies\": 1, \"copies\": 2}", "more than once"),
       ("[1, 2]", "by their names"), ("tag: [&a [x=1], [*a, *a]]", "a list within"),
       ("tag: [&a x=1" + String(repeating: ", *a", count: 21) + "]", "20 YAML aliases"),
       ("bind: [", "YAML"), ("config: other.yaml", "config"),

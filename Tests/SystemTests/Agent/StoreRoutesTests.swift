@@ -9,7 +9,7 @@ struct StoreRoutesTests {
   private func ask(
     _ method: String, _ path: String, _ agent: AgentHarness, body: String = "", _ headers: (String, String)...
   ) async throws -> HTTPAnswer {
-    try await HTTPExchange(address: agent.server.address, timeout: .seconds(60))
+    try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
       .perform(method, path, headers: headers + [("Authorization", agent.token.bearer)], body: Data(body.utf8))
   }
 
@@ -30,7 +30,7 @@ struct StoreRoutesTests {
       #expect(try await ask("PUT", path, agent, body: "three", ("If-Match", tag)).status == 412)
       #expect(try await ask("PUT", path + "?ttl=soon", agent, body: "three").status == 400)
       #expect(try await ask("PUT", path + "?confirmation=most", agent, body: "three").status == 400)
-      let outsider = HTTPExchange(address: agent.server.address, timeout: .seconds(60))
+      let outsider = AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
       for path in [path, "/\(path)", "/v1//stores/sessions/entries/user%3A7/"] {
         #expect(try await outsider.perform("GET", path, headers: [], body: Data()).status == 401, "\(path)")
       }
@@ -41,14 +41,14 @@ struct StoreRoutesTests {
       #expect(try await ask("PUT", path, agent, body: "five", ("If-None-Match", newer)).status == 412)
       #expect(try await ask("PUT", path, agent, body: "five", ("If-Match", "\"7\", \(newer)")).status == 204)
       let list = try await ask("GET", "/v1/stores/sessions/entries?under=user%3A", agent)
-      #expect(try ReportCoding.decode(EntriesReport.self, from: list.body).entries.map(\.key) == ["user:7"])
+      #expect(try ReportCoding.decode(StoreEntryListReport.self, from: list.body).entries.map(\.key) == ["user:7"])
       #expect(try await ask("DELETE", path, agent).status == 204)
       #expect(try await ask("GET", path, agent).status == 404)
       #expect(try await ask("PUT", path, agent, body: "none", ("If-Match", "*")).status == 412)
       // Forms encode a space as a plus.
       #expect(try await ask("PUT", "/v1/stores/sessions/entries/R%26D%20one", agent, body: "1").status == 204)
       let form = try await ask("GET", "/v1/stores/sessions/entries?under=R%26D+o", agent)
-      #expect(try ReportCoding.decode(EntriesReport.self, from: form.body).entries.map(\.key) == ["R&D one"])
+      #expect(try ReportCoding.decode(StoreEntryListReport.self, from: form.body).entries.map(\.key) == ["R&D one"])
       #expect(try await agent.client.entries(of: "sessions", under: "R&D o").entries.count == 1)
     }
   }

@@ -19,14 +19,16 @@ import Testing
   /// - Returns: the status when the agent has refused the watch; nil after a stream.
   @discardableResult
   private func watch(
-    _ path: String, of agent: AgentHarness, _ onEvent: (ChangeReport) async throws -> Void
+    _ path: String, of agent: AgentHarness, _ onEvent: (StoreChangeReport) async throws -> Void
   ) async throws -> Int? {
     do {
-      return try await HTTPExchange(address: agent.server.address, timeout: .seconds(60), silenceLimit: .seconds(60))
-        .performStreaming("GET", path, headers: [("Authorization", agent.token.bearer)]) { line in
-          guard line.starts(with: Data("data: ".utf8)) else { return }
-          try await onEvent(try ReportCoding.decode(ChangeReport.self, from: Data(line.dropFirst(6))))
-        }.status
+      return try await AdminHTTPTransport(
+        address: agent.server.address, timeout: .seconds(60), silenceLimit: .seconds(60)
+      )
+      .performStreaming("GET", path, headers: [("Authorization", agent.token.bearer)]) { line in
+        guard line.starts(with: Data("data: ".utf8)) else { return }
+        try await onEvent(try ReportCoding.decode(StoreChangeReport.self, from: Data(line.dropFirst(6))))
+      }.status
     } catch is Enough { return nil }
   }
 
@@ -60,7 +62,7 @@ import Testing
       try await store.set("user:7", Array("one".utf8), expiresAfter: .seconds(600))
       try await store.set("user:8", [0xFF])
       try await store.set("other", [])
-      var events: [ChangeReport] = []
+      var events: [StoreChangeReport] = []
       try await watch("/v1/stores/sessions/changes?under=user%3A", of: agent) { event in
         events.append(event)
         switch events.count {

@@ -113,7 +113,7 @@ struct TelemetryTests {
       let other = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint], tracer: spans)
       let seen = Mutex(0)
       other.handlers.onMessage { _ in seen.withLock { $0 += 1 } }
-      let answer = try await HTTPExchange(address: agent.server.address, timeout: .seconds(60)).perform(
+      let answer = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60)).perform(
         "POST", "/v1/members/b/messages?acknowledged=true",
         headers: [
           ("Authorization", agent.token.bearer), ("Traceparent", "00-\(traceID)-00f067aa0ba902b7-01"),

@@ -10,7 +10,7 @@ extension FieldTests {
     private func trace(_ network: FieldNetwork) throws -> [String: TracedMember] {
       let answer = try network.shoal("n1", "trace", "--json", "--timeout", "30")
       try #require(answer.isSuccess, "\(answer.text)")
-      let report = try ReportCoding.decode(TraceReport.self, from: Data(answer.text.utf8))
+      let report = try ReportCoding.decode(GossipTraceReport.self, from: Data(answer.text.utf8))
       return Dictionary(uniqueKeysWithValues: report.members.map { ($0.name, $0) })
     }
 

@@ -14,7 +14,7 @@ struct IdentityAttackTests {
     static let secret = Array("a secret between two members".utf8)
     let hasSeen = Atomic(false)
 
-    func stepped(_ events: [Event], _ engine: borrowing Engine) {}
+    func stepped(_ events: [MembershipEngineEvent], _ engine: borrowing Engine) {}
     func sends(datagram: RawSpan) {}
 
     func sends(frame: RawSpan) {
@@ -54,8 +54,8 @@ struct IdentityAttackTests {
     if let failure { throw failure }
   }
 
-  private func process(_ name: String, _ role: MeshCertificate.Role) throws -> Trust {
-    try Trust(
+  private func process(_ name: String, _ role: MeshCertificate.Role) throws -> NodeTrustConfiguration {
+    try NodeTrustConfiguration(
       authority.issue(name, role: role, clusterID: "test"), authorities: [authority.publicKey],
       policy: TrustPolicy(isRequired: true), processSecret: Array(repeating: 9, count: 32))
   }
@@ -79,8 +79,8 @@ struct IdentityAttackTests {
       var (opening, eviction): ([UInt8], [UInt8]) = ([], [])
       FrameHeader.repair.write(to: &opening)
       FrameHeader.updates.write(to: &eviction)
-      let claim = Update.Claim(id: members[1].id, incarnation: members[1].myself.incarnation)
-      eviction.writeField(FieldTag.update) { Update.left(claim, .evicted).write(to: &$0) }
+      let claim = MembershipUpdate.Claim(id: members[1].id, incarnation: members[1].myself.incarnation)
+      eviction.writeField(FieldTag.update) { MembershipUpdate.left(claim, .evicted).write(to: &$0) }
       let trust = try process("eve", role)
       try await RoguePeer.connect(
         to: members[0], as: trust.own.nodeID, key: key, trust: trust, opening: opening, sending: eviction)
@@ -92,7 +92,7 @@ struct IdentityAttackTests {
   func name() async throws {
     try await withMembers { members in
       let trust = try process("eve", .member)
-      let record = Record(
+      let record = MemberRecord(
         id: trust.own.nodeID, incarnation: 1, seniority: 0, role: .member, versions: .current, salt: 1,
         endpoint: members[1].endpoint, name: "b", tags: [:], supersedes: nil
       ).with(credential: trust.own.recordField)

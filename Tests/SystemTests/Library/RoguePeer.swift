@@ -45,7 +45,7 @@ final class RoguePeer: ChannelInboundHandler {
   ///
   /// - Parameter trust: the peer's identity, if it has one.
   static func connect(
-    to node: Mesh, as identity: NodeID, key: ClusterKey, trust: Trust? = nil, opening hello: [UInt8],
+    to node: Mesh, as identity: NodeID, key: ClusterKey, trust: NodeTrustConfiguration? = nil, opening hello: [UInt8],
     sending frame: [UInt8]
   ) async throws {
     let target = node.myself

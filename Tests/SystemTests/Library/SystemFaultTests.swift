@@ -42,7 +42,7 @@ import Darwin
     func draw(_ reasons: [StreamEnd]) -> StreamEnd { state.withLock { reasons[$0.random.below(reasons.count)] } }
 
     func open(_ context: TransportContext) async throws -> any TransportPort {
-      let sockets = try #require(try await SocketTransport().open(context) as? Shoal.SocketPort)
+      let sockets = try #require(try await SocketTransport().open(context) as? Shoal.NodeSocketSet)
       let port = FailingPort(sockets: sockets, faults: self, eventLoop: context.eventLoop)
       opened.withLock { $0.append(port) }
       return port
@@ -50,12 +50,12 @@ import Darwin
   }
 
   private final class FailingPort: TransportPort, TransportReceiver, @unchecked Sendable {
-    let sockets: Shoal.SocketPort
+    let sockets: Shoal.NodeSocketSet
     let faults: DrawnFaults
     let eventLoop: any EventLoop
     private var receiver: (any TransportReceiver)?
 
-    init(sockets: Shoal.SocketPort, faults: DrawnFaults, eventLoop: any EventLoop) {
+    init(sockets: Shoal.NodeSocketSet, faults: DrawnFaults, eventLoop: any EventLoop) {
       (self.sockets, self.faults, self.eventLoop) = (sockets, faults, eventLoop)
     }
 
@@ -169,7 +169,7 @@ import Darwin
 }
 
 /// The machine's disk, on which writes fail whenever `fails` says so.
-private struct FailingDisk: Disk {
+private struct FailingDisk: StateFileSystem {
   private let disk = SystemDisk()
   private let fails: @Sendable () -> Bool
 

@@ -9,8 +9,8 @@ package final class Subject {
   package let crowd: Crowd
   package private(set) var engine: Engine
   package private(set) var now = Subject.origin
-  private var outbox = Outbox()
-  private var outgoing = Outbox()
+  private var outbox = NodeIOOutbox()
+  private var outgoing = NodeIOOutbox()
   private var answer: [UInt8] = []
   /// Number of datagrams that the engine has received or sent.
   package private(set) var packets = 0
@@ -36,14 +36,14 @@ package final class Subject {
   /// The sequence number of the engine's last ping.
   private var lastPing: UInt32?
 
-  private static let origin = Now(
+  private static let origin = CurrentClockReadings(
     monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_700_000_000_000)
 
-  package init(crowd: Crowd, interner: RecordInterner?) {
+  package init(crowd: Crowd, interner: MemberRecordInterner?) {
     self.crowd = crowd
     let newcomer = crowd.newcomer
     engine = Engine(
-      identity: LocalIdentity(
+      identity: LocalMemberInfo(
         id: newcomer.id, name: newcomer.name, endpoint: newcomer.endpoint, salt: newcomer.salt, tags: newcomer.tags),
       configuration: .lan, randomSeed: 7, interner: interner, now: now)
   }
@@ -68,10 +68,10 @@ package final class Subject {
     precondition(engine.livingCount == crowd.members.count + 1, "the engine holds \(engine.livingCount) members")
   }
 
-  private func frame(_ header: FrameHeader, _ records: [Record]) -> [UInt8] {
+  private func frame(_ header: FrameHeader, _ records: [MemberRecord]) -> [UInt8] {
     var bytes: [UInt8] = []
     header.write(to: &bytes)
-    for record in records { bytes.writeField(FieldTag.update) { Update.alive(record).write(to: &$0) } }
+    for record in records { bytes.writeField(FieldTag.update) { MembershipUpdate.alive(record).write(to: &$0) } }
     return bytes
   }
 
@@ -84,7 +84,9 @@ package final class Subject {
   // MARK: Packets
 
   /// A datagram for `receive`, from a member whose view agrees with the engine's.
-  package func datagram(_ type: DatagramType, target: NodeID = .unknown, carrying updates: [Update] = []) -> [UInt8] {
+  package func datagram(_ type: DatagramType, target: NodeID = .unknown, carrying updates: [MembershipUpdate] = [])
+    -> [UInt8]
+  {
     var bytes: [UInt8] = []
     header(type, sequence: 1, target: target).write(to: &bytes)
     for update in updates { bytes.writeField(FieldTag.update) { update.write(to: &$0) } }
@@ -130,7 +132,7 @@ package final class Subject {
   }
 
   /// Lets time pass in small steps until `condition` holds, for `limit` at most.
-  package func advance(until condition: (Counters) -> Bool, limit: Nanoseconds) {
+  package func advance(until condition: (ProtocolEngineCounters) -> Bool, limit: Nanoseconds) {
     let end = now.monotonic + limit
     while now.monotonic < end, !condition(engine.counters) { advance(by: .milliseconds(20)) }
   }
@@ -143,8 +145,8 @@ package final class Subject {
 
   /// Frees the buffers of this class, so that memory measurements count only the engine.
   package func releaseBuffers() {
-    outbox = Outbox()
-    outgoing = Outbox()
+    outbox = NodeIOOutbox()
+    outgoing = NodeIOOutbox()
     answer = []
   }
 
@@ -166,7 +168,7 @@ package final class Subject {
     outbox.removeAll()
   }
 
-  private func respond(to transmit: Outbox.Transmit) {
+  private func respond(to transmit: NodeIOOutbox.Transmit) {
     let start = transmit.range.lowerBound
     var sequence: UInt32 = 0
     for position in 1...4 { sequence = sequence << 8 | UInt32(outgoing.bytes[start + position]) }

@@ -15,7 +15,7 @@ final class FaultyPort: TransportPort, TransportReceiver, @unchecked Sendable {
   // MARK: Faults
 
   var isStandingStill: Bool { standstill != nil }
-  private var sockets: [SocketKind: any Channel] { (inner as? SocketPort)?.channels ?? [:] }
+  private var sockets: [SocketKind: any Channel] { (inner as? NodeSocketSet)?.channels ?? [:] }
 
   /// Does something now, or when the pause of this member is over.
   func whenRunning(_ work: @escaping () -> Void) { if let standstill { standstill.hold(work) } else { work() } }
@@ -31,7 +31,7 @@ final class FaultyPort: TransportPort, TransportReceiver, @unchecked Sendable {
     guard let standstill = standstill.take() else { return }
     if standstill.kind == .machine, let server = sockets[.server], let datagrams = sockets[.datagrams] {
       standstill.discardDatagrams(of: datagrams)
-      standstill.emptyAcceptQueue(of: server, backlog: SocketPort.backlog)
+      standstill.emptyAcceptQueue(of: server, backlog: NodeSocketSet.backlog)
     }
     for work in standstill.held { work() }
     setReading(true)

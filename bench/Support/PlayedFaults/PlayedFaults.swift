@@ -5,12 +5,14 @@ import Synchronization
 
 /// Plays faults on a member with real sockets and a real clock, for benchmarks and tests. It wraps the member's
 /// transport and runtime, so the library has no code for it.
-final class PlayedFaults: Transport, Runtime {
+final class PlayedFaults: Transport, ClockTaskDiskProvider {
   private let transport: any Transport
-  private let runtime: any Runtime
+  private let runtime: any ClockTaskDiskProvider
   private let latest = Mutex<FaultyPort?>(nil)
 
-  init(transport: any Transport, runtime: any Runtime) { (self.transport, self.runtime) = (transport, runtime) }
+  init(transport: any Transport, runtime: any ClockTaskDiskProvider) {
+    (self.transport, self.runtime) = (transport, runtime)
+  }
 
   /// The port of the member that was started last with these settings.
   var port: FaultyPort? { latest.withLock { $0 } }
@@ -25,11 +27,11 @@ final class PlayedFaults: Transport, Runtime {
     runtime.timer(for: HeldTimer(owner: owner, port: port), on: eventLoop)
   }
 
-  var now: Now { runtime.now }
+  var now: CurrentClockReadings { runtime.now }
   var monotonic: Instant { runtime.monotonic }
   var executor: (any TaskExecutor)? { runtime.executor }
-  var disk: any Disk { runtime.disk }
-  var activity: ProcessActivity { runtime.activity }
+  var disk: any StateFileSystem { runtime.disk }
+  var activity: ProcessPauseDetector { runtime.activity }
   func stopwatch(isExact: Bool) -> Duration { runtime.stopwatch(isExact: isExact) }
   func sleep(until deadline: Instant) async throws { try await runtime.sleep(until: deadline) }
   func randomNumber() -> UInt64 { runtime.randomNumber() }

@@ -17,7 +17,7 @@ enum BackupBlock {
   case begin(id: UInt64, time: UInt64, partitions: UInt64, cluster: String)
   /// The number of partitions that are complete with this block, then entries up to the end. An entry has its store,
   /// its key, its end in milliseconds since 1970 or 0, one byte for `EntryFlags`, and its value.
-  case entries([SavedEntry], partitionsDone: UInt64)
+  case entries([ExportedStoreEntry], partitionsDone: UInt64)
   /// The last block: the number of entries, the highest version, the highest epoch.
   case end(entries: UInt64, version: UInt64, epoch: UInt64)
   /// Takes the place of `end` when the backup has failed, with the reason.
@@ -73,7 +73,7 @@ enum BackupBlock {
       self = .begin(id: id, time: time, partitions: partitions, cluster: try Self.readText(&reader))
     case .entries:
       let partitionsDone = try reader.readVarint()
-      var entries: [SavedEntry] = []
+      var entries: [ExportedStoreEntry] = []
       while !reader.isAtEnd { entries.append(try Self.readEntry(&reader)) }
       self = .entries(entries, partitionsDone: partitionsDone)
     case .end:
@@ -83,13 +83,14 @@ enum BackupBlock {
     }
   }
 
-  private static func readEntry(_ reader: inout ByteReader) throws(WireError) -> SavedEntry {
+  private static func readEntry(_ reader: inout ByteReader) throws(WireError) -> ExportedStoreEntry {
     let (store, key) = (try reader.readString(limit: 128), try reader.readString(limit: ByteStore.keyLimit))
     let (end, traits) = (try reader.readVarint(), EntryFlags(rawValue: try reader.readUInt8()))
     let value = try readBytes(&reader)
-    guard !store.isEmpty, !store.contains("/"), traits.isSubset(of: savedTraits), value.count <= ByteStore.valueLimit
+    guard !store.isEmpty, !store.utf8.contains(UInt8(ascii: "/")), traits.isSubset(of: savedTraits),
+      value.count <= ByteStore.valueLimit
     else { throw .malformed }
-    return SavedEntry(store: store, key: key, value: value, end: end == 0 ? nil : end, traits: traits)
+    return ExportedStoreEntry(store: store, key: key, value: value, end: end == 0 ? nil : end, traits: traits)
   }
 
   private static func readText(_ reader: inout ByteReader) throws(WireError) -> String {

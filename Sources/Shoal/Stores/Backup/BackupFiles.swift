@@ -10,8 +10,18 @@ package final class BackupWriter {
   /// The path of the incomplete file; nil for a stream.
   package var draft: String? { paths?.draft }
 
-  /// Creates a file beside `path` that only this user can read.
+  /// Whether `finish` would replace an older backup.
+  package private(set) var replacesBackup = false
+
+  /// Creates a file beside `path` that only this user can read. A pipe is written directly.
   package init(path: String) throws(BackupError) {
+    var status = stat()
+    if unsafe stat(FilePath.expanded(path), &status) == 0, status.st_mode & S_IFMT == S_IFIFO {
+      let descriptor = unsafe open(FilePath.expanded(path), O_WRONLY | O_CLOEXEC)
+      guard descriptor >= 0 else { throw Self.failure(DiskFailure("cannot be opened"), at: path) }
+      file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+      return
+    }
     let target = FilePath.target(of: path)
     let attributes = (try? FileManager.default.attributesOfItem(atPath: target)) ?? [:]
     let (type, size) = (attributes[.type] as? FileAttributeType, attributes[.size] as? UInt64 ?? 0)
@@ -28,7 +38,7 @@ package final class BackupWriter {
       try PrivateFile.write(Data(), to: draft)
       file = try FileHandle(forWritingTo: URL(fileURLWithPath: draft))
     } catch { throw Self.failure(error, at: path) }
-    paths = (draft, target)
+    (paths, replacesBackup) = ((draft, target), size > 0)
   }
 
   /// Writes to a stream, such as standard output.
@@ -44,9 +54,17 @@ package final class BackupWriter {
   }
 
   /// Checks that the backup is complete, and puts the file in the place of an older one.
-  package func finish() throws(BackupError) -> BackupSummary {
+  ///
+  /// - Parameter isAfterLoss: whether the cluster has lost entries, and no operator has acknowledged that.
+  package func finish(isAfterLoss: Bool = false) throws(BackupError) -> BackupSummary {
     let summary = try decoder.finish()
     guard let (draft, final) = paths else { return summary }
+    guard !isAfterLoss || !replacesBackup else {
+      throw BackupError(
+        .clusterFailed,
+        "the cluster may have lost entries, so the older backup \(final) was kept; name another file, or see \"shoal recover\""
+      )
+    }
     do {
       guard FileWriter.force(file.fileDescriptor) else { throw DiskFailure("cannot be written") }
       try file.close()
@@ -58,7 +76,8 @@ package final class BackupWriter {
 
   private static func failure(_ error: any Error, at path: String?) -> BackupError {
     let error = (error as? DiskFailure)?.posixError ?? error
-    return BackupError(.fileFailed, "\(path ?? "the backup") cannot be written: \(FileFailure.reason(for: error))")
+    return BackupError(
+      .fileFailed, "\(path ?? "the backup") cannot be written: \(FileErrorFormatter.reason(for: error))")
   }
 }
 
@@ -70,15 +89,38 @@ package final class BackupReader {
   private let path: String
   private let file: FileHandle
 
-  /// Opens and checks a file.
-  package init(path: String) throws(BackupError) {
-    self.path = path
-    do { file = try FileHandle(forReadingFrom: URL(fileURLWithPath: FilePath.expanded(path))) } catch {
-      throw Self.failure(error, at: path)
+  /// Opens and checks a file; `-` is standard input.
+  ///
+  /// - Parameter isOnlyChecked: false copies the bytes of a pipe to a temporary file, for `blocks`.
+  package init(path: String, isOnlyChecked: Bool = false) throws(BackupError) {
+    let name = path == "-" ? "standard input" : path
+    let descriptor = path == "-" ? dup(STDIN_FILENO) : unsafe open(FilePath.expanded(path), O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { throw Self.failure(POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO), at: name) }
+    let source = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
+    let copy = isOnlyChecked || lseek(descriptor, 0, SEEK_CUR) == 0 ? nil : try Self.temporaryFile()
+    var decoder = BackupDecoder(source: name)
+    while let chunk = try Self.read(source, at: name) {
+      _ = try decoder.take(chunk)
+      do { try copy?.write(contentsOf: chunk) } catch { throw Self.failure(copying: error) }
     }
-    var decoder = BackupDecoder(source: path)
-    while let chunk = try Self.read(file, at: path) { _ = try decoder.take(chunk) }
-    summary = try decoder.finish()
+    (self.path, file, summary) = (name, copy ?? source, try decoder.finish())
+  }
+
+  /// Opens a private file without a name, which ends with this process.
+  private static func temporaryFile() throws(BackupError) -> FileHandle {
+    let url = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-restore-\(UUID().uuidString)")
+    defer { try? FileManager.default.removeItem(at: url) }
+    do {
+      try PrivateFile.write(Data(), to: url.path)
+      return try FileHandle(forUpdating: url)
+    } catch { throw failure(copying: error) }
+  }
+
+  private static func failure(copying error: any Error) -> BackupError {
+    BackupError(
+      .fileFailed,
+      "the backup cannot be copied to a temporary file: \(FileErrorFormatter.reason(for: error)); set TMPDIR, or name a file"
+    )
   }
 
   /// Goes back to the beginning of the file, and returns a function that reads its next blocks with entries; nil at
@@ -106,6 +148,6 @@ package final class BackupReader {
   }
 
   private static func failure(_ error: any Error, at path: String) -> BackupError {
-    BackupError(.fileFailed, "\(path) cannot be read: \(FileFailure.reason(for: error))")
+    BackupError(.fileFailed, "\(path) cannot be read: \(FileErrorFormatter.reason(for: error))")
   }
 }

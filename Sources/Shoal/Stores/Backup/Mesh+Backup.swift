@@ -6,7 +6,8 @@ extension Mesh {
   ///
   /// The file has every write that was acknowledged before the call, and may have later ones. It is no snapshot of one
   /// instant across keys. The file gets its name when it is complete, and only then replaces an older backup. Any
-  /// other file at `path` is refused. The backup is not encrypted, and only this user can read it.
+  /// other file at `path` is refused, and so is an older backup while a loss of entries is not acknowledged.
+  /// The backup is not encrypted, and only this user can read it.
   ///
   /// - Parameter progress: called after each part.
   /// - Throws: `BackupError` when the file cannot be written, or a partition cannot be read, or changes faster than it is read, for 30 s.
@@ -17,7 +18,7 @@ extension Mesh {
     let writer = try BackupWriter(path: path)
     var source = try await beginBackup()
     while let bytes = try await source.next() { progress(try writer.write(bytes)) }
-    return try writer.finish()
+    return try writer.finish(isAfterLoss: !placement.map.unacknowledgedLosses.isEmpty)
   }
 
   /// Loads a backup into a cluster with empty stores. The cluster may have any number of members and partitions.
@@ -47,10 +48,12 @@ extension Mesh {
 
   package var restorer: StoreRestore { StoreRestore(stores: stores) }
 
-  package func beginBackup() async throws(BackupError) -> BackupSource { try await BackupSource(stores) }
+  package func beginBackup() async throws(BackupError) -> BackupStreamProducer {
+    try await BackupStreamProducer(stores)
+  }
 
   /// Checks that the stores are empty, and raises the cluster's epoch and versions above those of a backup.
-  package func beginRestore(of mark: BackupMark) async throws(BackupError) {
+  package func beginRestore(of mark: BackupIDAndVersions) async throws(BackupError) {
     // A new owner begins its versions at its coordinator's epoch times 1,024, also if its partition has restarted.
     let epoch = max(mark.epoch, mark.version >> 10)
     guard epoch <= Reign.highestClockEpoch else {

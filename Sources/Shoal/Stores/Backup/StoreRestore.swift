@@ -28,7 +28,7 @@ package struct StoreRestore: Sendable {
   func requireNoEntries(besides id: UInt64) async throws(BackupError) {
     guard try await note() == nil else { return try await requireNote(of: id) }
     _ = try await concurrently(partitions, limit: Self.laneLimit) { partition throws(BackupError) in
-      let page = try await stores.pageOfAllStores(in: partition, after: nil)
+      let page = try await stores.page(in: partition, after: nil)
       guard let item = page.items.first(where: { $0.entry.value != nil }) else { return }
       throw BackupError(
         .notEmpty,
@@ -94,11 +94,13 @@ package struct StoreRestore: Sendable {
 }
 
 extension StoreDriver {
-  /// One page of a partition's entries, from all stores.
-  func pageOfAllStores(in partition: Int, after position: StorePosition?) async throws(BackupError) -> StorePage {
+  /// One page of a partition's entries, from one store, or by default from all.
+  func page(of store: String? = nil, in partition: Int, after position: StoreChangeCursor?) async throws(BackupError)
+    -> StoreChangePage
+  {
     do throws(StoreError) {
       let outcome = try await call(
-        .list(after: position, waits: false), on: "", partition: partition, of: "", timeout: Self.bulkTimeout)
+        .list(after: position, waits: false), on: "", partition: partition, of: store ?? "", timeout: Self.bulkTimeout)
       guard case .listed(let page) = outcome else {
         throw StoreError(.noOwner, "partition \(partition) cannot be read now; run \"shoal status\"")
       }

@@ -2,7 +2,7 @@ import ShoalCore
 import ShoalStore
 
 /// A member's answer to a client that asks for the map of partitions.
-struct PlacementAnswer {
+struct PartitionMapResponse {
   /// Whether the member has stores.
   let hasStores: Bool
   /// The map of partitions; nil when the client has it already.
@@ -35,7 +35,7 @@ extension StoreDriver {
     case ClientRequest.placement:
       let map = placements.map
       let isKnown = request.message.payload == Array(map.version.description.utf8)
-      reply(to: request, with: PlacementAnswer(hasStores: hasStores, map: isKnown ? nil : map).bytes)
+      reply(to: request, with: PartitionMapResponse(hasStores: hasStores, map: isKnown ? nil : map).bytes)
     default: return false
     }
     return true
@@ -52,7 +52,7 @@ extension StoreDriver {
   /// window, like a request to a handler.
   private func makeCall(_ request: MessageReceiver.Item) {
     guard hasStores else { return reply(to: request, with: []) }
-    guard let call = ClientCall(request.message.payload) else {
+    guard let call = ProxiedStoreRequest(request.message.payload) else {
       return reply(to: request, with: StoreOutcome.notApplied(.notUnderstood).bytes)
     }
     var (operation, handled) = (call.operation, MessageReceiver.handled(request))
@@ -63,7 +63,7 @@ extension StoreDriver {
       if isWatch {
         // A call that waits for a change must not keep the client's other requests back.
         member.gate.report(handled)
-        handled = MessageGate.Handled()
+        handled = EventLoopMessageBridge.Handled()
       } else {
         operation = .list(after: position, waits: false)
       }

@@ -4,12 +4,12 @@ import ShoalCore
 import ShoalStore
 
 /// The layer from which a member's `Placement` and stores get their driver.
-protocol StoreSource: MeshLayer {
+protocol StoreDriverProvider: FeatureLayer {
   var member: EngineDriver { get }
   var stores: StoreDriver { get }
 }
 
-extension StoreDriver: StoreSource {
+extension StoreDriver: StoreDriverProvider {
   var stores: StoreDriver { self }
   private var placement: Placement { Placement(source: self) }
 
@@ -33,7 +33,7 @@ extension StoreDriver: StoreSource {
 
   // MARK: Reporting
 
-  func report(to health: inout HealthFacts) {
+  func report(to health: inout ClusterHealthInputs) {
     let living = member.members(living: true)
     health.layers.regionFindings += placement.homeFindings(among: living)
     health.add(partitionFacts(among: living))

@@ -41,7 +41,7 @@ extension StoreDriver {
   /// Logs a problem of placement or stores. Call it on the event loop.
   func log(_ failure: PlacementFailure) {
     func name(_ id: NodeID?) -> String { id.map { member.member($0)?.name ?? $0.short } ?? "nobody" }
-    func complain(_ message: Logger.Message, _ key: MoveKey) {
+    func complain(_ message: Logger.Message, _ key: PartitionMoveID) {
       reporter.complain(
         message,
         [

@@ -17,7 +17,9 @@ extension StoreDriver {
     for path in paths {
       do {
         let lines = try files.lines(of: path).filter { $0.number >= newest[$0.entryKey] ?? 0 }
-        _ = try await concurrently(lines.indices, limit: Self.loadLimit) { try await self.load(SavedEntry(lines[$0])) }
+        _ = try await concurrently(lines.indices, limit: Self.loadLimit) {
+          try await self.load(ExportedStoreEntry(lines[$0]))
+        }
         try files.retire(path)
       } catch {
         let reason =
@@ -31,13 +33,13 @@ extension StoreDriver {
   }
 }
 
-extension SetAsideFiles.Line {
+extension QuarantinedEntryFiles.Line {
   fileprivate var entryKey: EntryKey { EntryKey("\(store)/\(key)") }
   fileprivate var number: UInt64 { UInt64(version) ?? 0 }
 }
 
-extension SavedEntry {
-  fileprivate init(_ line: SetAsideFiles.Line) throws(StoreError) {
+extension ExportedStoreEntry {
+  fileprivate init(_ line: QuarantinedEntryFiles.Line) throws(StoreError) {
     let end = line.due ?? line.expires
     guard
       let value = line.value.map({ Array($0.utf8) })

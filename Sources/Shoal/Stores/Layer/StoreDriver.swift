@@ -4,31 +4,31 @@ import ShoalCore
 import ShoalStore
 
 /// Runs placement and stores on a member. Any task can use it.
-final class StoreDriver: StoreNode {
+final class StoreDriver: StoreAccessProvider {
   let configuration: PlacementConfiguration
   let member: EngineDriver
   let placements: PlacementView
   /// The files with entries that stores have set aside; nil without a state file or without stores.
-  let setAsideFiles: SetAsideFiles?
+  let setAsideFiles: QuarantinedEntryFiles?
   let unreadableEntries = UnreadableEntries()
-  let clientWatches = ClientWatches()
+  let clientWatches = ClientStoreWatchCounts()
   let quorumWarnings = QuorumWarnings()
   /// The homes of stores in this member's own settings.
-  private let homes: StoreHomes
+  private let homes: StoreHomeRegions
 
   init(
-    _ configuration: PlacementConfiguration, placements: PlacementView, setAsideFiles: SetAsideFiles?,
+    _ configuration: PlacementConfiguration, placements: PlacementView, setAsideFiles: QuarantinedEntryFiles?,
     on member: EngineDriver
   ) {
     (self.configuration, self.placements, self.setAsideFiles) = (configuration, placements, setAsideFiles)
-    (self.member, homes) = (member, StoreHomes(configuration))
+    (self.member, homes) = (member, StoreHomeRegions(configuration))
   }
 
   /// Whether this member has stores; see `PlacementConfiguration.storeMemoryLimit`.
   var hasStores: Bool { configuration.hasStores }
   var listLimit: Int { .max }
   var messageLimit: Int { member.configuration.messaging.messageLimit }
-  var reporter: Reporter { member.reporter }
+  var reporter: NodeLoggerAndCounters { member.reporter }
   var eventLoop: any EventLoop { member.eventLoop }
 
   // MARK: Calls of this member
@@ -90,7 +90,7 @@ final class StoreDriver: StoreNode {
 }
 
 /// Connects stores to the application: runs its updates, finds its rules for conflicts, and logs problems.
-extension StoreDriver: PlacementApplication {
+extension StoreDriver: PlacementHostDelegate {
   func note(_ failure: PlacementFailure) { eventLoop.execute { self.log(failure) } }
 
   func conflictRule(of store: String) -> String? {
@@ -98,7 +98,7 @@ extension StoreDriver: PlacementApplication {
     return member.handlers.updateHandler(name) == nil ? nil : name
   }
 
-  func note(_ report: MergeReport) {
+  func note(_ report: SplitBrainMergeReport) {
     reporter.logger.notice(
       "entries that this member had changed on another side of a split have been merged",
       metadata: [
@@ -107,9 +107,9 @@ extension StoreDriver: PlacementApplication {
   }
 
   /// Runs the application's updates on an entry, off the event loop.
-  func carryOut(_ work: UpdateWork) {
+  func carryOut(_ work: EntryUpdateBatch) {
     reporter.runtime.task { [self] in
-      var entry = StoredBytes(value: work.value, timeLeft: work.timeLeft)
+      var entry = UndecodedStoreEntry(value: work.value, timeLeft: work.timeLeft)
       var isChanged = false
       var room = ByteStore.valueLimit
       let replies = work.updates.map { update in
@@ -119,7 +119,7 @@ extension StoreDriver: PlacementApplication {
         isChanged = isChanged || entry != before
         return reply
       }
-      let result = UpdateResult(value: entry.value, life: entry.timeLeft, replies: replies, isChanged: isChanged)
+      let result = EntryUpdateResult(value: entry.value, life: entry.timeLeft, replies: replies, isChanged: isChanged)
       eventLoop.execute {
         _ = self.member.withComponent(PlacementComponent.self) { component, context in
           component.updated(work.key, ticket: work.ticket, result, in: &context)
@@ -134,7 +134,7 @@ extension StoreDriver: PlacementApplication {
   ///   one message.
   /// - Returns: the update's answer; nil when the update is left to its caller.
   private func carryOut(
-    _ update: StoreUpdate, on entry: inout StoredBytes, for work: UpdateWork, room: Int
+    _ update: StoreReadModifyWrite, on entry: inout UndecodedStoreEntry, for work: EntryUpdateBatch, room: Int
   ) -> [UInt8]? {
     guard let handler = member.handlers.updateHandler(update.name) else {
       complain(
@@ -158,7 +158,7 @@ extension StoreDriver: PlacementApplication {
   }
 
   private func complain(
-    about update: StoreUpdate, in work: UpdateWork, _ message: Logger.Message, reason: String? = nil
+    about update: StoreReadModifyWrite, in work: EntryUpdateBatch, _ message: Logger.Message, reason: String? = nil
   ) {
     var metadata: Logger.Metadata = ["update": "\(update.name)", "key": "\(work.key)"]
     if let reason { metadata["reason"] = "\(reason)" }
@@ -168,7 +168,7 @@ extension StoreDriver: PlacementApplication {
 
 extension ByteStore {
   /// The clock, threads and random numbers of the member or client.
-  package var runtime: any Runtime { driver.reporter.runtime }
+  package var runtime: any ClockTaskDiskProvider { driver.reporter.runtime }
   package var clock: MeshClock { runtime.clock }
   /// The number of calls that the member has begun, to all stores.
   package var callCount: UInt64 { driver.placements.callCount }

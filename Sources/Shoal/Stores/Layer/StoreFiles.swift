@@ -2,10 +2,10 @@ import ShoalCore
 import ShoalStore
 
 /// Keeps the entries of a member's stores on disk, and those that it has set aside.
-struct StoreFiles: RecordFiles {
+struct StoreFiles: ComponentRecordStorage {
   let storage: (any EntryStorage)?
   /// Nil without stores.
-  let setAside: SetAsideFiles?
+  let setAside: QuarantinedEntryFiles?
 
   var component: String { PlacementComponent.name }
 
@@ -26,7 +26,7 @@ struct StoreFiles: RecordFiles {
     return records
   }
 
-  func write(_ changes: [KeptRecord]) throws {
+  func write(_ changes: [PersistedComponentRecord]) throws {
     var (records, entries) = ([StoredRecord](), [QuarantinedEntry]())
     for record in changes {
       if let entry = QuarantinedEntry(recordKey: record.key, value: record.value) {

@@ -24,7 +24,7 @@ extension MeshConfiguration {
 }
 
 /// The settings of a member's placement and stores.
-struct StoreLayerSettings: LayerFactory {
+struct StoreLayerSettings: FeatureLayerFactory {
   var placement: PlacementConfiguration?
   var entryStorage: (any EntryStorage)?
 
@@ -51,14 +51,14 @@ struct StoreLayerSettings: LayerFactory {
     }
   }
 
-  func prepare(for configuration: MeshConfiguration) -> PreparedLayer {
-    guard var settings = placement else { return PreparedLayer(make: StorelessLayer.init) }
+  func prepare(for configuration: MeshConfiguration) -> PreparedFeatureLayer {
+    guard var settings = placement else { return PreparedFeatureLayer(make: StorelessLayer.init) }
     let runtime = configuration.runtime
     let view = PlacementView(settings) { runtime.monotonic }
     settings.isOnDisk = entryStorage != nil
     let stateFile = settings.hasStores ? configuration.stateFile.map(runtime.disk.target) : nil
-    let setAside = stateFile.map { SetAsideFiles(beside: $0, on: runtime.disk) }
-    return PreparedLayer(
+    let setAside = stateFile.map { QuarantinedEntryFiles(beside: $0, on: runtime.disk) }
+    return PreparedFeatureLayer(
       components: [PlacementComponent(settings, observer: view)],
       records: StoreFiles(storage: entryStorage, setAside: setAside)
     ) { StoreDriver(settings, placements: view, setAsideFiles: setAside, on: $0) }

@@ -3,7 +3,7 @@ import ShoalStore
 import Synchronization
 
 /// Stands in for the stores at a member without placement: reports on those of other members, and refuses calls.
-final class StorelessLayer: StoreSource {
+final class StorelessLayer: StoreDriverProvider {
   let member: EngineDriver
   private let idle = Mutex<(stores: StoreDriver?, isStopped: Bool)>((nil, false))
 
@@ -31,7 +31,7 @@ final class StorelessLayer: StoreSource {
     if case .writeBack = question { PeerQuestion.encoded(PeerOutcome()) } else { nil }
   }
 
-  func report(to health: inout HealthFacts) {
+  func report(to health: inout ClusterHealthInputs) {
     let living = member.members(living: true)
     if let facts = facts(among: living) {
       health.layers.findings += facts.findings
@@ -41,7 +41,7 @@ final class StorelessLayer: StoreSource {
     }
   }
 
-  private func facts(among living: [Member]) -> PlacementFacts? {
+  private func facts(among living: [Member]) -> PlacementHealthInputs? {
     if case let former = formerMembersWithPlacement, !former.isEmpty { return .departed(former) }
     guard let leader = member.coordinator.flatMap({ member.member($0.coordinator) }) else { return nil }
     if leader.lacksPlacement { return living.contains(where: \.runsPlacement) ? .unfitCoordinator(leader.name) : nil }

@@ -6,7 +6,7 @@ extension Mesh {
   public var placement: Placement { Placement(source: storeSource) }
 
   /// The layer of this member that `StoreLayerSettings` has made.
-  private var storeSource: any StoreSource {
+  private var storeSource: any StoreDriverProvider {
     for layer in layers.configured {
       if let stores = layer as? StoreDriver { return stores }
       if let storeless = layer as? StorelessLayer { return storeless }
@@ -17,7 +17,7 @@ extension Mesh {
   var stores: StoreDriver { storeSource.stores }
 
   /// What a living member has not handed over yet, as this member sees it.
-  package func handover(of member: Member) -> Handover {
+  package func handover(of member: Member) -> PendingPartitionHandover {
     placement.handover(of: member, hasVote: driver.read { $0.hasVoteToHandOver(member.name) })
   }
 

@@ -33,7 +33,7 @@ package struct PartitionFacts: Codable, Sendable {
   package init(partitions: Int, copies: Int) { (self.partitions, self.copies) = (partitions, copies) }
 }
 
-extension HealthFacts {
+extension ClusterHealthInputs {
   /// Adds what the state of the partitions means for the cluster's health.
   package mutating func add(_ keys: PartitionFacts) {
     layers.findings += findings(about: keys)
@@ -66,7 +66,7 @@ extension HealthFacts {
           effect: "Their keys can be neither read nor written.",
           remedy: keys.byteLimit > 0 ? "\(step), or run \"shoal recover\"." : "Start \(names)."))
     }
-    let awaited = regions.cuts.filter { !$0.isBypassed }.map { $0.theirs ?? RegionCut.unnamed } + silent
+    let awaited = regions.cuts.filter { !$0.isBypassed }.map { $0.theirs ?? UnreachableRegion.unnamed } + silent
     if keys.stalled > 0, keys.byteLimit > 0, !awaited.isEmpty {
       findings.append(
         Finding(

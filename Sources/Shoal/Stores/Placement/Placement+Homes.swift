@@ -23,7 +23,7 @@ extension Placement {
           remedy: "Start members with the tag region=\(home.region), or correct the home; the members' regions are: "
             + "\(regions.isEmpty ? "none" : regions)."))
     }
-    if !map.homes.hasRules(of: StoreHomes(configuration)) {
+    if !map.homes.hasRules(of: StoreHomeRegions(configuration)) {
       findings.append(
         ClusterHealth.Finding(
           level: .degraded, cause: "\(name) has other store homes than its cluster was founded with.",

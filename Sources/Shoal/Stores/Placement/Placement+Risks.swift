@@ -7,8 +7,8 @@ extension Placement {
   package static let unknownPartitions =
     "it may hold partitions, which the asked agent does not know because it runs without placement; ask its own agent"
 
-  func handover(of member: Member, hasVote: Bool) -> Handover {
-    Handover(
+  func handover(of member: Member, hasVote: Bool) -> PendingPartitionHandover {
+    PendingPartitionHandover(
       of: member, in: stores?.configuration.hasData == true ? map : nil, among: driver.members(living: true),
       seats: driver.read { $0.seatHolders }, hasVote: hasVote)
   }

@@ -19,7 +19,7 @@ public import ShoalStore
 /// that must not happen, compare `map.version` as a fencing token. Set `MeshConfiguration.placement` on all members;
 /// without it no key has an owner.
 public struct Placement: Sendable {
-  let source: any StoreSource
+  let source: any StoreDriverProvider
 
   var driver: EngineDriver { source.member }
   var board: PlacementView { source.stores.placements }
@@ -97,7 +97,7 @@ public struct Placement: Sendable {
 
 /// A partition that this member should copy.
 public struct PartitionMove: Sendable {
-  let key: MoveKey
+  let key: PartitionMoveID
   let driver: EngineDriver
 
   /// The partition's number.
@@ -116,7 +116,7 @@ public struct PartitionMove: Sendable {
   /// given up.
   public func reportProgress() { report(.progress) }
 
-  private func report(_ outcome: MoveReport) {
+  private func report(_ outcome: PartitionMoveProgress) {
     driver.eventLoop.execute { [driver, key] in
       _ = driver.withComponent(PlacementComponent.self) { $0.report(outcome, of: key, in: &$1) }
     }

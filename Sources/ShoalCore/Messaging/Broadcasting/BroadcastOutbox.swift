@@ -10,13 +10,13 @@ package struct BroadcastOutbox {
   }
 
   package internal(set) var actions: [Action] = []
-  package internal(set) var events: [BroadcastEvent] = []
+  package internal(set) var events: [PubSubEvent] = []
 
   package init() {}
 
   package var isEmpty: Bool { actions.isEmpty && events.isEmpty }
 
-  package mutating func takeAll() -> (actions: [Action], events: [BroadcastEvent]) {
+  package mutating func takeAll() -> (actions: [Action], events: [PubSubEvent]) {
     defer {
       actions = []
       events = []

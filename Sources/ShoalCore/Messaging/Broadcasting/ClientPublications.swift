@@ -18,7 +18,7 @@ extension Publication {
   /// This publication without its payload and context.
   package var withoutContent: Publication {
     Publication(
-      key: key, message: message, correlation: correlation, topic: topic, name: "", context: MessageContext(),
+      key: key, message: message, correlation: correlation, topic: topic, name: "", context: MessageTraceContext(),
       dependencies: [], place: place, payload: [])
   }
 
@@ -46,10 +46,10 @@ extension Publication {
     message = try reader.readVarint()
     correlation = CorrelationID(high: try reader.readUInt64(), low: try reader.readUInt64())
     topic = try Topic(from: &reader)
-    context = try MessageContext(from: &reader)
+    context = try MessageTraceContext(from: &reader)
     if topic.order == .total {
       let reign = SequencerTerm(epoch: try reader.readVarint(), sequencer: .unknown)
-      place = OrderPosition(reign: reign, number: try reader.readOrderNumber())
+      place = TotalOrderPosition(reign: reign, number: try reader.readOrderNumber())
     }
     var content: [UInt8] = []
     content.write(try reader.readSpan(try reader.readLength()))

@@ -18,7 +18,7 @@ struct InboundPublications {
   /// The topics in `causal` that only a filter subscribes to, oldest first.
   private var filteredCausal: [Topic] = []
   /// Last publication of each other member in topics of order `.latest`, for new subscribers.
-  private(set) var latest: LatestValues
+  private(set) var latest: RetainedPublications
   private(set) var isAskingForGaps = false
   /// Failed attempts to ask each unknown publisher for missing publications.
   private var unknown: [NodeID: Int] = [:]
@@ -31,7 +31,7 @@ struct InboundPublications {
 
   init(identity: NodeID, configuration: MessagingConfiguration) {
     (self.identity, limit) = (identity, configuration.reorderLimit)
-    latest = LatestValues(limit: configuration.latestLimit)
+    latest = RetainedPublications(limit: configuration.latestLimit)
   }
 
   /// Whether the application keeps up with its publications.
@@ -134,7 +134,8 @@ struct InboundPublications {
     let publisher = publication.key.publisher
     var hold: FlowControlCredit? = arrival.hold
     guard
-      IncrementLimit.isAcceptable(from: series[publisher]?.next ?? arrival.envelope.first, to: publication.key.number)
+      IncarnationJumpLimit.isAcceptable(
+        from: series[publisher]?.next ?? arrival.envelope.first, to: publication.key.number)
     else {
       counters.malformed += 1
       outbox.actions.append(.consumed(cost: arrival.hold.cost, from: arrival.hold.origin))
@@ -319,7 +320,7 @@ struct InboundPublications {
   mutating func start(
     _ publisher: NodeID, at first: UInt64, lostTopic: Topic? = nil, into outbox: inout BroadcastOutbox
   ) {
-    guard IncrementLimit.isAcceptable(from: series[publisher]?.next ?? first, to: first) else {
+    guard IncarnationJumpLimit.isAcceptable(from: series[publisher]?.next ?? first, to: first) else {
       counters.malformed += 1
       return
     }

@@ -19,7 +19,7 @@ struct Sequencer {
   private(set) var members: [NodeID] = []
   /// Last report of each member, the coordinator included, about the publications that it has. Never iterated, because
   /// a dictionary's order differs from run to run.
-  private var held: [NodeID: OrderHeld] = [:]
+  private var held: [NodeID: TotalOrderReceivedRange] = [:]
   /// Members that were too slow. The order does not wait for them, so publications that they lack may be deleted.
   private var left: Set<NodeID> = []
   var hasLeftBehind: Bool { !left.isEmpty }
@@ -31,7 +31,7 @@ struct Sequencer {
   var stableTold: UInt64 = 0
   /// Last publication accepted from each publisher, by the publisher's own number. It reveals duplicates.
   private var taken: [NodeID: UInt64] = [:]
-  var waiting = Fifo<OrderedEntry>()
+  var waiting = Fifo<TotalOrderPublication>()
   var waitingCost = 0
 
   /// How long a slow member may block new publications when memory is full. Then the order continues without it.
@@ -73,7 +73,7 @@ struct Sequencer {
     held = [:]
   }
 
-  mutating func note(_ news: OrderHeld, of id: NodeID, now: Instant) {
+  mutating func note(_ news: TotalOrderReceivedRange, of id: NodeID, now: Instant) {
     let isMember = id == reign.sequencer || members.contains(id)
     guard isMember else { return }
     held[id] = news
@@ -102,10 +102,10 @@ struct Sequencer {
   func lacks(_ id: NodeID, of top: UInt64) -> Bool { (held[id]?.top ?? 0) < top }
 
   /// Members that have every publication up to `stable`, each with the first number that it has received.
-  var holders: [OrderHolder] {
+  var holders: [TotalOrderLogHolder] {
     ([reign.sequencer] + members).compactMap { id in
       guard let held = held[id], held.top >= stable else { return nil }
-      return OrderHolder(id: id, begin: held.begin)
+      return TotalOrderLogHolder(id: id, begin: held.begin)
     }
   }
 
@@ -123,13 +123,13 @@ struct Sequencer {
   // MARK: Accepting publications from publishers
 
   /// Whether a publication is the next of its publisher: not taken before, and with none missing before it.
-  func isNext(_ entry: OrderedEntry, previous: UInt64) -> Bool {
+  func isNext(_ entry: TotalOrderPublication, previous: UInt64) -> Bool {
     let last = taken[entry.publisher] ?? 0
     return entry.publisherNumber > last && previous <= last
   }
 
   /// Notes that a publication was accepted, so that a repetition is recognised.
-  mutating func noteTaken(_ entry: OrderedEntry) {
+  mutating func noteTaken(_ entry: TotalOrderPublication) {
     taken[entry.publisher] = max(taken[entry.publisher] ?? 0, entry.publisherNumber)
   }
 

@@ -21,7 +21,7 @@ struct SequencerRecovery {
   struct Decision: Equatable {
     /// Latest total order that any member has, as the list of coordinators that have numbered its publications. Members
     /// that have only its beginning can catch up.
-    let history: OrderHistory
+    let history: SequencerTermHistory
     /// Member that has the most publications of this total order.
     let furthest: NodeID
     /// Publications that the member `furthest` has: numbers `base` + 1 to `top`.

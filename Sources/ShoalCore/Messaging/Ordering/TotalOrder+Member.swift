@@ -2,7 +2,7 @@
 /// has.
 extension TotalOrder {
   /// Handles a message about total order. Messages of other epochs are ignored.
-  mutating func received(_ message: OrderMessage, epoch: UInt64, from peer: NodeID, now: Instant) {
+  mutating func received(_ message: TotalOrderMessage, epoch: UInt64, from peer: NodeID, now: Instant) {
     guard let followed, followed.epoch == epoch else { return }
     if peer == followed.sequencer {
       receivedFromSequencer(message, now: now)
@@ -11,7 +11,7 @@ extension TotalOrder {
     arm(now: now)
   }
 
-  private mutating func receivedFromSequencer(_ message: OrderMessage, now: Instant) {
+  private mutating func receivedFromSequencer(_ message: TotalOrderMessage, now: Instant) {
     switch message {
     case .collect: tellSequencer(.holdings(holdings))
     case .opening(let opening): open(opening, now: now)
@@ -29,14 +29,14 @@ extension TotalOrder {
 
   private mutating func answerFetch(after: UInt64) {
     guard after >= log.base else { return }
-    tellSequencer(.entries(log.batch(after: after, bytes: OrderSettings.batchBytes)))
+    tellSequencer(.entries(log.batch(after: after, bytes: TotalOrderSettings.batchBytes)))
   }
 
   // MARK: Continuing the order under a new coordinator
 
   private mutating func open(_ opening: SequencerStart, now: Instant) {
     guard let followed, opening.history.last == followed, sequencer == nil else { return }
-    heldDelay = OrderSettings.heldDelay(members: opening.members)
+    heldDelay = TotalOrderSettings.heldDelay(members: opening.members)
     let isInPlace = opening.history.contains(log.top, of: history.last) && log.top >= opening.base
     if history.isEmpty {
       beginAnew(behind: opening.top)
@@ -54,7 +54,7 @@ extension TotalOrder {
 
   /// Starts an empty log of ordered publications after number `top`. This member gets no earlier publications.
   mutating func beginAnew(behind top: UInt64) {
-    log = OrderLog(base: top)
+    log = TotalOrderLog(base: top)
     begin = top + 1
     delivered = top
     stable = top
@@ -67,7 +67,7 @@ extension TotalOrder {
   /// publications.
   mutating func breakOff() {
     effects.append(.broken(epoch: history.last?.epoch ?? 0, number: delivered))
-    var settled: [Submissions.Settled] = []
+    var settled: [PendingOrderedPublications.Settled] = []
     submissions.breakOff(into: &settled)
     effects += settled.map { .settled($0) }
   }
@@ -75,7 +75,7 @@ extension TotalOrder {
   // MARK: Receiving numbered publications
 
   /// Handles a publication that the sequencer has numbered. It may have come through relays.
-  mutating func arrived(_ entry: OrderedEntry, reign: SequencerTerm, stable: UInt64, now: Instant) {
+  mutating func arrived(_ entry: TotalOrderPublication, reign: SequencerTerm, stable: UInt64, now: Instant) {
     guard sequencer == nil else { return }
     guard isInstalled, reign == followed else { return }
     note(stable: stable)
@@ -91,7 +91,7 @@ extension TotalOrder {
     arm(now: now)
   }
 
-  private mutating func take(_ entries: [OrderedEntry], now: Instant) {
+  private mutating func take(_ entries: [TotalOrderPublication], now: Instant) {
     guard isInstalled else { return }
     let before = log.top
     for entry in entries where entry.number == log.top + 1 && hasRoom { append(entry, now: now) }
@@ -101,11 +101,11 @@ extension TotalOrder {
     submit()
   }
 
-  mutating func append(_ entry: OrderedEntry, now: Instant) {
+  mutating func append(_ entry: TotalOrderPublication, now: Instant) {
     log.append(entry)
     if entry.publisher == identity {
       idleTicks = 0
-      var settled: [Submissions.Settled] = []
+      var settled: [PendingOrderedPublications.Settled] = []
       submissions.place(entry.publisherNumber, at: log.top, into: &settled)
       effects += settled.map { .settled($0) }
     }
@@ -151,7 +151,7 @@ extension TotalOrder {
 
   mutating func tellHeld() {
     guard isInstalled else { return }
-    tellSequencer(.held(OrderHeld(begin: begin, top: log.top, awaits: submissions.firstPlaced ?? 0)))
+    tellSequencer(.held(TotalOrderReceivedRange(begin: begin, top: log.top, awaits: submissions.firstPlaced ?? 0)))
   }
 
   // MARK: Publishing to totally ordered topics
@@ -160,7 +160,7 @@ extension TotalOrder {
   ///
   /// - Returns: false when too many bytes of this member's publications wait already.
   mutating func publish(
-    _ payload: [UInt8], message: UInt64, to topic: Topic, correlation: CorrelationID, context: MessageContext,
+    _ payload: [UInt8], message: UInt64, to topic: Topic, correlation: CorrelationID, context: MessageTraceContext,
     members: [NodeID], now: Instant
   ) -> Bool {
     guard
@@ -183,14 +183,14 @@ extension TotalOrder {
   /// Cancels a publication that no task waits for any more. Returns false if it was sent to a sequencer, because it may
   /// have a place in the order.
   mutating func withdraw(message: UInt64) -> Bool {
-    var settled: [Submissions.Settled] = []
+    var settled: [PendingOrderedPublications.Settled] = []
     defer { effects += settled.map { .settled($0) } }
     return submissions.withdraw(message: message, into: &settled)
   }
 
-  private mutating func settle(upTo number: UInt64, holders: [OrderHolder], now: Instant) {
+  private mutating func settle(upTo number: UInt64, holders: [TotalOrderLogHolder], now: Instant) {
     guard isInstalled else { return }
-    var settled: [Submissions.Settled] = []
+    var settled: [PendingOrderedPublications.Settled] = []
     submissions.settle(upTo: number, holders: holders, into: &settled)
     effects += settled.map { .settled($0) }
     if submissions.firstPlaced != nil { scheduleHeld(now: now) }
@@ -211,7 +211,7 @@ extension TotalOrder {
   mutating func tickMember(now: Instant) {
     isPaused = false
     idleTicks = submissions.isWaiting ? idleTicks + 1 : 0
-    if idleTicks >= OrderSettings.idleTicks {
+    if idleTicks >= TotalOrderSettings.idleTicks {
       idleTicks = 0
       submissions.rewind()
     }

@@ -1,6 +1,6 @@
 /// What the coordinator does in total order: numbers publications, and takes over from its predecessor.
 extension TotalOrder {
-  mutating func receivedAsSequencer(_ message: OrderMessage, from peer: NodeID, now: Instant) {
+  mutating func receivedAsSequencer(_ message: TotalOrderMessage, from peer: NodeID, now: Instant) {
     switch message {
     case .attend: attended(by: peer)
     case .holdings(let holdings): take(holdings, from: peer, now: now)
@@ -12,7 +12,7 @@ extension TotalOrder {
     }
   }
 
-  private mutating func tell(_ message: OrderMessage, to peer: NodeID) {
+  private mutating func tell(_ message: TotalOrderMessage, to peer: NodeID) {
     guard let sequencer else { return }
     effects.append(.tell(message, epoch: sequencer.reign.epoch, to: peer))
   }
@@ -113,7 +113,7 @@ extension TotalOrder {
       beginAnew(behind: decision.top)
       // Begins the log early enough to fetch older publications too. This member's application does not get them, but
       // other members may need them.
-      log = OrderLog(base: decision.base)
+      log = TotalOrderLog(base: decision.base)
       stable = decision.base
     }
     history = decision.history
@@ -122,7 +122,7 @@ extension TotalOrder {
     tell(.fetch(after: log.top), to: decision.furthest)
   }
 
-  private mutating func takeInherited(_ entries: [OrderedEntry], from peer: NodeID, now: Instant) {
+  private mutating func takeInherited(_ entries: [TotalOrderPublication], from peer: NodeID, now: Instant) {
     guard case .fetching(let source, let target, _) = sequencer?.phase, source == peer else { return }
     let before = log.top
     for entry in entries where entry.number == log.top + 1 && log.top < target { append(entry, now: now) }
@@ -140,7 +140,7 @@ extension TotalOrder {
     history.begin(sequencer.reign, first: log.top + 1)
     knownTop = log.top
     inherited = log.top
-    heldDelay = OrderSettings.heldDelay(members: UInt64(sequencer.members.count) + 1)
+    heldDelay = TotalOrderSettings.heldDelay(members: UInt64(sequencer.members.count) + 1)
     self.sequencer?.open(base: log.base, now: now)
     var number = log.base + 1
     while let entry = log[number] {
@@ -162,13 +162,13 @@ extension TotalOrder {
     guard sequencer?.isOpen == true else { return }
     // Publications that were deleted cannot be sent. The `opening` message tells the member where to continue instead.
     guard after >= log.base else { return tellOpening(to: peer) }
-    let batch = log.batch(after: after, bytes: OrderSettings.batchBytes)
+    let batch = log.batch(after: after, bytes: TotalOrderSettings.batchBytes)
     if !batch.isEmpty { tell(.entries(batch), to: peer) }
   }
 
   // MARK: Numbering publications
 
-  private mutating func take(_ entry: OrderedEntry, previous: UInt64, from peer: NodeID, now: Instant) {
+  private mutating func take(_ entry: TotalOrderPublication, previous: UInt64, from peer: NodeID, now: Instant) {
     guard entry.publisher == peer, sequencer?.isOpen == true, sequencer?.isNext(entry, previous: previous) == true
     else { return }
     guard sequencer?.waitingCost ?? 0 <= settings.limit else { return tell(.busy, to: peer) }
@@ -194,7 +194,7 @@ extension TotalOrder {
 
   // MARK: Which publications all members have
 
-  private mutating func take(_ held: OrderHeld, from peer: NodeID, now: Instant) {
+  private mutating func take(_ held: TotalOrderReceivedRange, from peer: NodeID, now: Instant) {
     guard sequencer?.isOpen == true, held.top <= log.top else { return }
     sequencer?.note(held, of: peer, now: now)
     stabilize(now: now)

@@ -17,16 +17,16 @@
 ///   `memberGone`, `received`, `arrived`. **Advance** at `nextDeadline`. `takeEffects` after each.
 struct TotalOrder {
   let identity: NodeID
-  let settings: OrderSettings
-  var effects: [OrderEffect] = []
+  let settings: TotalOrderSettings
+  var effects: [TotalOrderAction] = []
 
   /// Coordinator whose totally ordered publications this member accepts now; nil for none. Those of other coordinators
   /// are ignored.
   private(set) var followed: SequencerTerm?
   private var highest: SequencerTerm?
   /// Coordinators that have numbered the publications in `log`. Empty while this member takes part in no total order.
-  var history = OrderHistory()
-  var log = OrderLog()
+  var history = SequencerTermHistory()
+  var log = TotalOrderLog()
   /// This member has got all totally ordered publications from this number on.
   var begin: UInt64 = 1
   /// Number, in the total order, of the last publication that this member's application has got.
@@ -41,9 +41,9 @@ struct TotalOrder {
   /// publications up to that number, because its own waiting ones may be among them. Then it submits the rest.
   var inherited: UInt64 = 0
   /// Publications, by number, that wait here because a publication with a lower number is missing.
-  var early: [UInt64: OrderedEntry] = [:]
+  var early: [UInt64: TotalOrderPublication] = [:]
   var earlyCost = 0
-  var submissions: Submissions
+  var submissions: PendingOrderedPublications
   /// Whether publishing pauses until the next tick of the timer, because the sequencer had no room or was out of reach.
   var isPaused = false
   /// Ticks of the timer since one of this member's waiting publications last got its place in the order.
@@ -56,14 +56,14 @@ struct TotalOrder {
   var mayGivePlaces = true
 
   /// How long this member waits after a new publication before it tells the sequencer which ones have arrived.
-  var heldDelay = OrderSettings.shortestHeldDelay
+  var heldDelay = TotalOrderSettings.shortestHeldDelay
   var heldDue: Instant?
   var tickDue: Instant?
 
-  init(identity: NodeID, settings: OrderSettings) {
+  init(identity: NodeID, settings: TotalOrderSettings) {
     self.identity = identity
     self.settings = settings
-    submissions = Submissions(limit: settings.submissionLimit)
+    submissions = PendingOrderedPublications(limit: settings.submissionLimit)
   }
 
   var nextDeadline: Instant? {
@@ -117,12 +117,12 @@ struct TotalOrder {
     if attends() { tellSequencer(.attend) }
   }
 
-  mutating func tellSequencer(_ message: OrderMessage) {
+  mutating func tellSequencer(_ message: TotalOrderMessage) {
     guard let followed else { return }
     effects.append(.tell(message, epoch: followed.epoch, to: followed.sequencer))
   }
 
-  mutating func takeEffects() -> [OrderEffect] {
+  mutating func takeEffects() -> [TotalOrderAction] {
     guard !effects.isEmpty else { return [] }
     defer { effects = [] }
     return effects
@@ -132,7 +132,7 @@ struct TotalOrder {
 
   /// Takes the next publication for the application, and the coordinator under which it is delivered; nil while there
   /// is none.
-  mutating func takeNext() -> (entry: OrderedEntry, reign: SequencerTerm)? {
+  mutating func takeNext() -> (entry: TotalOrderPublication, reign: SequencerTerm)? {
     // A new sequencer delivers nothing while it fetches publications. It delivers them later, under its own epoch.
     guard sequencer?.isFetching != true, let reign = history.last, let entry = log[delivered + 1] else { return nil }
     delivered += 1
@@ -146,7 +146,7 @@ struct TotalOrder {
 
   /// Starts the timer that repeats requests, if any of them may still be unanswered.
   mutating func arm(now: Instant) {
-    if tickDue == nil, hasUnfinished { tickDue = now + OrderSettings.tick }
+    if tickDue == nil, hasUnfinished { tickDue = now + TotalOrderSettings.tick }
   }
 
   private var hasUnfinished: Bool {
@@ -177,20 +177,20 @@ struct TotalOrder {
 }
 
 /// Action that `TotalOrder` wants the broadcaster to carry out.
-enum OrderEffect {
-  case tell(OrderMessage, epoch: UInt64, to: NodeID)
+enum TotalOrderAction {
+  case tell(TotalOrderMessage, epoch: UInt64, to: NodeID)
   /// Send a numbered publication to these members.
-  case spread(OrderedEntry, epoch: UInt64, stable: UInt64, to: [NodeID])
+  case spread(TotalOrderPublication, epoch: UInt64, stable: UInt64, to: [NodeID])
   /// Find out which members are living, and pass them to `membersKnown`.
   case askForMembers
   /// Tell the application that this member has lost its place in the total order. The application has got all
   /// publications up to `number`.
   case broken(epoch: UInt64, number: UInt64)
-  case settled(Submissions.Settled)
+  case settled(PendingOrderedPublications.Settled)
 }
 
 /// Settings for totally ordered publications, from the configuration.
-struct OrderSettings {
+struct TotalOrderSettings {
   /// Memory limit in bytes, for each of three: publications that a member keeps, that wait at a sequencer, and that
   /// arrived early. The first two may exceed it by one publication.
   let limit: Int

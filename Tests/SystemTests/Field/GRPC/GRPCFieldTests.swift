@@ -25,6 +25,26 @@ import Testing
     }
   }
 
+  @Test("a removed token's streams end, a backup goes through pipes, and a page may send its own headers")
+  func operations() async throws {
+    try await withFolder { folder in
+      let tokens = "\(folder)/tokens"
+      try "\(String(repeating: "k", count: 32))\nstores:mine \(String(repeating: "r", count: 32))\n".write(
+        toFile: tokens, atomically: true, encoding: .utf8)
+      let options = ["--admin-token-file", tokens, "--admin-allow-origin", "https://app.example.com"]
+      try await AgentProcess.run(named: "a", in: "\(folder)/a", options) { a in
+        try await AgentProcess.run(named: "b", in: "\(folder)/b", options) { b in
+          _ = try await PythonProgram.run(
+            try ProjectFile.text("Tests/SystemTests/Field/GRPC/operations.py"), in: folder,
+            environment: [
+              "SHOAL_TEST_A": a.grpc, "SHOAL_TEST_ADMIN": "\(a.admin)", "SHOAL_TEST_B_ADMIN": "\(b.admin)",
+              "SHOAL_TOKEN_FILE": tokens, "SHOAL": BuiltPrograms.shoal, "PATH": "/usr/bin:/bin",
+            ])
+        }
+      }
+    }
+  }
+
   @Test("1,000 clients wait at one agent, and neither the holder nor operators are disturbed")
   func waiters() async throws {
     try await withFolder { folder in

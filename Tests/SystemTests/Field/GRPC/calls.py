@@ -338,7 +338,9 @@ class Calls(unittest.TestCase):
         for step in "ReleaseBatch", "AcknowledgeBatch":
             batch = call(a, "FetchBatch", consumer="c", batch_size=1).batch
             self.assertEqual((batch.first_missed, batch.last_missed, batch.publications[0].payload), (1, 1, b"\1"))
+            call(b, "RenewBatch", consumer="c", token=batch.token, lease_seconds=60)
             call(b, step, consumer="c", token=batch.token)
+            self.fails(grpc.StatusCode.FAILED_PRECONDITION, a.RenewBatch, pb.RenewBatchRequest(topic="log", consumer="c", token=batch.token))
         self.assertEqual([one.offset for one in call(b, "FetchBatch", consumer="c").batch.publications], [3])
         self.assertEqual([one.offset for one in call(b, "ReadTopic").publications], [2, 3])
         self.assertEqual(dict(call(b, "GetTopic").consumers), {"c": 3})

@@ -1,0 +1,291 @@
+import ShoalCore
+
+/// The facts from which a member judges the health of its cluster.
+package struct ClusterHealthInputs: Sendable {
+  /// Trouble on the network between living members.
+  package struct Links: Sendable {
+    /// The members that this one reaches only through others.
+    package var broken: [String] = []
+    /// All members that report a broken link.
+    package var brokenEnds: [String] = []
+    /// The members that drain while they lose most of their packets.
+    package var lossy: [String] = []
+    /// The members that have lost TCP.
+    package var withoutStreams: [String] = []
+    /// The addresses of processes of other clusters that this member has met lately.
+    package var foreign: [String] = []
+    /// Whether the others hold this member for dead, since its connection has not been stable for long enough.
+    package var isHeldDead = false
+  }
+
+  /// What the layers of the member have reported.
+  struct LayerReports: Sendable {
+    var findings: [ClusterHealth.Finding] = []
+    /// Findings about regions, which are listed before those about region tags.
+    var regionFindings: [ClusterHealth.Finding] = []
+    /// Continues the first sentence about a healthy cluster.
+    var praise = ""
+    /// What this member cannot see. It follows the summary of a healthy cluster.
+    var caveat: String?
+    /// The number of failures that the cluster's entries survive; nil without stores.
+    var storeMargin: Int?
+  }
+
+  package struct Quorum: Sendable {
+    package var size: Int
+    /// Absent voters of the quorum, by name if it is known.
+    package var missing: [String]
+    /// Whether another member can replace a voter that is gone.
+    package var isOpen = false
+    /// The number of voters in this member's settings. After `shoal recover`, `size` is lower.
+    package var wantedSize = 0
+    /// Whether this process has been a member before its restart, and knows the voters from then.
+    package var isRemembered = false
+    /// Voters that run without placement, in a cluster that has it.
+    package var withoutPlacement: [String] = []
+
+    package init(size: Int, missing: [String]) { (self.size, self.missing) = (size, missing) }
+  }
+
+  /// The name of the member that judges the cluster's health.
+  package var name: String
+  /// Why this process is not a member yet; nil when it is one.
+  package var joinFailure: String?
+  package var isIsolated = false
+  package var diskFailure: String?
+  package var living = 1
+  package var silent: [String] = []
+  /// Members that died and have not returned.
+  package var dead: [String] = []
+  /// The dead members that still run, each with what it differs in from this one, such as `key`.
+  package var mismatches: [String: String] = [:]
+  package var links = Links()
+  /// Zones without a living member, in which at least two members died. And the number of dead members besides `dead`,
+  /// whose tombstones were dropped.
+  package var massFailure: (zones: [String], forgotten: Int) = ([], 0)
+  var regions = RegionHealthInputs()
+  var application = ApplicationHealthInputs()
+  package var quorum: Quorum?
+  /// The number of members that must have joined before any of them votes, and the founder if it is dead; nil once
+  /// there are voters.
+  package var awaitedVoters: (count: Int, deadFounder: String?)?
+  package var mayAnybodyCoordinate = true
+  package var hasCoordinator = true
+  /// Whether there has been no coordinator for several seconds, so that owners lose their permission to answer.
+  package var isVacancyLong = false
+  var layers = LayerReports()
+  /// Findings about identities: the causes of other findings, and warnings about the future.
+  var identities: (causes: [ClusterHealth.Finding], warnings: [ClusterHealth.Finding]) = ([], [])
+
+  package init(name: String) { self.name = name }
+
+  private typealias Finding = ClusterHealth.Finding
+
+  // MARK: Finding problems in the facts
+
+  var ownFindings: [ClusterHealth.Finding] {
+    var findings: [Finding] = []
+    if let joinFailure {
+      findings.append(
+        Finding(
+          level: .failing, cause: "\(name) has not joined its cluster yet: \(joinFailure).",
+          effect: "It knows nothing about the cluster.",
+          remedy: "It goes on trying; start a seed, or give it another with \"shoal join\"."
+            + (quorum?.isRemembered == true ? " If all other members are gone for good, run \"shoal recover\"." : "")))
+    }
+    if isIsolated {
+      findings.append(
+        Finding(
+          level: .failing, cause: "\(name) hears no other member.", effect: "What it says about the others may be old.",
+          remedy: "Look at the network of its machine. If that works, all others have stopped: start them."
+            + (quorum == nil ? "" : " \(Self.recoveryHint)")))
+    }
+    if links.isHeldDead {
+      findings.append(
+        Finding(
+          level: .failing, cause: "The others hold \(name) for dead, because it was cut off.",
+          effect: "It gets no calls and owns no keys.",
+          remedy: "It returns by itself once its connection has been stable for a while (detection.returnProof)."))
+    }
+    if let serviceFailure = application.serviceFailure {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "The service at \(name) is unhealthy: \(serviceFailure).",
+          effect: "Other members coordinate, own its keys and get its work.", remedy: "Look at that service."))
+    }
+    if let diskFailure {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "\(name) cannot write to its disk: \(diskFailure).",
+          effect: "Other members coordinate, and own its keys.", remedy: "Make room on the disk, or mend it."))
+    }
+    return findings
+  }
+
+  var voterFinding: ClusterHealth.Finding? {
+    if let founder = awaitedVoters?.deadFounder {
+      return Finding(
+        level: .failing, cause: "\(founder) has died before it chose the first voters, or is cut off.",
+        effect: "There is no coordinator.",
+        remedy: "Start it again, or run \"shoal evict \(founder)\" if it is gone for good.")
+    }
+    if let awaitedVoters = awaitedVoters?.count, living < awaitedVoters {
+      return Finding(
+        level: .failing, cause: "\(living) of \(awaitedVoters) expected members have started.",
+        effect: "There is no coordinator before all \(awaitedVoters) have been there once.", remedy: "Start the others."
+      )
+    }
+    guard let quorum else { return nil }
+    guard !quorum.missing.isEmpty else {
+      guard quorum.withoutPlacement.isEmpty else {
+        return Finding(
+          level: 2 * quorum.withoutPlacement.count >= quorum.size ? .failing : .degraded,
+          cause:
+            "\(quorum.withoutPlacement.count) of \(quorum.size) voters run without placement: \(Self.list(quorum.withoutPlacement)).",
+          effect: "Keys are placed only while a majority of the voters runs placement.",
+          remedy: quorum.isOpen
+            ? "Start more agents with --copies; the votes then move to them."
+            : "Start them with --copies, or name other voters.")
+      }
+      guard quorum.size < quorum.wantedSize else { return nil }
+      return Finding(
+        level: .degraded, cause: "The quorum has \(quorum.size) of \(quorum.wantedSize) voters.",
+        effect: "It tolerates fewer failures than configured.",
+        remedy: quorum.isOpen ? "Start more agents." : "Start the agents that --voter names.")
+    }
+    let (missing, majority) = (quorum.missing.count, quorum.size / 2 + 1)
+    let present = quorum.size - missing
+    let areAway = missing == 1 ? "voters is away" : "voters are away"
+    let cause = "\(missing) of \(quorum.size) \(areAway): \(Self.list(quorum.missing))."
+    guard present < majority else {
+      let effect =
+        present == majority
+        ? "One more, and there is no coordinator." : "The quorum survives \(Self.failures(present - majority))."
+      return Finding(
+        level: .degraded, cause: cause, effect: effect,
+        remedy: quorum.isOpen
+          ? "Start it again, or start another agent, which takes over its vote once it has run for 10 s."
+          : "Start \(missing == 1 ? "it" : "them") again.")
+    }
+    let needed = majority - present
+    return Finding(
+      level: .failing, cause: cause,
+      effect: layers.storeMargin != nil
+        ? "There is no coordinator, and stores do not answer." : "There is no coordinator.",
+      remedy: missing == 1
+        ? "Start it. If it is gone for good, run \"shoal recover\"."
+        : "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)")
+  }
+
+  private static func failures(_ count: Int) -> String {
+    count == 0 ? "no failure" : count == 1 ? "1 more failure" : "\(count) more failures"
+  }
+
+  var foreignFinding: ClusterHealth.Finding? {
+    guard !links.foreign.isEmpty, joinFailure == nil else { return nil }
+    return Finding(
+      level: .degraded,
+      cause: "\(name) has met another cluster with the same name and key, at \(Self.list(links.foreign)).",
+      effect: "The two refuse each other, and share no members, entries or locks.",
+      remedy: "Correct the seeds that lead from one to the other. To move an agent, stop it and run \"shoal detach\".")
+  }
+
+  private static let recoveryHint = "If they are gone for good, run \"shoal recover\"."
+
+  var coordinatorFinding: ClusterHealth.Finding? {
+    guard !hasCoordinator, (voterFinding?.level ?? .well) < .failing else { return nil }
+    let stopsStores = isVacancyLong && quorum != nil && layers.storeMargin != nil
+    let level: ClusterHealth.Level = stopsStores ? .failing : .degraded
+    let effect = stopsStores ? "Stores do not answer." : "Work for the coordinator waits."
+    guard mayAnybodyCoordinate else {
+      return Finding(
+        level: level, cause: "No member may coordinate: all are drained, observers or not eligible.",
+        effect: effect, remedy: "Run \"shoal undrain\" at one of them.")
+    }
+    return Finding(
+      level: level, cause: "There is no coordinator.", effect: effect,
+      remedy: isVacancyLong
+        ? "Run \"shoal coordinator\"." : "It takes a second or two. If it lasts, run \"shoal coordinator\".")
+  }
+
+  var memberFindings: [ClusterHealth.Finding] {
+    var findings: [Finding] = []
+    if !silent.isEmpty {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "\(Self.list(silent)) \(silent.count == 1 ? "does" : "do") not answer.",
+          effect: "Calls to \(silent.count == 1 ? "it" : "them") wait.", remedy: "Run \"shoal why \(silent[0])\"."))
+    }
+    if !links.broken.isEmpty || !links.brokenEnds.isEmpty { findings.append(linkFinding) }
+    if !links.withoutStreams.isEmpty {
+      findings.append(
+        Finding(
+          level: .degraded,
+          cause: "No TCP connection of \(Self.list(links.withoutStreams)) works, although UDP passes.",
+          effect: "No message arrives there, so other members take over the work if they can.",
+          remedy: "Check the firewall, the sidecar and the limit of open files there."))
+    }
+    if !links.lossy.isEmpty {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "Most packets of \(Self.list(links.lossy)) get lost.",
+          effect: "Other members get the work until the loss has ended.",
+          remedy: "Check the network card, the cable and the switch port there."))
+    }
+    for difference in Set(mismatches.values).sorted() {
+      let names = mismatches.filter { $0.value == difference }.keys.sorted()
+      findings.append(
+        Finding(
+          level: .degraded,
+          cause: "\(Self.list(names)) \(names.count == 1 ? "runs" : "run") with another \(difference) than \(name).",
+          effect: "The two sides hold each other dead.",
+          remedy: "Give both sides the same \(difference), and restart the side that you have changed."))
+    }
+    let dead = dead.filter { mismatches[$0] == nil }
+    if !massFailure.zones.isEmpty, !dead.isEmpty {
+      findings.append(
+        Finding(
+          level: .degraded,
+          cause:
+            "All members of zone \(Self.list(massFailure.zones)) are gone; dead are \(Self.list(dead, further: massFailure.forgotten)).",
+          effect: "They may live, and have a cluster of their own.", remedy: "Look at the network between the zones."))
+    } else if !dead.isEmpty {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "\(Self.list(dead, further: massFailure.forgotten)) died.",
+          effect: "\(living) \(living == 1 ? "member is" : "members are") left.",
+          remedy:
+            "\"shoal why \(dead[0])\" says how. Start it again, or run \"shoal evict \(dead[0])\" if it is gone for good."
+        )
+      )
+    }
+    return findings
+  }
+
+  private var linkFinding: ClusterHealth.Finding {
+    let cause =
+      switch (links.broken.count, links.brokenEnds.count) {
+      case (1, _): "The link between \(name) and \(links.broken[0]) is broken."
+      case (2..., _): "The links between \(name) and \(Self.list(links.broken)) are broken."
+      case (_, 2): "The link between \(links.brokenEnds[0]) and \(links.brokenEnds[1]) is broken."
+      default: "Links of \(Self.list(links.brokenEnds)) are broken; \"shoal status\" there names the other ends."
+      }
+    return Finding(
+      level: .degraded, cause: cause, effect: "Other members relay their messages.",
+      remedy: "Look at the network and the firewalls between them.")
+  }
+
+  var praise: String {
+    let seats = quorum.map { ", \($0.size) of \($0.size) voters are there" } ?? ""
+    let margins = [quorum.map { ($0.size - 1) / 2 }, layers.storeMargin]
+    let margin = margins.compactMap(\.self).min().map { " The cluster survives \(Self.failures($0))." } ?? ""
+    return (living == 1 ? "One member, alone" : "All \(living) members answer") + "\(seats)\(layers.praise).\(margin)"
+  }
+
+  /// Returns the first five names, and the number of others.
+  static func list(_ names: [String], further: Int = 0) -> String {
+    let unnamed = max(0, names.count - 5) + further
+    let rest = unnamed > 0 ? " and \(unnamed) more" : ""
+    return names.prefix(5).joined(separator: ", ") + rest
+  }
+}

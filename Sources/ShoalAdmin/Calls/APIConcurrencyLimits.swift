@@ -1,0 +1,59 @@
+#if Tools
+package import Logging
+import Synchronization
+
+/// Limits the calls that one server has under way. Calls that wait have budgets of their own, so they never take the
+/// places of other calls, nor all connections.
+package final class APIConcurrencyLimits: Sendable {
+  package enum Kind: String, Sendable, CaseIterable {
+    /// Calls that end within seconds.
+    case ordinary = "calls"
+    /// Calls that wait for a lock, a job or the answer of another member.
+    case waiting = "waits for locks, jobs and answers"
+    /// Calls that wait for updates, and need no token on loopback.
+    case watching = "waits for changes"
+  }
+
+  /// Maximum number of open connections of a server: a quarter of the files that this process may open, from 256 to 4,096.
+  package static var connectionLimit: Int { min(max(256, FileDescriptorLimit.limit / 4), 4_096) }
+
+  /// Shortest time between two warnings about refused calls.
+  private static let warningInterval = Duration.seconds(60)
+
+  private let crowds: [Kind: ConcurrencyLimiter]
+  private let logger: Logger
+  private let lastWarning = Mutex<ContinuousClock.Instant?>(nil)
+
+  /// - Parameters:
+  ///   - ordinary: maximum number of calls that do not wait.
+  ///   - connections: maximum number of open connections. Waits may take five eighths of them.
+  package init(ordinary: Int, connections: Int, logger: Logger) {
+    crowds = [
+      .ordinary: ConcurrencyLimiter(limit: ordinary), .waiting: ConcurrencyLimiter(limit: connections / 2),
+      .watching: ConcurrencyLimiter(limit: connections / 8),
+    ]
+    self.logger = logger
+  }
+
+  /// Counts a call until the returned place is deallocated. Returns nil for an operation without a budget.
+  ///
+  /// - Throws: `AdminFailure` when the budget is used up.
+  package func admit(_ operation: ClientOperation) throws(AdminFailure) -> ConcurrencyLimiter.Place? {
+    guard let kind = operation.rule.budget, let crowd = crowds[kind] else { return nil }
+    if let place = crowd.enter() { return place }
+    let isDue = lastWarning.withLock { last in
+      guard last.map({ .now - $0 >= Self.warningInterval }) ?? true else { return false }
+      last = .now
+      return true
+    }
+    if isDue {
+      logger.warning(
+        "calls of clients are refused, because too many are under way",
+        metadata: ["kind": "\(kind.rawValue)", "limit": "\(crowd.limit)"])
+    }
+    throw AdminFailure(
+      .unavailable,
+      "\(crowd.limit) \(kind.rawValue) are under way, and no more are taken; ask again, or at another agent.")
+  }
+}
+#endif

@@ -1,0 +1,68 @@
+#if Tools
+import Shoal
+import ShoalRecipes
+import Synchronization
+
+/// Cluster locks, for programs in any language.
+///
+/// The agent keeps nothing about a lock. A client that knows the token can go on at any agent of the cluster.
+package final class LockAPIService: Sendable {
+  /// Lease of a lock when the client names none.
+  private static let standardLease = Duration.seconds(10)
+  /// Shortest and longest lease of a lock, in seconds. Others are refused.
+  package static let leases = 1...86_400
+
+  private let mesh: Mesh
+  /// Whether a holder was told that the cluster has no quorum. Only the first is told, so that cron sends one mail.
+  private let hasWarned = Atomic(false)
+
+  init(mesh: Mesh) { self.mesh = mesh }
+
+  /// Takes a lock, or waits until it is free. When the calling task is cancelled, the lock is not kept.
+  ///
+  /// - Throws: `AdminFailure` when others had the lock all the time; `StoreError`; `CancellationError`.
+  package func take(_ name: String, for lease: Duration?, waiting wait: Duration) async throws -> LockReport {
+    guard let grant = try await lock(name).take(for: lease ?? Self.standardLease, waiting: wait) else {
+      throw AdminFailure(.locked, "Another holder has the lock \(name).")
+    }
+    var report = LockReport(grant)
+    // A cluster of one member cannot be partitioned.
+    if mesh.store("locks").lacksQuorum, !hasWarned.load(ordering: .relaxed), mesh.members.count > 1,
+      !hasWarned.exchange(true, ordering: .relaxed)
+    {
+      report.warning =
+        "This cluster has no quorum, so both sides of a network partition can hold a lock. "
+        + "Start all agents with --expected-size or --voter."
+    }
+    return report
+  }
+
+  /// Renews a lock: the holder's lease starts again.
+  ///
+  /// - Throws: `AdminFailure` when the holder has lost the lock; `StoreError`.
+  package func prolong(_ name: String, _ token: UInt64, by lease: Duration?) async throws -> LockReport {
+    guard let grant = try await lock(name).prolong(token, by: lease ?? Self.standardLease) else {
+      throw lost(name, token)
+    }
+    return LockReport(grant)
+  }
+
+  /// Releases a lock.
+  ///
+  /// - Throws: `AdminFailure` when the holder has lost the lock before; `StoreError`.
+  package func release(_ name: String, _ token: UInt64) async throws {
+    guard try await lock(name).release(token) else { throw lost(name, token) }
+  }
+
+  private func lock(_ name: String) throws(AdminFailure) -> LeasedLock {
+    try mesh.requireJoined()
+    return LeasedLock(name, on: mesh)
+  }
+
+  private func lost(_ name: String, _ token: UInt64) -> AdminFailure {
+    AdminFailure(
+      .refused, "The holder with token \(token) does not have the lock \(name) any more; others may have had it since."
+    )
+  }
+}
+#endif

@@ -1,0 +1,52 @@
+#if Tools
+import Foundation
+
+/// A small shell process that watches over a command's process group while it waits for a line from this program.
+struct ProcessGroupWatchdog {
+  let processID: pid_t
+  /// Both ends of the watcher's input. The reading end stays open here, so that writing never raises SIGPIPE.
+  private let ends: [Int32]
+
+  /// Starts a watcher that kills a group when this program dies, which closes the watcher's input.
+  ///
+  /// The watcher has a group of its own, so it outlives a SIGKILL to this program's group.
+  static func killing(_ group: pid_t) -> ProcessGroupWatchdog? {
+    ProcessGroupWatchdog("trap '' HUP INT QUIT TERM; read line || kill -s KILL -- -\(group)", group: 0)
+  }
+
+  /// Starts a watcher inside a group that may get the terminal. The terminal then signals only that group, and the
+  /// watcher tells this program of SIGHUP, SIGINT and SIGQUIT: it exits with the signal's number.
+  static func listening(in group: pid_t) -> ProcessGroupWatchdog? {
+    ProcessGroupWatchdog(
+      "trap 'exit 1' HUP; trap 'exit 2' INT; trap 'exit 3' QUIT; trap '' TERM TSTP USR1 USR2; read line; exit 0",
+      group: group)
+  }
+
+  /// Nil when the watcher cannot be started, as on a system without `/bin/sh`.
+  private init?(_ script: String, group: pid_t) {
+    var ends: [Int32] = [-1, -1]
+    guard unsafe pipe(&ends) == 0 else { return nil }
+    for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+    guard let processID = try? ProcessSpawner.script(script, group: group, input: ends[0]) else {
+      for end in ends { close(end) }
+      return nil
+    }
+    (self.processID, self.ends) = (processID, ends)
+  }
+
+  /// Ends the watcher without any effect on the group.
+  ///
+  /// - Returns: the watcher's status, as `waitpid` gives it.
+  @discardableResult func dismiss() -> Int32 {
+    _ = unsafe write(ends[1], "\n", 1)
+    for end in ends { close(end) }
+    var status: Int32 = 0
+    // The watcher may be stopped together with the group that it is in.
+    while unsafe waitpid(processID, &status, WNOHANG) == 0 {
+      kill(processID, SIGCONT)
+      usleep(1_000)
+    }
+    return status
+  }
+}
+#endif

@@ -1,0 +1,86 @@
+#if Tools
+import Foundation
+
+/// Starts programs as new processes.
+enum ProcessSpawner {
+  struct Failure: Error, CustomStringConvertible {
+    /// The system's number of the error.
+    let number: Int32
+
+    var description: String { unsafe String(cString: strerror(number)) }
+  }
+
+  /// Starts the command at the end of this program's arguments, as the leader of a new process group.
+  ///
+  /// The command gets its arguments as the system passed them, also if they are not UTF-8. As with `execvp`, a script
+  /// without `#!` is run by `sh`.
+  ///
+  /// - Parameters:
+  ///   - count: the number of the command's words.
+  ///   - variable: one more variable of the command's environment, as in `NAME=VALUE`.
+  static func command(ofLast count: Int, variable: String) throws(Failure) -> pid_t {
+    let first = Int(CommandLine.argc) - count
+    let words = unsafe (first..<first + count).map { unsafe CommandLine.unsafeArgv[$0] }
+    let name = String(variable.prefix { $0 != "=" } + "=")
+    var variables = unsafe [strdup(variable)]
+    defer { unsafe free(variables[0]) }
+    var next = unsafe environ
+    while let present = unsafe next.pointee {
+      if unsafe strncmp(present, name, name.utf8.count) != 0 { unsafe variables.append(present) }
+      unsafe next += 1
+    }
+    do { return try unsafe start([], followedBy: words, variables: variables) } catch {
+      guard error.number == ENOEXEC else { throw error }
+      return try unsafe start(["/bin/sh", "-c", #"exec "$0" "$@""#], followedBy: words, variables: variables)
+    }
+  }
+
+  /// Starts a script of `sh` that has no variables and no output.
+  ///
+  /// - Parameter group: the process group to join; 0 for a new one.
+  static func script(_ text: String, group: pid_t, input: Int32) throws(Failure) -> pid_t {
+    try unsafe start(["/bin/sh", "-c", text], followedBy: [], variables: [], group: group, input: input)
+  }
+
+  private static func start(
+    _ texts: [String], followedBy words: [UnsafeMutablePointer<CChar>?], variables: [UnsafeMutablePointer<CChar>?],
+    group: pid_t = 0, input: Int32? = nil
+  ) throws(Failure) -> pid_t {
+    #if canImport(Darwin)
+    var attributes: posix_spawnattr_t?
+    var actions: posix_spawn_file_actions_t?
+    #else
+    var attributes = posix_spawnattr_t()
+    var actions = unsafe posix_spawn_file_actions_t()
+    #endif
+    unsafe posix_spawnattr_init(&attributes)
+    unsafe posix_spawn_file_actions_init(&actions)
+    let copies: [UnsafeMutablePointer<CChar>?] = unsafe texts.map { unsafe strdup($0) }
+    defer {
+      unsafe posix_spawnattr_destroy(&attributes)
+      unsafe posix_spawn_file_actions_destroy(&actions)
+      unsafe copies.forEach { unsafe free($0) }
+    }
+    // The program must not inherit that pool threads block signals, or that this process ignores SIGPIPE.
+    var signals = sigset_t()
+    unsafe sigemptyset(&signals)
+    unsafe posix_spawnattr_setsigmask(&attributes, &signals)
+    unsafe sigaddset(&signals, SIGPIPE)
+    unsafe posix_spawnattr_setsigdefault(&attributes, &signals)
+    unsafe posix_spawnattr_setpgroup(&attributes, group)
+    unsafe posix_spawnattr_setflags(
+      &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
+    if let input {
+      unsafe posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO)
+      unsafe posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0)
+      unsafe posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
+    }
+    let arguments = unsafe copies + words + [nil]
+    guard let program = unsafe arguments[0] else { throw Failure(number: ENOENT) }
+    var processID: pid_t = 0
+    let result = unsafe posix_spawnp(&processID, program, &actions, &attributes, arguments, variables + [nil])
+    guard result == 0 else { throw Failure(number: result) }
+    return processID
+  }
+}
+#endif

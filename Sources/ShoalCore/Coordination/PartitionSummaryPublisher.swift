@@ -1,0 +1,63 @@
+/// Keeps the `PartitionMapSummary` in this member's record.
+///
+/// When all members with placement lose their disks, their new processes cannot tell the cluster from a new one. The
+/// members without placement can, and they say so:
+///
+/// ```
+/// coordinator ── firstEpoch ─▶ members without placement     they have seen stores in an earlier epoch
+/// coordinator ◀── hadStores ── a few of them                 it reports all partitions as restarted
+/// ```
+struct PartitionSummaryPublisher {
+  /// About how many members report earlier stores in one probe period.
+  private static let reportersPerPeriod = 8
+
+  /// The summary that this member has to publish; nil for none.
+  var own: PartitionMapSummary?
+  /// An epoch in which the cluster had stores, not before their `firstEpoch`; nil while this member has seen none.
+  private(set) var storesEpoch: UInt64?
+  /// The latest coordinator of these stores.
+  private var coordinator = NodeID.unknown
+
+  init(storesEpoch: UInt64?) { self.storesEpoch = storesEpoch }
+
+  /// Compares the coordinator's summary with what this member has seen before. Called once a probe period.
+  mutating func follow(_ reign: Reign?, in context: inout ProtocolEngineContext) {
+    guard let reign, let index = context.members.find(reign.coordinator), context.members.me.lacksPlacement else {
+      return
+    }
+    let record = context.members.record(index)
+    // Release 0.4 publishes no summary.
+    let assumed = record.predatesClusterUID && record.runsPlacement ? PartitionMapSummary(.hasStores) : nil
+    guard let summary = record.partitions ?? assumed, summary.flags.contains(.hasStores) else { return }
+    if let storesEpoch, summary.firstEpoch > storesEpoch, coordinator != reign.coordinator {
+      guard let former = context.members.find(coordinator), context.members.status(former).isLiving else {
+        let reports = context.random.below(context.members.livingCount) < Self.reportersPerPeriod
+        if reports { own = PartitionMapSummary(.hadStores) }
+        return
+      }
+      // Two clusters that merge lose nothing. The former coordinator then steps down, which shows that it still runs.
+      guard context.members.record(former).reign == nil else { return }
+    }
+    (own, coordinator, storesEpoch) = (nil, reign.coordinator, max(storesEpoch ?? reign.epoch, summary.firstEpoch))
+  }
+
+  func publish(in context: inout ProtocolEngineContext) {
+    let me = context.members.me
+    guard context.phase == .admitted, own != me.partitions else { return }
+    let newer = me.with(incarnation: me.incarnation + 1).with(partitions: own)
+    if newer.body.count <= MemberRecord.bodyLimit { context.publish(newer, asChange: true) }
+  }
+}
+
+extension CoordinatorElectionState {
+  mutating func take(_ summary: PartitionMapSummary?) { partitions.own = summary }
+
+  func publishPartitions(in context: inout ProtocolEngineContext) { partitions.publish(in: &context) }
+
+  /// Follows the coordinator's summary of the partitions, and saves what a restart must not lose.
+  mutating func watchPartitions(in context: inout ProtocolEngineContext) {
+    let before = partitions.storesEpoch
+    partitions.follow(reign, in: &context)
+    if partitions.storesEpoch != before, context.settings.remembers { remember(in: &context) }
+  }
+}

@@ -1,0 +1,169 @@
+import Shoal
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
+
+/// The records of one durable topic, in stores.
+///
+/// ```
+/// segment 7 │ segment 8 │ segment 9 │ head with the tail ◀─ publications
+/// ```
+/// Stores have no transactions, so each step is safe to abandon and to repeat. Any publisher copies full segments out of
+/// the tail, and only then shortens it. Old segments are removed first, and then dropped from the head.
+struct DurableTopicLog: Sendable {
+  /// Size of payloads in bytes beyond which a read takes no further record.
+  private static let readLimit = 1 << 20
+  /// The number of segments that one call removes. Later calls remove the rest.
+  private static let trimLimit = 256
+
+  let name: String
+  let heads: Store<LogHead>
+  let segments: ByteStore
+  /// The member or client.
+  let node: any AnyObject & MessageSender
+  let clock: MeshClock
+
+  var now: UInt64 { clock.timeSince1970.milliseconds }
+
+  static func check(_ name: String, of what: String) throws(StoreError) {
+    let isOdd = name.unicodeScalars.contains { $0 == "/" || $0.properties.generalCategory == .control }
+    guard isOdd || !(1...200).contains(name.utf8.count) else { return }
+    throw StoreError(
+      .invalidInput,
+      "\(name.debugDescription) cannot name a \(what); give 1 to 200 bytes without \"/\" and control characters")
+  }
+
+  /// Reads the head, which is empty for a topic that does not exist, and removes what is no longer retained.
+  func head() async throws(StoreError) -> (head: LogHead, version: UInt64?) {
+    try Self.check(name, of: "durable topic")
+    guard let entry = try await heads.get(name) else { return (LogHead(), nil) }
+    // A later call repeats a trim that has failed.
+    if entry.value.needsTrim(at: now) { try? await trim(entry.value) }
+    return (entry.value, entry.version)
+  }
+
+  // MARK: Writing
+
+  /// Appends a record, and returns its offset.
+  func append(_ payload: [UInt8]) async throws(StoreError) -> UInt64 {
+    heads.bytes.warnWithoutQuorum(of: .topics)
+    let (payload, end) = (Data(payload), clock.now + heads.bytes.timeout)
+    do throws(StoreError) {
+      if let offset = try await change(.append(payload: payload, copied: nil)).offset { return offset }
+    } catch {
+      // Records that are too old may fill the store. Reading the head removes them.
+      guard error.code == .full else { throw error }
+    }
+    // The publishers of one member take turns, so that only the first copies the tail.
+    let turn = try? await WaitQueue("topic/\(name)", on: node).waitForTurn(atMost: (end - clock.now, clock))
+    defer { turn?.end() }
+    repeat {
+      if let offset = try await appendAfterFullTail(payload) { return offset }
+    } while clock.now < end
+    throw StoreError(.noOwner, "other publishers keep the topic \(name) busy, and nothing was published; try again")
+  }
+
+  private func appendAfterFullTail(_ payload: Data) async throws(StoreError) -> UInt64? {
+    let head = try await head().head
+    guard head.generation != 0 else { return try await change(.append(payload: payload, copied: nil)).offset }
+    let full = head.fullSegments
+    let numbers = head.segments.upperBound..<head.segments.upperBound + UInt64(full.count)
+    for (number, bytes) in zip(numbers, full) { try await segments.set(key(of: number, in: head), bytes) }
+    let answer = try await change(.append(payload: payload, copied: numbers.upperBound), of: head)
+    for number in numbers where number < answer.firstSegment ?? .max {
+      try? await segments.remove(key(of: number, in: head))
+    }
+    return answer.offset
+  }
+
+  @discardableResult
+  func change(_ step: LogHead.Change.Step, of head: LogHead? = nil) async throws(StoreError) -> LogHead.Change.Answer {
+    try Self.check(name, of: "durable topic")
+    let generation = head?.generation ?? clock.runtime.randomNumber() >> 16 + 1
+    let answer = try await heads.update(name, LogHead.Change(step: step, generation: generation, time: now))
+    if answer.needsTrim { _ = try? await self.head() }
+    return answer
+  }
+
+  private func trim(_ head: LogHead) async throws(StoreError) {
+    var (first, end) = (head.segments.lowerBound, DurableTopicRecord.Mark?.none)
+    for number in head.segments.prefix(Self.trimLimit) {
+      let time = now
+      end = try await records(of: number, in: head).last { head.retains($0.mark, at: time) }?.mark
+      guard end == nil else { break }
+      try await segments.remove(key(of: number, in: head))
+      first += 1
+    }
+    _ = try await heads.update(
+      name, LogHead.Change(step: .trim(first: first, end: end), generation: head.generation, time: now))
+  }
+
+  func delete() async throws(StoreError) {
+    try Self.check(name, of: "durable topic")
+    try await heads.remove(name)
+    let keys = try await segments.keys(under: "\(name)/")
+    // A publisher may have created the topic again meanwhile.
+    let kept = "\(name)/\(try await head().head.generation)/"
+    for key in keys where !key.hasPrefix(kept) { try await segments.remove(key) }
+  }
+
+  // MARK: Reading
+
+  /// Reads consecutive records, beginning with the first one in a range that is still retained.
+  ///
+  /// - Parameter hint: a segment before which the range has no record.
+  /// - Returns: the records, and the hint for reading on after them.
+  func read(
+    _ range: Range<UInt64>, limit: Int, in head: LogHead, hint: UInt64 = 0
+  ) async throws(StoreError) -> (records: [DurableTopicRecord], hint: UInt64) {
+    let time = now
+    func isWanted(_ record: DurableTopicRecord) -> Bool {
+      record.mark.offset >= range.lowerBound && head.retains(record.mark, at: time)
+    }
+    var (number, waiting) = try await firstSegment(of: head, from: hint, offset: range.lowerBound, with: isWanted)
+    var (found, size) = ([DurableTopicRecord](), 0)
+    while true {
+      for record in waiting where !found.isEmpty || isWanted(record) {
+        let follows = found.last.map { $0.mark.offset + 1 == record.mark.offset } ?? true
+        guard follows, range.contains(record.mark.offset) else { return (found, number) }
+        found.append(record)
+        size += record.payload.count
+        guard found.count < limit, size < Self.readLimit else { return (found, number) }
+      }
+      guard number < head.segments.upperBound, !waiting.isEmpty else { return (found, number) }
+      number += 1
+      waiting = try await records(of: number, in: head)
+    }
+  }
+
+  /// Finds the first segment with a wanted record, or else the tail, by a galloping search.
+  private func firstSegment(
+    of head: LogHead, from hint: UInt64, offset: UInt64, with isWanted: (DurableTopicRecord) -> Bool
+  ) async throws(StoreError) -> (number: UInt64, records: [DurableTopicRecord]) {
+    var best = (number: head.segments.upperBound, records: try DurableTopicRecord.all(in: head.tail))
+    if best.records.first?.mark.offset ?? head.nextOffset <= offset { return best }
+    var (low, high, step) = (max(hint, head.segments.lowerBound), best.number, UInt64(1))
+    while low < high {
+      let middle = low + min(step / 4, (high - low) / 2)
+      var (number, records) = (middle, try await records(of: middle, in: head))
+      // A segment is missing if it has just been trimmed, or if its partition has lost data.
+      while records.isEmpty, number + 1 < high, number - middle < 1 << 20 {
+        number += 1
+        records = try await self.records(of: number, in: head)
+      }
+      if records.contains(where: isWanted) { best = (number, records) }
+      if records.isEmpty || best.number == number { high = middle } else { (low, step) = (number + 1, step &* 2) }
+    }
+    return best
+  }
+
+  private func records(of segment: UInt64, in head: LogHead) async throws(StoreError) -> [DurableTopicRecord] {
+    guard segment < head.segments.upperBound else { return try DurableTopicRecord.all(in: head.tail) }
+    return try DurableTopicRecord.all(in: try await segments.get(key(of: segment, in: head))?.value ?? [])
+  }
+
+  private func key(of segment: UInt64, in head: LogHead) -> String { "\(name)/\(head.generation)/\(segment)" }
+}
