@@ -53,6 +53,10 @@ struct RaftReport: Sendable {
       add(
         .degraded, "This replica of the Raft group \(group) differs from the majority.", "Its calls wait for a repair.",
         remedy)
+    } else if !checks.isComparable {
+      add(
+        .degraded, "This replica of the Raft group \(group) differs from the majority, and cannot read its snapshot.",
+        "It answers from its own state.", "Run one release on all members, and restart this one.")
     } else if checks.group.isDisputed {
       add(
         .degraded, "The replicas of the Raft group \(group) differ, and no state has a majority.",

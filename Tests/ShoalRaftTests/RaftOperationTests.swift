@@ -117,6 +117,8 @@ private struct Skewed: RaftStateMachine, Codable {
       try await cluster.restart(2, configure: Self.running(CountingJournal()))
       // The replica differs from the others, but cannot read their snapshot. So it keeps its state.
       try await cluster.wait { cluster.timeline.contains { $0.contains("cannot read the leader's snapshot") } }
+      try await cluster.run(for: .seconds(30))
+      #expect(cluster[2].health.summary.contains("differs from the majority, and cannot read its snapshot"))
       try await cluster.restart(2)
       let journal = try await cluster[2].raft(CountingJournal.self).read { $0 }
       #expect(journal.lines == ["saved", "new"] && journal.count == 1)

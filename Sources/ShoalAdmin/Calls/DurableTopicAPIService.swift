@@ -40,6 +40,9 @@ package struct DurableTopicAPIService: Sendable {
     if let batchSize { consumer.batchSize = batchSize }
     if let lease { consumer.lease = lease }
     if let maxInFlight { consumer.maxInFlight = maxInFlight }
+    guard maxAttempts == nil || deadLetterTopic != nil else {
+      throw AdminFailure(.invalid, "A number of attempts has no effect without a dead-letter topic; name one.")
+    }
     if let maxAttempts { consumer.maxAttempts = maxAttempts }
     consumer.deadLetterTopic = deadLetterTopic
     return consumer

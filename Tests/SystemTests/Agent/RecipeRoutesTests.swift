@@ -63,6 +63,7 @@ import Testing
       }
       #expect(try await call("GET", "").contains(#""consumers":{"a":4}"#))
       #expect(try await call("GET", "/publications?from=2&limit=1").contains("Grüße"))
+      #expect(try await call("POST", "/consumers/b/fetch?maxAttempts=1").hasPrefix("400"))
       let fetch = "/consumers/b/fetch?batchSize=1&deadLetterTopic=dead&maxAttempts=1&lease=1&wait=30"
       while try await DurableTopic("dead", on: agent.mesh, of: [UInt8].self).read().isEmpty {
         try #require(try await call("POST", fetch).hasPrefix("200"))
