@@ -223,7 +223,10 @@ package.targets += [
   tests(
     "ShoalTests", ["Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting"], nio,
     products("NIOEmbedded", of: "swift-nio"), logging, lifecycle, testTracing),
-  tests("ShoalTestingTests", ["ShoalTesting", "Shoal", "ShoalActors", "ShoalCore", "ShoalRecipes"], logging, nioCore),
+  tests(
+    "ShoalTestingTests",
+    ["ShoalTesting", "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCore", "ShoalRaft", "ShoalRecipes"],
+    logging, nioCore),
   tests("ShoalActorsTests", ["ShoalActors", "Shoal", "ShoalTesting"], nio, logging, testTracing, testMetrics),
   tests("ShoalCRDTTests", ["ShoalCRDT", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalTesting"], logging),
   tests("ShoalRaftTests", ["RaftCampaign", "Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator", "ShoalTesting"]),
@@ -257,6 +260,9 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
     program(
       "FieldProgram", shared, ["TestSupport", "ShoalActors", "ShoalRecipes"], path: "Tests/Support/FieldProgram"),
     program("FencingWorker", ["Shoal", "ShoalCore"], logging, path: "Tests/Support/FencingWorker"),
+    program(
+      "SharingMember", ["Shoal", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"], logging, path: "Tests/Support/SharingMember"
+    ),
   ]
   // The examples are a package of their own. The tests run them from this build, so that Shoal is compiled only once.
   package.targets += [

@@ -36,7 +36,7 @@ package struct ShoalBench: ParsableCommand {
         name: "Single nodes",
         subcommands: [
           MicroCommand.self, ScaleCommand.self, MessageCommand.self, PlacementCommand.self, StoreCommand.self,
-          ActorCommand.self,
+          ActorCommand.self, AgentsCommand.self,
         ]),
       CommandGroup(name: "Checks", subcommands: [SimCommand.self, CampaignCommand.self]),
     ])

@@ -44,6 +44,13 @@ spec:
       # Otherwise Kubernetes injects SHOAL_* service variables, which look like agent settings.
       enableServiceLinks: false
       securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532}
+      # A node with two of the three voters would take the quorum with it.
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {app: shoal}
       containers:
         - name: agent
           image: shoal:latest
@@ -92,4 +99,5 @@ spec:
     - metadata: {name: state}
       spec:
         accessModes: [ReadWriteOnce]
+        # With SHOAL_STORE_FILE on this volume, add twice SHOAL_STORE_LIMIT.
         resources: {requests: {storage: 16Mi}}

@@ -27,8 +27,12 @@ public final class SQLiteStorage: EntryStorage {
 
   public func load() throws -> [[UInt8]: [UInt8]] {
     var records: [[UInt8]: [UInt8]] = [:]
-    try use { try $0.run("SELECT key, value FROM record") { records[$0[0]] = $0[1] } }
+    try forEachRecord { records[$0] = $1 }
     return records
+  }
+
+  public func forEachRecord(_ body: (_ key: [UInt8], _ value: [UInt8]) -> Void) throws {
+    try use { try $0.run("SELECT key, value FROM record") { body($0[0], $0[1]) } }
   }
 
   public func write(_ records: [StoredRecord]) throws {

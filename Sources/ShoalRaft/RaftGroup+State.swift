@@ -8,7 +8,10 @@ extension RaftGroup {
   /// Notes that a blank entry was applied, at which all replicas compute a checksum.
   mutating func requestChecksum(in context: inout ComponentContext) {
     if jobs != nil { return pendingCheck = applied }
-    guard consensus.log.snapshot.state.count <= 256 << 10 else { return }
+    guard consensus.log.snapshot.state.count <= 256 << 10 else {
+      return warnUncompared(
+        "its state has over 256 KiB; set hasValueSemantics, if a copy of the machine shares nothing", &context)
+    }
     start(StateJob(.checksum, on: applied), in: &context)
   }
 
@@ -74,7 +77,15 @@ extension RaftGroup {
       guard isServing else { return }
       applied.unknown = job.state.unknown
       consensus.log.compact(to: snapshot, in: &context)
-    case (.checksum, _): if isServing { consensus.checks.own = job.checksum }
+    case (.checksum, _):
+      if isServing { consensus.checks.own = job.checksum }
+      if job.checksum == nil { warnUncompared("its state has no checksum; implement checksum(ofSnapshot:)", &context) }
     }
+  }
+
+  /// Says once that a difference between this replica and the others would go unnoticed.
+  private mutating func warnUncompared(_ reason: String, _ context: inout ComponentContext) {
+    guard !exchange(&hasWarnedUncompared, with: true) else { return }
+    context.warn("this Raft replica is not compared with the others, because \(reason)")
   }
 }

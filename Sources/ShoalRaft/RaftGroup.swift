@@ -26,6 +26,8 @@ public struct RaftGroup<Machine: RaftStateMachine>: PluginComponent {
   /// Runs jobs and publishes reports; nil in the simulator.
   var host: RaftHost<Machine>?
   var isJobRunning = false
+  /// Whether the log has said that this replica has no checksum.
+  var hasWarnedUncompared = false
   /// The state at the latest blank entry, until its checksum is computed.
   var pendingCheck: AppliedState<Machine>?
   /// Why this replica has halted. Skipping a command would let the replicas diverge.

@@ -87,4 +87,37 @@ import Testing
       }
     }
   }
+
+  distributed actor Tally {
+    typealias ActorSystem = MeshActorSystem
+    private let count = Persisted("count", default: 0)
+
+    distributed func add() async throws -> Int {
+      try await count.update { $0 += 1 }
+      return count.value
+    }
+  }
+
+  @Test(
+    "an actor that has lost all replicas of its state restarts empty only with a finding", arguments: [false, true])
+  func lostState(hasQuorum: Bool) async throws {
+    try await withActors(5, quorum: hasQuorum ? .expectedSize(5) : .none) {
+      $0.host(Tally.self) { _, actors in Tally(actorSystem: actors) }
+    } test: { cluster, systems in
+      let tallies = try (0..<60).map { try systems[0].actor(Tally.self, "\($0)") }
+      for tally in tallies { _ = try await tally.add() }
+      let holders = try #require(cluster[0].placement.map.partitions.first { !$0.holders.contains(cluster[0].id) })
+        .holders
+      for mesh in cluster.members where holders.contains(mesh.id) { await cluster.crash(mesh) }
+      var empty = 0
+      for tally in tallies {
+        var count: Int?
+        while count == nil { count = try? await tally.add() }
+        guard count == 1 else { continue }
+        empty += 1
+        #expect(cluster[0].health.findings.contains { $0.effect.contains("actors may have lost their state") })
+      }
+      #expect(empty > 0)
+    }
+  }
 }

@@ -31,6 +31,8 @@ import Testing
     let given = try figures("disseminate --runs 2 --regions 6:3 --region-latency 40ms")
     #expect(read(.t100).max == given(.t100).max && (0.040...0.045).contains(read(.t100).max ?? 0))
     #expect((0.01...0.5).contains(try #require(read(.crossRegionShare).max)))
+    try "region-0 6 0 40ms\nregion-1 3 40ms 0\n".write(to: file, atomically: true, encoding: .utf16)
+    #expect(try figures("disseminate --runs 2 --topology \(file.path)")(.t100).max == given(.t100).max)
     try Data("a 1 0 40ms\nb 1 40 0\n".utf8).write(to: file)
     let error = #expect(throws: (any Error).self) { try Experiment("detect --topology \(file.path)") }
     #expect(error.map { ShoalBench.message(for: $0) }?.contains("line 2") == true)

@@ -63,6 +63,13 @@ import Testing
     try check(seed: seed, read: \PNCounter.value) { $0.increment(by: $1.below(100) - 30) }
   }
 
+  @Test("maps of counters obey the laws", .enabled(if: isOptimised), arguments: crdtSeeds)
+  func counterMap(seed: UInt64) throws {
+    try check(seed: seed, read: \CounterMap.entries) {
+      $1.below(8) == 0 ? $0.remove("\($1.below(5))") : $0.increment("\($1.below(5))", by: $1.below(100) - 30)
+    }
+  }
+
   @Test("sets obey the laws", arguments: crdtSeeds)
   func set(seed: UInt64) throws {
     try check(seed: seed, read: \ORSet<Int>.elements) {

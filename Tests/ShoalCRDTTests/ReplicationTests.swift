@@ -256,4 +256,21 @@ struct HighScore: CRDT {
       #expect(error?.code == .notCodable && numbers.value.elements == [0])
     }
   }
+
+  @Test("an increment in a large map of counters costs each member under 300 bytes on the network")
+  func incrementOnTheWire() async throws {
+    try await TestCluster.run(members: 5, configure: { $0.placement = nil }) { cluster in
+      let views = cluster.members.map { $0.replicated("views", of: CounterMap.self) }
+      for view in views { view.update { for key in 0..<1_000 { $0.increment("page/\(key)") } } }
+      try await cluster.run(for: .seconds(60))
+      let before = cluster.total("stream_bytes_written")
+      for count in 2...101 {
+        views[0].update { $0.increment("page/7") }
+        try await cluster.run(for: .milliseconds(100))
+        #expect(views[4].value["page/7"] == 4 + count)
+      }
+      let bytes = (cluster.total("stream_bytes_written") - before) / 100 / 4
+      #expect((50..<300).contains(bytes), "\(bytes)")
+    }
+  }
 }

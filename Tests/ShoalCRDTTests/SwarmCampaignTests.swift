@@ -74,6 +74,7 @@ private final class Swarm: Sendable {
     var set: Replicated<ORSet<Int>> { mesh.replicated("set", of: ORSet<Int>.self, onDisk: true) }
     var register: Replicated<LWWRegister<Int>> { mesh.replicated("register", of: LWWRegister<Int>.self, onDisk: true) }
     var map: Replicated<ORMap<Int, PNCounter>> { mesh.replicated("map", of: ORMap<Int, PNCounter>.self, onDisk: true) }
+    var counts: Replicated<CounterMap> { mesh.replicated("counts", of: CounterMap.self, onDisk: true) }
     var online: Presence<Int> { mesh.presence("online", of: Int.self) }
     var topic: DurableTopic<String> { DurableTopic("tasks", on: mesh, of: String.self) }
   }
@@ -92,7 +93,7 @@ private final class Swarm: Sendable {
 
   private func write(_ values: Values) async throws {
     var random = PRNG(seed: values.mesh.id.low)
-    let (counter, set, register, map) = (values.counter, values.set, values.register, values.map)
+    let (counter, set, register, map, counts) = (values.counter, values.set, values.register, values.map, values.counts)
     while !records.withLock(\.isOver) {
       let write = Write(
         removed: random.below(2) == 0 ? set.value.elements.max() : nil, time: values.mesh.clock.timeSince1970)
@@ -105,11 +106,13 @@ private final class Swarm: Sendable {
       try set.update { $0.remove(write.removed ?? -1) }.get()
       try register.update { $0.value = number }.get()
       try map.update { $0[number % 3, default: PNCounter()].increment() }.get()
+      try counts.update { $0.increment("\(number % 3)") }.get()
       try values.online.track("worker", in: "all", number)
       try await counter.save()
       try await set.save()
       try await register.save()
       try await map.save()
+      try await counts.save()
       try Task.checkCancellation()
       records.withLock { $0.writes[number].isSaved = true }
       try await values.mesh.clock.sleep(for: .milliseconds(random.below(6_000)))
@@ -169,6 +172,8 @@ private final class Swarm: Sendable {
         && writes[first.register.value.value ?? 0].time + .milliseconds(2) >= writes[saved.last ?? 0].time,
       "the map is wrong": agree(\.map.value)
         && counts.contains(first.map.value.entries.values.reduce(0) { $0 + $1.value }),
+      "the map of counters is wrong": agree(\.counts.value)
+        && counts.contains(first.counts.value.entries.values.reduce(0, +)),
       "presence is wrong": agree { $0.online.list("all") }
         && first.online.list("all").map(\.member) == all.map(\.mesh.id).sorted(),
       "a publication is missing": records.acknowledged.allSatisfy {

@@ -194,6 +194,23 @@ private struct Skewed: RaftStateMachine, Codable {
     }
   }
 
+  @Test("each replica says once that a machine without a checksum is not compared")
+  func uncompared() async throws {
+    struct Raw: RaftStateMachine {
+      static let name = "raw"
+      func apply(_ command: Int) -> Int { command }
+      func snapshot() -> [UInt8] { [0xFF] }
+      func restore(_ snapshot: [UInt8]) {}
+    }
+    try await TestCluster.run(members: 3, configure: Self.running(Raw())) { cluster in
+      for _ in 0..<3 {
+        try await cluster[0].raft(Raw.self).propose(1)
+        try await cluster.run(for: .seconds(15))
+      }
+      #expect(cluster.timeline.count { $0.contains("is not compared with the others") } == 3)
+    }
+  }
+
   @Test("replicas that all differ report that, and none is replaced")
   func dispute() async throws {
     let configure: @Sendable (inout MeshConfiguration) -> Void = {
@@ -279,5 +296,32 @@ private struct Skewed: RaftStateMachine, Codable {
       func apply(_ command: Int) -> Int { command }
     }
     #expect(Journal(lines: ["a"]).hasValueSemantics && !Boxes().hasValueSemantics)
+  }
+
+  @Test("a replica that differs is repaired also under a flood of commands, and when its link breaks meanwhile")
+  func repairUnderFaults() async throws {
+    let configure: @Sendable (inout MeshConfiguration) -> Void = {
+      Self.running(Skewed(skew: $0.name == "node-1" ? 1_000_000 : 0))(&$0)
+    }
+    try await TestCluster.run(members: 3, configure: configure) { cluster in
+      let group = cluster[0].raft(Skewed.self)
+      try await group.perform(.transferLeadership(to: "node-0"))
+      let flood = (0..<8).map { _ in
+        cluster.task {
+          while !Task.isCancelled {
+            _ = try? await group.propose(1)
+            try await cluster.run(for: .milliseconds(100))
+          }
+        }
+      }
+      try await cluster.wait { cluster[1].health.summary.contains("differs from the majority") }
+      cluster.blockTCP(of: 1)
+      #expect((try? await cluster[1].raft(Skewed.self).read(timeout: .seconds(5), \.total)) ?? 0 < 1_000_000)
+      cluster.heal()
+      try await cluster.wait { (try? await cluster[1].raft(Skewed.self).read(\.total)).map { $0 < 1_000_000 } == true }
+      for task in flood { task.cancel() }
+      try await Self.waitUntilHealthy(cluster)
+      #expect(try await cluster[1].raft(Skewed.self).read(\.total) == group.read(\.total))
+    }
   }
 }

@@ -101,7 +101,9 @@ struct TrustPolicyTests {
     #expect(try MeshIdentity(text: saved + renewed.text).certificate == renewed)
     #expect(try MeshAuthority(text: ca.authority.text).publicKey == ca.authority.publicKey)
     #expect(
-      try MeshAuthority.PublicKey.all(in: ca.authority.publicKey.text + MeshAuthority.generate().publicKey.text).count
+      try MeshAuthority.PublicKey.all(
+        in: ca.authority.publicKey.text + "\u{FEFF}" + MeshAuthority.generate().publicKey.text
+      ).count
         == 2)
 
     let error = #expect(throws: KeyError.self) { try MeshAuthority.PublicKey.all(in: ca.authority.text) }

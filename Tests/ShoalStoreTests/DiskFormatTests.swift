@@ -57,8 +57,8 @@ struct DiskFormatTests {
 
   @Test("records of a kind that only a later version knows stop a start")
   func laterRecords() throws {
-    try PlacementComponent.check(records: [[0, 0], [0, 1, 0x61], []])
-    #expect(throws: UnreadableDisk.laterVersion) { try PlacementComponent.check(records: [[0, 0], [0, 2, 0x61]]) }
+    #expect(!PackedRecords([[0, 0]: [], [0, 1, 0x61]: [], []: []]).hasUnknownKind)
+    #expect(PackedRecords([[0, 0]: [], [0, 2, 0x61]: []]).hasUnknownKind)
   }
 
   @Test("a call that a member cannot read is answered, and so is a message of an unknown kind")

@@ -82,9 +82,7 @@ struct StoreTable {
     node.wallMilliseconds = wallMilliseconds
     node.coordinator = Reign(epoch: 1, coordinator: Self.coordinator, name: "coordinator", reason: .first)
     var stores = KeyValueStoreEngine(map: map, configuration, observer: listener, in: node)
-    var records = disks[number].sorted { $0.key.lexicographicallyPrecedes($1.key) }.map {
-      (key: $0.key, value: $0.value)
-    }
+    var records = PackedRecords(disks[number])
     _ = stores.restore(&records, in: &node)
     return Member(stores: stores, node: node)
   }

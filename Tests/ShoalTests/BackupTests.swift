@@ -270,4 +270,59 @@ import Testing
       await #expect(throws: StoreError.self) { try await cluster[0].store("a/\u{301}").set("key", [1]) }
     }
   }
+
+  @Test("a restored lock stays taken, and its old token does not work, also if the lock was renewed")
+  func lockTokens() async throws {
+    let tokens = Mutex<[UInt64]>([])
+    try await withStores(1) { [path] cluster in
+      for name in ["taken", "renewed"] {
+        let lock = LeasedLock(name, on: cluster[0])
+        let token = try #require(try await lock.take(for: .seconds(300), waiting: .zero)).token
+        if name == "renewed" { _ = try await lock.prolong(token, by: .seconds(300)) }
+        tokens.withLock { $0.append(token) }
+      }
+      try await cluster[0].backup(to: path)
+    }
+    try await withStores(1) { [path] cluster in
+      try await cluster[0].restore(from: path)
+      for (name, token) in zip(["taken", "renewed"], tokens.withLock(\.self)) {
+        let lock = LeasedLock(name, on: cluster[0])
+        #expect(try await lock.prolong(token, by: .seconds(300)) == nil)
+        #expect(try await cluster[0].store("locks").get(name)?.timeLeft ?? .zero > .seconds(200))
+      }
+    }
+  }
+
+  @Test("a partition of many pages is listed whole, while its entries change and two readers take turns")
+  func manyPages() async throws {
+    try await withStores(2, configure: { $0.placement?.partitions = 1 }) { [path] cluster in
+      let (store, value) = (cluster[0].store("s"), [UInt8](repeating: 7, count: 8_000))
+      for key in Self.keys { try await store.set(key, value) }
+      cluster.delayLinks(of: 0, by: .milliseconds(5))
+      let changing = cluster.task { for key in Self.keys.reversed().prefix(40) { try await store.set(key, [1]) } }
+      let listing = cluster.task(on: 0) { _ in try await store.entries().count }
+      #expect(try await cluster[1].backup(to: path).entries == Self.keys.count)
+      #expect(try await listing.value == Self.keys.count)
+      try await changing.value
+    }
+  }
+
+  @Test("a restore onto a full disk names the disk")
+  func fullDisk() async throws {
+    final class Disk: EntryStorage {
+      struct Full: Error {}
+      let isFull = Mutex(false)
+
+      func load() -> [[UInt8]: [UInt8]] { [:] }
+      func write(_ records: [StoredRecord]) throws { if isFull.withLock(\.self) { throw Full() } }
+    }
+    try await backUp()
+    let disk = Disk()
+    try await TestCluster.run(members: 1, configure: { $0.entryStorage = disk }) { [path] cluster in
+      let error = await #expect(throws: BackupError.self) {
+        try await cluster[0].restore(from: path) { _ in disk.isFull.withLock { $0 = true } }
+      }
+      #expect(error?.message.contains("cannot write to its disk") == true, "\(String(describing: error))")
+    }
+  }
 }

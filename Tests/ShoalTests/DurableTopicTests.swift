@@ -249,4 +249,79 @@ import Testing
       #expect(try await ClusterLock("report", on: cluster[0]).withLock { _ in true })
     }
   }
+
+  @Test(
+    "a topic takes 100 kB/s from three regions, and each publication is found at its offset", .enabled(if: isOptimised))
+  func regions() async throws {
+    try await TestCluster.run(members: 3, topology: Topology(regions: 3, latency: .milliseconds(40))) { configuration in
+      configuration.coordination.quorum = .expectedSize(3)
+      configuration.placement?.copies = 3
+      DurableTopics.register(in: &configuration.handlers)
+    } test: { cluster in
+      var calls: [Task<(offset: UInt64, time: Duration), any Error>] = []
+      for number in 0..<750 {
+        calls.append(
+          cluster.task(on: number % 3) { mesh in
+            let (start, topic) = (mesh.clock.now, DurableTopic("log", on: mesh, of: String.self))
+            return (
+              try await topic.publish("\(number) " + String(repeating: "x", count: 4_000)), mesh.clock.now - start
+            )
+          })
+        try await cluster.run(for: .milliseconds(40))
+      }
+      let topic = DurableTopic("log", on: cluster[0], of: String.self)
+      var stored: [String] = []
+      for call in calls { #expect(try await call.value.time < .seconds(3)) }
+      while stored.count < 750 { stored += try await topic.read(from: UInt64(stored.count + 1)).map { try $0.value } }
+      for (number, call) in calls.enumerated() {
+        #expect(stored[Int(try await call.value.offset) - 1].hasPrefix("\(number) "))
+      }
+    }
+  }
+
+  @Test("a graceful leave waits for the handler, so that its batch is neither repeated nor left to its lease")
+  func leave() async throws {
+    try await withTopic { cluster, topic in
+      try await topic.publish([1])
+      let begun = Mutex(0)
+      let worker = cluster.task(on: 1) { mesh in
+        try await DurableTopic("log", on: mesh, of: [UInt8].self).consumer("a").run { _ in
+          begun.withLock { $0 += 1 }
+          try await mesh.clock.sleep(for: .seconds(3))
+        }
+      }
+      try await cluster.wait { begun.withLock { $0 == 1 } }
+      try await topic.publish([2])
+      await cluster.leave(1)
+      try await worker.value
+      #expect(offsets(try await topic.consumer("a").fetch()) == [2] && begun.withLock { $0 == 1 })
+    }
+  }
+
+  @Test("health and metrics report missed publications, and a lease that a broken link has ended")
+  func reports() async throws {
+    try await withTopic { cluster, topic in
+      func metric(_ name: String, at member: Int) -> Double? {
+        cluster[member].metrics.first { $0.name == "shoal_topic_\(name)_total" }?.value
+      }
+      try await topic.setRetention(TopicRetention(count: 2))
+      _ = try await topic.consumer("a").fetch()
+      for _ in 0..<5 { try await topic.publish([1]) }
+      cluster.task(on: 1) { mesh in
+        var consumer = DurableTopic("log", on: mesh, of: [UInt8].self).consumer("a")
+        consumer.lease = .seconds(3)
+        try await consumer.run { _ in try await mesh.clock.sleep(for: .seconds(500)) }
+      }
+      try await cluster.wait { cluster[1].health.summary.contains("durable topic log has missed publications") }
+      #expect(metric("published", at: 0) == 5 && metric("missed_publications", at: 1) == 3)
+      cluster.partition([1], from: [0, 2])
+      try await cluster.run(for: .seconds(15))
+      try await topic.consumer("a").acknowledge(
+        #require(try await topic.consumer("a").fetch(waiting: .seconds(20))).token)
+      cluster.heal()
+      try await cluster.wait(within: .seconds(120)) { metric("lost_leases", at: 1) == 1 }
+      #expect(cluster[1].health.findings.contains { $0.cause.contains("log has lost its lease") })
+      try await cluster.wait(within: .seconds(120)) { cluster[1].health.level == .well }
+    }
+  }
 }

@@ -97,7 +97,11 @@ import Testing
       for number in 0...1 { await cluster.powerOff(number) }
       try await cluster.wait { pointsToRecover(survivor) }
       try await survivor.acceptDataLoss()
-      func isLossReported() -> Bool { survivor.health.findings.contains { $0.effect == "Entries may be lost." } }
+      func isLossReported() -> Bool {
+        survivor.health.findings.contains {
+          $0.effect == "Entries may be lost. Deleted keys may be back, and actors may have lost their state."
+        }
+      }
       #expect(try await survivor.store("s").get("k")?.value == [1])
       #expect(isLossReported())
       try await survivor.placement.acknowledgeLosses()

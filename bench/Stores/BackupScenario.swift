@@ -75,14 +75,11 @@ struct BackupScenario {
   private func shoal(
     _ arguments: [String], at subject: ShoalSubject, in folder: URL
   ) async throws -> (time: Double, memory: Double, agentGrowth: Double) {
-    let log = try String(contentsOf: folder.appendingPathComponent("0/log"), encoding: .utf8)
-    guard let admin = log.firstMatch(of: /control API on (\S+)/)?.1 else {
-      throw Exchange.Broken(description: "the first agent has not started: \(log)")
-    }
+    let admin = "127.0.0.1:\(try AgentAPI(in: folder.appendingPathComponent("0")).port)"
     let (agent, start) = (subject.servers.programs[0], ContinuousClock.now)
     let before = agent.privateBytes ?? 0
     var peak = (command: 0, agent: before)
-    let environment = ["SHOAL_ADMIN": String(admin), "XDG_STATE_HOME": folder.appendingPathComponent("0").path]
+    let environment = ["SHOAL_ADMIN": admin, "XDG_STATE_HOME": folder.appendingPathComponent("0").path]
     let result = try await FinishedProgram.run([BuiltPrograms.shoal] + arguments, environment: environment) {
       command, _ in
       while let bytes = command.privateBytes {

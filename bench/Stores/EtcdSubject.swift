@@ -48,7 +48,7 @@ struct EtcdSubject: StoreSubject {
 private struct EtcdClient: StoreClient {
   private let members: AnyMember
 
-  init(_ ports: [Int], first: Int = 0) { members = AnyMember(ports, first: first, length: Self.length) }
+  init(_ ports: [Int], first: Int = 0) { members = AnyMember(ports, first: first) { $0.httpLength } }
 
   func set(_ key: String, to value: [UInt8]) async throws {
     _ = try await ask("kv/put", "{\"key\":\"\(Self.base64(key))\",\"value\":\"\(Data(value).base64EncodedString())\"}")
@@ -68,27 +68,10 @@ private struct EtcdClient: StoreClient {
     let head = "POST /v3/\(path) HTTP/1.1\r\nHost: etcd\r\nContent-Length: \(body.utf8.count)\r\n\r\n"
     return try await members.ask(head + body) { answer in
       answer.text(0..<min(15, answer.count)).contains(" 200")
-        ? Self.bodyStart(answer).map { Array(answer[$0...]) } : nil
+        ? answer.httpBodyStart.map { Array(answer[$0...]) } : nil
     }
   }
 
   private static func base64(_ key: String) -> String { Data(key.utf8).base64EncodedString() }
-
-  private static func bodyStart(_ bytes: [UInt8]) -> Int? {
-    var line = 0
-    while let end = bytes.lineEnd(from: line) {
-      if end - line <= 2 { return end }
-      line = end
-    }
-    return nil
-  }
-
-  private static func length(_ bytes: [UInt8]) -> Int? {
-    guard let start = bodyStart(bytes) else { return nil }
-    let head = bytes.text(0..<start).lowercased()
-    let count = head.split(separator: "content-length: ").dropFirst().first?.prefix { $0.isNumber }
-    let length = start + (count.flatMap { Int($0) } ?? 0)
-    return bytes.count >= length ? length : nil
-  }
 }
 #endif

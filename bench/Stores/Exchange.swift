@@ -93,6 +93,26 @@ extension [UInt8] {
   /// The index after the next line feed; nil without one.
   func lineEnd(from start: Int = 0) -> Int? { self[start...].firstIndex(of: 10).map { $0 + 1 } }
 
+  /// The index after the head of an HTTP answer; nil while the head is not complete.
+  var httpBodyStart: Int? {
+    var line = 0
+    while let end = lineEnd(from: line) {
+      if end - line <= 2 { return end }
+      line = end
+    }
+    return nil
+  }
+
+  /// The length of the first HTTP answer; nil while it is not complete.
+  var httpLength: Int? {
+    guard let start = httpBodyStart else { return nil }
+    let digits = text(0..<start).lowercased().split(separator: "content-length: ").dropFirst().first?.prefix {
+      $0.isNumber
+    }
+    let length = start + (digits.flatMap { Int($0) } ?? 0)
+    return count >= length ? length : nil
+  }
+
   func text(_ range: Range<Int>? = nil) -> String { String(decoding: self[range ?? 0..<count], as: UTF8.self) }
 }
 #endif

@@ -74,19 +74,25 @@ struct StoreCommand: ParsableCommand {
       valueName: "entries"))
   var backup: [Int] = []
 
+  @Flag(help: "Measure a durable topic instead: publications beside plain writes, from 24 HTTP clients.")
+  var topic = false
+
   @OptionGroup var file: ReportFile
 
   func validate() throws {
     try check("--rounds", rounds, in: 1...100)
-    let scenarios = [load, faults != nil, !backup.isEmpty].count { $0 }
-    if scenarios > 1 { throw ValidationError("--backup, --load and --faults are different scenarios; give one.") }
+    let scenarios = [load, topic, faults != nil, !backup.isEmpty].count { $0 }
+    if scenarios > 1 {
+      throw ValidationError("--backup, --load, --topic and --faults are different scenarios; give one.")
+    }
     if confirmation != .all, scenarios > 0 {
-      throw ValidationError("--backup, --load and --faults always wait for all replicas; leave out --confirmation.")
+      throw ValidationError(
+        "--backup, --load, --topic and --faults always wait for all replicas; leave out --confirmation.")
     }
     for count in backup { try check("--backup", count, in: 1...2_000_000) }
     if let faults { try check("--faults", faults, in: 5...86_400, " seconds") }
     try check("--seconds", seconds, in: 0.1...60, " seconds")
-    try check("--bytes", bytes, in: 8...ByteStore.valueLimit)
+    try check("--bytes", bytes, in: 8...(topic ? ByteStore.valueLimit / 2 : ByteStore.valueLimit))
     try check("--pause", pause, in: 1...60, " seconds")
   }
 
@@ -102,6 +108,8 @@ struct StoreCommand: ParsableCommand {
     } else if load {
       let (samples, text) = try Self.inFolder { try await LoadScenario().play(in: $0) }
       try finish("--load", samples, text)
+    } else if topic {
+      try measureTopic()
     } else if !backup.isEmpty {
       try measureBackups()
     } else {
@@ -164,6 +172,20 @@ struct StoreCommand: ParsableCommand {
     return "\(system.name) (\(version))"
   }
 
+  private func measureTopic() throws {
+    let scenario = TopicScenario(seconds: seconds, bytes: bytes, rounds: rounds)
+    let samples = try Self.inFolder { try await scenario.play(in: $0) }
+    let table = samples.table([
+      ("plain writes", TopicScenario.writes), ("publications to one topic", TopicScenario.publications),
+      ("publications, as a multiple of plain writes", TopicScenario.ratio),
+    ])
+    try finish(
+      "--topic --rounds \(rounds) --seconds \(ChartTextFormatter.plain(seconds)) --bytes \(bytes)", runs: rounds,
+      samples,
+      "\(TopicScenario.clients) HTTP clients use three agents with three replicas in memory. Values have \(bytes) B.\n\n\(table)"
+    )
+  }
+
   private func measureBackups() throws {
     let results = try backup.map { [bytes] count in
       try Self.inFolder { try await BackupScenario(entryCount: count, bytes: bytes).play(in: $0) }
@@ -203,7 +225,7 @@ struct StoreCommand: ParsableCommand {
   }
 
   /// Runs `body` with a folder that exists only for this call, and blocks until it has returned.
-  private static func inFolder<Result: Sendable>(
+  static func inFolder<Result: Sendable>(
     _ body: @Sendable @escaping (URL) async throws -> Result
   ) throws -> Result {
     try MultiThreadedEventLoopGroup.singleton.next().makeFutureWithTask {

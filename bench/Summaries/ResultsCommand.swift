@@ -93,6 +93,8 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(
         "join-at-once-2000", "Real members join at once", "converge --nodes 2000 --runs 3 --transport loopback"),
       SeriesEntry(
+        "memberlist-300", "Real members join at once", "compare memberlist --nodes 300 --pairs 1 --scenario converge"),
+      SeriesEntry(
         "memberlist-1000", "Real members join at once", "compare memberlist --nodes 1000 --pairs 1 --scenario converge"),
     ]
     + [(100, 5), (1_000, 3)].map { nodes, runs in
@@ -111,6 +113,7 @@ struct ResultsCommand: ParsableCommand {
         "store", "Stores beside other systems",
         "store --rounds 3 --seconds 5 --beside owner --beside disk --beside raft --beside redis --beside etcd --beside nats"
       ),
+      SeriesEntry("topic", "Durable topics", "store --topic --rounds 5 --seconds 5 --bytes 10000"),
       SeriesEntry("backup", "Backup and restore", "store --backup 20000 --backup 200000"),
       SeriesEntry("micro", "Microbenchmarks", "micro --instructions"),
       SeriesEntry("scale-10k", "One member among 10,000", "scale --members 10000"),
@@ -135,6 +138,11 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(
         "crash-\(victims)-of-\(nodes)", "Most real members are killed at once",
         "detect --nodes \(nodes) --victims \(victims) --crash killed --runs 5 --transport loopback")
+    }
+    + [(100, 90), (3, 2)].map { nodes, victims in
+      SeriesEntry(
+        "agents-\(victims)-of-\(nodes)", "Most agents are killed at once",
+        "agents --nodes \(nodes) --victims \(victims) --runs 5")
     }
     + [("", ""), ("-quorum", " --quorum 5")].flatMap { name, quorum in
       ["mute", "killed"].map { crash in

@@ -55,10 +55,12 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The HTTP API certificate of {{ $labels.instance }} expires within 14 days.
+          summary: The HTTP API certificate of {{ $labels.instance }} expires within 14 days, and is in the last fifth of its validity.
           action: Replace the certificate file; the agent reloads it automatically.
       - alert: ShoalIdentityEnds
-        expr: shoal_certificate_remaining_seconds < 14 * 86400
+        expr: >-
+          shoal_certificate_remaining_seconds < 14 * 86400
+          unless shoal_certificate_remaining_seconds > shoal_certificate_validity_seconds / 5
         for: 10m
         labels: {severity: warning}
         annotations:

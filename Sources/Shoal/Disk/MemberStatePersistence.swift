@@ -7,8 +7,8 @@ protocol ComponentRecordStorage: Sendable {
   /// The name of the component.
   var component: String { get }
 
-  /// Checks the component's state, as it was read from a file, and returns all records.
-  func load(after state: [UInt8]?, from path: String) throws(MeshError) -> [[UInt8]: [UInt8]]
+  /// Checks the component's state, as it was read from a file, and gives the component its records.
+  func load(into component: inout any Component, after state: [UInt8]?, from path: String) throws(MeshError)
   /// Returns when the records are safe from a crash.
   func write(_ records: [PersistedComponentRecord]) throws
 }
@@ -41,22 +41,24 @@ final class MemberStatePersistence: @unchecked Sendable {
     }
   }
 
-  /// Loads the data of components from disk, by component name.
+  /// Gives the component of `records` its records. Returns the states on disk by component name.
   ///
   /// - Throws: `MeshError` with code `.invalidConfiguration` when a file cannot be read, and the errors of `records`.
   static func load(
-    _ names: [String], beside stateFile: String, records: (any ComponentRecordStorage)?, from disk: any StateFileSystem
+    _ components: inout [any Component], beside stateFile: String, records: (any ComponentRecordStorage)?,
+    from disk: any StateFileSystem
   ) throws(MeshError) -> [String: PersistedComponentData] {
     var states: [String: PersistedComponentData] = [:]
-    for name in names {
+    for index in components.indices {
+      let name = type(of: components[index]).name
       let path = path(of: name, beside: stateFile)
       let state: [UInt8]?
       do { state = try disk.read(path, limit: byteLimit) } catch {
         throw MeshError(
           .invalidConfiguration, "\(path) \(error.what); let the user of this process read it, or remove it")
       }
-      let kept = records?.component == name ? try records?.load(after: state, from: path) : nil
-      states[name] = PersistedComponentData(state: state, records: kept ?? [:])
+      if records?.component == name { try records?.load(into: &components[index], after: state, from: path) }
+      states[name] = PersistedComponentData(state: state)
     }
     return states
   }

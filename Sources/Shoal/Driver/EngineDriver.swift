@@ -59,8 +59,7 @@ final class EngineDriver: @unchecked Sendable {
     if let path = configuration.stateFile {
       let file = try StateFile(path: path, cluster: clusterID, name: configuration.name, on: runtime.disk)
       stateFile = file
-      states = try MemberStatePersistence.load(
-        components.map { type(of: $0).name }, beside: file.path, records: records, from: runtime.disk)
+      states = try MemberStatePersistence.load(&components, beside: file.path, records: records, from: runtime.disk)
       logs = try MemberStatePersistence.restoreLogs(of: &components, beside: file.path, from: runtime.disk)
     }
     var messaging = configuration.messaging

@@ -72,6 +72,9 @@ extension Mesh {
         "certificate_remaining_seconds", .gauge, "Time until this member's certificate expires; negative afterwards.",
         Double(certificate.validity.upperBound) - Double(driver.runtime.now.wallSeconds)),
       MeshMetric(
+        "certificate_validity_seconds", .gauge, "The whole validity period of this member's certificate.",
+        Double(certificate.validity.upperBound - certificate.validity.lowerBound)),
+      MeshMetric(
         "identities_required", .gauge, "1 while this member refuses processes without an identity.",
         requiresIdentities ? 1 : 0),
       MeshMetric("bans", .gauge, "Bans that this member enforces.", Double(bans.count)),

@@ -17,7 +17,7 @@ func concurrently<Value: Sendable, Failure: Error>(
 }
 
 /// Runs `body` for all numbers, `limit` at a time, and returns the results in order. Starts no more after an error.
-func concurrently<Value: Sendable, Failure: Error>(
+package func concurrently<Value: Sendable, Failure: Error>(
   _ numbers: Range<Int>, limit: Int, _ body: @escaping @Sendable (Int) async throws(Failure) -> Value
 ) async throws(Failure) -> [Value] {
   var values: [Value] = []

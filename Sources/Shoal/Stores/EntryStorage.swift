@@ -3,8 +3,12 @@
 /// One member calls it, one call at a time, and never on the event loop. A storage implements `load()` and one of the
 /// two functions `write(_:)`. The second `write(_:)` exists for storages that were written for Shoal 0.2.
 public protocol EntryStorage: Sendable {
-  /// Returns all records, by their keys. Called once, when the member starts.
+  /// Returns all records, by their keys.
   func load() throws -> [[UInt8]: [UInt8]]
+
+  /// Passes each record to `body`, in any order. Called once, when the member starts. The default calls `load()`, and so
+  /// needs memory for all records on top of their entries.
+  func forEachRecord(_ body: (_ key: [UInt8], _ value: [UInt8]) -> Void) throws
 
   /// Writes records in this order, all or none. Returns when they are safe from a crash and a power loss.
   func write(_ records: [StoredRecord]) throws
@@ -25,6 +29,11 @@ public struct StoredRecord: Sendable, Hashable {
 }
 
 extension EntryStorage {
+  public func forEachRecord(_ body: (_ key: [UInt8], _ value: [UInt8]) -> Void) throws {
+    var records = try load()
+    for key in Array(records.keys) { body(key, records.removeValue(forKey: key) ?? []) }
+  }
+
   public func write(_ records: [StoredRecord]) throws { try write(records.map { (key: $0.key, value: $0.value) }) }
 
   public func write(_ records: [(key: [UInt8], value: [UInt8]?)]) throws {

@@ -77,6 +77,7 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
       let numbers = isRange ? "0 to \(last)" : restarted.map { "\($0)" }.joined(separator: " ")
       lines += [
         "\(restarted.count) partitions have restarted, and may have lost entries: \(numbers)",
+        "  Keys that had been deleted in these partitions may be back.",
         "  \"shoal placement KEY\" tells the partition of a key. \"shoal recover --acknowledge\" clears this finding.",
       ]
     }
@@ -108,6 +109,7 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
     let writers = (setAside.isEmpty ? [] : [name]) + setAsideElsewhere
     if !writers.isEmpty {
       steps.append("The entries set aside at \(writers.joined(separator: ", ")) are written again.")
+      steps.append("Keys that had been deleted meanwhile are back; the logs of these agents name the written keys.")
     }
     return steps.isEmpty ? ["There was nothing to recover."] : steps
   }

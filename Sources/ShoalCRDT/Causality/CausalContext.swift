@@ -31,8 +31,19 @@ struct CausalContext: Equatable, Sendable {
   /// The digest of `floors`; nil while no floor is planned.
   var floorDigest: UInt64? { nextFloor == 0 ? nil : Hash.of([floor, nextFloor] + spared.ranges.map(\.digest)) }
 
+  /// The ranges that a compaction of runs has made: they span several runs, or end at a sum.
+  var joinedRuns: DotSet {
+    DotSet(seen.ranges.filter { !$0.lowerBound.sharesRun(with: $0.upperBound) || $0.upperBound.number >= Dot.firstSum })
+  }
+
   /// The ranges of one writer, oldest first.
   func ranges(of writer: UInt64) -> [Range<Dot>] { seen.ranges.filter { $0.lowerBound.writer == writer } }
+
+  /// The context without the ranges of a single dot that `isImplied`. A reader adds the dots of all cells again.
+  func withoutSingles(where isImplied: (Dot) -> Bool) -> CausalContext {
+    let ranges = seen.ranges.filter { !(isImplied($0.lowerBound) && $0 == $0.lowerBound.range) }
+    return CausalContext(seen: DotSet(ranges), floor: floor, spared: spared, nextFloor: nextFloor)
+  }
 
   func write(to bytes: inout [UInt8], after last: inout Dot?) {
     bytes.append(number: floor)

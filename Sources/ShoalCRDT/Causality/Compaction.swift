@@ -8,6 +8,7 @@
 /// ```
 /// To other replicas this is an ordinary removal, of writes that never happened. So it needs no agreement, and cannot
 /// bring anything back. Its price is that a write in a gap is lost, which is why recent runs are left alone.
+/// `DroppedWrites` reports such a write.
 enum Compaction {
   /// Joins the old runs of one writer, from `start` up to and including `end`. Only that writer does this.
   case runs(start: Dot, end: Dot)
@@ -25,7 +26,7 @@ enum Compaction {
   static func ofRuns(in context: CausalContext, by writer: CRDTWriter) -> Compaction? {
     let runs = Set(context.ranges(of: writer.id).map(\.lowerBound.run)).filter { $0 >= context.nextFloor }.sorted()
     guard runs.count > keptRuns + 1 else { return nil }
-    let end = Dot(writer: writer.id, run: runs[runs.count - keptRuns - 1], number: 1 << 48 + writer.draw())
+    let end = Dot(writer: writer.id, run: runs[runs.count - keptRuns - 1], number: Dot.firstSum + writer.draw())
     return context.contains(end) ? nil : .runs(start: Dot(writer: writer.id, run: runs[0]), end: end)
   }
 

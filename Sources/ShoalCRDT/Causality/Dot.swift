@@ -12,6 +12,11 @@ struct Dot: Hashable, Comparable, Sendable {
   /// One day, in the unit of `run`.
   static let day: UInt64 = 86_400_000 << randomBits
 
+  /// No write has this number or a higher one.
+  static let firstSum: UInt64 = 1 << 48
+
+  /// Whether the dot is that of a sum, which a compaction has made of old writes.
+  var isSum: Bool { writer == 0 || number >= Self.firstSum }
   var range: Range<Dot> { self..<Dot(writer: writer, run: run, number: number + 1) }
   var digest: UInt64 { Hash.mix(Hash.mix(writer ^ Hash.mix(run)) ^ number) }
 

@@ -2,18 +2,20 @@ import HashTreeCollections
 import Shoal
 
 /// The first byte of an encoded built-in CRDT. A changed format needs a new number.
-enum StoreKind: UInt8 { case counter = 1, set, register, map, presence }
+enum StoreKind: UInt8 { case counter = 1, set, register, map, presence, counterMap }
 
 /// The format on the wire and on disk: the kind, the context, and then the cells in the order of their dots. A cell has
 /// its dot, its time, and its key and value as `JSONMessageSerializer` writes them.
 extension DotStore {
   func bytes(as kind: StoreKind) throws -> [UInt8] {
     var (bytes, last) = ([kind.rawValue], Dot?.none)
-    context.write(to: &bytes, after: &last)
+    // A map repeats the metadata of a counter for each key, so counters leave out what their readers do not need.
+    let isCounter = kind == .counter
+    (isCounter ? context.withoutSingles { cells[$0] != nil } : context).write(to: &bytes, after: &last)
     for dot in cells.keys.sorted() {
       guard let cell = cells[dot] else { continue }
       dot.write(to: &bytes, after: &last)
-      bytes.append(number: cell.time)
+      bytes.append(number: isCounter ? 0 : cell.time)
       bytes.append(block: try cell.encoded?.key ?? cell.key.map(JSONMessageSerializer().encode) ?? [])
       bytes.append(block: try cell.encoded?.value ?? cell.value.map(JSONMessageSerializer().encode) ?? [])
     }

@@ -51,6 +51,18 @@ public struct Replicated<Value: CRDT>: Sendable {
 
   /// Waits until the current value is on this member's disk. Without this call, a change is saved within about a second.
   public func save() async throws(ReplicationError) { try await replicator.save() }
+
+  /// Waits until the value is loaded, and returns it with a checksum, for `restore`. The file of `onDisk` has this
+  /// format too.
+  public func backup() async throws(ReplicationError) -> [UInt8] { try await replicator.backup() }
+
+  /// Merges a backup into the value, as an update. Repeating the call, also on other members, changes nothing more.
+  ///
+  /// What this cluster has changed or removed since the backup stays so. To go back, restore under a new name.
+  ///
+  /// - Throws: as `update` does, and if the backup is damaged, or so old that a compaction would drop writes. The value
+  ///   is unchanged then.
+  public func restore(_ backup: [UInt8]) async throws(ReplicationError) { try await replicator.restore(backup) }
 }
 
 /// The states of a replicated value, as an asynchronous sequence; see `Replicated.changes`.

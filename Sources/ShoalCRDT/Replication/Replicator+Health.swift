@@ -9,6 +9,10 @@ struct ReplicaTrouble {
   private(set) var refusals = 0
   /// When an update was last refused for its size.
   private(set) var fullAt: MeshClock.Instant?
+  /// The number of writes that compactions have dropped, and when that last happened.
+  private(set) var dropped: (count: Int, time: MeshClock.Instant)?
+
+  mutating func noteDropped(_ count: Int, at now: MeshClock.Instant) { dropped = ((dropped?.count ?? 0) + count, now) }
 
   mutating func noteRefusal(_ error: ReplicationError, at now: MeshClock.Instant) {
     refusals += 1
@@ -41,6 +45,11 @@ extension Replicator {
     if let time = trouble.fullAt, mesh.clock.now - time < .seconds(60) {
       add("An update of \(value) was too large.", "It was refused.", "Remove entries, or raise sizeLimit.")
     }
+    if let time = trouble.dropped?.time, mesh.clock.now - time < .seconds(60) {
+      add(
+        "A compaction has dropped writes of \(value) that this member had.",
+        "They are lost, unless another member had replaced them.", "Find them in the log, and repeat them.")
+    }
     if case let count = unreadableCount, count > 0 {
       add(
         "This release cannot decode \(count) \(count == 1 ? "entry" : "entries") of \(value).",
@@ -50,11 +59,12 @@ extension Replicator {
   }
 
   var reportedMetrics: [MeshMetric] {
-    let refusals = trouble.withLock(\.refusals)
+    let trouble = trouble.withLock(\.self)
     let metrics: [(String, MeshMetric.Kind, String, Int)] = [
       ("loaded", .gauge, "1 once this replica has loaded the value.", replica.isLoaded ? 1 : 0),
       ("unreadable_entries", .gauge, "Entries that this release cannot decode.", unreadableCount),
-      ("refused_updates", .counter, "Updates that were refused.", refusals),
+      ("refused_updates", .counter, "Updates that were refused.", trouble.refusals),
+      ("dropped_writes", .counter, "Writes that a compaction has dropped.", trouble.dropped?.count ?? 0),
     ]
     return metrics.map { MeshMetric(name: "shoal_crdt_\($0)", kind: $1, help: $2, value: Double($3)) }
   }

@@ -120,6 +120,33 @@ final class Replicator<Value: CRDT>: MeshPlugin {
     try await file.get().save()
   }
 
+  func backup() async throws(ReplicationError) -> [UInt8] {
+    try await load()
+    do { return try ReplicaFile.bytes(of: replica.current.value) } catch {
+      throw ReplicationError(.notCodable, "\(settings.name) cannot be encoded: \(error)")
+    }
+  }
+
+  func restore(_ bytes: [UInt8]) async throws(ReplicationError) {
+    let saved: Value
+    do { saved = try ReplicaFile.value(in: bytes) } catch {
+      throw ReplicationError(.notCodable, "these bytes are not a backup of a \(Value.self), or are damaged: \(error)")
+    }
+    try await load()
+    var (one, other) = (saved, replica.current.value)
+    let dropped = DroppedWrites.collect {
+      one.merge(other)
+      other.merge(saved)
+    }
+    guard dropped.isEmpty else {
+      throw ReplicationError(
+        .invalidUse,
+        "a merge of \(settings.name) with its backup would drop \(dropped.count) old writes; restore it under a new name"
+      )
+    }
+    try update { $0.merge(saved) }.get()
+  }
+
   // MARK: Work in the background
 
   func run() async {
@@ -169,11 +196,16 @@ final class Replicator<Value: CRDT>: MeshPlugin {
       if let error {
         complain("entries of a replicated value cannot be decoded here, and are passed on unchanged", error)
       }
-      return replica.apply(growth: bytes.count) { value in
-        var other = other
-        settings.prune?(&other)
-        value.merge(other)
+      var isChanged = false
+      let dropped = DroppedWrites.collect {
+        isChanged = replica.apply(growth: bytes.count) { value in
+          var other = other
+          settings.prune?(&other)
+          value.merge(other)
+        }
       }
+      if !dropped.isEmpty { report(dropped) }
+      return isChanged
     } catch {
       let member = mesh.member(member)?.name ?? "\(member)"
       let error = ReplicationError(
@@ -181,6 +213,13 @@ final class Replicator<Value: CRDT>: MeshPlugin {
       complain("a replicated value cannot be merged", error)
       throw error
     }
+  }
+
+  private func report(_ dropped: [String]) {
+    trouble.withLock { $0.noteDropped(dropped.count, at: mesh.clock.now) }
+    context.logger.error(
+      "a compaction has dropped writes of a replicated value; repeat them, unless another member has replaced them",
+      metadata: ["count": "\(dropped.count)", "first": "\(dropped.prefix(100).map { String($0.prefix(200)) })"])
   }
 
   private func keepRepaired() async throws {

@@ -26,7 +26,7 @@ extension LWWRegister: CRDT, ByteCodable {
   public init() { self.init(store: DotStore()) }
   public init(encodedBytes bytes: [UInt8]) throws { self.init(store: try DotStore(bytes, as: .register)) }
   public func encodedBytes() throws -> [UInt8] { try store.bytes(as: .register) }
-  public mutating func merge(_ other: Self) { store.merge(other.store) }
+  public mutating func merge(_ other: Self) { store.merge(other.store) { _ in "a value" } }
   public var digests: [UInt64] { store.digests }
   public func parts(with digests: Set<UInt64>) -> Self { Self(store: store.parts(with: digests)) }
   public func delta(since earlier: Self) -> Self { Self(store: store.delta(since: earlier.store)) }

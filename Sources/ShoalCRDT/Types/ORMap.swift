@@ -9,7 +9,7 @@ public import Shoal
 /// flags.update { $0["new-checkout"] = true }                           // ORMap<String, Bool>
 /// scores.update { $0["red", default: PNCounter()].increment(by: 3) }   // ORMap<String, PNCounter>
 /// ```
-/// A write sends the key's whole value to the other members.
+/// A write sends the key's whole value to the other members. For many counters, or many writers, use `CounterMap`.
 public struct ORMap<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: Sendable {
   fileprivate var store: DotStore<Key, Value>
 
@@ -56,10 +56,20 @@ extension ORMap: CRDT, ByteCodable {
   public init() { self.init(store: DotStore()) }
   public init(encodedBytes bytes: [UInt8]) throws { self.init(store: try DotStore(bytes, as: .map)) }
   public func encodedBytes() throws -> [UInt8] { try store.bytes(as: .map) }
-  public mutating func merge(_ other: Self) { store.merge(other.store) }
   public var digests: [UInt64] { store.digests }
   public func parts(with digests: Set<UInt64>) -> Self { Self(store: store.parts(with: digests)) }
   public func delta(since earlier: Self) -> Self { Self(store: store.delta(since: earlier.store)) }
+
+  public mutating func merge(_ other: Self) {
+    store.merge(other.store) { $0.key.map { "\($0)" } ?? "an entry" }
+    guard DroppedWrites.areCollected, let type = Value.self as? any CRDT.Type else { return }
+    // Concurrent values merge when they are read, which is too late to report what their own compactions drop.
+    for key in other.store.index.keys where store.index[key]?.count ?? 0 > 1 {
+      let values = store.cells(at: store.index[key] ?? []).compactMap(\.cell.value)
+      let dropped = DroppedWrites.collect { _ = (type.merged(values), type.merged(values.reversed())) }
+      DroppedWrites.note { Set(dropped).sorted().map { "\(key): \($0)" } }
+    }
+  }
 
   public mutating func compact() {
     store.compact()

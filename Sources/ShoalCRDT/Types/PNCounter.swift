@@ -30,10 +30,20 @@ extension PNCounter: CRDT, ByteCodable {
   public init() { self.init(store: DotStore()) }
   public init(encodedBytes bytes: [UInt8]) throws { self.init(store: try DotStore(bytes, as: .counter)) }
   public func encodedBytes() throws -> [UInt8] { try store.bytes(as: .counter) }
-  public mutating func merge(_ other: Self) { store.merge(other.store) }
   public var digests: [UInt64] { store.digests }
   public func parts(with digests: Set<UInt64>) -> Self { Self(store: store.parts(with: digests)) }
   public mutating func compact() { Self.compact(&store) }
+
+  public mutating func merge(_ other: Self) {
+    DroppedWrites.note {
+      let dropped = store.cells(compactedBy: other.store).compactMap(\.cell.value)
+      guard !dropped.isEmpty else { return [] }
+      let sums = other.store.cells.compactMap { $0.isSum && !store.context.contains($0) ? $1.value : nil }
+      let (own, sum) = (dropped.reduce(0, &+), sums.reduce(0, &+))
+      return own == sum ? [] : ["\(own) became \(sum)"]
+    }
+    store.merge(other.store)
+  }
 
   public func delta(since earlier: Self) -> Self {
     var delta = store.delta(since: earlier.store)

@@ -98,7 +98,9 @@ final class GRPCAuthAndLimitGate: ServerInterceptor {
     // Reflection is a stream that its client may leave open.
     let operation =
       call.service == Shoal_V1_Shoal.descriptor ? ClientOperation(rawValue: call.method) ?? .administer : .awaitChange
-    try check(metadata, for: operation, on: operation.isAboutStores ? .anyStore : .cluster)
+    // A client with a store token needs reflection too, which tells only the public contract.
+    let isForStores = operation.isAboutStores || call.service != Shoal_V1_Shoal.descriptor
+    try check(metadata, for: operation, on: isForStores ? .anyStore : .cluster)
     return operation
   }
 

@@ -53,7 +53,12 @@ public struct DurableTopic<Value: Codable & Sendable>: Sendable {
         .invalidInput,
         "the publication to \(log.name) has \(payload.count) bytes, but may have \(DurableTopics.payloadLimit)")
     }
-    do { return try await log.append(payload) } catch {
+    do {
+      let offset = try await log.append(payload)
+      log.activity?.note(.published, in: log.name)
+      return offset
+    } catch {
+      log.activity?.note(.failedPublication, in: log.name)
       guard error.code == .full else { throw error }
       throw StoreError(
         .full,

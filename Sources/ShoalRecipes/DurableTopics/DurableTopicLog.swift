@@ -18,6 +18,8 @@ struct DurableTopicLog: Sendable {
   private static let readLimit = 1 << 20
   /// The number of segments that one call removes. Later calls remove the rest.
   private static let trimLimit = 256
+  /// The number of segments that are read, written or removed at a time.
+  private static let concurrency = 64
 
   let name: String
   let heads: Store<LogHead>
@@ -27,6 +29,7 @@ struct DurableTopicLog: Sendable {
   let clock: MeshClock
 
   var now: UInt64 { clock.timeSince1970.milliseconds }
+  var activity: TopicActivity? { .of(node) }
 
   static func check(_ name: String, of what: String) throws(StoreError) {
     let isOdd = name.unicodeScalars.contains { $0 == "/" || $0.properties.generalCategory == .control }
@@ -50,52 +53,78 @@ struct DurableTopicLog: Sendable {
   /// Appends a record, and returns its offset.
   func append(_ payload: [UInt8]) async throws(StoreError) -> UInt64 {
     heads.bytes.warnWithoutQuorum(of: .topics)
-    let (payload, end) = (Data(payload), clock.now + heads.bytes.timeout)
-    do throws(StoreError) {
-      if let offset = try await change(.append(payload: payload, copied: nil)).offset { return offset }
-    } catch {
-      // Records that are too old may fill the store. Reading the head removes them.
-      guard error.code == .full else { throw error }
+    let (payload, end, group) = (Data(payload), clock.now + heads.bytes.timeout, GroupCommit(log: self))
+    // A short publication usually finds room in the tail, and then needs only one write.
+    if payload.count < LogHead.segmentSize, !group.isRunning {
+      do throws(StoreError) {
+        if let offset = try await change(.append(payload: payload, copied: nil)).offset { return offset }
+      } catch {
+        // Records that are too old may fill the store. Reading the head removes them.
+        guard error.code == .full else { throw error }
+      }
     }
-    // The publishers of one member take turns, so that only the first copies the tail.
-    let turn = try? await WaitQueue("topic/\(name)", on: node).waitForTurn(atMost: (end - clock.now, clock))
-    defer { turn?.end() }
-    repeat {
-      if let offset = try await appendAfterFullTail(payload) { return offset }
-    } while clock.now < end
-    throw StoreError(.noOwner, "other publishers keep the topic \(name) busy, and nothing was published; try again")
+    return try await group.append(payload, until: end)
   }
 
-  private func appendAfterFullTail(_ payload: Data) async throws(StoreError) -> UInt64? {
+  /// A head, and the numbers of the segments that were copied out of its tail.
+  typealias Copy = (head: LogHead, numbers: Range<UInt64>)
+
+  func copyFullSegments() async throws(StoreError) -> Copy {
     let head = try await head().head
-    guard head.generation != 0 else { return try await change(.append(payload: payload, copied: nil)).offset }
-    let full = head.fullSegments
-    let numbers = head.segments.upperBound..<head.segments.upperBound + UInt64(full.count)
-    for (number, bytes) in zip(numbers, full) { try await segments.set(key(of: number, in: head), bytes) }
-    let answer = try await change(.append(payload: payload, copied: numbers.upperBound), of: head)
-    for number in numbers where number < answer.firstSegment ?? .max {
-      try? await segments.remove(key(of: number, in: head))
+    let (full, first) = (head.fullSegments, head.segments.upperBound)
+    do throws(StoreError) {
+      _ = try await concurrently(full.indices, limit: Self.concurrency) { place throws(StoreError) in
+        try await segments.set(key(of: first + UInt64(place), in: head), Array(full[place]))
+      }
+    } catch {
+      guard error.mayBeApplied else { throw error }
+      throw StoreError(.noOwner, "the stores of the topic \(name) do not answer, and nothing was published; try again")
     }
-    return answer.offset
+    return (head, first..<first + UInt64(full.count))
+  }
+
+  /// Drops the copied segments from the tail, and appends any records. Returns the offsets of the first ones that fit.
+  func append(_ payloads: [Data], after copy: Copy) async throws(StoreError) -> Range<UInt64> {
+    guard !payloads.isEmpty || !copy.numbers.isEmpty else { return 0..<0 }
+    let head = copy.head.generation == 0 ? nil : copy.head
+    let copied = head.map { _ in copy.numbers.upperBound }
+    let answer =
+      if let first = payloads.first {
+        try await change(.append(payload: first, copied: copied), more: Array(payloads.dropFirst()), of: head)
+      } else { try await change(.shorten(copied: copy.numbers.upperBound), of: head) }
+    for number in copy.numbers where number < answer.firstSegment ?? .max {
+      try? await segments.remove(key(of: number, in: copy.head))
+    }
+    return answer.offset.map { $0..<$0 + 1 + UInt64(answer.more ?? 0) } ?? 0..<0
   }
 
   @discardableResult
-  func change(_ step: LogHead.Change.Step, of head: LogHead? = nil) async throws(StoreError) -> LogHead.Change.Answer {
+  func change(
+    _ step: LogHead.Change.Step, more: [Data] = [], of head: LogHead? = nil
+  ) async throws(StoreError) -> LogHead.Change.Answer {
     try Self.check(name, of: "durable topic")
     let generation = head?.generation ?? clock.runtime.randomNumber() >> 16 + 1
-    let answer = try await heads.update(name, LogHead.Change(step: step, generation: generation, time: now))
+    let answer = try await heads.update(
+      name, LogHead.Change(step: step, more: more.isEmpty ? nil : more, generation: generation, time: now))
     if answer.needsTrim { _ = try? await self.head() }
     return answer
   }
 
   private func trim(_ head: LogHead) async throws(StoreError) {
     var (first, end) = (head.segments.lowerBound, DurableTopicRecord.Mark?.none)
-    for number in head.segments.prefix(Self.trimLimit) {
-      let time = now
-      end = try await records(of: number, in: head).last { head.retains($0.mark, at: time) }?.mark
-      guard end == nil else { break }
-      try await segments.remove(key(of: number, in: head))
-      first += 1
+    // The steps double, so that a trim keeps up with a group of publications, but usually reads only two segments.
+    var (rest, step) = (head.segments.prefix(Self.trimLimit), 1)
+    while end == nil, !rest.isEmpty {
+      let (start, count, time) = (first, min(step, rest.count), now)
+      let ends = try await concurrently(0..<count, limit: count) { place throws(StoreError) in
+        try await records(of: start + UInt64(place), in: head).last { head.retains($0.mark, at: time) }?.mark
+      }
+      let dropped = ends.prefix { $0 == nil }.count
+      _ = try await concurrently(0..<dropped, limit: count) { place throws(StoreError) in
+        try await segments.remove(key(of: start + UInt64(place), in: head))
+      }
+      (first, end) = (start + UInt64(dropped), ends.dropFirst(dropped).first ?? nil)
+      (rest, step) = (rest.dropFirst(count), min(first - head.segments.lowerBound > 1 ? 2 * step : 1, Self.concurrency))
     }
     _ = try await heads.update(
       name, LogHead.Change(step: .trim(first: first, end: end), generation: head.generation, time: now))

@@ -17,6 +17,9 @@ struct DurableTopicRecord: Equatable, Sendable {
     let time: UInt64
   }
 
+  /// The size of the four numbers, in bytes.
+  static let headerSize = 32
+
   let mark: Mark
   let payload: ArraySlice<UInt8>
 
@@ -39,7 +42,7 @@ struct DurableTopicRecord: Equatable, Sendable {
 /// The store entry that orders a durable topic. It holds the latest records, so that a publication is one atomic write.
 struct LogHead: Equatable, Sendable {
   /// Size in bytes from which records of the tail are copied to a segment. Each publication replicates the whole tail.
-  private static let segmentSize = 8_192
+  static let segmentSize = 8_192
 
   /// A random number that tells this topic from a deleted one of the same name; 0 if the topic does not exist.
   private(set) var generation: UInt64 = 0
@@ -54,11 +57,12 @@ struct LogHead: Equatable, Sendable {
   private(set) var tail: [UInt8] = []
 
   /// The next segments, as far as the tail has all their records. Later publications do not change them.
-  var fullSegments: [[UInt8]] {
-    var (full, open) = ([[UInt8]](), [UInt8]())
-    for record in (try? DurableTopicRecord.all(in: tail)) ?? [] {
-      open += record.bytes
-      if open.count >= Self.segmentSize { (full, open) = (full + [open], []) }
+  var fullSegments: [ArraySlice<UInt8>] {
+    var (full, start) = ([ArraySlice<UInt8>](), 0)
+    for record in (try? DurableTopicRecord.all(in: tail)) ?? []
+    where record.payload.endIndex - start >= Self.segmentSize {
+      full.append(tail[start..<record.payload.endIndex])
+      start = record.payload.endIndex
     }
     return full
   }
@@ -76,6 +80,8 @@ struct LogHead: Equatable, Sendable {
     enum Step: Codable {
       /// - Parameter copied: the number below which all segments are written, if the caller has copied the full ones.
       case append(payload: Data, copied: UInt64?)
+      /// Only drops the copied segments from the tail. Where an owner of release 0.4 refuses this step, the caller applies it.
+      case shorten(copied: UInt64)
       case retain(count: UInt64, bytes: UInt64, age: UInt64)
       /// Notes that the segments before `first` are removed, and drops the tail too if nothing in it is retained.
       case trim(first: UInt64, end: DurableTopicRecord.Mark?)
@@ -84,6 +90,8 @@ struct LogHead: Equatable, Sendable {
     struct Answer: Codable {
       /// The offset of the appended record; nil if the tail is full.
       var offset: UInt64?
+      /// How many of the further records were appended after it. Owners of release 0.4 append none, and leave this nil.
+      var more: Int?
       var needsTrim = false
       /// The oldest segment; nil if the caller's generation is deleted. The caller removes its copies of older ones.
       var firstSegment: UInt64?
@@ -92,6 +100,8 @@ struct LogHead: Equatable, Sendable {
     static let messageName = "shoal.DurableTopic.Change"
 
     let step: Step
+    /// The payloads of further records to append, as far as they fit.
+    var more: [Data]?
     /// The generation that the caller has read, or a new one for a topic that does not exist.
     let generation: UInt64
     let time: UInt64
@@ -108,7 +118,17 @@ struct LogHead: Equatable, Sendable {
         }
         // A caller that has copied may overfill the tail. Otherwise faster publishers would always fill it first.
         let mayOverfill = copied != nil && head.tail.count + payload.count <= DurableTopics.payloadLimit
-        if head.tail.count < segmentSize || mayOverfill { answer.offset = head.append(Array(payload), at: time) }
+        guard head.tail.count < segmentSize || mayOverfill else { break }
+        answer.offset = head.append(Array(payload), at: time)
+        for payload in more ?? [] {
+          guard head.tail.count + payload.count <= DurableTopics.payloadLimit else { break }
+          _ = head.append(Array(payload), at: time)
+          answer.more = (answer.more ?? 0) + 1
+        }
+      case .shorten(let copied):
+        guard isSame else { return answer }
+        answer.firstSegment = head.segments.lowerBound
+        head.shortenTail(copied: copied)
       case .retain(let count, let bytes, let age): head.retention = TopicRetention(numbers: [count, bytes, age])
       case .trim(let first, let end):
         guard isSame else { return answer }
@@ -121,10 +141,10 @@ struct LogHead: Equatable, Sendable {
   }
 
   private mutating func shortenTail(copied: UInt64) {
-    for segment in fullSegments where segments.upperBound < copied {
-      tail.removeFirst(segment.count)
-      segments = segments.lowerBound..<segments.upperBound + 1
-    }
+    let count = copied > segments.upperBound ? Int(clamping: copied - segments.upperBound) : 0
+    let dropped = fullSegments.prefix(count)
+    tail = Array(tail[(dropped.last?.endIndex ?? 0)...])
+    segments = segments.lowerBound..<segments.upperBound + UInt64(dropped.count)
   }
 
   private mutating func append(_ payload: [UInt8], at time: UInt64) -> UInt64 {

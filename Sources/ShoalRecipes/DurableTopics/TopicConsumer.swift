@@ -55,11 +55,16 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
 
   /// Passes each batch to a handler, and acknowledges it when the handler returns. Waits while stores are unavailable.
   ///
-  /// Returns when the task is cancelled, its service shuts down gracefully, or the member stops.
+  /// Returns when the task is cancelled, its service shuts down gracefully, or the member leaves or stops. A graceful
+  /// leave waits for the handler, up to half of its remaining time.
   ///
   /// - Throws: the handler's error, after releasing the batch; `StoreError` if waiting cannot help.
   public func run(_ handler: (TopicBatch<Value>) async throws -> Void) async throws {
-    while let batch = try await nextBatch() {
+    let activity = log.activity
+    while activity?.isLeaving != true, let batch = try await nextBatch() {
+      activity?.beginBatch()
+      defer { activity?.endBatch() }
+      guard activity?.isLeaving != true else { return (try? await release(batch.token)) ?? () }
       do {
         try await withThrowingTaskGroup(of: Void.self) { group in
           if renewsLease { group.addTask { await keepLease(of: batch) } }
@@ -79,6 +84,7 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     while (try? await log.clock.sleep(for: lease / 3)) != nil {
       guard (try? await persistently({ try await renew(batch.token) })) != true else { continue }
       guard !Task.isCancelled else { return }
+      log.activity?.note(.lostLease, in: log.name)
       return log.segments.logger.warning(
         "the lease of a batch could not be renewed, so another worker may handle it too",
         metadata: ["topic": "\(log.name)", "consumer": "\(name)"])
@@ -123,6 +129,9 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     defer { turn.end() }
     while !Task.isCancelled {
       let (batch, obstacle) = try await claim()
+      if let missed = batch?.missed, !missed.isEmpty {
+        log.activity?.note(.missed, count: Int(clamping: missed.upperBound - missed.lowerBound), in: log.name)
+      }
       if let batch, batch.isDeadLetter {
         try await moveToDeadLetters(batch)
       } else if let batch {
@@ -149,6 +158,7 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
       name: deadLetterTopic, heads: log.heads, segments: log.segments, node: log.node, clock: log.clock
     )
     .append(publication.bytes)
+    log.activity?.note(.deadLetter, in: log.name)
     log.segments.logger.warning(
       "a publication has failed too often, and was moved to the dead-letter topic",
       metadata: [

@@ -35,14 +35,4 @@ extension StoredKeyValueEntry {
       end: end.map { $0 - .milliseconds(Int64(clamping: context.wallMilliseconds)) + context.now },
       traits: EntryFlags(rawValue: flags & ~Self.valueFlag))
   }
-
-  /// Reuses the record's memory for the value, so that the value is not in memory twice.
-  ///
-  /// - Parameter end: where the value ends in the record.
-  mutating func takeOver(_ record: inout [UInt8], upTo end: Int) {
-    guard let count = value?.count else { return }
-    record.removeSubrange(end...)
-    record.removeFirst(end - count)
-    value = record
-  }
 }

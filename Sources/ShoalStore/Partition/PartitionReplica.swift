@@ -30,6 +30,8 @@ struct PartitionReplica {
   private(set) var origins: [UInt64: UInt64] = [:]
   /// How far this copy goes. Nil unless the owner answers some changes when a majority of the copies has them.
   private(set) var reach: LogPosition?
+  /// Built for the second page of a long list, and dropped when a reader reaches the index's end.
+  private var index: VersionIndex?
 
   init() {}
 
@@ -58,6 +60,7 @@ struct PartitionReplica {
 
   mutating func put(_ entry: StoredKeyValueEntry, for key: EntryKey) {
     let before = entries.updateValue(entry, forKey: key)
+    if let end = index?.end, entry.version <= end { index = nil }
     if !origins.isEmpty, let before { origins[before.version] = nil }
     byteCount += Self.size(of: entry, key) - (before.map { Self.size(of: $0, key) } ?? 0)
     last = max(last, entry.version)
@@ -242,7 +245,7 @@ struct PartitionReplica {
   /// - Parameter hasEnded: whether to include entries whose time is over, but which the owner has not removed yet. Then
   ///   entries that were removed to make room are listed as removed, too. The reader is the next owner, which may still
   ///   have an older value of them.
-  func page(
+  mutating func page(
     of prefix: EntryKey, after position: StoreChangeCursor?, at now: Duration, withEnded hasEnded: Bool = false
   ) -> StoreChangePage {
     let known = position.flatMap { position in
@@ -250,7 +253,7 @@ struct PartitionReplica {
     }
     let (version, start) = (known?.version ?? 0, known?.start ?? last)
     let logged = hasEnded ? log.versions(after: version) : [:]
-    let changes = keys(after: version).compactMap { key -> StoreChangePage.Item? in
+    func item(_ key: EntryKey, in entries: [EntryKey: StoredKeyValueEntry]) -> StoreChangePage.Item? {
       func evicted() -> StoredKeyValueEntry? {
         logged[key].map { StoredKeyValueEntry(value: nil, version: $0, end: LocalPartition.endOfRemoved(at: now)) }
       }
@@ -259,18 +262,40 @@ struct PartitionReplica {
       else { return nil }
       return StoreChangePage.Item(key: key, entry: entry)
     }
-    var size = 0
-    let items = changes.sorted { $0.entry.version < $1.entry.version }.prefix { item in
-      defer { size += Self.size(of: item.entry, item.key) }
-      return size < StoreChangePage.byteLimit
+    var (items, isWhole) = ([StoreChangePage.Item](), true)
+    // The index does not have the evicted entries of the log.
+    if logged.isEmpty, let keys = index?.keys(after: version) {
+      (items, isWhole) = Self.firstPage(
+        of: keys.lazy.compactMap { [entries] version, key in
+          item(key, in: entries).flatMap { $0.entry.version == version ? $0 : nil }
+        })
+      if isWhole { index = nil }
     }
-    let isWhole = items.count == changes.count
+    if isWhole {
+      let changes = keys(after: version).compactMap { item($0, in: entries) }
+      (items, isWhole) = Self.firstPage(of: changes.sorted { $0.entry.version < $1.entry.version })
+      if known != nil, logged.isEmpty, changes.count > 2 * items.count {
+        index = VersionIndex(of: entries, after: version)
+      }
+    }
     let seen = isWhole ? last : items.last?.entry.version ?? version
     return StoreChangePage(
       items: items.map { StoreChangePage.Item(key: $0.key, entry: $0.entry.leaving(at: now)) },
       position: StoreChangeCursor(
         ownerEpoch: lineage.ownerEpoch(of: seen), version: seen, start: isWhole ? seen : start),
       isReset: known == nil, isWhole: isWhole)
+  }
+
+  private static func firstPage(of changes: some Sequence<StoreChangePage.Item>) -> (
+    items: [StoreChangePage.Item], isWhole: Bool
+  ) {
+    var (items, size) = ([StoreChangePage.Item](), 0)
+    for item in changes {
+      guard size < StoreChangePage.byteLimit else { return (items, false) }
+      items.append(item)
+      size += Self.size(of: item.entry, item.key)
+    }
+    return (items, true)
   }
 
   // MARK: Changed keys, and sizes of entries

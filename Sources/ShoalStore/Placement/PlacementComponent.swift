@@ -28,7 +28,7 @@ package struct PlacementComponent: RecordPersisting {
   private var members: [NodeID: Member] = [:]
   private var moves = PendingPartitionMoves()
   /// Records that an earlier process has left on disk, until the stores have taken them.
-  private var records: [(key: [UInt8], value: [UInt8])] = []
+  private var records = PackedRecords()
   /// Whether the application was told that the cluster has other partitions than configured.
   private var hasToldPartitions = false
   /// The application was told of all losses of entries that the map of this version shows.
@@ -62,17 +62,9 @@ package struct PlacementComponent: RecordPersisting {
   /// start when it cannot read it.
   package mutating func restore(_ state: [UInt8]) { try? register.restore(state) }
 
-  /// Checks that this release knows the formats of the records with these keys.
-  package static func check(records keys: some Sequence<[UInt8]>) throws(UnreadableDisk) {
-    for key in keys {
-      var reader = ByteReader(key.rawSpan)
-      // A damaged record does not fail this check: it is left out when the stores are restored.
-      guard (try? readPartition(&reader)) != nil, let kind = try? reader.readUInt8() else { continue }
-      if LocalPartition.RecordKind(rawValue: kind) == nil { throw .laterVersion }
-    }
-  }
+  package mutating func restore(_ records: [[UInt8]: [UInt8]]) { restore(packed: PackedRecords(records)) }
 
-  package mutating func restore(_ records: [[UInt8]: [UInt8]]) { self.records = records.map { ($0, $1) } }
+  package mutating func restore(packed records: PackedRecords) { self.records = records }
 
   package mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {
     if stores == nil, configuration.hasStores {

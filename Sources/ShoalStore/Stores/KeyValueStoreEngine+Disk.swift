@@ -32,47 +32,21 @@ extension KeyValueStoreEngine {
 
   /// Restores the records of earlier processes of this member. A disk without an identity gets one.
   ///
-  /// - Parameter records: empty afterwards. Each record's memory is reused for its entry, so that no value is in memory
-  ///   twice.
+  /// - Parameter records: empty afterwards.
   /// - Returns: false when a record is damaged.
-  package mutating func restore(
-    _ records: inout [(key: [UInt8], value: [UInt8])], in node: inout ComponentContext
-  ) -> Bool {
+  package mutating func restore(_ records: inout PackedRecords, in node: inout ComponentContext) -> Bool {
     exchange(&node)
     defer { exchange(&node) }
     let isRestored = !records.isEmpty
     var isSound = true
-    var entries: [(number: Int, key: EntryKey, entry: StoredKeyValueEntry)] = []
-    while let key = records.last?.key {
-      var record = records.removeLast().value
-      var valueEnd: Int?
+    // Only the entries that some replica may lack are logged, and the log needs them in the order of their versions.
+    var unsettled: [(number: Int, key: EntryKey, entry: StoredKeyValueEntry)] = []
+    records.drain { key, record in
       do throws(WireError) {
-        var (name, value) = (ByteReader(key.rawSpan), ByteReader(record.rawSpan))
-        guard QuarantinedEntry(recordKey: key, value: record) == nil else { continue }
-        guard key != DiskIdentity.recordKey else {
-          disk = try DiskIdentity.read(&value, in: context.node)
-          continue
-        }
-        let number = try readPartition(&name)
-        guard partitions.indices.contains(number), let kind = LocalPartition.RecordKind(rawValue: try name.readUInt8())
-        else {
-          throw .malformed
-        }
-        switch kind {
-        case .state: try partitions[number].restoreState(&value)
-        case .entry:
-          let start = key.count - name.remaining
-          let entry = try StoredKeyValueEntry(record: &value, in: context.node)
-          valueEnd = record.count - value.remaining
-          let name = EntryKey(String(decoding: key[start...], as: UTF8.self))
-          entries.append((number, name, entry))
-          if entry.end != nil {
-            let rest = value.remaining > 0 ? try readRest(&value) : nil
-            partitions[number].records.noteLife(of: entry, name, latestEnd: rest.map { context.now + $0 })
-          }
-        }
+        guard let (number, key, entry) = try read(record, under: key) else { return }
+        guard entry.version <= partitions[number].replica.settled else { return unsettled.append((number, key, entry)) }
+        at(number) { $0.restore(entry, for: key, in: &$1) }
       } catch { isSound = false }
-      if let valueEnd { entries[entries.count - 1].entry.takeOver(&record, upTo: valueEnd) }
     }
     if disk == 0 {
       disk = context.node.next() | 1
@@ -85,9 +59,34 @@ extension KeyValueStoreEngine {
         partitions[number].replica.forgetResults(until: context.now + LocalPartition.memoryOfCalls)
       }
     }
-    for (number, key, entry) in entries.sorted(by: { $0.entry.version < $1.entry.version }) {
-      at(number) { $0.restore(entry, for: key, in: &$1) }
-    }
+    unsettled.sort { $0.entry.version < $1.entry.version }
+    for (number, key, entry) in unsettled { at(number) { $0.restore(entry, for: key, in: &$1) } }
     return isSound
+  }
+
+  /// Restores a record, unless it is an entry. An entry is returned with the number of its partition.
+  private mutating func read(
+    _ record: [UInt8], under key: [UInt8]
+  ) throws(WireError) -> (Int, EntryKey, StoredKeyValueEntry)? {
+    var (name, value) = (ByteReader(key.rawSpan), ByteReader(record.rawSpan))
+    guard QuarantinedEntry(recordKey: key, value: record) == nil else { return nil }
+    guard key != DiskIdentity.recordKey else {
+      disk = try DiskIdentity.read(&value, in: context.node)
+      return nil
+    }
+    let number = try readPartition(&name)
+    guard partitions.indices.contains(number), let kind = LocalPartition.RecordKind(rawValue: try name.readUInt8())
+    else { throw .malformed }
+    guard kind == .entry else {
+      try partitions[number].restoreState(&value)
+      return nil
+    }
+    let entry = try StoredKeyValueEntry(record: &value, in: context.node)
+    let entryKey = EntryKey(String(decoding: key.suffix(name.remaining), as: UTF8.self))
+    if entry.end != nil {
+      let rest = try? readRest(&value)
+      partitions[number].records.noteLife(of: entry, entryKey, latestEnd: rest.map { context.now + $0 })
+    }
+    return (number, entryKey, entry)
   }
 }

@@ -37,7 +37,8 @@ import Testing
       uniquingKeysWith: { $1 })
     // Only with TLS, or with an identity.
     for name in [
-      "admin_certificate_end_timestamp_seconds", "certificate_remaining_seconds", "identities_required", "bans",
+      "admin_certificate_end_timestamp_seconds", "certificate_remaining_seconds", "certificate_validity_seconds",
+      "identities_required", "bans",
     ] {
       #expect(listed.removeValue(forKey: "shoal_\(name)") != nil)
     }

@@ -109,7 +109,8 @@ extension DataFieldTests {
         #expect(api(at: "n2", "metrics", shows: "^shoal_store_set_aside_files [1-9]", in: network))
         let newer = try #require(lost.min())
         #expect(try network.shoal("n1", "set", "s", newer, "newer").isSuccess)
-        #expect(try network.shoal("n1", "recover", "--accept-data-loss").isSuccess)
+        let recovery = try network.shoal("n1", "recover", "--accept-data-loss")
+        #expect(recovery.isSuccess && recovery.text.contains("Keys that had been deleted meanwhile are back"))
         #expect(try missing(in: network) == [newer] && files() == [])
         #expect(try network.shoal("n2", "status").isSuccess)
       }

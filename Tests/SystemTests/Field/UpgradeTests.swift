@@ -418,6 +418,43 @@ extension OutageFieldTests {
       #expect(await market.end() == .success)
     }
 
+    @Test(
+      "members of both releases share a Raft group, a CRDT map and a durable topic",
+      arguments: [[true, true, false], [false, false, true]])
+    func sharedData(isFormer: [Bool]) async throws {
+      let former = URL(fileURLWithPath: try #require(BuiltPrograms.lastRelease)).deletingLastPathComponent()
+      try await withFolder { folder in
+        var members: [(program: RunningProgram, lines: AsyncStream<String?>)] = []
+        func answer(of member: Int) async -> String? { await members[member].lines.first { _ in true } ?? nil }
+        var seeds: [String] = []
+        defer { for member in members { kill(member.program.processID, SIGKILL) } }
+        for (name, isFormer) in zip(["a", "b", "c"], isFormer) {
+          let path =
+            isFormer ? former.appendingPathComponent("SharingMember").path : BuiltPrograms.path(of: "SharingMember")
+          let (lines, line) = AsyncStream.makeStream(of: String?.self)
+          members.append(
+            (
+              try RunningProgram([path, name, folder] + seeds, errors: "\(folder)/\(name).log") { line.yield($0) },
+              lines
+            ))
+          seeds.append(try #require(await answer(of: members.count - 1)))
+        }
+        for _ in 0..<3 {
+          for member in members { try member.program.write("write") }
+          for member in members.indices { try #require(await answer(of: member) == "written") }
+        }
+        let end = ContinuousClock.now + .seconds(120)
+        for member in members.indices {
+          var state: String?
+          while state != "90 90 90" {
+            try #require(ContinuousClock.now < end, "member \(member) has \(state ?? "ended")")
+            try members[member].program.write("state")
+            state = await answer(of: member)
+          }
+        }
+      }
+    }
+
     /// All options of a command and its subcommands, in the form `shoal agent --name`.
     private static func options(of command: [String: Any], behind path: String) -> Set<String> {
       let path = path + " \(command["commandName"] ?? "")"

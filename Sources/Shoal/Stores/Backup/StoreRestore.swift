@@ -39,7 +39,7 @@ package struct StoreRestore: Sendable {
   /// Notes which backup is restored.
   func claim(for id: UInt64) async throws(BackupError) {
     do { try await notes.set(Self.noteKey, Array("\(id)".utf8), if: .isAbsent) } catch {
-      guard error.code == .conditionFailed else { throw BackupError(error) }
+      guard error.code == .conditionFailed else { throw failure(error) }
       try await requireNote(of: id)
     }
   }
@@ -50,7 +50,7 @@ package struct StoreRestore: Sendable {
       let outcome: StoreOutcome
       do throws(StoreError) {
         outcome = try await notes.call(.raise(above: floor), on: "\(partition)", partition: partition)
-      } catch { throw BackupError(error) }
+      } catch { throw failure(error) }
       guard case .done(let version) = outcome, version > floor else {
         throw BackupError(
           .clusterFailed,
@@ -68,14 +68,32 @@ package struct StoreRestore: Sendable {
     try await requireNote(of: id)
     do throws(StoreError) {
       return try await concurrently(entries.indices, limit: StoreDriver.loadLimit) { number throws(StoreError) in
-        try await stores.load(entries[number])
-      }.count { $0 }
-    } catch { throw BackupError(error) }
+        try await stores.load(Self.withoutLockHolder(entries[number]))
+      }.count { $0 != .expired }
+    } catch { throw failure(error) }
+  }
+
+  /// A renewed lock has its holder's token as its value. The restored lock stays taken, but that token must not work.
+  private static func withoutLockHolder(_ entry: ExportedStoreEntry) -> ExportedStoreEntry {
+    var entry = entry
+    if entry.store == "locks", entry.value.starts(with: #""client "#.utf8) { entry.value = Array(#""restored""#.utf8) }
+    return entry
+  }
+
+  /// Explains a failed write. The key of a write that has timed out says nothing about the cause.
+  private func failure(_ error: StoreError) -> BackupError {
+    guard [.unknown, .noOwner, .tooFewCopies].contains(error.code) else { return BackupError(error) }
+    let cause =
+      stores.member.publisher.read { $0.stateFailures.values.min() }.map {
+        "this member cannot write to its disk: \($0)"
+      }
+      ?? "run \"shoal status\" for the cause, such as a full disk"
+    return BackupError(StoreError(error.code, "the stores acknowledge no writes; \(cause). Then restore again"))
   }
 
   package func end(_ id: UInt64) async throws(BackupError) {
     try await requireNote(of: id)
-    do { try await notes.remove(Self.noteKey) } catch { throw BackupError(error) }
+    do { try await notes.remove(Self.noteKey) } catch { throw failure(error) }
   }
 
   private func note() async throws(BackupError) -> [UInt8]? {

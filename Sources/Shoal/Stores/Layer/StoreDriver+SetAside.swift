@@ -17,8 +17,16 @@ extension StoreDriver {
     for path in paths {
       do {
         let lines = try files.lines(of: path).filter { $0.number >= newest[$0.entryKey] ?? 0 }
-        _ = try await concurrently(lines.indices, limit: Self.loadLimit) {
+        let outcomes = try await concurrently(lines.indices, limit: Self.loadLimit) {
           try await self.load(ExportedStoreEntry(lines[$0]))
+        }
+        if case let written = zip(lines, outcomes).filter({ $1 == .written }), !written.isEmpty {
+          reporter.logger.warning(
+            "entries that were set aside are back in the stores; remove those that had been deleted on purpose",
+            metadata: [
+              "file": "\(path).done", "count": "\(written.count)",
+              "firstKeys": "\(written.prefix(20).map(\.0.entryKey.text))",
+            ])
         }
         try files.retire(path)
       } catch {

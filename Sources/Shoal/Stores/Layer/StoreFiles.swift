@@ -11,19 +11,21 @@ struct StoreFiles: ComponentRecordStorage {
 
   /// - Throws: `MeshError`: `.invalidConfiguration` for data that this release cannot read, `.diskFailed` when the
   ///   storage fails.
-  func load(after state: [UInt8]?, from path: String) throws(MeshError) -> [[UInt8]: [UInt8]] {
-    var records: [[UInt8]: [UInt8]] = [:]
-    do { records = try storage?.load() ?? [:] } catch {
+  func load(into component: inout any Component, after state: [UInt8]?, from path: String) throws(MeshError) {
+    var records = PackedRecords()
+    do { try storage?.forEachRecord { records.append($1, under: $0) } } catch {
       throw MeshError(.diskFailed, "the entries of stores cannot be read from disk: \(error)")
     }
-    do throws(UnreadableDisk) { try PlacementComponent.check(records: records.keys) } catch {
+    guard !records.hasUnknownKind else {
       throw MeshError(
         .invalidConfiguration,
         "a later version of Shoal has written the entries of stores; start that version, or give this one a file of its own"
       )
     }
     if let state { try Self.check(state, in: path) }
-    return records
+    guard var placement = component as? PlacementComponent else { return }
+    placement.restore(packed: records)
+    component = placement
   }
 
   func write(_ changes: [PersistedComponentRecord]) throws {

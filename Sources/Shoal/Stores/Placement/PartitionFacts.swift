@@ -79,7 +79,8 @@ extension ClusterHealthInputs {
         Finding(
           level: .degraded,
           cause: "\(keys.restarted) of \(keys.partitions) partitions have restarted without a complete replica.",
-          effect: "Entries may be lost.", remedy: "Run \"shoal recover\"."))
+          effect: "Entries may be lost. Deleted keys may be back, and actors may have lost their state.",
+          remedy: "Run \"shoal recover\"."))
     }
     if keys.setAsideFiles > 0 {
       findings.append(

@@ -34,7 +34,10 @@ enum PlacementHealthInputs: Sendable {
 
   private static let texts: [(flag: PartitionMapSummary.Flags, cause: String, effect: String)] = [
     (.unavailable, "have no live replica", "Their keys can be neither read nor written."),
-    (.restarted, "have restarted without a complete replica", "Entries may be lost."),
+    (
+      .restarted, "have restarted without a complete replica",
+      "Entries may be lost. Deleted keys may be back, and actors may have lost their state."
+    ),
     (.incomplete, "lack a replica", "Do not restart a member with placement now."),
   ]
 }

@@ -7,6 +7,7 @@ import unittest
 import grpc
 from google.protobuf import descriptor_pool
 from grpc_health.v1 import health_pb2, health_pb2_grpc
+from grpc_reflection.v1alpha import reflection_pb2, reflection_pb2_grpc
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
 from shoal.v1 import shoal_pb2 as pb
 from shoal.v1.shoal_pb2_grpc import ShoalStub
@@ -56,6 +57,9 @@ class Calls(unittest.TestCase):
         token = [("authorization", READER[0][1] + "-of-mine")]
         a.SetEntry(pb.SetEntryRequest(store="mine", key="k", value=b"1"), metadata=token)
         a.FindKey(pb.FindKeyRequest(key="k"), metadata=token)
+        reflection = reflection_pb2_grpc.ServerReflectionStub(grpc.insecure_channel(os.environ["SHOAL_TEST_A"]))
+        listing = iter([reflection_pb2.ServerReflectionRequest(list_services="")])
+        self.assertTrue(next(reflection.ServerReflectionInfo(listing, metadata=token)).list_services_response.service)
         for call, request in [
                 (a.GetEntry, pb.GetEntryRequest(store="mine2", key="k")),
                 (a.SetEntry, pb.SetEntryRequest(store="mine2", key="k")),

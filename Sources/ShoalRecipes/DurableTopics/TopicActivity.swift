@@ -1,0 +1,88 @@
+import Shoal
+import Synchronization
+
+/// The part that a member's publishers and consumers take in its health, its metrics and its leave.
+final class TopicActivity: MeshPlugin {
+  /// What is counted. The raw value is part of the metric's name.
+  enum Event: String, CaseIterable {
+    case published
+    case failedPublication = "failed_publications"
+    case missed = "missed_publications"
+    case lostLease = "lost_leases"
+    case deadLetter = "dead_letters"
+
+    fileprivate var help: String {
+      switch self {
+      case .published: "Publications of this member that were acknowledged."
+      case .failedPublication: "Publications of this member that ended with an error."
+      case .missed: "Publications that were gone before a consumer at this member fetched them."
+      case .lostLease: "Batches whose lease could not be renewed while their handler ran."
+      case .deadLetter: "Publications that this member moved to a dead-letter topic."
+      }
+    }
+  }
+
+  private struct State {
+    var counts: [Event: Int] = [:]
+    /// When each event last happened, and to which topic.
+    var latest: [Event: (time: MeshClock.Instant, topic: String)] = [:]
+    /// The number of batches that handlers have now.
+    var batches = 0
+    var isLeaving = false
+  }
+
+  private let clock: MeshClock
+  private let state = Mutex(State())
+
+  private init(clock: MeshClock) { self.clock = clock }
+
+  /// Returns the plug-in of a member, which the first call starts; nil for a client.
+  static func of(_ node: any AnyObject & MessageSender) -> TopicActivity? {
+    guard let mesh = node as? Mesh else { return nil }
+    return mesh.pluginContext(named: "topics").plugin { TopicActivity(clock: mesh.clock) } as? TopicActivity
+  }
+
+  func note(_ event: Event, count: Int = 1, in topic: String) {
+    guard count > 0 else { return }
+    state.withLock { state in
+      state.counts[event, default: 0] &+= count
+      state.latest[event] = (clock.now, topic)
+    }
+  }
+
+  var healthFindings: [ClusterHealth.Finding] {
+    let recent = state.withLock(\.latest).filter { clock.now - $1.time < .seconds(60) }.mapValues(\.topic)
+    return [
+      recent[.missed].map {
+        .init(
+          level: .degraded, cause: "A consumer of the durable topic \($0) has missed publications.",
+          effect: "They were dropped before they were handled.", remedy: "Add workers, or raise the topic's retention.")
+      },
+      recent[.lostLease].map {
+        .init(
+          level: .degraded, cause: "A worker of the durable topic \($0) has lost its lease.",
+          effect: "Its batch may be handled twice.", remedy: "Raise the lease above the time of a failover.")
+      },
+    ].compactMap(\.self)
+  }
+
+  var reportedMetrics: [MeshMetric] {
+    let counts = state.withLock(\.counts)
+    return Event.allCases.map {
+      MeshMetric(name: "shoal_topic_\($0.rawValue)", kind: .counter, help: $0.help, value: Double(counts[$0] ?? 0))
+    }
+  }
+
+  // MARK: Leaving
+
+  var isLeaving: Bool { state.withLock(\.isLeaving) }
+
+  /// Makes a leave wait until `endBatch` is called.
+  func beginBatch() { state.withLock { $0.batches += 1 } }
+  func endBatch() { state.withLock { $0.batches -= 1 } }
+
+  func prepareToLeave() async {
+    state.withLock { $0.isLeaving = true }
+    while state.withLock(\.batches) > 0, (try? await clock.sleep(for: .milliseconds(10))) != nil {}
+  }
+}
