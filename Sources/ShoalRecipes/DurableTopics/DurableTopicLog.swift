@@ -18,8 +18,8 @@ struct DurableTopicLog: Sendable {
   private static let readLimit = 1 << 20
   /// The number of segments that one call removes. Later calls remove the rest.
   private static let trimLimit = 256
-  /// The number of segments that are read, written or removed at a time.
-  private static let concurrency = 64
+  /// The number of segments that are written or removed at a time.
+  static let concurrency = 64
 
   let name: String
   let heads: Store<LogHead>
@@ -40,11 +40,11 @@ struct DurableTopicLog: Sendable {
   }
 
   /// Reads the head, which is empty for a topic that does not exist, and removes what is no longer retained.
-  func head() async throws(StoreError) -> (head: LogHead, version: UInt64?) {
+  func head(trims: Bool = true) async throws(StoreError) -> (head: LogHead, version: UInt64?) {
     try Self.check(name, of: "durable topic")
     guard let entry = try await heads.get(name) else { return (LogHead(), nil) }
     // A later call repeats a trim that has failed.
-    if entry.value.needsTrim(at: now) { try? await trim(entry.value) }
+    if trims, entry.value.needsTrim(at: now) { try? await trim(entry.value) }
     return (entry.value, entry.version)
   }
 
@@ -66,65 +66,37 @@ struct DurableTopicLog: Sendable {
     return try await group.append(payload, until: end)
   }
 
-  /// A head, and the numbers of the segments that were copied out of its tail.
-  typealias Copy = (head: LogHead, numbers: Range<UInt64>)
-
-  func copyFullSegments() async throws(StoreError) -> Copy {
-    let head = try await head().head
-    let (full, first) = (head.fullSegments, head.segments.upperBound)
-    do throws(StoreError) {
-      _ = try await concurrently(full.indices, limit: Self.concurrency) { place throws(StoreError) in
-        try await segments.set(key(of: first + UInt64(place), in: head), Array(full[place]))
-      }
-    } catch {
-      guard error.mayBeApplied else { throw error }
-      throw StoreError(.noOwner, "the stores of the topic \(name) do not answer, and nothing was published; try again")
-    }
-    return (head, first..<first + UInt64(full.count))
-  }
-
-  /// Drops the copied segments from the tail, and appends any records. Returns the offsets of the first ones that fit.
-  func append(_ payloads: [Data], after copy: Copy) async throws(StoreError) -> Range<UInt64> {
-    guard !payloads.isEmpty || !copy.numbers.isEmpty else { return 0..<0 }
-    let head = copy.head.generation == 0 ? nil : copy.head
-    let copied = head.map { _ in copy.numbers.upperBound }
-    let answer =
-      if let first = payloads.first {
-        try await change(.append(payload: first, copied: copied), more: Array(payloads.dropFirst()), of: head)
-      } else { try await change(.shorten(copied: copy.numbers.upperBound), of: head) }
-    for number in copy.numbers where number < answer.firstSegment ?? .max {
-      try? await segments.remove(key(of: number, in: copy.head))
-    }
-    return answer.offset.map { $0..<$0 + 1 + UInt64(answer.more ?? 0) } ?? 0..<0
-  }
+  /// A generation for a topic that does not exist.
+  func newGeneration() -> UInt64 { clock.runtime.randomNumber() >> 16 + 1 }
 
   @discardableResult
-  func change(
-    _ step: LogHead.Change.Step, more: [Data] = [], of head: LogHead? = nil
-  ) async throws(StoreError) -> LogHead.Change.Answer {
+  func change(_ step: LogHead.Change.Step) async throws(StoreError) -> LogHead.Change.Answer {
     try Self.check(name, of: "durable topic")
-    let generation = head?.generation ?? clock.runtime.randomNumber() >> 16 + 1
-    let answer = try await heads.update(
-      name, LogHead.Change(step: step, more: more.isEmpty ? nil : more, generation: generation, time: now))
-    if answer.needsTrim { _ = try? await self.head() }
+    let answer = try await heads.update(name, LogHead.Change(step: step, generation: newGeneration(), time: now))
+    if answer.needsTrim { _ = try? await head() }
     return answer
   }
 
   private func trim(_ head: LogHead) async throws(StoreError) {
     var (first, end) = (head.segments.lowerBound, DurableTopicRecord.Mark?.none)
-    // The steps double, so that a trim keeps up with a group of publications, but usually reads only two segments.
-    var (rest, step) = (head.segments.prefix(Self.trimLimit), 1)
-    while end == nil, !rest.isEmpty {
-      let (start, count, time) = (first, min(step, rest.count), now)
-      let ends = try await concurrently(0..<count, limit: count) { place throws(StoreError) in
-        try await records(of: start + UInt64(place), in: head).last { head.retains($0.mark, at: time) }?.mark
+    let last = head.segments.prefix(Self.trimLimit).upperBound
+    // A segment that is dropped for its offset or position proves that for all before it, which then need no read.
+    // Its age proves nothing, because publishers' clocks differ.
+    var step: UInt64 = head.isFarOverRetention ? 32 : 1
+    while end == nil, first < last {
+      let (start, probe, time) = (first, min(first + step, last) - 1, now)
+      let records = try await records(of: probe, in: head)
+      if probe == first {
+        end = records.last { head.retains($0.mark, at: time) }?.mark
+        guard end == nil else { break }
+      } else if records.last.map({ head.retains($0.mark, at: 0) }) ?? true {
+        step = max(1, step / 4)
+        continue
       }
-      let dropped = ends.prefix { $0 == nil }.count
-      _ = try await concurrently(0..<dropped, limit: count) { place throws(StoreError) in
-        try await segments.remove(key(of: start + UInt64(place), in: head))
+      _ = try await concurrently(0..<Int(probe - start) + 1, limit: Self.concurrency) { place throws(StoreError) in
+        try await segments.remove(key(of: start + UInt64(place), in: head.generation))
       }
-      (first, end) = (start + UInt64(dropped), ends.dropFirst(dropped).first ?? nil)
-      (rest, step) = (rest.dropFirst(count), min(first - head.segments.lowerBound > 1 ? 2 * step : 1, Self.concurrency))
+      first = probe + 1
     }
     _ = try await heads.update(
       name, LogHead.Change(step: .trim(first: first, end: end), generation: head.generation, time: now))
@@ -191,8 +163,8 @@ struct DurableTopicLog: Sendable {
 
   private func records(of segment: UInt64, in head: LogHead) async throws(StoreError) -> [DurableTopicRecord] {
     guard segment < head.segments.upperBound else { return try DurableTopicRecord.all(in: head.tail) }
-    return try DurableTopicRecord.all(in: try await segments.get(key(of: segment, in: head))?.value ?? [])
+    return try DurableTopicRecord.all(in: try await segments.get(key(of: segment, in: head.generation))?.value ?? [])
   }
 
-  private func key(of segment: UInt64, in head: LogHead) -> String { "\(name)/\(head.generation)/\(segment)" }
+  func key(of segment: UInt64, in generation: UInt64) -> String { "\(name)/\(generation)/\(segment)" }
 }

@@ -9,7 +9,7 @@ import Foundation
 
 /// Appends the publications that wait at one member or client for a topic with a full tail, many in each write.
 ///
-/// One task works for all of them, so the tail is read and copied once for each group, and not for each publication.
+/// One task works for all of them, so the head is written once for each group, and not for each publication.
 struct GroupCommit: Sendable {
   private struct Queue: Hashable {
     let node: ObjectIdentifier
@@ -44,21 +44,18 @@ struct GroupCommit: Sendable {
   }
 
   private func run() async {
-    // Each reader of the topic fetches the tail, so a long one is shortened also when no publication waits.
-    var (waiting, isTailLong) = ([Publication](), false)
-    while takeQueued(into: &waiting, orEnd: !isTailLong) {
+    var (waiting, writer) = ([Publication](), TailWriter(log: log))
+    while takeQueued(into: &waiting, orEnd: !writer.isUnfinished) {
       var count = waiting.count
-      isTailLong = false
       do throws(StoreError) {
-        let copy = try await log.copyFullSegments()
+        try await writer.makeRoom()
         // Publications that have arrived meanwhile join the group.
         takeQueued(into: &waiting, orEnd: false)
         let group = Self.group(of: waiting)
         count = group.count
-        let offsets = try await log.append(group, after: copy)
+        let offsets = try await writer.append(group)
         for (publication, offset) in zip(waiting, offsets) { publication.caller.resume(returning: .success(offset)) }
-        count = min(offsets.count, group.count)
-        isTailLong = group.prefix(count).dropFirst().reduce(0) { $0 + $1.count } >= LogHead.segmentSize
+        count = offsets.count
       } catch { for publication in waiting.prefix(count) { publication.caller.resume(returning: .failure(error)) } }
       waiting.removeFirst(count)
       failOverdue(&waiting)

@@ -57,7 +57,9 @@ struct LogHead: Equatable, Sendable {
   private(set) var tail: [UInt8] = []
 
   /// The next segments, as far as the tail has all their records. Later publications do not change them.
-  var fullSegments: [ArraySlice<UInt8>] {
+  var fullSegments: [ArraySlice<UInt8>] { Self.fullSegments(of: tail) }
+
+  private static func fullSegments(of tail: [UInt8]) -> [ArraySlice<UInt8>] {
     var (full, start) = ([ArraySlice<UInt8>](), 0)
     for record in (try? DurableTopicRecord.all(in: tail)) ?? []
     where record.payload.endIndex - start >= Self.segmentSize {
@@ -74,6 +76,35 @@ struct LogHead: Equatable, Sendable {
   }
 
   func needsTrim(at time: UInt64) -> Bool { firstEnd.map { !retains($0, at: time) } ?? false }
+
+  /// Whether the retention drops many records for their number or their size.
+  var isFarOverRetention: Bool {
+    guard let first = firstEnd else { return false }
+    return !retains(.init(offset: first.offset + 8, position: first.position + 65_536, time: 0), at: 0)
+  }
+
+  /// The segment that was not full before an append. From it, the publisher works out the segments that it has filled.
+  struct OpenSegment: Codable {
+    let number: UInt64
+    let bytes: Data
+    /// The position of the first appended record.
+    let position: UInt64
+    /// The number of the first segment in the tail.
+    let tailStart: UInt64
+
+    func segments(with payloads: some Sequence<Data>, from offset: UInt64, at time: UInt64) -> [ArraySlice<UInt8>] {
+      var head = LogHead(nextOffset: offset, nextPosition: position, tail: Array(bytes))
+      for payload in payloads { _ = head.append(Array(payload), at: time) }
+      return head.fullSegments
+    }
+  }
+
+  private var openSegment: OpenSegment {
+    let full = fullSegments
+    return OpenSegment(
+      number: segments.upperBound + UInt64(full.count), bytes: Data(tail[(full.last?.endIndex ?? 0)...]),
+      position: nextPosition, tailStart: segments.upperBound)
+  }
 
   /// An atomic change of a head, which runs at the entry's owner.
   struct Change: EntryUpdate, NamedMessage {
@@ -92,6 +123,10 @@ struct LogHead: Equatable, Sendable {
       var offset: UInt64?
       /// How many of the further records were appended after it. Owners of release 0.4 append none, and leave this nil.
       var more: Int?
+      /// Set for a change with `written` that has appended a record.
+      var open: OpenSegment?
+      /// True if the generation of a change with `written` is deleted.
+      var isDeleted: Bool?
       var needsTrim = false
       /// The oldest segment; nil if the caller's generation is deleted. The caller removes its copies of older ones.
       var firstSegment: UInt64?
@@ -102,29 +137,24 @@ struct LogHead: Equatable, Sendable {
     let step: Step
     /// The payloads of further records to append, as far as they fit.
     var more: [Data]?
+    /// The segments that the caller has copied. Owners of release 0.4 ignore them.
+    var written: [Range<UInt64>]?
     /// The generation that the caller has read, or a new one for a topic that does not exist.
     let generation: UInt64
     let time: UInt64
 
     func apply(to entry: inout UpdatedEntry<LogHead>) -> Answer {
       var (head, answer) = (entry.value ?? LogHead(generation: generation), Answer())
-      let isSame = entry.value?.generation == generation
+      let (isSame, position) = (entry.value?.generation == generation, head.nextPosition)
       switch step {
       case .append(let payload, let copied):
-        if let copied {
-          guard isSame else { return answer }
+        if copied != nil || written != nil {
+          guard isSame else { return Answer(isDeleted: true) }
           answer.firstSegment = head.segments.lowerBound
-          head.shortenTail(copied: copied)
+          let known = RangeSet((written ?? []) + [0..<max(copied ?? 0, head.segments.upperBound)])
+          head.shortenTail(copied: known.ranges.first { $0.lowerBound == 0 }?.upperBound ?? 0)
         }
-        // A caller that has copied may overfill the tail. Otherwise faster publishers would always fill it first.
-        let mayOverfill = copied != nil && head.tail.count + payload.count <= DurableTopics.payloadLimit
-        guard head.tail.count < segmentSize || mayOverfill else { break }
-        answer.offset = head.append(Array(payload), at: time)
-        for payload in more ?? [] {
-          guard head.tail.count + payload.count <= DurableTopics.payloadLimit else { break }
-          _ = head.append(Array(payload), at: time)
-          answer.more = (answer.more ?? 0) + 1
-        }
+        append([payload] + (more ?? []), to: &head, afterCopy: copied != nil, answer: &answer)
       case .shorten(let copied):
         guard isSame else { return answer }
         answer.firstSegment = head.segments.lowerBound
@@ -135,8 +165,30 @@ struct LogHead: Equatable, Sendable {
         head.trim(before: first, end: end, at: time)
       }
       entry.value = head
-      answer.needsTrim = head.needsTrim(at: time)
+      answer.needsTrim = head.needsTrim(at: time) && isTurnToTrim(from: position, in: head)
       return answer
+    }
+
+    private func append(_ payloads: [Data], to head: inout LogHead, afterCopy: Bool, answer: inout Answer) {
+      // A caller that has copied may overfill the tail. Otherwise faster publishers would always fill it first. Callers
+      // that copy only their own segments leave some of that room.
+      let limit = afterCopy ? DurableTopics.payloadLimit : written == nil ? 0 : DurableTopics.payloadLimit * 3 / 4
+      let open = written.map { _ in head.openSegment }
+      for payload in payloads {
+        guard head.tail.count < segmentSize || head.tail.count + payload.count <= limit else { break }
+        let offset = head.append(Array(payload), at: time)
+        if let first = answer.offset {
+          answer.more = Int(offset - first)
+        } else {
+          (answer.offset, answer.open) = (offset, open)
+        }
+      }
+    }
+
+    /// Under load, one publisher trims after each 512 KiB, so that they do not all remove the same segments.
+    private func isTurnToTrim(from position: UInt64, in head: LogHead) -> Bool {
+      guard written != nil, case .append(_, copied: nil) = step else { return true }
+      return position >> 19 != head.nextPosition >> 19
     }
   }
 
