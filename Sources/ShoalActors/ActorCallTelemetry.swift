@@ -78,7 +78,7 @@ final class ActorCallTelemetry: Sendable {
   private func name(of identifier: String) -> String {
     names.withLock { names in
       if let name = names[identifier] { return name }
-      let name = ActorName.method(identifier)
+      let name = ActorTypeName.method(identifier)
       names[identifier] = name
       return name
     }

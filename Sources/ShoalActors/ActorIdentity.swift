@@ -78,7 +78,7 @@ public protocol NamedActor {
 }
 
 /// Derives the names of actors from their types.
-enum ActorName {
+enum ActorTypeName {
   /// The names that were derived from types. A cache, because deriving a name is slow.
   private static let known = Mutex<[ObjectIdentifier: String]>([:])
 

@@ -11,7 +11,7 @@ extension MeshActorSystem {
 
   /// Gives an actor its identity while it is initialised.
   public func assignID<Act: DistributedActor>(_ actorType: Act.Type) -> ActorID where Act.ID == ActorID {
-    let type = ActorName.of(actorType)
+    let type = ActorTypeName.of(actorType)
     if let identity = ActorInstance.starting?.takeIdentity(for: type) { return identity }
     let (identity, isFirst) = anchored.name(type, in: id)
     if isFirst { answerCalls(to: actorType) }

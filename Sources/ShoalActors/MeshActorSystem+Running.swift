@@ -30,7 +30,7 @@ extension MeshActorSystem {
 
   /// Answers the calls that other processes make to actors of a type.
   func answerCalls(to type: any Any.Type) {
-    node.handlers.onRequestUntilStopped(named: Self.messageName(of: ActorName.of(type))) { [self] message in
+    node.handlers.onRequestUntilStopped(named: Self.messageName(of: ActorTypeName.of(type))) { [self] message in
       guard let wire = SerializedActorCall(message.bytes) else {
         return ActorCallOutcome.failed(ActorCallError(.notCodable, "the call cannot be understood")).bytes(by: coder)
       }

@@ -157,7 +157,7 @@ public final class MeshActorSystem: DistributedActorSystem {
     _ type: Act.Type, options: ActorOptions,
     _ make: @escaping @Sendable (_ key: String, _ actors: MeshActorSystem) throws -> Act
   ) where Act.ActorSystem == MeshActorSystem {
-    let name = ActorName.of(type)
+    let name = ActorTypeName.of(type)
     hosted.withLock { $0[name] = HostedActorType(options: options) { try make($0, $1) } }
     answerCalls(to: type)
     if type is any RemindedActor.Type, let mesh {
@@ -182,7 +182,7 @@ public final class MeshActorSystem: DistributedActorSystem {
         "a key has up to \(Self.keyLimit) bytes and no control characters, unlike \(key.debugDescription)"
       )
     }
-    return try reference(to: ActorIdentity(type: ActorName.of(type), key: key))
+    return try reference(to: ActorIdentity(type: ActorTypeName.of(type), key: key))
   }
 
   /// Makes a reference to an actor.

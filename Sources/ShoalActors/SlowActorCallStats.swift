@@ -44,7 +44,7 @@ final class SlowActorCallStats: Sendable {
     Dictionary(grouping: records.withLock { $0 }, by: \.key.type).mapValues { records in
       records.map { kind, record in
         ActorFacts.Method(
-          name: ActorName.method(kind.identifier), count: record.count, longest: record.longest / .seconds(1),
+          name: ActorTypeName.method(kind.identifier), count: record.count, longest: record.longest / .seconds(1),
           age: (runtime.stopwatch(isExact: false) - record.latest) / .seconds(1))
       }.sorted { $0.longest > $1.longest }
     }

@@ -82,4 +82,28 @@ import Testing
       #expect(outdated?.code == .invalidUse)
     }
   }
+
+  @Test("a member that follows another through many restarts and their compactions reports nothing")
+  func healthy() async throws {
+    try await TestCluster.run(members: 2, configure: { $0.placement = nil }) { cluster in
+      for run in 0..<25 {
+        for mesh in cluster.members {
+          let (counter, counters) = (
+            mesh.replicated("n", of: PNCounter.self), mesh.replicated("m", of: CounterMap.self)
+          )
+          let map = mesh.replicated("o", of: ORMap<Int, PNCounter>.self)
+          guard mesh.id == cluster[1].id else { continue }
+          try await map.load()
+          try await cluster.run(for: .seconds(1))
+          counter.update { $0.increment() }
+          counters.update { $0.increment("k") }
+          map.update { $0[run % 2, default: PNCounter()].increment() }
+        }
+        await cluster.leave(1)
+        try await cluster.restart(1)
+      }
+      #expect(cluster[0].replicated("m", of: CounterMap.self).value["k"] == 25)
+      #expect(!cluster.timeline.contains { $0.contains("has dropped writes") })
+    }
+  }
 }

@@ -73,4 +73,26 @@ import Testing
     }
     #expect(map["k"] == 1 && copy == map)
   }
+
+  @Test("a removed counter does not come back from a member that was cut off and has compacted its runs meanwhile")
+  func removalOfCompacted() {
+    var absent = CounterMap()
+    a.write(at: hour(0)) { absent.increment("k", by: 100) }
+    var cluster = absent
+    b.write(at: hour(1)) { cluster.remove("k") }
+    for run in 2..<30 { CRDTWriter("a", seed: UInt64(run)).write(at: hour(run)) { absent.increment("other") } }
+    cluster.merge(absent)
+    #expect(cluster.entries == ["other": 28])
+  }
+
+  @Test("a replica that has missed the delta of a compaction counts nothing twice")
+  func missedDelta() {
+    var (map, replica) = (CounterMap(), CounterMap())
+    for run in 0..<20 {
+      let earlier = map
+      CRDTWriter("a", seed: UInt64(run)).write(at: hour(run)) { map.increment("k") }
+      if run != 12 { replica.merge(map.delta(since: earlier)) }
+      #expect(replica["k"] <= map["k"])
+    }
+  }
 }

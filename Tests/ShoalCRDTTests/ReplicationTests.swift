@@ -273,4 +273,16 @@ struct HighScore: CRDT {
       #expect((50..<300).contains(bytes), "\(bytes)")
     }
   }
+
+  @Test("a full map of counters still takes removals")
+  func removalFromFullMap() async throws {
+    try await TestCluster.run(members: 1, configure: { $0.placement = nil }) { cluster in
+      let (counts, keys) = (
+        cluster[0].replicated("counts", of: CounterMap.self, sizeLimit: 500), (0..<100).map { "\($0)" }
+      )
+      #expect(keys.contains { key in counts.update { $0.increment(key) }.code == .tooLarge })
+      try counts.update { for key in keys { $0.remove(key) } }.get()
+      #expect(counts.value.entries == [:])
+    }
+  }
 }

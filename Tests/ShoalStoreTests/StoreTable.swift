@@ -8,7 +8,7 @@ import Synchronization
 /// The coordinator is not one of these members. It permits owners to go on, like a coordinator with a quorum.
 struct StoreTable {
   /// Keeps the outcomes of calls, and the updates that are to be carried out.
-  private final class Listener: StoreObserver {
+  private final class Listener: StoreDelegate {
     private let outcomes = Mutex<[UInt64: StoreOutcome]>([:])
     private let works = Mutex<[EntryUpdateBatch]>([])
 

@@ -324,4 +324,31 @@ import Testing
       try await cluster.wait(within: .seconds(120)) { cluster[1].health.level == .well }
     }
   }
+
+  @Test(
+    "under load, the longest publication is not kept waiting, and a short retention leaves no segment behind",
+    .enabled(if: isOptimised))
+  func mixedLoad() async throws {
+    try await withTopic { cluster, topic in
+      try await topic.setRetention(TopicRetention(count: 5))
+      for member in 0..<3 { cluster.delayLinks(of: member, by: .milliseconds(3 + 4 * member)) }
+      let end = cluster.elapsed + .seconds(4)
+      try await withThrowingDiscardingTaskGroup { group in
+        for (place, size) in ([DurableTopics.payloadLimit] + (0..<17).map { [20, 9_000, 40_000][$0 / 6] }).enumerated()
+        {
+          group.addTask {
+            while case let begin = cluster.elapsed, begin < end {
+              try await DurableTopic("log", on: cluster[place % 3], of: [UInt8].self).publish(
+                Array(repeating: 0, count: size))
+              #expect(cluster.elapsed - begin < .seconds(2))
+            }
+          }
+        }
+      }
+      try await cluster.run(for: .seconds(5))
+      for _ in 0..<5 { try await topic.publish([1]) }
+      _ = try await topic.status()
+      #expect(try await cluster[0].store("shoal.topics.segments").keys().count <= 1)
+    }
+  }
 }

@@ -204,14 +204,14 @@ final class NodeObserver: DriverObserver {
   func sends(datagram: RawSpan) {
     guard recorder.countsCopies else { return }
     var claims: [MembershipUpdate.Claim] = []
-    PiggybackedUpdates.forEachClaim(inDatagram: datagram) { claim, _ in claims.append(claim) }
+    PiggybackedUpdateScanner.forEachClaim(inDatagram: datagram) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 
   func sends(frame: RawSpan) {
     guard recorder.countsCopies else { return }
     var claims: [MembershipUpdate.Claim] = []
-    PiggybackedUpdates.forEachClaim(inFrame: frame) { claim, _ in claims.append(claim) }
+    PiggybackedUpdateScanner.forEachClaim(inFrame: frame) { claim, _ in claims.append(claim) }
     recorder.sends(claims)
   }
 }

@@ -55,8 +55,10 @@ struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: 
 
   /// Writes a value in place of all values under its key.
   mutating func write(_ value: Value, under key: Key) {
-    let dot = takeDot { $0.compact() }
-    write(value, under: key, at: dot, replacing: dots(under: key))
+    // Other replicas would take a cell that vanishes with a compaction of its run for a dropped write.
+    let former = dots(under: key)
+    let dot = takeDot { $0.compact(unlessJoining: Array(former)) }
+    write(value, under: key, at: dot, replacing: former)
   }
 
   /// Returns the dot for a write of the current writer, and notes it as seen.
@@ -103,12 +105,15 @@ struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: 
 
   /// Compacts the context, if the current writer may.
   ///
-  /// - Parameter sum: makes one cell in place of the old ones. Default nil: old cells stay.
-  mutating func compact(sum: (([Value]) -> Cell)? = nil) {
+  /// - Parameters:
+  ///   - dots: runs are not joined now if they have one of these dots.
+  ///   - sum: makes one cell in place of the old ones. Default nil: old cells stay.
+  mutating func compact(unlessJoining dots: [Dot] = [], sum: (([Value]) -> Cell)? = nil) {
     let scope = CRDTWriter.Scope.current
     guard scope.mayCompact else { return }
     for plan in [Compaction.ofRuns, Compaction.ofFloor] {
       guard let step = plan(context, scope.writer) else { continue }
+      if case .runs = step, dots.contains(where: { step.covers($0) && !context.joinedRuns.contains($0) }) { continue }
       let old = cells(at: cells.keys.filter(step.covers))
       if let sum, !old.isEmpty {
         merge(Self(step.context(sparing: DotSet()), cells: [(step.dotOfSum, sum(old.compactMap(\.cell.value)))]))
@@ -141,6 +146,16 @@ struct DotStore<Key: Hashable & Codable & Sendable, Value: Codable & Sendable>: 
     let removed = DotSet(dots: earlier.cells.keys.subtracting(cells.keys))
     delta.merge(CausalContext(seen: context.seen.subtracting(earlier.context.seen).union(removed)))
     return Self(delta, cells: cells(at: cells.keys.subtracting(earlier.cells.keys)))
+  }
+
+  /// A delta in which a new sum removes all sums before it in its range. Otherwise a replica that has missed a delta
+  /// would count twice.
+  func deltaOfSums(since earlier: Self) -> Self {
+    var delta = delta(since: earlier)
+    let added = Array(delta.cells.keys)
+    let ranges = DotSet(context.seen.ranges.filter { range in added.contains(where: range.contains) })
+    delta.merge(Self(CausalContext(seen: ranges), cells: cells(at: cells.keys.filter(ranges.contains))))
+    return delta
   }
 
   /// One digest for each cell, for each range of removed writes, and for the floor.

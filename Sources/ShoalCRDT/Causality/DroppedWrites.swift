@@ -26,7 +26,7 @@ final class DroppedWrites: Sendable {
 }
 
 extension DotStore {
-  /// The cells that another store removes by a compaction which this store has not seen.
+  /// The cells that another store removes by a compaction which this store has not seen, with the sums of earlier ones.
   func cells(compactedBy other: Self) -> [(dot: Dot, cell: Cell)] {
     let known = context.joinedRuns
     let ends = other.context.joinedRuns.subtracting(known).ranges.map(\.upperBound)
@@ -35,7 +35,7 @@ extension DotStore {
       at: cells.keys.filter { dot in
         guard other.cells[dot] == nil, other.context.contains(dot) else { return false }
         if dot.run < other.context.floor, !other.context.spared.contains(dot) { return dot.run >= context.floor }
-        return !known.contains(dot) && ends.contains { $0.writer == dot.writer && dot < $0 }
+        return (dot.isSum || !known.contains(dot)) && ends.contains { $0.writer == dot.writer && dot < $0 }
       })
   }
 

@@ -103,7 +103,10 @@ final class Replica<Value: CRDT>: Sendable {
       var next = earlier
       next.merge(delta)
       measured = try next.encoded().count
-      if try measured <= sizeLimit || measured <= earlier.encoded().count { return (delta, measured - size) }
+      if try measured <= sizeLimit || (delta as? CounterMap)?.onlyRemoves == true || measured <= earlier.encoded().count
+      {
+        return (delta, measured - size)
+      }
     } catch { throw ReplicationError(.notCodable, "the update of \(name) cannot be encoded and read again: \(error)") }
     throw ReplicationError(
       .tooLarge, "\(name) would have \(measured) bytes, but may have \(sizeLimit); remove entries, or raise sizeLimit")

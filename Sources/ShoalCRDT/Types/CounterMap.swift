@@ -43,12 +43,15 @@ public struct CounterMap: Sendable {
   public mutating func decrement(_ key: String, by amount: Int = 1) { increment(key, by: 0 &- amount) }
 
   /// Removes a counter, so that it begins at 0 again. The removal wins over concurrent changes, except those of
-  /// processes that begin to write later.
+  /// runs that begin later. A run is the writes of one process within one day. The map keeps the key, with 12 more bytes.
   public mutating func remove(_ key: String) {
     let key = Array(key.utf8)
     guard let counter = counters[key], counter.hasTotals else { return }
     counters[key] = counter.removed(at: CRDTWriter.Scope.current.time << Dot.randomBits)
   }
+
+  /// Whether this delta has nothing but removals, which the size limit does not refuse.
+  var onlyRemoves: Bool { runs == Runs() && !counters.values.contains(where: \.hasTotals) }
 
   /// Drops the totals of compacted runs, and a removal that the floor implies. Nil if nothing is left.
   private func pruned(_ counter: RunTotals) -> RunTotals? {
@@ -90,7 +93,7 @@ extension CounterMap: CRDT, ByteCodable {
     for (key, counter) in counters where counter != earlier.counters[key] {
       changed[key] = counter.delta(since: earlier.counters[key] ?? RunTotals())
     }
-    return Self(runs: runs.delta(since: earlier.runs), counters: changed)
+    return Self(runs: runs.deltaOfSums(since: earlier.runs), counters: changed)
   }
 
   public var digests: [UInt64] { runs.digests + counters.map { $1.digest(under: $0) } }

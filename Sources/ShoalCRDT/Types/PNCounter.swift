@@ -45,14 +45,7 @@ extension PNCounter: CRDT, ByteCodable {
     store.merge(other.store)
   }
 
-  public func delta(since earlier: Self) -> Self {
-    var delta = store.delta(since: earlier.store)
-    // A new sum removes all sums before it in its range. Otherwise a member that has missed a delta would count twice.
-    let added = Array(delta.cells.keys)
-    let ranges = DotSet(store.context.seen.ranges.filter { range in added.contains(where: range.contains) })
-    delta.merge(DotStore(CausalContext(seen: ranges), cells: store.cells(at: store.cells.keys.filter(ranges.contains))))
-    return Self(store: delta)
-  }
+  public func delta(since earlier: Self) -> Self { Self(store: store.deltaOfSums(since: earlier.store)) }
 }
 
 extension PNCounter: CustomStringConvertible {

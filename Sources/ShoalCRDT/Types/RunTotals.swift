@@ -7,6 +7,9 @@ struct RunTotals: Equatable, Sendable {
   private(set) var removedAt: UInt64 = 0
   private var added: [Dot: UInt64] = [:]
   private var subtracted: [Dot: UInt64] = [:]
+  /// For the sum of a writer's runs: the latest of these runs that had changed the counter. A removal that the writer
+  /// had not seen is compared with that run, since the sum's own dot may be later.
+  private var latestRuns: [Dot: UInt64] = [:]
 
   var hasTotals: Bool { !added.isEmpty || !subtracted.isEmpty }
   var dots: [Dot] { Array(added.keys) + subtracted.keys }
@@ -28,21 +31,27 @@ struct RunTotals: Equatable, Sendable {
 
   /// The counter after a removal, which is later than all its runs whatever the clock says.
   func removed(at time: UInt64) -> RunTotals {
-    RunTotals(removedAt: max(time, dots.reduce(removedAt) { max($0, $1.run) } &+ 1))
+    RunTotals(removedAt: max(time, dots.reduce(removedAt) { max($0, $1.run, latestRun(of: $1)) } &+ 1))
   }
 
   /// The counter that has the totals of some runs as one total; nil if it has none of these runs.
   func sum(of isCovered: (Dot) -> Bool, at dot: Dot) -> RunTotals? {
     var sum = RunTotals(removedAt: removedAt)
-    return dots.contains(where: isCovered) && sum.add(value(in: isCovered), in: dot) ? sum : nil
+    guard let latest = dots.filter(isCovered).map(latestRun).max(), sum.add(value(in: isCovered), in: dot) else {
+      return nil
+    }
+    // A writer that knew of the removal has counted from there.
+    if dot.writer != 0 { sum.latestRuns[dot] = max(latest, removedAt) }
+    return sum
   }
 
   func merged(with other: RunTotals) -> RunTotals {
     let (early, late) = removedAt < other.removedAt ? (self, other) : (other, self)
-    let kept = early.removedAt == late.removedAt ? early : early.filter { $0.run >= late.removedAt }
+    let kept = early.removedAt == late.removedAt ? early : early.filter { early.latestRun(of: $0) >= late.removedAt }
     return RunTotals(
       removedAt: late.removedAt, added: late.added.merging(kept.added, uniquingKeysWith: max),
-      subtracted: late.subtracted.merging(kept.subtracted, uniquingKeysWith: max))
+      subtracted: late.subtracted.merging(kept.subtracted, uniquingKeysWith: max),
+      latestRuns: late.latestRuns.merging(kept.latestRuns, uniquingKeysWith: max))
   }
 
   /// Nil if nothing is left.
@@ -57,7 +66,8 @@ struct RunTotals: Equatable, Sendable {
     guard removedAt <= earlier.removedAt else { return self }
     let delta = RunTotals(
       removedAt: removedAt, added: added.filter { earlier.added[$0] != $1 },
-      subtracted: subtracted.filter { earlier.subtracted[$0] != $1 })
+      subtracted: subtracted.filter { earlier.subtracted[$0] != $1 },
+      latestRuns: latestRuns.filter { earlier.latestRuns[$0] != $1 })
     return delta.hasTotals ? delta : nil
   }
 
@@ -66,18 +76,21 @@ struct RunTotals: Equatable, Sendable {
     return Hash.of([Hash.of(key), removedAt, digest(added), digest(subtracted)])
   }
 
+  private func latestRun(of dot: Dot) -> UInt64 { latestRuns[dot] ?? dot.run }
+
   private func filter(_ isKept: (Dot) -> Bool) -> RunTotals {
     RunTotals(
-      removedAt: removedAt, added: added.filter { isKept($0.key) }, subtracted: subtracted.filter { isKept($0.key) })
+      removedAt: removedAt, added: added.filter { isKept($0.key) }, subtracted: subtracted.filter { isKept($0.key) },
+      latestRuns: latestRuns.filter { isKept($0.key) })
   }
 }
 
-/// The format: the time of the removal, and then the added and the subtracted totals. Each is a list of spans in the
+/// The format: the time of the removal, and then the added totals, the subtracted totals and the latest runs. Each is a list of spans in the
 /// map's list of dots. A span has its distance from the span before, its length, and a total for each dot.
 extension RunTotals {
   func write(to bytes: inout [UInt8], places: [Dot: Int]) {
     bytes.append(number: removedAt)
-    for totals in [added, subtracted] {
+    for totals in [added, subtracted, latestRuns] {
       let sorted = totals.map { (place: places[$0] ?? 0, total: $1) }.sorted { $0.place < $1.place }
       let starts = sorted.indices.filter { $0 == 0 || sorted[$0].place != sorted[$0 - 1].place + 1 }
       bytes.append(number: starts.count)
@@ -102,6 +115,7 @@ extension RunTotals {
       return totals
     }
     let removedAt = try reader.number()
-    self.init(removedAt: removedAt, added: try totals(), subtracted: try totals())
+    self.init(removedAt: removedAt, added: try totals(), subtracted: try totals(), latestRuns: try totals())
+    guard latestRuns.keys.allSatisfy({ added[$0] ?? subtracted[$0] != nil }) else { throw MalformedBytes() }
   }
 }

@@ -4,7 +4,7 @@
 /// ```
 /// arose here ──▶ gathered for half a millisecond ──▶ a tree of its own
 ///                               in a busy cluster ──▶ handed to one member, which sends much in one tree
-/// many records at once ──▶ a `BulkMemberRecordStream` over TCP
+/// many records at once ──▶ a `MemberRecordFeedTree` over TCP
 /// came by tree ──▶ passed on to this member's part     came otherwise ──▶ piggybacked on pings and acks
 /// ```
 struct Dissemination {
@@ -16,7 +16,7 @@ struct Dissemination {
   var hasClaim = false
   /// Newcomers that this member has admitted, and will announce to the cluster together.
   var announcements = UpdateBatch()
-  var feed = BulkMemberRecordStream()
+  var feed = MemberRecordFeedTree()
   var isGossipArmed = false
 
   var updateRate = UpdateRate()
@@ -31,7 +31,7 @@ struct Dissemination {
 
   mutating func stop() {
     tree.removeAll()
-    feed = BulkMemberRecordStream()
+    feed = MemberRecordFeedTree()
   }
 
   /// Passes a change of the member list on to other members, if needed. Changes that came by a broadcast tree spread

@@ -136,7 +136,8 @@ extension Engine {
   ) {
     switch header.type {
     case .ping:
-      context.send(.ack, sequence: header.sequence, to: index, introducingMyself: hasRefuted, by: way)
+      let hasNews = hasRefuted || context.phase == .leaving
+      context.send(.ack, sequence: header.sequence, to: index, introducingMyself: hasNews, by: way)
       if joiner.isWaitingForList { antiEntropy.startStreamRepair(with: index, in: &context) }
     case .pingRequest:
       relay(header, requester: index)

@@ -29,6 +29,10 @@ package struct Engine: ~Copyable {
   /// The reason why this member is leaving, or will leave once it has the member list. Nil while it does not want to
   /// leave.
   var farewell: LeaveReason?
+  /// Until when members that this one has not heard of may know it, because it has just joined among many others, or at
+  /// a later attempt.
+  var unsettledUntil = Instant.zero
+  var hasRetriedDownload = false
   /// An earlier admitted member with this member's name. If it answers a ping, this member leaves.
   var rival: NodeID?
 
@@ -162,7 +166,7 @@ package struct Engine: ~Copyable {
       case .heal: antiEntropy.heal(in: &context)
       case .reap: reap()
       case .comeback: detector.comeBack(endsReign: coordination.isSuspended, in: &context)
-      case .farewell: stop(.left(farewell ?? .left))
+      case .farewell: repeatFarewellOrStop()
       case .redial: seeds.redial(StreamID(timer.key), in: &context)
       case .redirect: targetSilent(StreamID(timer.key))
       case .joiner where timer.key == Joiner.giveUpKey: giveUpList()

@@ -8,7 +8,7 @@
 /// ```
 /// One member admits all processes that ask it, so these cannot miss each other. It stays cheap for that member, because
 /// most joiners download the member list from others (`MemberListSourceSelector`). Applicants that are checked at about the same time
-/// form a cohort, which is announced as one: by datagrams, or in a mass join by a `BulkMemberRecordStream`.
+/// form a cohort, which is announced as one: by datagrams, or in a mass join by a `MemberRecordFeedTree`.
 struct JoinAcceptor {
   /// At most 128 checks begin in 5 ms. The datagrams of more checks would overflow the socket's receive buffer.
   private static let checksPerRound = 128

@@ -76,7 +76,7 @@ extension JoinCandidate {
       }
       return nil
     }
-    let fields = try HelloFields(from: &reader)
+    let fields = try JoinRequestOptions(from: &reader)
     let seen = fields.isAddressSeen ? seenEndpoint(of: wanted, dialling: fields.dialled, on: id, in: context) : nil
     return JoinCandidate(
       stream: id, record: seen.map { wanted.with(endpoint: $0) } ?? wanted, ownEndpoint: wanted.endpoint,
@@ -103,7 +103,7 @@ extension JoinCandidate {
 }
 
 /// Options in a request for admission, besides the applicant's record.
-private struct HelloFields {
+private struct JoinRequestOptions {
   var isAddressSeen = false
   /// The address at which the applicant has dialled this member.
   var dialled: Endpoint?

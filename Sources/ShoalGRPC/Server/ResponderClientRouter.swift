@@ -52,14 +52,14 @@ final class ResponderClientRouter: Sendable {
     }
     let respondents = state.withLock { $0.respondents.filter { $0.names.contains(message.name) }.map(\.respondent) }
     guard let respondent = respondents.min(by: { $0.openQuestions < $1.openQuestions }) else {
-      throw Unattended(description: "no program answers \"\(message.name)\" there at the moment")
+      throw RequestNotDeliveredError(description: "no program answers \"\(message.name)\" there at the moment")
     }
     return try await respondent.ask(message)
   }
 }
 
 /// Says that no program has seen a request, so that it is safe to send it again.
-struct Unattended: Error, Codable, NamedMessage, CustomStringConvertible {
+struct RequestNotDeliveredError: Error, Codable, NamedMessage, CustomStringConvertible {
   static let messageName = "shoal.Unattended"
   let description: String
 }
@@ -111,9 +111,10 @@ final class ResponderClient: Sendable {
       try await withCheckedThrowingContinuation { answer in
         let refusal = state.withLock { state -> (any Error)? in
           if Task.isCancelled { return CancellationError() }
-          if state.isClosed { return Unattended(description: "the program that answers has gone") }
+          if state.isClosed { return RequestNotDeliveredError(description: "the program that answers has gone") }
           if state.open.count >= Self.limit {
-            return Unattended(description: "the program that answers has \(Self.limit) open requests already")
+            return RequestNotDeliveredError(
+              description: "the program that answers has \(Self.limit) open requests already")
           }
           state.open[number] = Open(message: message, answer: answer)
           return nil
@@ -155,7 +156,7 @@ final class ResponderClient: Sendable {
     for question in open {
       let reason = "the program that answers has gone"
       question.answer.resume(
-        throwing: question.isSent ? NoAnswer(description: reason) : Unattended(description: reason))
+        throwing: question.isSent ? NoAnswer(description: reason) : RequestNotDeliveredError(description: reason))
     }
     noteUpdate.finish()
   }

@@ -40,7 +40,7 @@ extension ShoalGRPCService {
         return try await mesh.request(
           bytes, to: member.id, timeout: timeout, options: options)
       } catch {
-        if let unattended = error.remoteError(as: Unattended.self) {
+        if let unattended = error.remoteError(as: RequestNotDeliveredError.self) {
           throw AdminFailure(.unavailable, "\(member.name) did not take the request: \(unattended); call again.")
         }
         let hasFailed = error.code == .remoteFailure

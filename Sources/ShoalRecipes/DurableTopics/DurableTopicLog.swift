@@ -93,13 +93,19 @@ struct DurableTopicLog: Sendable {
         step = max(1, step / 4)
         continue
       }
-      _ = try await concurrently(0..<Int(probe - start) + 1, limit: Self.concurrency) { place throws(StoreError) in
-        try await segments.remove(key(of: start + UInt64(place), in: head.generation))
-      }
+      try await remove(start..<probe + 1, of: head)
       first = probe + 1
     }
     _ = try await heads.update(
       name, LogHead.Change(step: .trim(first: first, end: end), generation: head.generation, time: now))
+    // In a short topic, a slow publisher may have written a segment again while the head still had it.
+    if head.segments.count <= Self.trimLimit { try await remove(head.segments.lowerBound..<first, of: head) }
+  }
+
+  private func remove(_ numbers: Range<UInt64>, of head: LogHead) async throws(StoreError) {
+    _ = try await concurrently(0..<numbers.count, limit: Self.concurrency) { place throws(StoreError) in
+      try await segments.remove(key(of: numbers.lowerBound + UInt64(place), in: head.generation))
+    }
   }
 
   func delete() async throws(StoreError) {

@@ -175,7 +175,9 @@ struct LogHead: Equatable, Sendable {
       let limit = afterCopy ? DurableTopics.payloadLimit : written == nil ? 0 : DurableTopics.payloadLimit * 3 / 4
       let open = written.map { _ in head.openSegment }
       for payload in payloads {
-        guard head.tail.count < segmentSize || head.tail.count + payload.count <= limit else { break }
+        // The first record after a copy fits at any size, unless the tail is fuller than the other callers make it.
+        let room = afterCopy && answer.offset == nil ? DurableTopics.payloadLimit * 4 / 5 : segmentSize
+        guard head.tail.count < room || head.tail.count + payload.count <= limit else { break }
         let offset = head.append(Array(payload), at: time)
         if let first = answer.offset {
           answer.more = Int(offset - first)

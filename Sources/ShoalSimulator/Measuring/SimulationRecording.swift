@@ -158,10 +158,10 @@ package struct SimulationRecording: Sendable {
   }
 
   mutating func sent(datagram bytes: RawSpan, by node: SimulatedNode, to receiver: Int32, at now: Instant) -> Label {
-    guard let header = PiggybackedUpdates.header(ofDatagram: bytes) else { return Label() }
+    guard let header = PiggybackedUpdateScanner.header(ofDatagram: bytes) else { return Label() }
     var label = Label(sender: node.index, purpose: PacketPurpose(datagramType: header.type.rawValue))
     guard let news else { return label }
-    PiggybackedUpdates.forEachClaim(inDatagram: bytes) { claim, status in
+    PiggybackedUpdateScanner.forEachClaim(inDatagram: bytes) { claim, status in
       guard news.matches(claim.id, claim.incarnation, status) else { return }
       addCopy(&label, to: receiver, isRetransmission: header.isRetransmission, at: now)
     }
@@ -172,7 +172,7 @@ package struct SimulationRecording: Sendable {
     var label = Label(sender: node.index)
     // A joiner's request to be admitted holds its record, but is not an update yet.
     guard let news, node.engine.phase != .joining else { return label }
-    PiggybackedUpdates.forEachClaim(inFrame: bytes) { claim, status in
+    PiggybackedUpdateScanner.forEachClaim(inFrame: bytes) { claim, status in
       guard news.matches(claim.id, claim.incarnation, status) else { return }
       addCopy(&label, to: receiver, isRetransmission: false, at: now)
     }

@@ -44,14 +44,14 @@ extension World {
   func measure(datagram bytes: Range<Int>) {
     guard measurement?.countsCopies == true else { return }
     outbox.withBytes(bytes) { span in
-      PiggybackedUpdates.forEachClaim(inDatagram: span) { claim, _ in measurement?.countCopy(of: claim) }
+      PiggybackedUpdateScanner.forEachClaim(inDatagram: span) { claim, _ in measurement?.countCopy(of: claim) }
     }
   }
 
   func measure(frame bytes: Range<Int>) {
     guard measurement?.countsCopies == true else { return }
     outbox.withBytes(bytes) { span in
-      PiggybackedUpdates.forEachClaim(inFrame: span) { claim, _ in measurement?.countCopy(of: claim) }
+      PiggybackedUpdateScanner.forEachClaim(inFrame: span) { claim, _ in measurement?.countCopy(of: claim) }
     }
   }
 }

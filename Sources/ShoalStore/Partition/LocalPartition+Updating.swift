@@ -1,7 +1,7 @@
 import ShoalCore
 
 /// The updates of one entry that wait or run at its owner.
-struct EntryUpdateQueue {
+struct ReadModifyWriteQueue {
   struct Item {
     let call: StoreCallID
     /// Number of the call's latest attempt that has arrived. The result answers this attempt and all before it.
@@ -36,7 +36,7 @@ struct EntryUpdateQueue {
 /// How an owner has the application change entries. Updates that arrive meanwhile are carried out together afterwards,
 /// and make one change.
 extension LocalPartition {
-  mutating func wait(_ item: EntryUpdateQueue.Item, of key: EntryKey, in context: inout StoreContext) {
+  mutating func wait(_ item: ReadModifyWriteQueue.Item, of key: EntryKey, in context: inout StoreContext) {
     owner?.append(item, for: key)
     if owner?.updates[key]?.running.isEmpty == true { runUpdates(of: key, in: &context) }
   }

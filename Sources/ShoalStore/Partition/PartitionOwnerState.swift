@@ -33,7 +33,7 @@ struct PartitionOwnerState {
   /// Calls that list entries, and wait for the next change of them.
   private(set) var lists: [PendingStoreLongPoll] = []
   /// Updates by the application that wait or run, by the keys of their entries.
-  private(set) var updates: [EntryKey: EntryUpdateQueue] = [:]
+  private(set) var updates: [EntryKey: ReadModifyWriteQueue] = [:]
 
   init(since ownerEpoch: PlacementMap.Version) { self.ownerEpoch = ownerEpoch }
 
@@ -140,12 +140,12 @@ struct PartitionOwnerState {
     return lists
   }
 
-  mutating func append(_ item: EntryUpdateQueue.Item, for key: EntryKey) {
-    updates[key, default: EntryUpdateQueue()].append(item)
+  mutating func append(_ item: ReadModifyWriteQueue.Item, for key: EntryKey) {
+    updates[key, default: ReadModifyWriteQueue()].append(item)
   }
 
   /// Sets the queue of an entry's updates; nil when none are left.
-  mutating func setUpdates(_ queue: EntryUpdateQueue?, of key: EntryKey) { updates[key] = queue }
+  mutating func setUpdates(_ queue: ReadModifyWriteQueue?, of key: EntryKey) { updates[key] = queue }
 
   /// Removes the updates that the application has carried out.
   mutating func endUpdates(of key: EntryKey) { updates[key]?.running = [] }

@@ -35,7 +35,7 @@ struct StoreContext {
   var now: Duration { node.now }
   var nodeID: NodeID { settings.nodeID }
   var isOnDisk: Bool { settings.isOnDisk }
-  var observer: (any StoreObserver)? { settings.observer }
+  var observer: (any StoreDelegate)? { settings.observer }
   /// Whether a quorum keeps two sides of a split from both changing entries.
   var hasQuorum: Bool { node.seats != nil }
 
@@ -165,7 +165,7 @@ struct StoreSettings {
   let nodeID: NodeID
   let byteLimit: Int
   let isOnDisk: Bool
-  let observer: (any StoreObserver)?
+  let observer: (any StoreDelegate)?
 }
 
 /// Work that a partition leaves to the stores, since it concerns other partitions or calls of this member. The stores

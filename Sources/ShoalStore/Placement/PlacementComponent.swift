@@ -422,7 +422,7 @@ package struct PlacementComponent: RecordPersisting {
   }
 
   /// - Parameter replica: the member that is asked first, for a read that any replica may answer.
-  package mutating func begin(_ call: NewStoreCall, at replica: NodeID? = nil, in context: inout ComponentContext) {
+  package mutating func begin(_ call: StoreCallRequest, at replica: NodeID? = nil, in context: inout ComponentContext) {
     let key = call.store.isEmpty ? "" : EntryKey("\(call.store)/\(call.key)")
     begin(
       call.operation, on: key, partition: call.partition, at: replica, timeout: call.timeout, token: call.token,

@@ -2,7 +2,7 @@ package import ShoalCore
 import Synchronization
 
 /// Receives new partition maps, and the copies that this member is to make, from `PlacementComponent`.
-package protocol PlacementObserver: StoreObserver {
+package protocol PlacementObserver: StoreDelegate {
   /// Publishes a partition map that is in force from now on.
   ///
   /// - Parameter moves: copies of partitions that this member is to make.
@@ -63,7 +63,7 @@ package final class PlacementView: PlacementObserver {
     var isClosed = false
     var usage = 0
     /// New calls to stores, until `PlacementComponent` takes them.
-    var newCalls: [NewStoreCall] = []
+    var newCalls: [StoreCallRequest] = []
     var application: (any PlacementHostDelegate)?
     /// Streams of due entries, by the name of their store.
     var woken: [EntryKey: AsyncStream<DueScheduledEntry>.Continuation] = [:]
@@ -185,7 +185,7 @@ package final class PlacementView: PlacementObserver {
   ) -> Bool {
     let (isFirst, isClosed) = state.withLock { state in
       guard !state.isClosed else { return (false, true) }
-      let call = NewStoreCall(
+      let call = StoreCallRequest(
         token: state.nextCall, operation: operation, store: store, key: key, partition: partition, timeout: timeout)
       state.nextCall += 1
       state.calls[call.token] = body
@@ -221,7 +221,7 @@ package final class PlacementView: PlacementObserver {
   /// How many bytes the entries of this member take up, as of a moment ago.
   package var usage: Int { state.withLock { $0.usage } }
 
-  package func takeCalls() -> [NewStoreCall] {
+  package func takeCalls() -> [StoreCallRequest] {
     state.withLock { state in
       defer { state.newCalls = [] }
       return state.newCalls
@@ -318,7 +318,7 @@ package struct DueScheduledEntry: Sendable {
 }
 
 /// A call to a store that a task has requested.
-package struct NewStoreCall: Sendable {
+package struct StoreCallRequest: Sendable {
   /// Identifies the call when its outcome is reported.
   package let token: UInt64
   package let operation: StoreOperation

@@ -33,7 +33,7 @@ package struct KeyValueStoreEngine {
   var clockOffset: Duration?
 
   package init(
-    map: PlacementMap, _ configuration: PlacementConfiguration, observer: (any StoreObserver)?,
+    map: PlacementMap, _ configuration: PlacementConfiguration, observer: (any StoreDelegate)?,
     in node: ComponentContext
   ) {
     let settings = StoreSettings(

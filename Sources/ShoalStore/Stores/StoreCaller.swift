@@ -15,11 +15,11 @@ struct StoreCaller {
   private let nodeID: NodeID
   /// The homes of stores in this member's own settings.
   private let homes: StoreHomeRegions
-  private let observer: (any StoreObserver)?
+  private let observer: (any StoreDelegate)?
   private var calls = PendingStoreCallTable()
   private var endedMerges: [(call: OutgoingStoreCall, outcome: StoreOutcome)] = []
 
-  init(at nodeID: NodeID, homes: StoreHomeRegions, observer: (any StoreObserver)?) {
+  init(at nodeID: NodeID, homes: StoreHomeRegions, observer: (any StoreDelegate)?) {
     self.homes = homes
     self.nodeID = nodeID
     self.observer = observer

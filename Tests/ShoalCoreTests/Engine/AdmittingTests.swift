@@ -61,7 +61,8 @@ import Testing
     node.advance(by: .milliseconds(100))
     var announced: Set<NodeID> = []
     for datagram in node.transmits {
-      PiggybackedUpdates.forEachClaim(inDatagram: datagram.bytes.rawSpan) { claim, _ in announced.insert(claim.id) }
+      PiggybackedUpdateScanner.forEachClaim(inDatagram: datagram.bytes.rawSpan) { claim, _ in announced.insert(claim.id)
+      }
     }
     #expect(announced.isSuperset(of: (0..<20).map { Self.record($0, release: "").id }))
   }

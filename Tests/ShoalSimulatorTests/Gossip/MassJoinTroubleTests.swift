@@ -16,11 +16,13 @@ import Testing
     return world
   }
 
-  @Test("joiners that leave soon after their seed node has restarted in a mass join are not declared dead")
-  func leaveAfterRestart() {
+  @Test(
+    "joiners that leave soon after their seed node has restarted in a mass join are not declared dead",
+    arguments: [5_500_427, 5_500_493, 5_500_496, 5_500_512, 5_500_560, 5_500_586, 5_500_696] as [UInt64])
+  func leaveAfterRestart(seed: UInt64) {
     var conditions = NetworkConditions.lossy(percent: 5)
     conditions.latency = .milliseconds(5)
-    let world = World(seed: 5_500_493, network: conditions)
+    let world = World(seed: seed, network: conditions)
     let first = world.start(1)
     _ = world.run(until: { $0.isOneView && $0.admittedCount == 1 }, limit: .seconds(60))
     for number in 0..<34 { world.join("late-\(number)", through: first) }

@@ -77,7 +77,7 @@ final class StoreDriver: StoreAccessProvider {
   }
 
   /// The nearest member that has a replica of a call's entry and answers.
-  private func nearestReplica(for call: NewStoreCall) -> NodeID? {
+  private func nearestReplica(for call: StoreCallRequest) -> NodeID? {
     let (map, me) = (placements.map, member.identity.id)
     let holders = map.partitions[map.partition(of: call.key, inStore: call.store)].holders
     guard !holders.contains(me) else { return me }

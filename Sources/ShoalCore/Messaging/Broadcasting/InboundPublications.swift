@@ -1,7 +1,7 @@
 /// Puts the publications of other members in order, and hands them to the application as fast as it handles them.
 ///
 /// ```
-/// arrival ─▶ deferred ─▶ the publisher's ReorderBuffer ─▶ the topic's CausalOrder ─▶ application
+/// arrival ─▶ deferred ─▶ the publisher's ReorderBuffer ─▶ the topic's CausalDeliveryBuffer ─▶ application
 /// ```
 struct InboundPublications {
   private let identity: NodeID
@@ -13,7 +13,7 @@ struct InboundPublications {
   /// Publishers that are no longer members, but whose last publication number is still kept.
   private var forgotten: Set<NodeID> = []
   private var forgottenInOrder = Fifo<NodeID>()
-  private var causal: [Topic: CausalOrder] = [:]
+  private var causal: [Topic: CausalDeliveryBuffer] = [:]
   private var subscribed: Set<Topic> = []
   /// The topics in `causal` that only a filter subscribes to, oldest first.
   private var filteredCausal: [Topic] = []
@@ -54,7 +54,7 @@ struct InboundPublications {
       causal[topic] = nil
     }
     for topic in topics where topic.order == .causal && !topic.isFilter && causal[topic] == nil {
-      causal[topic] = CausalOrder()
+      causal[topic] = CausalDeliveryBuffer()
     }
     filteredCausal.removeAll { causal[$0] == nil || topics.contains($0) }
     filteredCausal += Set(causal.keys).subtracting(topics).subtracting(filteredCausal).sorted { $0.name < $1.name }
@@ -70,7 +70,7 @@ struct InboundPublications {
     {
       causal[filteredCausal.remove(at: idle)] = nil
     }
-    causal[topic] = CausalOrder()
+    causal[topic] = CausalDeliveryBuffer()
     filteredCausal.append(topic)
     return true
   }

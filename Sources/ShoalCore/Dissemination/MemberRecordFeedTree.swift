@@ -7,7 +7,7 @@
 /// member ◀───── feed ────▶ member       records, in both directions, until the link is idle
 /// ```
 /// Nothing is repeated when a link breaks. The members behind it get the rest by anti-entropy.
-struct BulkMemberRecordStream {
+struct MemberRecordFeedTree {
   private struct Link {
     let id: StreamID
     /// Whether this member has subscribed, so that the link leads towards the origin.
@@ -166,7 +166,7 @@ struct BulkMemberRecordStream {
       log = []
       for place in links.indices { (links[place].sent, links[place].listed) = (0, 0) }
     }
-    if links.isEmpty, context.now >= activeAt + Self.idleTime + context.patience { self = BulkMemberRecordStream() }
+    if links.isEmpty, context.now >= activeAt + Self.idleTime + context.patience { self = MemberRecordFeedTree() }
   }
 
   private func send(_ entries: ArraySlice<MemberSlotIndex>, to link: Link, in context: inout ProtocolEngineContext) {

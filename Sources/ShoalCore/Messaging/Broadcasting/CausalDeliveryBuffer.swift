@@ -1,5 +1,5 @@
 /// Holds back the publications of one causal topic until everything that they depend on was delivered.
-struct CausalOrder {
+struct CausalDeliveryBuffer {
   private struct Held {
     let next: ReorderBuffer.Next
 

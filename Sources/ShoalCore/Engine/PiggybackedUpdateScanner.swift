@@ -2,7 +2,7 @@
 /// are not decoded.
 ///
 /// Reading stops at the first malformed field.
-package enum PiggybackedUpdates {
+package enum PiggybackedUpdateScanner {
   /// The header of a datagram; nil when it is malformed.
   package static func header(ofDatagram bytes: RawSpan) -> DatagramHeader? {
     var reader = ByteReader(bytes)

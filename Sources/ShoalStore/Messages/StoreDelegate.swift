@@ -1,7 +1,7 @@
 package import ShoalCore
 
 /// Receives the events of stores, and makes the decisions that only the application can make.
-package protocol StoreObserver: AnyObject, Sendable {
+package protocol StoreDelegate: AnyObject, Sendable {
   /// Reports a problem that the application should know about.
   func fail(_ failure: PlacementFailure)
   /// Reports the outcome of a call to a store.
@@ -19,7 +19,7 @@ package protocol StoreObserver: AnyObject, Sendable {
   func merged(_ report: SplitBrainMergeReport)
 }
 
-extension StoreObserver {
+extension StoreDelegate {
   package func noteUsage(_ bytes: Int) {}
   package func update(_ work: EntryUpdateBatch) {}
   package func wake(for key: EntryKey, _ entry: StoredKeyValueEntry, at member: NodeID) {}
