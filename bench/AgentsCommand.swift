@@ -81,7 +81,7 @@ struct AgentsCommand: ParsableCommand {
         let living = lines.filter { line in
           ["alive", "suspect"].contains { line.hasPrefix("shoal_members{status=\"\($0)\"}") }
         }
-        .reduce(0) { $0 + (Int($1.split(separator: " ").last ?? "") ?? 0) }
+        .reduce(0) { $0 + Int(Double($1.split(separator: " ").last ?? "") ?? 0) }
         guard living == count else {
           throw Exchange.Broken(description: "n\(number) counts \(living) members, not \(count)")
         }

@@ -41,7 +41,7 @@ import Testing
       sides[1] = sides[0]
       try #require(sides[0]["up"] == count && sides[0]["down"] == -2 * count)
       old.append(sides[0])
-      sizes.append(try sides[0].encodedBytes().count - (newNames ? 0 : 20 * count))
+      sizes.append(try sides[0].encodedBytes().count - (newNames ? 0 : 26 * count))
     }
     #expect(sizes.allSatisfy { $0 <= 2 * sizes[9] }, "\(sizes)")
     for state in old { sides[0].merge(state) }
