@@ -49,8 +49,7 @@ private func enumerateSections(
 private func methodNames(in sections: UnsafeRawPointer) -> [String] {
   let words = unsafe sections.assumingMemoryBound(to: Int.self)
   let (version, place, recordSize) = (unsafe words[0], 4 + 2 * 12, 20)
-  // A later version of the structure may have another layout.
-  guard (2...4).contains(version), let start = unsafe UnsafeRawPointer(bitPattern: words[place]),
+  guard version >= 2, let start = unsafe UnsafeRawPointer(bitPattern: words[place]),
     unsafe words[place + 1].isMultiple(of: recordSize)
   else { return [] }
   return stride(from: 0, to: unsafe words[place + 1], by: recordSize).map { offset in

@@ -98,7 +98,7 @@ extension Engine {
   /// Handles a download that has ended without the whole member list. A joiner that went on alone would elect itself,
   /// so it looks for its seed nodes instead, for as long as a process without admission would.
   mutating func downloadFailed() {
-    hasRetriedDownload = true
+    joiner.noteFailedDownload()
     if let farewell { joiner.sayGoodbye(for: farewell, in: &context) }
     guard !seeds.found.isEmpty else { return giveUpList() }
     joiner.awaitList(in: &context)
@@ -119,9 +119,7 @@ extension Engine {
   /// Completes this process's join when it has the member list, or no longer waits for it.
   mutating func joinEnded(keeping link: StreamID? = nil) {
     joiner.end(keeping: link, in: &context)
-    if dissemination.feed.startedAt != nil || joiner.asked > 1 || hasRetriedDownload {
-      unsettledUntil = context.now + min(4 * context.settings.probeInterval, .seconds(4))
-    }
+    joiner.noteJoined(amongMany: dissemination.feed.startedAt != nil, in: context)
     context.outbox.events.append(.admitted(myself, founded: false))
     seeds.admitted(in: &context)
     endRoundIfOver()

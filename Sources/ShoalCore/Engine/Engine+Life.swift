@@ -57,12 +57,12 @@ extension Engine {
   /// Ends a leave, unless this member's join is unsettled. It then stays to answer the probes of members that it does
   /// not know, and tells those that it has met meanwhile.
   mutating func repeatFarewellOrStop() {
-    guard context.now < unsettledUntil else { return stop(.left(farewell ?? .left)) }
+    guard context.now < joiner.unsettledUntil else { return stop(.left(farewell ?? .left)) }
     for _ in 0..<min(context.settings.farewellFanout, context.members.livingCount) {
       guard let receiver = context.members.randomLiving(&context.random) else { break }
       context.send(.gossip, sequence: 0, to: receiver, introducingMyself: true)
     }
-    context.timers.set(.farewell, at: min(context.now + 3 * context.settings.gossipInterval, unsettledUntil))
+    context.timers.set(.farewell, at: min(context.now + 3 * context.settings.gossipInterval, joiner.unsettledUntil))
   }
 
   /// Longest wait of a leaving newcomer for its admission, and then for the member list. After that it leaves without

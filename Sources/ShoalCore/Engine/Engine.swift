@@ -29,10 +29,6 @@ package struct Engine: ~Copyable {
   /// The reason why this member is leaving, or will leave once it has the member list. Nil while it does not want to
   /// leave.
   var farewell: LeaveReason?
-  /// Until when members that this one has not heard of may know it, because it has just joined among many others, or at
-  /// a later attempt.
-  var unsettledUntil = Instant.zero
-  var hasRetriedDownload = false
   /// An earlier admitted member with this member's name. If it answers a ping, this member leaves.
   var rival: NodeID?
 

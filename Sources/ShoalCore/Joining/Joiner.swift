@@ -61,6 +61,10 @@ struct Joiner {
   /// How often this process has asked for admission. The number is also the incarnation in its request, so that a new
   /// admission outranks an earlier one whose answer was lost.
   private(set) var asked: UInt64 = 0
+  private var hasRetriedDownload = false
+  /// Until when members that this one has not heard of may know it, because it has just joined among many others, or at
+  /// a later attempt.
+  private(set) var unsettledUntil = Instant.zero
 
   /// The member that checks whether this process is reachable.
   var checker: MemberRecord? { if case .asking(let request) = state { request.checker } else { nil } }
@@ -251,6 +255,14 @@ struct Joiner {
     context.write(.updates, on: id) {
       $0.writeField(FieldTag.update) { MembershipUpdate.left(claim, reason).write(to: &$0) }
     }
+  }
+
+  mutating func noteFailedDownload() { hasRetriedDownload = true }
+
+  /// Notes that the join is complete, and for how long it counts as unsettled.
+  mutating func noteJoined(amongMany: Bool, in context: borrowing ProtocolEngineContext) {
+    guard amongMany || asked > 1 || hasRetriedDownload else { return }
+    unsettledUntil = context.now + min(4 * context.settings.probeInterval, .seconds(4))
   }
 
   /// Ends the download after `wait` at the latest.
