@@ -252,7 +252,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
       "FieldTests", shared, ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
       path: "Tests/SystemTests/Field",
       exclude: [
-        "consul", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/fuzz", "GRPC/load",
+        "consul", "s3", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/fuzz", "GRPC/load",
         "GRPC/operations",
       ].map {
         "\($0).py"

@@ -86,19 +86,19 @@ struct CampaignCommand: ParsableCommand {
 
   private func summarise(_ report: CampaignReport, took elapsed: Duration) {
     print(
-      "\(report.scenarios) scenarios, each played \(stores || lasting ? "once" : "twice"), \(report.eventsHandled) events, "
+      "\(report.scenarios) scenarios, each run \(stores || lasting ? "once" : "twice"), \(report.eventsHandled) events, "
         + "\(report.virtualTime.components.seconds) s of virtual time, in \(ChartTextFormatter.time(elapsed))")
     print("What happened in them:")
     print(ChartTextFormatter.table(report.faults.all.map { [$0.name, "\($0.count)"] }))
     if let healing = report.healing {
       print(
-        "One view after all faults had ended: half within \(ChartTextFormatter.time(healing.half)), all within \(ChartTextFormatter.time(healing.slowest))"
+        "Convergence time after the last fault: median \(ChartTextFormatter.time(healing.half)), max \(ChartTextFormatter.time(healing.slowest))"
       )
     }
     let missing = missing(in: report)
     if !missing.isEmpty {
       print(
-        "[19 notVacuous] These hardly happened, so nothing was shown about them: \(missing.joined(separator: ", "))"
+        "[19 notVacuous] These events were too rare to be tested: \(missing.joined(separator: ", "))"
       )
     }
     if report.failures.isEmpty {

@@ -55,7 +55,7 @@ struct SimCommand: ParsableCommand {
       print("\n\(FailureText.text(outcome))")
       throw ExitCode(1)
     }
-    print("No invariant was broken, and both plays gave the same bytes: \(String(outcome.traceHash, radix: 16))")
+    print("No invariant was broken, and both runs gave the same trace: \(String(outcome.traceHash, radix: 16))")
   }
 
   private var command: String {
@@ -66,16 +66,16 @@ struct SimCommand: ParsableCommand {
     let pictures = run.pictures
     let points = pictures.matrix?.frames.map { ChartLine.Point(x: $0.time, percent: $0.correct * 100) } ?? []
     let chart = Chart(
-      "Members that know exactly who runs", over: "time since the first start",
+      "Members with a correct member list", over: "time since the first start",
       lines: [ChartLine("Shoal", points: points)])
     let title = "Random faults of seed \(seed)"
     try files.write(
       page: {
         let healed =
           outcome.healedAfter.map {
-            $0 == .zero ? "have one view by then" : "have one view \(ChartTextFormatter.time($0)) later"
+            $0 == .zero ? "have converged by then" : "converge \(ChartTextFormatter.time($0)) later"
           }
-          ?? "never have one view again"
+          ?? "never converge again"
         let findings = [
           "All faults end after \(Quantity.text(scenario.length)), and the members \(healed).",
           outcome.violations.isEmpty ? "No invariant was broken." : FailureText.text(outcome),
@@ -91,7 +91,7 @@ struct SimCommand: ParsableCommand {
         page.details =
           run.slowestLearners + [
             HTMLReportPage.Table("What happened", rows: [["time", "event"]] + events),
-            HTMLReportPage.Table("What the seed has drawn", rows: [["settings"]] + scenario.options.map { [$0] }),
+            HTMLReportPage.Table("Scenario of this random seed", rows: [["settings"]] + scenario.options.map { [$0] }),
           ]
         return page
       }, image: { chart.svg(subtitle: "\(title): \(scenario.options[0])") },

@@ -81,7 +81,7 @@ public struct ActorArguments: DistributedTargetInvocationDecoder, Sendable {
     case .encoded(let parts, let coder):
       guard next < parts.count else { throw missing(Argument.self) }
       do { return try coder.decode(Argument.self, from: parts[next]) } catch {
-        throw Unreadable(description: "argument \(next + 1) is no \(Argument.self): \(error)")
+        throw Unreadable(description: "argument \(next + 1) cannot be decoded as \(Argument.self): \(error)")
       }
     }
   }
@@ -90,7 +90,7 @@ public struct ActorArguments: DistributedTargetInvocationDecoder, Sendable {
   mutating func noteTypes() { types = [] }
 
   private func missing(_ type: any Any.Type) -> Unreadable {
-    Unreadable(description: "argument \(next + 1) is missing, or no \(type)")
+    Unreadable(description: "argument \(next + 1) is missing, or not a \(type)")
   }
 
   /// Always nil: an error that the method throws is sent together with the name of its type.

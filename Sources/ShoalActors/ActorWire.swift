@@ -151,7 +151,7 @@ extension ActorCallOutcome {
       if parts.count > 4, !error.mayHaveRun { error.formerOwner = NodeID(text(4)) }
       self = .failed(error)
     default:
-      self = .failed(ActorCallError(.notCodable, "the answer cannot be understood", mayHaveRun: true))
+      self = .failed(ActorCallError(.notCodable, "the reply cannot be decoded", mayHaveRun: true))
     }
   }
 }

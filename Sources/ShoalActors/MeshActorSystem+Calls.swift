@@ -144,7 +144,7 @@ extension MeshActorSystem {
     sentCalls.add(1, ordering: .relaxed)
     defer { sentCalls.subtract(1, ordering: .relaxed) }
     guard call.chain != nil || leaveState.withLock({ $0 }) < .refusingLocalCalls else {
-      return .failed(ActorCallError(.stopped, "this member leaves; call \(call.identity) from another one"))
+      return .failed(ActorCallError(.stopped, "this member is leaving; call \(call.identity) from another one"))
     }
     var options = SendOptions()
     options.name = Self.messageName(of: call.identity.type)

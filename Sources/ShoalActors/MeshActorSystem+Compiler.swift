@@ -37,10 +37,12 @@ extension MeshActorSystem {
     switch await call(actor.id, target.identifier, invocation) {
     case .returned(let value):
       if let value = value?.cast(to: Success.self) { return value }
-      throw ActorCallError(.notCodable, "the result of \(target) is no \(Success.self)", mayHaveRun: true)
+      throw ActorCallError(
+        .notCodable, "the result of \(target) cannot be decoded as \(Success.self)", mayHaveRun: true)
     case .answered(let bytes):
       do { return try coder.decode(Success.self, from: bytes) } catch {
-        throw ActorCallError(.notCodable, "the result of \(target) is no \(Success.self): \(error)", mayHaveRun: true)
+        throw ActorCallError(
+          .notCodable, "the result of \(target) cannot be decoded as \(Success.self): \(error)", mayHaveRun: true)
       }
     case .threw(let error): throw error
     case .failed(let error): throw error

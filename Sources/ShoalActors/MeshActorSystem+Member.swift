@@ -94,9 +94,9 @@ extension Mesh {
   fileprivate var outage: ActorCallError? {
     if coordinationState == .isolated, !isIsolated {
       return ActorCallError(
-        .unavailable, "others hold this member for dead, until its connection has been stable for a while")
+        .unavailable, "other members consider this member dead until its connection has been stable for a while")
     }
-    return lacksQuorum ? ActorCallError(.unavailable, "too few voters are here; see mesh.health") : nil
+    return lacksQuorum ? ActorCallError(.unavailable, "no quorum; see mesh.health") : nil
   }
 
   /// Whether a quorum is configured, and this member sees too few of its voters. False before the voters are known for

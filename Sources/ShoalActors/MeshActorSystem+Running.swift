@@ -32,7 +32,7 @@ extension MeshActorSystem {
   func answerCalls(to type: any Any.Type) {
     node.handlers.onRequestUntilStopped(named: Self.messageName(of: ActorTypeName.of(type))) { [self] message in
       guard let wire = SerializedActorCall(message.bytes) else {
-        return ActorCallOutcome.failed(ActorCallError(.notCodable, "the call cannot be understood")).bytes(by: coder)
+        return ActorCallOutcome.failed(ActorCallError(.notCodable, "the call cannot be decoded")).bytes(by: coder)
       }
       // The timeout arrives in whole milliseconds, rounded down. The deadline must not come before the caller's.
       let call = IncomingActorCall(
@@ -108,12 +108,13 @@ extension MeshActorSystem {
   private func admit(_ call: IncomingActorCall) throws(ActorCallError) -> Receiver {
     let refusal: LeaveState = call.chain != nil ? .finished : call.cost > 0 ? .refusingRemoteCalls : .refusingLocalCalls
     if leaveState.withLock({ $0 }) >= refusal {
-      throw ActorCallError(call.identity.node == nil ? .unavailable : .ended, "the member of \(call.identity) leaves")
+      throw ActorCallError(
+        call.identity.node == nil ? .unavailable : .ended, "the member of \(call.identity) is leaving")
     }
     let receiver = try receiver(of: call)
     guard receiver.mailbox.add(call, load: methods.load) else {
       receiver.instance?.endCall()
-      throw .overloaded("\(call.identity) has too many calls under way; make fewer at once, and try again later")
+      throw .overloaded("\(call.identity) has too many calls in flight; make fewer at once, and try again later")
     }
     return receiver
   }

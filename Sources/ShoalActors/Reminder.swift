@@ -39,7 +39,7 @@ extension MeshActorSystem {
   /// - Parameter span: nil removes the reminder.
   fileprivate func remind(_ identity: ActorIdentity, after span: Duration?) async throws(StoreError) {
     guard let mesh, identity.node == nil else {
-      throw StoreError(.invalidInput, "only keyed actors have reminders, and \(identity) is none")
+      throw StoreError(.invalidInput, "only keyed actors have reminders, and \(identity) has no key")
     }
     let reminders = Self.reminders(of: identity.type, in: mesh)
     try await ActorCallContext.noting { () throws(StoreError) in

@@ -1,6 +1,7 @@
 #if Tools
 import ArgumentParser
 import Foundation
+import Logging
 import ShoalAdmin
 
 /// The program, with its subcommands and its exit status. Most subcommands have a file of their own.
@@ -20,50 +21,80 @@ struct ShoalCommand: AsyncParsableCommand {
         shoal members
       """,
     version: VersionCommand.sentence,
-    subcommands: [
-      AgentCommand.self, StatusCommand.self, SafeCommand.self, MembersCommand.self, MonitorCommand.self,
-      WhyCommand.self, MetadataCommand.self, CoordinatorCommand.self, PlacementCommand.self, ActorsCommand.self,
-      EntriesCommand.self, GetCommand.self, SetCommand.self, RemoveCommand.self, LockCommand.self, OnceCommand.self,
-      TagsCommand.self, ReloadCommand.self, ConfigCommand.self, DrainCommand.self, UndrainCommand.self,
-      BackupCommand.self, RestoreCommand.self, RecoverCommand.self, JoinCommand.self, DetachCommand.self,
-      LogCommand.self,
-      AbdicateCommand.self, ElectCommand.self, EvictCommand.self,
-      SendCommand.self, BroadcastCommand.self, ListenCommand.self, PingCommand.self, RoundTripsCommand.self,
-      TraceCommand.self, LeaveCommand.self,
-      KeygenCommand.self, KeysCommand.self, AuthorityCommand.self, IdentitiesCommand.self, BanCommand.self,
-      UnbanCommand.self, BansCommand.self, VersionCommand.self,
+    groupedSubcommands: [
+      CommandGroup(
+        name: "Basic",
+        subcommands: [
+          KeygenCommand.self, AgentCommand.self, MembersCommand.self, StatusCommand.self, MonitorCommand.self,
+        ]),
+      CommandGroup(
+        name: "Membership",
+        subcommands: [
+          JoinCommand.self, LeaveCommand.self, EvictCommand.self, DetachCommand.self, WatchCommand.self,
+          TagsCommand.self, MetadataCommand.self,
+        ]),
+      CommandGroup(
+        name: "Leadership and maintenance",
+        subcommands: [
+          CoordinatorCommand.self, ElectCommand.self, AbdicateCommand.self, SafeCommand.self, DrainCommand.self,
+          UndrainCommand.self, RecoverCommand.self,
+        ]),
+      CommandGroup(
+        name: "Diagnosis",
+        subcommands: [WhyCommand.self, PingCommand.self, RoundTripsCommand.self, TraceCommand.self, LogCommand.self]),
+      CommandGroup(
+        name: "Configuration", subcommands: [ConfigCommand.self, ReloadCommand.self, VersionCommand.self]),
+      CommandGroup(
+        name: "Messaging", subcommands: [SendCommand.self, BroadcastCommand.self, ListenCommand.self]),
+      CommandGroup(
+        name: "Store and lock",
+        subcommands: [
+          GetCommand.self, SetCommand.self, RemoveCommand.self, EntriesCommand.self, LockCommand.self,
+          OnceCommand.self, PlacementCommand.self, ActorsCommand.self, BackupCommand.self, RestoreCommand.self,
+        ]),
+      CommandGroup(
+        name: "Security",
+        subcommands: [
+          KeysCommand.self, AuthorityCommand.self, IdentitiesCommand.self, BanCommand.self, UnbanCommand.self,
+          BansCommand.self,
+        ]),
     ])
 
   static func main() async {
     ProcessMemory.shareHeap()
+    var logFormat = AgentLog.Format.text
     do {
       var words = Array(CommandLine.arguments.dropFirst())
-      var settings: AgentSettings?
-      if words.first == AgentCommand.configuration.commandName {
-        settings = try AgentSettings(Array(words.dropFirst()))
-        words = words.prefix(1) + (settings?.words ?? [])
+      if let hint = ForeignSpelling.hint(for: words) { throw CommandFailure(hint, status: .wrongUse) }
+      if words.first == "agent" {
+        SignalWatch.disarmHangUp()
+        let settings = try AgentSettings(Array(words.dropFirst()))
+        // The parser of the whole program would first inspect all other commands, which slows the start.
+        if let agent = try? AgentCommand.parse(settings.words) {
+          logFormat = agent.logFormat
+          return try await agent.run(by: settings)
+        }
+        words = ["agent"] + settings.words
       }
       var command = try parseAsRoot(words)
-      if let settings, let agent = command as? AgentCommand { return try await agent.run(by: settings) }
       if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
-    } catch let failure as CommandFailure {
-      StandardError.say("Error: \(failure)")
-      Foundation.exit(failure.status.rawValue)
-    } catch let error as AdminError where error.code == .notJoined {
-      StandardError.say("Error: \(error)")
-      Foundation.exit(ExitStatus.notJoined.rawValue)
-    } catch let error as AdminError
-      where error.code == .invalidAddress || error.code == .noToken && !error.mayPass
-    {
-      StandardError.say("Error: \(error)")
-      Foundation.exit(ExitStatus.wrongUse.rawValue)
     } catch {
+      let status = status(of: error)
+      let text = status == nil ? fullMessage(for: error) : "Error: \(error)"
+      let code = status?.rawValue ?? exitCode(for: error).rawValue
       // Help and the version go to standard output. Other messages may quote names and arguments.
-      let (status, message) = (exitCode(for: error), fullMessage(for: error))
-      guard !status.isSuccess, !message.isEmpty else { exit(withError: error) }
-      StandardError.say(message)
-      Foundation.exit(status.rawValue)
+      guard code != 0, !text.isEmpty else { exit(withError: error) }
+      StandardError.say(logFormat == .text ? text : logFormat.line(level: .critical, message: text))
+      Foundation.exit(code)
     }
+  }
+
+  /// The exit status for an error that has one of its own.
+  private static func status(of error: any Error) -> ExitStatus? {
+    if let failure = error as? CommandFailure { return failure.status }
+    guard let error = error as? AdminError else { return nil }
+    if error.code == .notJoined { return .notJoined }
+    return error.code == .invalidAddress || error.code == .noToken && !error.mayPass ? .wrongUse : nil
   }
 }
 #endif

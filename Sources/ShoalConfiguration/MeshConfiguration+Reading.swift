@@ -30,7 +30,7 @@ extension MeshConfiguration {
       let member = try MemberOptions.parse(options.flatMap { try $0.words(in: reader, tags: tags) })
       let key = reader.string(forKey: "key", isSecret: true).flatMap { $0.isEmpty ? nil : $0 }
       guard !member.insecure || key == nil else {
-        throw MeshError(.invalidConfiguration, "insecure and key exclude each other; drop one")
+        throw MeshError(.invalidConfiguration, "insecure and key are mutually exclusive; drop one")
       }
       let keys = member.keyFile.map { .file($0) } ?? key.map { KeySource.text($0, from: "the setting \"key\"") }
       self = try member.configuration(keys: keys, logger: Logger(label: "shoal"))

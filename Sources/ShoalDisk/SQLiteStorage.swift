@@ -65,7 +65,7 @@ public final class SQLiteStorage: EntryStorage {
   private static func reason(for error: SQLiteConnection.Failure) -> String {
     switch error.code {
     case SQLITE_BUSY, SQLITE_LOCKED: "another process uses it; give each node a file of its own"
-    case SQLITE_NOTADB: "it is no SQLite database; name another file, or remove this one"
+    case SQLITE_NOTADB: "it is not a SQLite database; name another file, or remove this one"
     case SQLITE_CORRUPT:
       "it is damaged; remove it and its -wal file. This node then copies its entries from other members; those that no other member has are lost"
     case SQLITE_FULL: "the disk is full; free some space"

@@ -48,7 +48,7 @@ package struct CoordinationOptions: ParsableArguments {
   package func validate() throws {
     if !voters.isEmpty, expectedSize != nil {
       throw ValidationError(
-        "--voter and --expected-size exclude each other; name the voters, or let the first members vote.")
+        "--voter and --expected-size are mutually exclusive; name the voters, or let the first members vote.")
     }
     let names = Dictionary(grouping: voters, by: \.self)
     if let twice = names.first(where: { $0.value.count > 1 }) {

@@ -17,7 +17,7 @@ package enum KeySource {
   /// A warning about a key file that other users can read; nil when the file is safe.
   package var warning: String? {
     guard case .file(let file) = self, FileErrorFormatter.isReadableByOthers(file) else { return nil }
-    return "the key file \(file) can be read by others than its owner; run: chmod 600 \(file)"
+    return "the key file \(file) is readable by other users; run: chmod 600 \(file)"
   }
 
   package func keys() throws(MeshError) -> [ClusterKey] {
@@ -53,7 +53,7 @@ package enum KeySource {
       } else if keys.first?.id != configured.first?.id {
         throw MeshError(
           .invalidConfiguration,
-          "this member has no state file beside which to keep them; put the new key first in \(origin), and restart it")
+          "this member has no state file to save them next to; put the new key first in \(origin), and restart it")
       }
       guard keys.map(\.id) != configured.map(\.id) else { return }
       logger.warning("the cluster's keys have changed: put the new ones into \(origin), for members without a disk")
@@ -101,11 +101,11 @@ package enum KeySource {
       throw MeshError(.noKey, "There is no key in \(origin); fill it with \"shoal keygen\".")
     }
     if let fault = words.lazy.compactMap({ StrayQuoteDetector.fault(in: String($0)) }).first {
-      throw MeshError(.invalidConfiguration, "The key in \(origin) \(fault); leave that out.")
+      throw MeshError(.invalidConfiguration, "The key in \(origin) \(fault); remove it.")
     }
     do { return try words.map { try ClusterKey(base64: String($0)) } } catch {
       throw MeshError(
-        .invalidConfiguration, "What is in \(origin) is not a cluster key: \(error). \(Self.copyRemedy)")
+        .invalidConfiguration, "The content of \(origin) is not a cluster key: \(error). \(Self.copyRemedy)")
     }
   }
 

@@ -49,6 +49,14 @@ package enum TransportOption: String, ExpressibleByArgument, CaseIterable {
   }
 }
 
+/// The value of `--suspicion`.
+package enum SuspicionOption: String, ExpressibleByArgument, CaseIterable {
+  case lifeguard
+  case phi
+
+  package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+}
+
 /// The value of `--policy`.
 package struct CoordinatorPolicyOption: ExpressibleByArgument {
   package let policy: CoordinatorPolicy

@@ -19,6 +19,15 @@ extension MemberOptions {
       ?? ProcessInfo.processInfo.hostName
   }
 
+  /// `--bind` with its port.
+  package var bindAddress: String { Self.address(bind, defaultPort: HostPort.usualPort) }
+
+  /// Adds a port to a host alone. Other texts stay as they are, so that the configuration reports invalid ones.
+  private static func address(_ text: String, defaultPort: UInt16) -> String {
+    guard (try? HostPort(text, setting: "")) == nil else { return text }
+    return (try? HostPort(text, setting: "", defaultPort: defaultPort))?.description ?? text
+  }
+
   private var identityConfiguration: IdentityConfiguration? {
     guard let identity, let caFile else { return nil }
     var configuration = IdentityConfiguration(identityFile: identity, caFile: caFile)
@@ -35,7 +44,7 @@ extension MemberOptions {
     let stateFile = coordination.stateFile
     let keys = try source?.currentKeys(beside: stateFile, logger: logger) ?? []
     var configuration = MeshConfiguration(
-      name: memberName, clusterID: cluster, key: keys.first, bind: bind, seeds: seeds,
+      name: memberName, clusterID: cluster, key: keys.first, bind: bindAddress, seeds: seeds,
       preset: preset.preset)
     configuration.insecure = insecure
     configuration.identity = identityConfiguration
@@ -43,7 +52,8 @@ extension MemberOptions {
     configuration.registerCommand = registerCommand
     configuration.acceptedKeys = Array(keys.dropFirst())
     if let source { configuration.persistKeys = { try source.store($0, beside: stateFile, logger: logger) } }
-    configuration.advertise = advertise
+    // Port 0 stands for the bound port.
+    configuration.advertise = advertise.map { Self.address($0, defaultPort: 0) }
     configuration.transport = transport.transport
     configuration.role = role.role
     configuration.tags = tagValues
@@ -55,6 +65,7 @@ extension MemberOptions {
       toleratedPause.map { .seconds($0) } ?? configuration.detection.toleratedPause,
       configuration.detection.toleratedFreeze)
     if let crossRegionTimeout { configuration.detection.crossRegionTimeout = .seconds(crossRegionTimeout) }
+    if suspicion == .phi { configuration.detection.suspicionPolicy = PhiAccrualPolicy() }
     if compress { configuration.compression = .zlib }
     coordination.apply(to: &configuration)
     configuration.coordination.isEligible = !notEligible

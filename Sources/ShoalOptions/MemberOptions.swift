@@ -10,14 +10,16 @@ package struct MemberOptions: ParsableArguments {
   package var name: String?
 
   @Option(
-    help: ArgumentHelp("Address to listen on, for UDP and TCP. Port 0 picks a free port.", valueName: "host:port"))
+    help: ArgumentHelp(
+      "Address to listen on, for UDP and TCP. The default port is 7946; port 0 picks a free port.",
+      valueName: "host:port"))
   package var bind = "0.0.0.0:7946"
 
   @Option(
     help: ArgumentHelp(
       """
       Address that other members use to reach this member. Default: the bind address, or this member's address as \
-      seen by the member it joins through.
+      seen by the member it joins through. The default port is the bound one.
       """,
       valueName: "host:port"))
   package var advertise: String?
@@ -39,7 +41,8 @@ package struct MemberOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Shell command that enters this member into a registry, and removes it at a graceful leave.", valueName: "command"
+      "Shell command that registers this member for seed discovery, and deregisters it at a graceful leave.",
+      valueName: "command"
     ))
   package var registerCommand: String?
 
@@ -72,7 +75,7 @@ package struct MemberOptions: ParsableArguments {
   @Option(help: "Either member or observer. Observers take part only in failure detection.")
   package var role = RoleOption.member
 
-  @Flag(help: "Never become coordinator (leader), but take part in everything else.")
+  @Flag(help: "Never become coordinator (leader); otherwise act as a normal member.")
   package var notEligible = false
 
   @Option(
@@ -87,7 +90,8 @@ package struct MemberOptions: ParsableArguments {
 
   @Option(
     help:
-      "Timings for data centres (lan), slow links between members without region tags (wan), or one machine (local).")
+      "Timing profile: data centres (lan), slow links between members without region tags (wan), or one machine (local)."
+  )
   package var preset = PresetOption.lan
 
   @Option(
@@ -144,7 +148,7 @@ package struct MemberOptions: ParsableArguments {
   @Option(
     name: .customLong("store-home"), parsing: .singleValue,
     help: ArgumentHelp(
-      "With --store-limit: a home for one store, as in orders=bound:eu-west; a final * matches several stores. Fixed for the cluster's lifetime; repeatable.",
+      "With --store-limit: the home region of one store, as in orders=bound:eu-west; a final * matches several stores. Fixed for the cluster's lifetime; repeatable.",
       valueName: "store=home"))
   package var storeHomes: [StoreHomeRegionOption] = []
 
@@ -169,6 +173,12 @@ package struct MemberOptions: ParsableArguments {
       valueName: "seconds"), transform: DurationAndSizeParser.seconds)
   package var crossRegionTimeout: Double?
 
+  @Option(
+    help: ArgumentHelp(
+      "How long a suspect has to answer: lifeguard (--tolerated-freeze), or phi (phi accrual, which follows recent response times).",
+      valueName: "policy"))
+  package var suspicion = SuspicionOption.lifeguard
+
   @Flag(help: "Compress messages and store entries above 1 KiB if both members set this option. For slow links.")
   package var compress = false
 
@@ -180,7 +190,7 @@ package struct MemberOptions: ParsableArguments {
   package func validate() throws {
     for (option, text) in [("name", name), ("cluster", cluster)] + coordination.voters.map({ ("voter", $0) }) {
       if let text, let fault = StrayQuoteDetector.fault(in: text) {
-        throw ValidationError("The value '\(text)' is invalid for '--\(option)': it \(fault); leave that out.")
+        throw ValidationError("The value '\(text)' is invalid for '--\(option)': it \(fault); remove it.")
       }
     }
     guard seedHeaders.allSatisfy(\.isValid) else {
@@ -193,31 +203,33 @@ package struct MemberOptions: ParsableArguments {
     if let foundAloneAfter, !(1...86_400).contains(foundAloneAfter) {
       throw ValidationError("--found-alone-after is \(foundAloneAfter), but must be 1 to 86400 seconds.")
     }
-    if storeFile != nil, storeLimit == nil { throw ValidationError("--store-file does nothing without --store-limit.") }
+    if storeFile != nil, storeLimit == nil {
+      throw ValidationError("--store-file has no effect without --store-limit.")
+    }
     if storeFile != nil, coordination.stateFile == nil {
-      throw ValidationError("--store-file needs --state, which keeps the places of keys.")
+      throw ValidationError("--store-file needs --state, which keeps the partition map.")
     }
     if storeFile?.isEmpty == true { throw ValidationError("--store-file is empty; name a file.") }
     if let storeFile, storeFile == coordination.stateFile {
       throw ValidationError("--state and --store-file are both \(storeFile); give each a file of its own.")
     }
     if let lostPartitionWait {
-      if storeFile == nil { throw ValidationError("--lost-partition-wait does nothing without --store-file.") }
+      if storeFile == nil { throw ValidationError("--lost-partition-wait has no effect without --store-file.") }
       guard lostPartitionWait == .infinity || (0...31_536_000).contains(lostPartitionWait) else {
         throw ValidationError(
           "--lost-partition-wait is \(lostPartitionWait), but must be 0 to 31536000 seconds, or never.")
       }
     }
-    if storeLimit != nil, copies == nil { throw ValidationError("--store-limit does nothing without --copies.") }
+    if storeLimit != nil, copies == nil { throw ValidationError("--store-limit has no effect without --copies.") }
     if let storeLimit, !(1...1_048_576).contains(storeLimit) {
       throw ValidationError(
         "--store-limit is \("\((storeLimit * 1_000).rounded() / 1_000)".replacing(/\.0$/, with: "")) MiB, but must be 1 to 1048576 MiB."
       )
     }
-    if partitions != nil, copies == nil { throw ValidationError("--partitions does nothing without --copies.") }
-    if sharedHome != nil, copies == nil { throw ValidationError("--shared-home does nothing without --copies.") }
+    if partitions != nil, copies == nil { throw ValidationError("--partitions has no effect without --copies.") }
+    if sharedHome != nil, copies == nil { throw ValidationError("--shared-home has no effect without --copies.") }
     if !storeHomes.isEmpty, storeLimit == nil {
-      throw ValidationError("--store-home does nothing without --store-limit.")
+      throw ValidationError("--store-home has no effect without --store-limit.")
     }
     if let twice = Dictionary(grouping: storeHomes, by: \.store).first(where: { $0.value.count > 1 }) {
       throw ValidationError("--store-home names \"\(twice.key)\" twice; give each store one home.")
@@ -235,8 +247,8 @@ package struct MemberOptions: ParsableArguments {
     if (identity == nil) != (caFile == nil) {
       throw ValidationError("An identity takes two files: give --identity and --ca-file.")
     }
-    if identities != nil, identity == nil { throw ValidationError("--identities does nothing without --identity.") }
-    if insecure, keyFile != nil { throw ValidationError("--insecure and --key-file exclude each other; drop one.") }
+    if identities != nil, identity == nil { throw ValidationError("--identities has no effect without --identity.") }
+    if insecure, keyFile != nil { throw ValidationError("--insecure and --key-file are mutually exclusive; drop one.") }
   }
 }
 #endif

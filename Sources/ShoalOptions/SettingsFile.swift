@@ -46,7 +46,7 @@ package struct SettingsFile {
     }
     guard let root else { return }
     guard let mapping = root.mapping else {
-      throw Failure(description: "\(path) must hold settings by their names, as in \"bind: 0.0.0.0:7946\".")
+      throw Failure(description: "\(path) must be a map of setting names to values, as in \"bind: 0.0.0.0:7946\".")
     }
     for (key, value) in mapping where !ignored.contains(key.string ?? "") {
       guard let option = options.first(where: { $0.name == key.string }), option.name != "config" else {
@@ -71,7 +71,7 @@ package struct SettingsFile {
   }
 
   private static func unknown(_ name: String?, among options: [AgentOption]) -> String {
-    guard let name else { return "a key that is not text is not a setting." }
+    guard let name else { return "setting names must be strings." }
     let nearest = SpellingSuggestion.nearest(to: name, among: options.map(\.name))
     return "\(name) is not a setting" + (nearest.map { "; did you mean \($0)?" } ?? ".")
   }
@@ -82,14 +82,14 @@ package struct SettingsFile {
     if let list = value.sequence, option.isRepeating {
       // Values of a list are not split at their commas.
       return try list.flatMap { item in
-        guard item.sequence == nil else { throw AgentOption.Rule(text: "has a list within its list") }
+        guard item.sequence == nil else { throw AgentOption.Rule(text: "has a nested list") }
         return item.scalar == nil ? try words(option, item) : try option.words(try plainText(item))
       }
     }
     if let mapping = value.mapping, option.hasNames {
       return try mapping.flatMap { key, value in
         guard let name = key.string, value.scalar != nil else {
-          throw AgentOption.Rule(text: "must have texts by their names")
+          throw AgentOption.Rule(text: "must be a map of strings")
         }
         guard value.null == nil else { throw AgentOption.Rule(text: "has no value for \(name)") }
         return try option.words("\(name)=\(value.string ?? "")")
@@ -102,7 +102,8 @@ package struct SettingsFile {
         return try mapping.flatMap { try option.words($0.key.string ?? "") }
       }
       throw AgentOption.Rule(
-        text: "takes a list of texts, as in [a, b]; a text with a colon and a blank, or an IPv6 address, needs quotes"
+        text:
+          "takes a list of strings, as in [a, b]; a string with a colon and a space, or an IPv6 address, needs quotes"
       )
     }
     let text = try plainText(value)
@@ -136,9 +137,9 @@ package struct SettingsFile {
       if text.contains(/(^|[^"'])\[[0-9A-Fa-f:.]+\]:[0-9]/) {
         "; an IPv6 address needs quotes, as in \"[::]:7946\""
       } else if text.contains("\t") {
-        "; there is a tab, where YAML takes blanks"
+        "; there is a tab, where YAML needs plain spaces"
       } else if text.contains("\u{A0}") {
-        "; there is a no-break space, where YAML takes blanks"
+        "; there is a no-break space, where YAML needs plain spaces"
       } else {
         ""
       }
@@ -146,8 +147,8 @@ package struct SettingsFile {
     case .scanner(_, let problem, let mark, _), .parser(_, let problem, let mark, _),
       .composer(_, let problem, let mark, _):
       "line \(mark.line): \(problem)\(hint)"
-    case .duplicatedKeysInMapping(let keys, _): "\(keys.joined(separator: " and ")) is there more than once"
-    default: "it cannot be understood\(hint)"
+    case .duplicatedKeysInMapping(let keys, _): "\(keys.joined(separator: " and ")) appears more than once"
+    default: "it cannot be parsed\(hint)"
     }
   }
 }

@@ -41,11 +41,13 @@ struct RaftReport: Sendable {
         "It serves no calls, and does not vote.", "Upgrade this member; its log has the details.")
     } else if isActive, !hasLeader {
       let remedy = advice.map { $0.prefix(1).uppercased() + $0.dropFirst() + "." } ?? "Wait for the election."
-      add(advice == nil ? .degraded : .failing, "The Raft group \(group) has no leader.", "Its calls wait.", remedy)
+      add(
+        advice == nil ? .degraded : .failing, "The Raft group \(group) has no leader.", "Its calls are blocked.", remedy
+      )
     } else if isActive, !lagging.isEmpty {
       add(
         .degraded, "Voters of the Raft group \(group) are not in sync: \(lagging.joined(separator: ", ")).",
-        margin(without: lagging) > 0 ? "The group survives fewer failures." : "One more failure stops the group.",
+        margin(without: lagging) > 0 ? "The group tolerates fewer failures." : "One more failure stops the group.",
         "Start them and wait until they have caught up, or remove them with removeVoter.")
     }
     let remedy = "Check that apply is deterministic, and that a release which changes it raises machineVersion."
@@ -89,7 +91,7 @@ struct RaftReport: Sendable {
     let inSync = hasLeader ? list.names.count - lagging(in: mesh).count : 0
     let gauges = [
       ("has_leader", "1 while this replica knows a leader.", hasLeader ? 1 : 0),
-      ("is_leader", "1 while this replica leads.", isLeader ? 1 : 0),
+      ("is_leader", "1 while this replica is the leader.", isLeader ? 1 : 0),
       ("halted", "1 if this replica cannot read the log.", failure == nil ? 0 : 1),
       ("term", "Raft's term.", term), ("commit_index", "The last committed entry.", commit),
       ("applied_index", "The last applied entry.", applied), ("voters", "Voters of the group.", list.names.count),

@@ -12,7 +12,7 @@ package protocol RawJob: Codable, Sendable {
 extension JobScheduler.Plan: ByteCodable where Job: RawJob {
   init(encodedBytes bytes: [UInt8]) throws {
     guard let fields = JSONFields(bytes[...])?.values, let job = fields["job"] else {
-      throw StoreError(.notCodable, "it is no JSON object with the field \"job\"")
+      throw StoreError(.notCodable, "it is not a JSON object with the field \"job\"")
     }
     // White space between the colon and the job belongs to the job's text.
     let start = bytes[..<job.startIndex].lastIndex(of: UInt8(ascii: ":")).map { $0 + 1 } ?? job.startIndex

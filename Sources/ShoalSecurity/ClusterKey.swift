@@ -99,5 +99,5 @@ public struct KeyError: Error, Hashable, Sendable, CustomStringConvertible {
 
   package init(message: String) { self.message = message }
 
-  static let noMemory = KeyError(message: "the system grants no locked memory for the key; raise the limit (ulimit -l)")
+  static let noMemory = KeyError(message: "cannot lock memory for the key; raise the limit (ulimit -l)")
 }

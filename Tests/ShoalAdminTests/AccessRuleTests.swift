@@ -32,7 +32,7 @@ struct AccessRuleTests {
     arguments: [
       (["read secret-0123456789", "reed secret-0123456789"], "line 2,"), (["read secret-0123456789 x"], "role"),
       (["read secret-0123456789", "secret"], "line 2,"), (["# nobody"], "has no token"),
-      (["stores:secret,cache.sessions"], "no token behind"),
+      (["stores:secret,cache.sessions"], "not followed by a token"),
     ])
   func wrongFile(lines: [String], hint: String) async throws {
     try await withFolder { folder in

@@ -36,17 +36,17 @@ struct RecordSentencesTests {
     #expect(
       try Array(sentences(status: "dead", details: details).dropFirst()) == [
         "It was suspected at 2026-03-01 11:59:55.950 UTC; the suspicion lasted 4.3 s.",
-        "a accused it; c and an unnamed node (dddddddd) heard nothing from it either.",
-        "Grounds: a ping over UDP got no answer, a ping through other nodes got no answer and a connection over TCP was "
+        "Suspected by a, confirmed by c and an unnamed node (dddddddd).",
+        "Evidence: a UDP ping timed out, an indirect ping timed out and a TCP connection was "
           + "refused, so the process is gone.",
-        "There was nothing left to wait for: decided here.",
+        "Declared dead by this agent: connection refused.",
       ])
   }
 
   @Test("an adopted verdict is told apart from an own one")
   func adopted() throws {
     let last = try sentences(status: "dead", details: ", \"decidedHere\": false").last
-    #expect(last == "Another node reached the verdict; it was adopted here.")
+    #expect(last == "Declared dead by another member; this agent learned it by gossip.")
   }
 
   @Test("a suspicion that still runs says for how long")
@@ -60,9 +60,9 @@ struct RecordSentencesTests {
   @Test(
     "a departure says why",
     arguments: [
-      ("left", "left of its own accord"), ("evicted", "left, evicted by an operator"),
-      ("superseded", "left, superseded by a newer process of the same name"),
-      ("nameConflict", "left, because a more senior process has its name"),
+      ("left", "left (graceful leave)"), ("evicted", "left (evicted by an operator)"),
+      ("superseded", "left (superseded by a newer process of the same name)"),
+      ("nameConflict", "left (an older member has the same name)"),
     ])
   func left(reason: String, phrase: String) throws {
     let first = try sentences(status: "left", leaveReason: reason)[0]

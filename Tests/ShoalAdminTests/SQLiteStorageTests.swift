@@ -128,7 +128,7 @@ struct SQLiteStorageTests {
     _ = try used.load()
     let cases = [
       ("", "a path is missing"), ("none/entries", "its folder must exist"), (".", "a file that this process may"),
-      ("garbage", "it is no SQLite database"), ("used", "another process uses it"),
+      ("garbage", "it is not a SQLite database"), ("used", "another process uses it"),
     ]
     for (name, hint) in cases {
       let path = name.isEmpty ? "" : path(name)

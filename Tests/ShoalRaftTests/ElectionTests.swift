@@ -117,7 +117,7 @@ struct OutsideLock: Election {
       let outsider = try await cluster.addMember()
       await #expect(throws: MeshError.self) { try await outsider.join("\(cluster[0].endpoint)") }
       #expect(outsider.members.count == 1 && cluster[0].members.count == 3)
-      #expect(cluster.timeline.contains { $0.contains("another election strategy") })
+      #expect(cluster.timeline.contains { $0.contains("different election strategy") })
     }
   }
 

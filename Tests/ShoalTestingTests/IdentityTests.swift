@@ -92,7 +92,7 @@ struct IdentityTests {
       cluster.partition([0], from: [1])
       try await cluster.restart(1)
       try await cluster.run(for: .seconds(2))
-      #expect(unbanned.phase == .admitted && cluster.timeline.contains { $0.contains("node-2 is banned, says node-1") })
+      #expect(unbanned.phase == .admitted && cluster.timeline.contains { $0.contains("node-2 is banned on node-1") })
       cluster.partition([0], from: [2])
       #expect(try await cluster.restart(2, keepingDisk: false).phase != .stopped)
       cluster.heal()
@@ -184,7 +184,7 @@ struct IdentityTests {
       #expect(await refusal { try await mesh.ban("node-0") }.contains("cannot ban itself"))
       #expect(await cluster.isRefusedAsBanned(2))
       try await cluster[1].apply(signedBan: issuer.authority.signUnban(of: "node-2", clusterID: "test", at: time + 1))
-      #expect(await refusal { try await mesh.apply(signedBan: ban) }.contains("later decision"))
+      #expect(await refusal { try await mesh.apply(signedBan: ban) }.contains("newer ban"))
       try await cluster.restart(2)
       try await cluster.settle()
     }
@@ -269,8 +269,8 @@ struct IdentityTests {
       }
       try issuer.issue("node-1", by: next)
       try await everyRequestIsAnswered()
-      #expect(cluster.timeline.count { $0.contains("a changed identity is not used") } == 1)
-      #expect(cluster[1].health.summary.contains("cannot use its changed identity"))
+      #expect(cluster.timeline.count { $0.contains("could not reload the identity") } == 1)
+      #expect(cluster[1].health.summary.contains("cannot reload its identity"))
       try issuer.issue("node-1")
       issuer.trust([issuer.authority, next])
       try await everyRequestIsAnswered()

@@ -238,7 +238,7 @@ import Testing
         #expect(error?.code == .noStores && error?.message.contains("storeMemoryLimit") == true)
       }
       for await _ in things.changes() { Issue.record("a change of no store") }
-      try await cluster.wait { cluster.logCount(with: "cannot be followed", "storeMemoryLimit") == 1 }
+      try await cluster.wait { cluster.logCount(with: "cannot watch a store", "storeMemoryLimit") == 1 }
       #expect(try await client.placement.owner(of: "a") == nil)
       await things.handleDue { _ in nil }
       try await cluster.wait { cluster.logCount(with: "a client owns no keys") == 1 }

@@ -44,7 +44,7 @@ struct CoordinatorTests {
       #expect(seats.map(\.similarName) == ["node-0", nil, nil])
       // Two of three are missing, and the log says which.
       try await cluster.wait {
-        cluster.logCount(with: "no member has coordinated", "did you mean node-0?", "node-9") > 0
+        cluster.logCount(with: "no coordinator for several seconds", "did you mean node-0?", "node-9") > 0
       }
     }
   }

@@ -27,7 +27,7 @@ import Testing
       }
       #expect(answers.sorted() == Array(1...60))
       try await cluster.wait {
-        cluster.logCount(with: "warning: an update of a store's entry is left to its caller") == 1
+        cluster.logCount(with: "warning: no handler for a store update") == 1
       }
       #expect(cluster.logCount(with: "error") == 0)
     }

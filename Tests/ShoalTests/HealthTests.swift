@@ -22,7 +22,7 @@ struct HealthTests {
     #expect(health.level == .well && health.findings == [])
     #expect(
       health.summary
-        == "All 5 members answer, 3 of 3 voters are there, and every key has 2 copies. The cluster survives 1 more failure."
+        == "All 5 members are alive, 3 of 3 voters are up, and every key has 2 replicas. The cluster tolerates 1 more failure."
     )
   }
 
@@ -35,10 +35,10 @@ struct HealthTests {
     #expect(failing.level == .failing)
     #expect(
       failing.summary
-        == "2 of 3 voters are away: db-2, db-3 (no member has this name; did you mean db3?). There is no coordinator, and stores do not answer. Start one of them. If they are gone for good, run \"shoal recover\"."
+        == "2 of 3 voters are down: db-2, db-3 (no member has this name; did you mean db3?). There is no coordinator, and stores are unavailable. Start one of them. If they are gone for good, run \"shoal recover\"."
     )
     let degraded = Self.health { $0.quorum?.missing = ["db-2"] }
-    #expect(degraded.level == .degraded && degraded.summary.contains("One more, and there is no coordinator."))
+    #expect(degraded.level == .degraded && degraded.summary.contains("One more failure loses the quorum."))
   }
 
   @Test("dead members whose tombstones were dropped are counted too")
@@ -54,7 +54,7 @@ struct HealthTests {
       $0.dead = ["db-2"]
     }
     #expect(health.level == .failing && health.findings.count == 1)
-    #expect(health.summary.hasPrefix("The others hold db-1 for dead, because it was cut off."))
+    #expect(health.summary.hasPrefix("Other members declared db-1 dead after it lost its network."))
   }
 
   @Test("a full store, a full disk, a lost zone and lost keys each have their cause and a next step, the worst first")
@@ -73,9 +73,9 @@ struct HealthTests {
     #expect(
       causes[0] == "16 of 256 partitions have no live replica."
         && health.findings[0].remedy == "Start eu2-a, or run \"shoal recover\".")
-    #expect(causes[1] == "99 % of the memory for stores at db-1 is taken.")
+    #expect(causes[1] == "99 % of the store memory of db-1 is in use.")
     #expect(causes[2] == "db-1 cannot write to its disk: no space left on device.")
-    #expect(causes[3] == "All members of zone eu2 are gone; dead are eu2-a, eu2-b.")
+    #expect(causes[3] == "All members of zone eu2 are dead: eu2-a, eu2-b.")
   }
 
   @Test("health is failing while keys wait for a silent member, or for a coordinator")
@@ -105,7 +105,7 @@ struct HealthTests {
     }
     #expect(
       health.summary
-        == "One member alone keeps entries. No other member has a replica of them. Start another agent with --copies.")
+        == "Only one member stores entries. No other member has a replica of them. Start another agent with --copies.")
   }
 
   @Test("a member that is not in its cluster judges nothing else")

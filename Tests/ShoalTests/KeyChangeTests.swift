@@ -130,7 +130,7 @@ struct KeyChangeTests {
       for side in [cluster.members[..<2], cluster.members[2...]] {
         try await cluster.wait { side.contains { $0.health.summary.contains("with another key than") } }
       }
-      try await cluster.wait { cluster.logCount(with: "warning", "its key, cluster or version differs") >= 2 }
+      try await cluster.wait { cluster.logCount(with: "warning", "peer rejected") >= 2 }
     }
   }
 

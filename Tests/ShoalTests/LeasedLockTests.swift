@@ -5,7 +5,7 @@ import Testing
 
 /// Cluster locks of programs that are no members, and ask any member for them.
 @Suite(.timeLimit(.minutes(20))) struct LeasedLockTests {
-  @Test("programs outside of the cluster and tasks of members exclude each other, each with a higher token")
+  @Test("programs outside of the cluster and tasks of members are mutually exclusive, each with a higher token")
   func exclusion() async throws {
     try await withStores(3, copies: 3) { cluster in
       let locks = cluster.members.map { LeasedLock("job", on: $0) }

@@ -192,7 +192,7 @@ import Testing
       #expect(try await !limiter.allows())
       try await cluster.run(for: .milliseconds(50))
       #expect(try await limiter.allows())
-      #expect(cluster.logCount(with: "left to its caller") == (isRegistered ? 0 : 1))
+      #expect(cluster.logCount(with: "no handler for a store update") == (isRegistered ? 0 : 1))
       let closed = RateLimiter("none", on: caller, limit: 0, per: .seconds(10), algorithm: algorithm)
       #expect(try await closed.take().retryAfter == .seconds(10))
     }

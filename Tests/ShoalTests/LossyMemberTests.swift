@@ -41,9 +41,9 @@ import Testing
   @Test("it is not picked, and the health of the others names it")
   func avoided() async throws {
     try await run { cluster, lossy, observer in
-      #expect(observer.health.findings.contains { $0.cause == "Most packets of \(lossy.myself.name) get lost." })
+      #expect(observer.health.findings.contains { $0.cause == "Heavy packet loss on \(lossy.myself.name)." })
       #expect((0..<20).allSatisfy { _ in observer.pick().map { $0.id != lossy.id } == true })
-      #expect(cluster.logCount(with: "loses most of its packets") == 1)
+      #expect(cluster.logCount(with: "heavy packet loss") == 1)
       Self.lose(0, from: lossy, in: cluster)
       try await cluster.wait { observer.member(lossy.id)?.isAvailable == true && observer.health.level == .well }
     }
@@ -102,7 +102,7 @@ import Testing
         cluster.resume(slow)
         try await cluster.run(for: .milliseconds(200))
       }
-      #expect(cluster.logCount(with: "loses most of its packets") == 0 && cluster.members.count == 6)
+      #expect(cluster.logCount(with: "heavy packet loss") == 0 && cluster.members.count == 6)
     }
   }
 }

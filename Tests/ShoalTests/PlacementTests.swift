@@ -55,7 +55,7 @@ import Testing
         #expect(told?.partitions == 256)
       }
       #expect(begun?.duration == nil && ended?.duration != nil)
-      for sentence in ["partitions begin to move", "partitions have moved"] {
+      for sentence in ["rebalancing started", "rebalancing finished"] {
         try await cluster.wait { cluster.logCount(with: "node-0: \(sentence)", "node-1 joined", "256") == 1 }
       }
       for node in cluster.members { await cluster.crash(node) }
@@ -116,7 +116,7 @@ import Testing
       try await cluster.wait { placed(cluster.members, copies: 1) }
       await cluster.leave(1, timeout: isCopied ? .seconds(60) : .seconds(1))
       if isCopied { #expect(cluster[1].placement.map.partitions.allSatisfy { $0.holders == [cluster[0].id] }) }
-      #expect(cluster.logCount(with: "warning", "leaves before others have taken over") == (isCopied ? 0 : 1))
+      #expect(cluster.logCount(with: "warning", "before the handover is complete") == (isCopied ? 0 : 1))
     }
   }
 

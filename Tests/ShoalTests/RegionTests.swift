@@ -90,7 +90,7 @@ import Testing
       #expect(cluster[1].health.findings.map(\.cause).sorted() == ["us cannot reach ap.", "us cannot reach eu."])
       try await cluster.run(for: .seconds(10))
       #expect(cluster[0].members.count == 6 && cluster[0].health.findings.map(\.cause) == ["eu cannot reach us."])
-      #expect(cluster.timeline.count { $0.contains("node-0") && $0.contains("another region does not answer") } == 1)
+      #expect(cluster.timeline.count { $0.contains("node-0") && $0.contains("a region is unreachable") } == 1)
       cluster.heal()
       try await cluster.settle()
       try await cluster.wait { cluster[0].health.level == .well }
@@ -269,8 +269,8 @@ import Testing
       let error = await #expect(throws: StoreError.self) { try await cluster[2].store("eu.orders").set("a", [1]) }
       #expect(error?.code == .invalidInput && error?.message.contains("binds the store eu.orders to eu") == true)
       let stored = try await cluster[0].store("eu.orders").get("a")
-      #expect(stored == nil && cluster[2].health.summary.contains("node-2 has other store homes"))
-      #expect(cluster.timeline.contains { $0.contains("this cluster has other homes of stores") })
+      #expect(stored == nil && cluster[2].health.summary.contains("node-2 has different store homes"))
+      #expect(cluster.timeline.contains { $0.contains("ignoring this node's store homes") })
     }
   }
 

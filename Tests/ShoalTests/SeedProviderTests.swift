@@ -36,7 +36,7 @@ import Testing
       let late = try await cluster.addMember()
       try await cluster.run(for: .seconds(40))
       #expect(late.phase == .joining && cluster[0].members.count == 3)
-      #expect(cluster.logCount(with: "entry in a registry was not updated") > 0)
+      #expect(cluster.logCount(with: "could not update this member's registration") > 0)
 
       registry.state.withLock { $0.isAway = false }
       try await cluster.wait(within: .seconds(120)) { cluster.members.allSatisfy { $0.members.count == 4 } }

@@ -14,7 +14,7 @@ import Testing
   @Test("a dead voter's vote moves within 30 s, also if the coordinator was that voter", arguments: [0, 2])
   func replaced(dead: Int) async throws {
     try await TestCluster.run(members: 4, configure: Self.quorum) { cluster in
-      #expect(cluster[1].health.summary.hasSuffix("The cluster survives 1 more failure."))
+      #expect(cluster[1].health.summary.hasSuffix("The cluster tolerates 1 more failure."))
       await cluster.powerOff(dead)
       try await cluster.wait(within: .seconds(30)) { Self.voters(at: cluster[1]).contains("node-3") }
       await cluster.powerOff(2 - dead)
@@ -48,7 +48,7 @@ import Testing
       await cluster.crash(4)
       #expect(await cluster[1].askedHealth().findings.isEmpty)
       try await cluster.wait {
-        await cluster[1].askedHealth().findings.contains { $0.cause.contains("lack a replica") }
+        await cluster[1].askedHealth().findings.contains { $0.cause.contains("under-replicated") }
       }
     }
   }
@@ -134,7 +134,7 @@ import Testing
       for number in 0..<4 { cluster.blockTCP(of: number) }
       try await cluster.run(for: .seconds(40))
       #expect(cluster.members.allSatisfy { !$0.myself.flags.contains(.draining) && $0.coordinator != nil })
-      #expect(cluster[0].health.findings.contains { $0.cause.hasPrefix("No TCP connection of node-0, node-1") })
+      #expect(cluster[0].health.findings.contains { $0.cause.hasPrefix("TCP is failing on node-0, node-1") })
     }
   }
 }

@@ -167,12 +167,12 @@ final class RealCluster: Cluster {
   func form() throws {
     guard try converge(over: .zero, limit: Self.limit) != nil else {
       throw StepFailure(
-        "After \(ChartTextFormatter.time(Self.limit)) there was not yet one view of \(running.count) nodes.")
+        "After \(ChartTextFormatter.time(Self.limit)) the \(running.count) nodes had not converged.")
     }
     // Within twenty probe periods, all updates of the joins have spread.
     run(for: plan.configuration.detection.probeInterval * 20)
     guard oneView(limit: Self.limit) != nil else {
-      throw StepFailure("The nodes lost their view while nothing happened.")
+      throw StepFailure("The member lists diverged while the cluster was idle.")
     }
   }
 

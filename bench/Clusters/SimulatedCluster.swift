@@ -90,7 +90,7 @@ final class SimulatedCluster: Cluster {
     let fault =
       joined < plan.nodes
       ? "only \(joined) of \(plan.nodes) members had joined. A join needs a connection within 3 s, and must end within membership.joinTimeout"
-      : "the \(joined) members did not have one complete view. Try longer times, as with --preset wan"
+      : "the \(joined) members had not converged. Try longer timeouts, as with --preset wan"
     return StepFailure("After \(Quantity.text(Self.limit)), \(fault).")
   }
 

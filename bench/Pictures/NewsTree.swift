@@ -40,7 +40,7 @@ struct NewsTree {
   }
 
   private func way(to process: Int32) -> String {
-    copy(thatTold: process) == nil ? "where the news began" : recording.way(of: recording.learned[Int(process)]?.packet)
+    copy(thatTold: process) == nil ? "origin of the update" : recording.way(of: recording.learned[Int(process)]?.packet)
   }
 
   var picture: InteractiveChartData.Tree {
@@ -68,7 +68,7 @@ struct NewsTree {
       "That took \(ChartTextFormatter.count(recording.copies.count - astray, "packet")), with \(ChartTextFormatter.count(delivered.count - lost, "duplicate")), "
     caption += "\(ChartTextFormatter.count(again, "retransmission")) and \(lost) lost."
     if astray > 0 { caption += " \(astray) more went to members that are down or never learned it." }
-    if others.count > Self.packetLimit { caption += " Only the first \(Self.packetLimit) that told nothing are drawn." }
+    if others.count > Self.packetLimit { caption += " Only the first \(Self.packetLimit) redundant packets are drawn." }
     if since > 0 {
       caption +=
         " Times here and in the table below count from \(ChartTextFormatter.short(since, unit: "s")) of the matrix."
@@ -90,18 +90,19 @@ struct NewsTree {
   private func reason(for process: Int32) -> String {
     var path = [process]
     while let sender = copy(thatTold: path[path.count - 1])?.sender, !path.contains(sender) { path.append(sender) }
-    guard path.count > 1 else { return "No packet told it; it found out by itself." }
+    guard path.count > 1 else { return "It detected this itself." }
     func time(_ process: Int32) -> Double { recording.learned[Int(process)]?.time ?? since }
     let origin = path[path.count - 1]
     var reason =
-      "The news came \(way(to: process)), \(ChartTextFormatter.count(path.count - 1, "hop")) from \(recording.names[Int(origin)])"
+      "The update came \(way(to: process)), \(ChartTextFormatter.count(path.count - 1, "hop")) from \(recording.names[Int(origin)])"
     reason +=
       time(origin) > since ? ", which knew after \(ChartTextFormatter.figure(time(origin) - since, unit: "s"))." : "."
     let losses = path.dropLast().compactMap { member -> String? in
       let lost = recording.copies.count { $0.receiver == member && $0.arrived == nil && $0.sent < time(member) }
       let name = recording.names[Int(member)]
       if lost > 0 { return "\(ChartTextFormatter.count(lost, "packet")) to \(name) got lost" }
-      return copy(thatTold: member)?.isRetransmission == true ? "\(name) stood in for a silent member" : nil
+      return copy(thatTold: member)?.isRetransmission == true
+        ? "\(name) relayed in place of an unresponsive member" : nil
     }
     return losses.isEmpty ? reason : "\(reason) On the way, \(losses.joined(separator: ", and "))."
   }

@@ -44,7 +44,7 @@ struct PlacementCommand: ParsableCommand {
     var planned = PlacementMap(count: partitions)
     var hashed = rendezvous(members)
     _ = settle(&planned, members)
-    file.say("\(partitions) partitions on \(nodes) members, \(copies) copies each\n")
+    file.say("\(partitions) partitions on \(nodes) members, \(copies) replicas each\n")
     file.say("                     owned by a member   held by a member     copies made")
     file.say("                      least     most      least     most     (least possible)")
     func show(_ name: String, _ partitions: [[NodeID]], moves: (made: Int, least: Int)? = nil) {

@@ -47,7 +47,7 @@ struct Comparison {
 
   /// A row for each metric and report.
   var rows: [[String]] {
-    [["metric", "variant", "median", "worst", "/ A", "difference"]]
+    [["metric", "variant", "median", "worst", "ratio to A", "difference"]]
       + metrics.flatMap { metric in
         let entries = entries(metric)
         return entries.enumerated().map { place, entry in

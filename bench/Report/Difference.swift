@@ -5,7 +5,7 @@ package enum Difference: String, Sendable {
   case none
   /// Chance gives a difference of this size more often than once in twenty.
   case noise
-  case real
+  case real = "significant"
   /// With fewer than four runs on either side, the test cannot tell a difference from noise.
   case undecided = "needs 4 runs"
 

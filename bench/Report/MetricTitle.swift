@@ -1,5 +1,5 @@
 #if Tools
-/// What the names of metrics mean, for pages that people read. Terminal tables, JSON and `--expect` use the names.
+/// What the names of metrics mean, for people. JSON and `--expect` use the names.
 enum MetricTitle {
   /// The title of a metric, or its name where there is none.
   static func of(_ name: String) -> String {
@@ -25,7 +25,7 @@ enum MetricTitle {
       (.deadEverywhere, "time until all members declare it dead"),
       (.falseDeaths, "healthy members declared dead"),
       (.falseDeathsAtHealthyPerNodeHour, "false deaths among healthy members, per member"),
-      (.timeToNextReign, "time until another member coordinates"),
+      (.timeToNextReign, "time until a new coordinator is elected"),
       (.timeToOneCoordinator, "failover time: until all members follow the next coordinator"),
       (.overlap, "time with several coordinators"),
       (.takeover, "failover time after the death is known"),

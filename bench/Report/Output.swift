@@ -39,7 +39,7 @@ struct Output: ParsableArguments, Sendable {
 
   /// Prints a report and writes it to its file. Ends with status 1 when it is not valid, or not what was expected.
   func finish(_ report: Report, metrics: [Metric]) throws {
-    file.say(([ChartTextFormatter.table(report.rows)] + report.remarks).joined(separator: "\n"))
+    file.say(([report.table] + report.remarks).joined(separator: "\n"))
     try conclude([report], asList: false, metrics: metrics)
   }
 

@@ -130,6 +130,12 @@ package struct Report: Codable, Sendable {
       }
   }
 
+  /// `rows` for a terminal. Each row ends with what its metric means.
+  var table: String {
+    let explained = rows.dropFirst().map { $0 + [MetricTitle.of($0[0]) == $0[0] ? "" : MetricTitle.of($0[0])] }
+    return ChartTextFormatter.table([rows[0] + ["meaning"]] + explained, leftAligned: [rows[0].count])
+  }
+
   /// `rows` for a page: with titles in place of the names of metrics, figures and programs, without the metrics that only
   /// judge the machine, and without a p99 of fewer than 100 samples.
   var titledRows: [[String]] {
@@ -158,7 +164,8 @@ package struct Report: Codable, Sendable {
     var remarks = failed.map { [$0] } ?? []
     if valid == false {
       remarks.append(
-        "INVALID: this machine is too slow or too busy for so many nodes; the stall guard had to excuse them.")
+        "INVALID: this machine is too slow or too busy for so many nodes; the failure detector had to extend its timeouts."
+      )
     }
     if let share = metrics[Metric.othersCPUShare.name]?.max, share > Machine.busyShare {
       remarks.append("Other programs took up to \(Int(share * 100)) % of the CPU time: do not trust the times.")

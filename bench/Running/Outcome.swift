@@ -31,7 +31,7 @@ struct Outcome {
     var sentence =
       "All members \(question.knowledge) \(median == 0 ? "at" : "\(after(median)) after") \(question.origin)"
     if let slowest = line.spread?.slowest {
-      let worst = slowest.first { $0.percent == 100 }.map { "takes \(after($0.x))" } ?? "never gets there"
+      let worst = slowest.first { $0.percent == 100 }.map { "takes \(after($0.x))" } ?? "never finishes"
       sentence += " (median); the worst of \(ChartTextFormatter.count(count, unit)) \(worst)"
     }
     return "\(sentence)\(falseDeaths ?? "")."

@@ -50,7 +50,8 @@ struct Study {
     let rows = isSweep ? comparison.rows : outcomes[0].report.rows
     let finding = isSweep ? comparison.finding(about: scenario.question.metric) : scenario.finding(in: outcomes[0])
     var remarks = failures + outcomes.flatMap(\.report.remarks) + comparison.remarks
-    let table = ChartTextFormatter.table(rows, leftAligned: isSweep ? [1, rows[0].count - 1] : [])
+    let table =
+      isSweep ? ChartTextFormatter.table(rows, leftAligned: [1, rows[0].count - 1]) : outcomes[0].report.table
     show(([chart.text, table] + [(remarks + [finding]).joined(separator: "\n")]).joined(separator: "\n\n"))
 
     if wantsClassic {

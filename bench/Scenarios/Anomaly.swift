@@ -51,7 +51,7 @@ struct Anomaly: SimulatedScenario {
 
   var question: Question {
     .death(
-      "One member crashes while \(blocked) others stand still for \(ChartTextFormatter.plain(duration)) s at a time",
+      "One member crashes while \(blocked) others stall for \(ChartTextFormatter.plain(duration)) s at a time",
       length: 130)
   }
 

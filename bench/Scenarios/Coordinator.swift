@@ -77,7 +77,7 @@ struct Coordinator: BenchScenario {
       return found.count == 1 && meshes.allSatisfy { $0.coordinator?.coordinator == found[0].id }
     }
     guard cluster.wait(limit: Self.realLimit, until: haveOneCoordinator), let victim = coordinators.first else {
-      throw StepFailure("No member coordinates; with --preset classic none ever does.")
+      throw StepFailure("There is no coordinator; --preset classic elects none.")
     }
     meshes.removeAll { $0.id == victim.id }
     try cluster.beginMeasuring()

@@ -5,7 +5,7 @@ import ShoalCharts
 struct Isolate: BenchScenario {
   static let configuration = CommandConfiguration(
     commandName: "isolate",
-    abstract: "Ten members lose their network for 1, 2 … 10 s: how many living members are declared dead?",
+    abstract: "Ten members lose their network for 1, 2 … 10 s: how many live members are declared dead?",
     discussion: """
       The members keep running, and all lose their network at once. This is the price of a short timeout.
       Example: shoal-bench isolate --set detection.toleratedFreeze=2s,8s

@@ -13,7 +13,7 @@ struct Leave: BenchScenario {
 
   var question: Question {
     Question(
-      event: "One member leaves gracefully", knowledge: "know that it has left", origin: "its goodbye",
+      event: "One member leaves gracefully", knowledge: "know that it has left", origin: "its leave",
       metric: .leftEverywhere, length: 10)
   }
 

@@ -38,7 +38,7 @@ struct Rapid: SimulatedScenario {
     let what =
       switch trouble {
       case .crash: "crash at once"
-      case .flap: "hear nothing for 20 s in every 40"
+      case .flap: "receive nothing for 20 s of every 40 s"
       case .loss: "lose 80 % of what they send"
       }
     return Question(

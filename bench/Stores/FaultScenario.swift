@@ -56,7 +56,7 @@ struct FaultScenario: Sendable {
             partition.holders.count >= 2 && !partition.holders.contains { $0 == dead }
           })
         else {
-          throw Exchange.Broken(description: "partitions have one copy, or none")
+          throw Exchange.Broken(description: "partitions have one replica, or none")
         }
       }
     }
@@ -67,7 +67,8 @@ struct FaultScenario: Sendable {
       let count = counts[key] ?? Count()
       let value = try await Servers.until { try await counters.get(key)?.value ?? 0 }
       guard !(count.done...(count.done + count.unknown)).contains(value) else { continue }
-      wrong.append("\(key) is \(value), after \(count.done) changes that were done and \(count.unknown) that may be")
+      wrong.append(
+        "\(key) is \(value), after \(count.done) acknowledged writes and \(count.unknown) with an unknown outcome")
     }
     let total = counts.values.reduce(into: Count()) {
       $0.done += $1.done
@@ -75,7 +76,7 @@ struct FaultScenario: Sendable {
       $0.refused += $1.refused
     }
     let summary =
-      "\(Self.agentCount) agents\(onDisk ? " on disk" : ""), \(killed) killed and \(stopped) stopped in \(Int(seconds)) s: \(total.done) changes done, "
+      "\(Self.agentCount) agents\(onDisk ? " on disk" : ""), \(killed) killed and \(stopped) stopped in \(Int(seconds)) s: \(total.done) writes acknowledged, "
       + "\(total.refused) refused, \(total.unknown) unknown; \(wrong.count) of \(Self.keys.count) counters are wrong"
     await subject.mesh.shutdown()
     var samples = Samples()

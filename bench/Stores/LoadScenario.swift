@@ -53,9 +53,9 @@ struct LoadScenario: Sendable {
     samples.add(Metric("refused_writes", "1"), refused)
     for share in growth { samples.add(Metric("memory_per_limit", "1"), share) }
     let text = """
-      a killed agent is known after \(medians[0]) at rest, and after \(medians[1]) while 64 tasks make changes; \(suspicions) living agents were held dead
-      99 % of reads take less than \(Self.text(atRest)) at rest, and \(Self.text(beside)) while 64 tasks change one other key
-      after changes for ten times the limit, of which \(refused) were refused, an agent takes up \(Self.share(growth.max() ?? 0)) times its limit
+      a killed agent is detected after \(medians[0]) when idle, and after \(medians[1]) while 64 tasks write; \(suspicions) live agents were declared dead
+      p99 read latency is \(Self.text(atRest)) when idle, and \(Self.text(beside)) while 64 tasks write one other key
+      after writes of ten times the memory limit, of which \(refused) were refused, an agent uses \(Self.share(growth.max() ?? 0)) times its limit
       """
     return (samples, text)
   }

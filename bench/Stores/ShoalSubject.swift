@@ -48,7 +48,7 @@ struct ShoalSubject: StoreSubject {
   func waitForCopies() async throws {
     try await Servers.until {
       guard mesh.placement.map.partitions.allSatisfy({ $0.holders.count == copies && $0.moves.isEmpty }) else {
-        throw Exchange.Broken(description: "copies are missing; \(mesh.members.count - 1) agents are there")
+        throw Exchange.Broken(description: "replicas are missing; \(mesh.members.count - 1) agents are up")
       }
     }
   }

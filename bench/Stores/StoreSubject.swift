@@ -72,9 +72,13 @@ struct Servers: Sendable {
 
   /// Starts the server processes, each with a port and a folder of its own.
   ///
-  /// - Parameter command: returns the command line of a process, from its number, all ports, and the path of its
-  ///   folder.
-  static func start(_ count: Int, in folder: URL, _ command: (Int, [Int], String) -> [String]) async throws -> Servers {
+  /// - Parameters:
+  ///   - command: returns the command line of a process, from its number, all ports, and the path of its folder.
+  ///   - afterFirst: runs between the start of the first process and that of the others.
+  static func start(
+    _ count: Int, in folder: URL, _ command: (Int, [Int], String) -> [String],
+    afterFirst: (Servers) async -> Void = { _ in }
+  ) async throws -> Servers {
     var ports: [Int] = []
     // Picks ports below the range that systems use for outgoing connections. Some servers also listen on a second port,
     // which is 10,000 higher.
@@ -84,7 +88,10 @@ struct Servers: Sendable {
     }
     let commands = ports.indices.map { command($0, ports, folder.appendingPathComponent("\($0)").path) }
     var servers = Servers(ports: ports, commands: commands, folder: folder)
-    servers.programs = try ports.indices.map { try servers.launch($0) }
+    for number in ports.indices {
+      servers.programs.append(try servers.launch(number))
+      if number == 0 { await afterFirst(servers) }
+    }
     return servers
   }
 

@@ -183,7 +183,7 @@ private struct Trial: SimulatedScenario {
     }
     cluster.run(for: .seconds(freeze + 5))
     guard cluster.timeToOneView(lasting: .zero, limit: .seconds(60)) != nil, let victim = cluster.pick(1).first else {
-      throw StepFailure("The members have no common view after the freezes.")
+      throw StepFailure("The members did not converge after the freezes.")
     }
     cluster.crash(victim, .mute)
     samples.add(.deadEverywhere, cluster.waitUntilGone(victim, limit: .seconds(300)))

@@ -164,7 +164,7 @@ struct CompareCommand: ParsableCommand {
       if shares.allSatisfy({ $0 <= Machine.busyShare }) { counted.append((shoal, other)) }
     }
     if counted.count < pairs {
-      Terminal.note("\(name): only \(counted.count) pairs count, for the machine was busy with other programs.")
+      Terminal.note("\(name): only \(counted.count) pairs are valid, because the machine was busy with other programs.")
     }
     return counted
   }

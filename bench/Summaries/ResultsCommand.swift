@@ -134,6 +134,9 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(
         "crash-\(crash)", "One of 100 real members \(event)", "detect --crash \(crash) --runs 40 --transport loopback")
     }
+    + [(100, " --runs 5 --beside serf"), (300, " --runs 3")].map { nodes, options in
+      SeriesEntry("fleet-\(nodes)", "Agents start and idle", "agents --nodes \(nodes) --victims 0 --idle 15\(options)")
+    }
     + [(100, 90), (3, 2)].map { nodes, victims in
       SeriesEntry(
         "crash-\(victims)-of-\(nodes)", "Most real members are killed at once",

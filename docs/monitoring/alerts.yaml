@@ -27,7 +27,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} hears no other member."
+          summary: "{{ $labels.instance }} cannot reach any other member."
           action: Check its network and firewall; its port must be open for UDP and TCP in both directions.
       - alert: ShoalViewsDiffer
         expr: shoal_converged == 0

@@ -84,7 +84,7 @@ extension MeshClient {
     let helpers = members.filter { $0.helpsClients && !unable.contains($0.id) }
     guard !helpers.isEmpty || members.isEmpty else {
       throw MessageError(
-        .noHandler, "all members run a release before 0.3, which makes no calls to stores for clients; update them")
+        .noHandler, "all members run a release before 0.3, which cannot serve stores to clients; upgrade them")
     }
     return helpers
   }

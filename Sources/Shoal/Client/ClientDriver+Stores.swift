@@ -63,7 +63,7 @@ extension ClientDriver: StoreAccessProvider {
       case .noHandler: return .failure(StoreError(.noStores, error.message))
       case .tooLong: return .failure(StoreError(.invalidInput, error.message))
       case .stopped where !error.mayHaveArrived || !call.operation.isChange:
-        return .failure(StoreError(.stopped, "this client was closed already"))
+        return .failure(StoreError(.stopped, "this client is closed"))
       default: return .success(.unknown)
       }
     }

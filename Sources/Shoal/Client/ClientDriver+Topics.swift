@@ -43,7 +43,7 @@ extension ClientDriver {
   private func newSource() -> ClientTopicSubscriber.Source? {
     do throws(MessageError) { return try helper(besides: follower.unable).map { follower.setSource($0.id) } } catch {
       if error.code == .noHandler, follower.admitsNotice() {
-        logger.notice("no member passes publications on to this client; update the members")
+        logger.notice("no member can forward publications to this client; upgrade the members")
       }
       return nil
     }
@@ -68,7 +68,7 @@ extension ClientDriver {
     do throws(MessageError) {
       let answer = try await gate.ask(draft, timeout: Self.answerTimeout)
       guard let page = try? TopicPollResponse(answer) else {
-        throw MessageError(.notDecodable, "node \(member) has answered with something else than publications")
+        throw MessageError(.notDecodable, "node \(member) sent an invalid reply to a request for publications")
       }
       return .success(page)
     } catch {

@@ -132,9 +132,9 @@ final class ClientDriver: @unchecked Sendable {
     guard home != knownHome else { return }
     knownHome = home
     if let home {
-      logger.info("a member has let this client in", metadata: ["node": "\(home.short)"])
+      logger.info("connected to the cluster as a client", metadata: ["node": "\(home.short)"])
     } else {
-      logger.info("the member that told of the others does not answer; looking for another one")
+      logger.info("the member that supplies the member list is not responding; trying another member")
     }
   }
 
@@ -187,7 +187,7 @@ extension ClientDriver: NodeLoopDelegate {
 
   func report(_ events: [MembershipEngineEvent], _ notices: [OperatorWarning], addressQuery: Endpoint?) {
     for case .joinFailed(let failure) in events {
-      logger.warning("this client reaches no member at a seed", metadata: ["reason": "\(failure.explanation)"])
+      logger.warning("this client cannot reach any seed node", metadata: ["reason": "\(failure.explanation)"])
     }
   }
 

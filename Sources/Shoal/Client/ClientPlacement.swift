@@ -55,7 +55,7 @@ extension ClientDriver {
   /// - Returns: whether the cluster has stores.
   @discardableResult
   func learnPlacement() async throws(MeshError) -> Bool {
-    guard !placements.isFinished else { throw MeshError(.stopped, "this client was closed already") }
+    guard !placements.isFinished else { throw MeshError(.stopped, "this client is closed") }
     let span = configuration.client.refreshInterval
     return try await partitionMapAge.renew(for: span) { await self.askForPlacement() }.get()
   }
@@ -81,14 +81,14 @@ extension ClientDriver {
         patience: Self.lookUpPatience
       ) { answer, _ in try? PartitionMapResponse(answer) }
       guard let answer else {
-        return .failure(MeshError(.unreachable, "no member has told which members have which keys; try again"))
+        return .failure(MeshError(.unreachable, "the partition map has not arrived yet; try again"))
       }
       if let map = answer.map, map.version > known { _ = placements.publish(map, moves: [], at: nodeID) }
       return .success(answer.hasStores)
     } catch {
       return .failure(
         error.code == .stopped
-          ? MeshError(.stopped, "this client was closed already") : MeshError(.operationRefused, error.message))
+          ? MeshError(.stopped, "this client is closed") : MeshError(.operationRefused, error.message))
     }
   }
 }

@@ -57,10 +57,10 @@ extension MeshClient {
       }
     } catch {
       guard error.code == .noHandler else { throw error }
-      throw MessageError(.noHandler, "all members run a release that does not publish for clients; update them")
+      throw MessageError(.noHandler, "all members run a release that cannot publish for clients; upgrade them")
     }
     guard let outcome else {
-      throw MessageError(.notMember, "no member has taken the publication within \(timeout), and it was not sent")
+      throw MessageError(.notMember, "no member accepted the publication within \(timeout), and it was not sent")
     }
     return try outcome.get()
   }
@@ -105,6 +105,6 @@ extension MeshClient {
 
 extension MessageError {
   fileprivate static let unreadableReceipt = MessageError(
-    .unknown, "the member has answered with something else than a receipt; the publication may have been sent",
+    .unknown, "the member sent an invalid acknowledgement; the publication may have been sent",
     mayHaveArrived: true)
 }

@@ -52,10 +52,10 @@ public final class MeshClient: MessageSender, MessageSenderWithClock {
   ) async throws(MeshError) -> MeshClient {
     try configuration.validate()
     guard key != nil || configuration.insecure else {
-      throw MeshError(.noKey, "no key: a client needs the cluster's, or insecure to run without one")
+      throw MeshError(.noKey, "no encryption key: set the cluster key, or set insecure to run without encryption")
     }
     guard !seeds.isEmpty || !configuration.seedProviders.isEmpty else {
-      throw MeshError(.invalidConfiguration, "seeds is empty, but a client needs the HOST:PORT of one member at least")
+      throw MeshError(.invalidConfiguration, "seeds is empty, but a client needs the HOST:PORT of at least one member")
     }
     let topicCount = configuration.handlers.subscriptions.count
     guard topicCount <= TopicPollRequest.topicLimit else {
@@ -112,8 +112,8 @@ public final class MeshClient: MessageSender, MessageSenderWithClock {
   public func members() async throws(MeshError) -> [Member] {
     await driver.refresh()
     guard driver.read({ $0.phase != .stopped && $0.home != nil }) else {
-      guard !outlet.isStopped() else { throw MeshError(.stopped, "the client was closed already") }
-      throw MeshError(.unreachable, "no member answers at present; the client goes on looking for one")
+      guard !outlet.isStopped() else { throw MeshError(.stopped, "the client is closed") }
+      throw MeshError(.unreachable, "no member is reachable; the client keeps retrying")
     }
     return driver.members
   }

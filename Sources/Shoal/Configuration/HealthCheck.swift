@@ -43,7 +43,7 @@ public struct HealthCheck: Sendable {
 
     /// Runs a check. Returns why the service is unhealthy; nil when it is healthy.
     func ask(_ health: HealthCheck, on runtime: any ClockTaskDiskProvider) async -> String? {
-      guard state.withLock({ !$0.isOpen }) else { return "it has not answered yet" }
+      guard state.withLock({ !$0.isOpen }) else { return "the health check has not returned yet" }
       return await withCheckedContinuation { continuation in
         let number = state.withLock { state in
           state = State(number: state.number + 1, isOpen: true, waiter: continuation)
@@ -51,7 +51,7 @@ public struct HealthCheck: Sendable {
         }
         let timeout = runtime.task {
           guard (try? await runtime.clock.sleep(for: health.timeout)) != nil else { return }
-          self.answer("it has not answered within \(health.timeout)", to: number, isOver: false)
+          self.answer("the health check timed out after \(health.timeout)", to: number, isOver: false)
         }
         runtime.task {
           let reason: String?

@@ -182,7 +182,8 @@ public struct MeshConfiguration: Sendable {
     if let advertise, try HostPort(advertise, setting: "advertise").endpoint?.isUnspecified == true {
       throw MeshError(
         .invalidConfiguration,
-        "advertise \"\(advertise)\" is not the address of one machine; give one by which others reach it")
+        "advertise \"\(advertise)\" is not the address of one machine; set an address at which other members can reach this one"
+      )
     }
     _ = try discovery.addresses()
     // The member's endpoint is not known yet, so any valid one stands in for it while the other values are checked.

@@ -42,7 +42,7 @@ struct MulticastDiscovery {
     }
     return EventLoopFuture.whenAllComplete(asking, on: eventLoop).flatMapThrowing { results in
       guard results.contains(where: { if case .success = $0 { true } else { false } }) else {
-        throw SeedFailure("this machine has no network that takes multicast")
+        throw SeedFailure("this machine has no multicast-capable network interface")
       }
       return answers.endpoints
     }

@@ -72,7 +72,7 @@ final class SeedAnnouncer: Sendable {
       let details: Logger.Metadata = ["registry": "\(registry.name)", "step": "\(step)", "reason": "\(error)"]
       reporter.eventLoop.execute { [reporter] in
         reporter.complain(
-          "this member's entry in a registry was not updated; other members may not find it", details,
+          "could not update this member's registration for seed discovery; other members may not find it", details,
           cause: "\(step) \(registry.name)")
       }
     }

@@ -67,7 +67,7 @@ package struct SeedDiscoveryHTTPClient: Sendable {
 
   private func sendSecure(_ request: Request) async throws -> HTTPAnswer {
     guard let secureSender else {
-      throw SeedFailure("this program speaks no TLS; take exec:curl -fsS URL, or a SeedProvider of your own")
+      throw SeedFailure("this program has no TLS support; use exec:curl -fsS URL, or your own SeedProvider")
     }
     return try await secureSender(request)
   }
@@ -82,7 +82,7 @@ package struct SeedDiscoveryHTTPClient: Sendable {
       case .timeout, .unreachable(ChannelError.connectTimeout):
         throw SeedFailure("the server took over \(SeedSource.patience) s")
       case .unreachable(let cause): throw SeedFailure("the server cannot be reached: \(cause)")
-      case .closed: throw SeedFailure("the server closed the connection before the page was whole")
+      case .closed: throw SeedFailure("the server closed the connection before the response was complete")
       case .invalid(let cause): throw cause
       }
     }

@@ -101,7 +101,7 @@ final class SeedFinder: @unchecked Sendable {
         }
       }
     }
-    guard !endpoints.isEmpty else { throw SeedFailure("its answer holds no HOST:PORT") }
+    guard !endpoints.isEmpty else { throw SeedFailure("its response contains no HOST:PORT") }
     return endpoints
   }
 }

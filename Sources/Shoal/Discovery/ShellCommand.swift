@@ -25,7 +25,7 @@ enum ShellCommand {
   private static func runBlocking(_ script: String) throws -> (output: String, failure: SeedFailure?) {
     var output: Int32 = -1
     let process = unsafe shoal_start_shell(script, &output)
-    guard process >= 0 else { throw SeedFailure("no command can be started") }
+    guard process >= 0 else { throw SeedFailure("could not start the command") }
     // A command is a real process, so its time is always the system's.
     let system = SystemRuntime()
     let end = system.monotonic + .seconds(UInt64(SeedSource.patience) + 1)
@@ -45,7 +45,7 @@ enum ShellCommand {
     let status = ending & 0x7F == 0 ? ending >> 8 & 0xFF : 128 + ending & 0x7F
     let isLate = status == 124 || status == 137
     let reason =
-      isLate ? "the command took over \(SeedSource.patience) s" : "the command has ended with status \(status)"
+      isLate ? "the command took over \(SeedSource.patience) s" : "the command exited with status \(status)"
     return (String(decoding: bytes, as: UTF8.self), status == 0 ? nil : SeedFailure(reason))
   }
 }

@@ -32,7 +32,7 @@ final class MemberStatePersistence: @unchecked Sendable {
   ) {
     (self.stateFile, self.records, self.logs, self.owner) = (stateFile.path, records, logs, owner)
     memory = StateWriter(
-      owner: owner, consequence: "this node neither votes nor coordinates until its state can be kept",
+      owner: owner, consequence: "cannot write the state file; voting and leadership are suspended",
       save: stateFile.save
     ) { [unowned owner] version in
       owner.memoryWritten(version)
@@ -94,7 +94,7 @@ final class MemberStatePersistence: @unchecked Sendable {
   private func makeWriter(_ name: String) -> StateWriter<ComponentStateChange> {
     let path = Self.path(of: name, beside: stateFile)
     return StateWriter(
-      owner: owner, consequence: "the component \(name) says nothing to other members until its state can be kept"
+      owner: owner, consequence: "the component \(name) is suspended until its log can be written"
     ) { [records, log = logs[name], disk = owner.reporter.runtime.disk] change in
       if let state = change.state { try disk.replace(path, with: state) }
       if !change.records.isEmpty { try records?.write(change.records) }

@@ -115,14 +115,14 @@ package final class StateFile: Sendable {
     else {
       throw MeshError(
         .invalidConfiguration,
-        "the state file \(path) is damaged, or of another version; put the right one in its place, or remove it if this node may "
-          + "forget what it has promised")
+        "the state file \(path) is corrupt, or from another version; restore it, or remove it if this node may "
+          + "forget its votes")
     }
     guard stored.cluster == cluster, stored.name == name else {
       throw MeshError(
         .invalidConfiguration,
         "the state file \(path) belongs to \"\(stored.name)\" of the cluster \"\(stored.cluster)\", not to \"\(name)\" of \"\(cluster)\"; "
-          + "give each node a file of its own, or go on as \"\(stored.name)\"")
+          + "give each node a file of its own, or keep the name \"\(stored.name)\"")
     }
     return memory
   }
@@ -143,8 +143,8 @@ package final class StateFile: Sendable {
     let reason = unsafe String(cString: strerror(failure.code))
     let remedy =
       isDisk
-      ? "free some space, or mend the disk"
-      : FileErrorFormatter.ownerRemedy(path) ?? "give one in a folder that is there and that this user may write to"
+      ? "free some space, or repair the disk"
+      : FileErrorFormatter.ownerRemedy(path) ?? "choose a path in an existing, writable folder"
     return MeshError(
       isDisk ? .diskFailed : .invalidConfiguration, "the state file \(path) \(failure.what) (\(reason)); \(remedy)",
       mayPass: true)

@@ -86,7 +86,7 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
       guard !isStopped else { return end() }
       switch result {
       case .success:
-        if hasFailed { owner.reporter.logger.notice("the state of this node can be written again") }
+        if hasFailed { owner.reporter.logger.notice("the state file is writable again") }
         note(failure: nil)
         written(version)
         writeNext()

@@ -42,7 +42,7 @@ package final class WriteAheadLogFile: @unchecked Sendable {
       offset = batch.end
       isMarkReached = isMarkReached || mark == Self.mark(offset)
     }
-    guard isMarkReached else { throw unusable("is damaged or cut off, at or before byte \(offset)") }
+    guard isMarkReached else { throw unusable("is corrupt or truncated, at or before byte \(offset)") }
     try write(ComponentLogAppend(records: records, replacesLog: true))
     return records
   }

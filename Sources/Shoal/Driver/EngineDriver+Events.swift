@@ -54,7 +54,8 @@ extension EngineDriver {
     let events = ids.compactMap { id -> MeshEvent? in
       guard let member = member(id), member.status.isLiving, id != identity.id else { return nil }
       logger.debug(
-        member.isResponsive ? "member answers again" : "member does not answer", metadata: ["name": "\(member.name)"])
+        member.isResponsive ? "member is responding again" : "member is not responding",
+        metadata: ["name": "\(member.name)"])
       return .responsivenessChanged(member)
     }
     if !events.isEmpty { publisher.publish(events) { _ in } }
@@ -67,7 +68,8 @@ extension EngineDriver {
     switch addressWatch.verdict(current: datagrams.port?.localAddress(towards: endpoint), advertised: advertised) {
     case .unchanged: return
     case .follow(let current):
-      logger.notice("this machine has another address", metadata: ["address": "\(current)", "before": "\(advertised)"])
+      logger.notice(
+        "this machine's IP address changed", metadata: ["address": "\(current)", "before": "\(advertised)"])
       step { node, now, outbox in node.engine.perform(.setEndpoint(current), now: now, into: &outbox) }
     case .unknown(let current):
       reporter.complain(

@@ -41,7 +41,7 @@ extension EngineDriver {
       }
     }
     reporter.complain(
-      "another process cannot talk to this node, since its key, cluster or version differs; give both the same",
+      "peer rejected: cluster key, cluster name or protocol version mismatch; use the same on both sides",
       metadata, cause: "mismatch \(mismatch) \(member?.name ?? "")")
   }
 }

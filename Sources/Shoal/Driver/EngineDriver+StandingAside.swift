@@ -24,7 +24,7 @@ extension EngineDriver {
     guard !isStopped, before != failure else { return !isStopped }
     publisher.publish([]) { $0.serviceFailure = failure }
     if let failure, before == nil { logger.error("the service is unhealthy: \(failure)") }
-    if failure == nil { logger.notice("the service is well again") }
+    if failure == nil { logger.notice("the service is healthy again") }
     eventLoop.execute { [self] in
       if failure != nil, !isWatchingSelf { watchSelf() }
     }
@@ -43,7 +43,7 @@ extension EngineDriver {
       if isFailing, !engine.isStandingAside {
         standAside(isFailing: true)
         if engine.isStandingAside {
-          logger.warning("another member coordinates, and owns keys, until this one is well again")
+          logger.warning("leadership and keys move to other members until this member is healthy again")
         }
       }
       // With `successesToReturn`, the health check reports the end of a failure only after these successes.

@@ -15,7 +15,7 @@ extension MessageDriver {
     }
     for case .finished(let number, _, let peer, let outcome) in messages where outcome != .delivered {
       reporter.debug.write(
-        .messages, "message not confirmed",
+        .messages, "message not acknowledged",
         ["id": "\(MessageID(sender: nodeID, number: number))", "peer": name(of: peer), "outcome": "\(outcome)"])
     }
     for case .received(let publication, _, _, _) in publications {

@@ -198,8 +198,9 @@ final class MessageDriver: @unchecked Sendable {
           EventLoopMessageBridge.Finished(
             number: number, peer: peer, cost: ChunkLimits.cost(of: bytes), error: MessageError(refusal, peer: peer)))
       case .broken(let peer, let generation, let end):
-        reporter.logger.info(
-          "a session has ended", metadata: ["peer": "\(peer.short)", "generation": "\(generation)", "why": "\(end)"])
+        reporter.logger.debug(
+          "message session closed",
+          metadata: ["peer": "\(name(of: peer))", "generation": "\(generation)", "why": "\(end)"])
         ended.append(peer)
         handlers.sessionHandler?(peer, end)
       case .closed(let id, let fault):
@@ -254,7 +255,7 @@ final class MessageDriver: @unchecked Sendable {
       gate.finishPublication(number, progress)
     case .orderBroken(let position):
       reporter.logger.warning(
-        "this node has lost its place in total order and begins again where the order is now",
+        "this node fell behind on totally ordered topics, and resumes at the latest publication",
         metadata: ["delivered": "\(position)"])
       arrivals.append(.orderBroken(position))
     }

@@ -51,7 +51,7 @@ final class DatagramEncryptionLayer {
     let salt = reporter.runtime.randomNumber()
     reporter.count { $0.saltsDrawn += 1 }
     sealed.setSalt(salt)
-    reporter.logger.info("drew a new salt after a stall or a change of clock")
+    reporter.logger.info("process stalled or clock jumped; renewed the encryption salt")
     return salt
   }
 

@@ -33,7 +33,7 @@ final class NodeKeyring: Sendable {
     keyring.withLock { $0 = later }
     guard later.configured.map(\.id) != former.configured.map(\.id) else { return true }
     reporter.logger.notice(
-      "the cluster's keys have changed",
+      "the cluster's keyring changed",
       metadata: ["seals": "\(later.sealing.id)", "accepted": "\(later.configured.map(\.id))"])
     reporter.runtime.task { self.keep() }
     return true
@@ -49,7 +49,7 @@ final class NodeKeyring: Sendable {
       // Other members ask for the keys repeatedly, so the log is limited.
       if complaints.withLock({ $0.admit("keys", at: reporter.runtime.monotonic) }) != nil {
         reporter.logger.error(
-          "the cluster's new keys were not kept: after a restart this node may be refused",
+          "could not save the new keyring; this node may be rejected after a restart",
           metadata: ["reason": "\(error)"])
       }
       return nil

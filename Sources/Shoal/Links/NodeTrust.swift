@@ -112,7 +112,7 @@ final class NodeTrust: Sendable {
       let logged = notes.withLock { exchange(&$0.loading, with: error.message) }
       if logged?.prefix(while: { $0 != "," }) != error.message.prefix(while: { $0 != "," }) {
         reporter.logger.error(
-          "a changed identity is not used, and the previous one stays", metadata: ["reason": "\(error)"])
+          "could not reload the identity; keeping the previous one", metadata: ["reason": "\(error)"])
       }
       return nil
     }
@@ -123,11 +123,11 @@ final class NodeTrust: Sendable {
     trust.withLock { $0 = former.renewed(loaded.identity, authorities: loaded.authorities) }
     for entry in former.policy.entries where entry.scope != .nothing && !current.policy.entries.contains(entry) {
       reporter.logger.warning(
-        "a signed ban has ended, since its CA is not trusted any more", metadata: ["name": "\(entry.name)"])
+        "a signed ban was dropped, because its CA is no longer trusted", metadata: ["name": "\(entry.name)"])
     }
     reporter.runtime.task { self.keep() }
     reporter.logger.notice(
-      "the identity was read again",
+      "reloaded the identity",
       metadata: [
         "until": "\(UTCTime.text(loaded.identity.certificate.validity.upperBound))",
         "trusts": "\(loaded.authorities.map(\.id))",
@@ -149,7 +149,7 @@ final class NodeTrust: Sendable {
         let reason = "\(file.path) \(error.what)"
         if notes.withLock({ exchange(&$0.writing, with: reason) }) == nil {
           reporter.logger.error(
-            "the cluster's bans cannot be kept: let this process write the file, or give it a state file",
+            "cannot save the ban list; make the file writable, or set a state file",
             metadata: ["reason": "\(reason)"])
         }
         return policy.entries.isEmpty && policy.version <= TrustPolicy.settled ? policy : nil

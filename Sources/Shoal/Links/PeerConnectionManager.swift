@@ -201,7 +201,7 @@ final class PeerConnectionManager: @unchecked Sendable {
     let (result, address) = (connection.identified, connection.dialled ?? connection.path?.remote)
     // The reason has a name that no CA may have signed, so it must not decide how often this is logged.
     reporter.complain(
-      "a connection was refused because of an identity", ["reason": "\(reason)", "address": "\(address?.host ?? "")"],
+      "connection rejected: identity check failed", ["reason": "\(reason)", "address": "\(address?.host ?? "")"],
       cause: "identity \(result?.problem?.rawValue ?? 0)")
     if result?.isRefused == true { keys.trust?.noteRefusal(reason) }
     if result?.isBanned == true { owner?.banned(reason) }

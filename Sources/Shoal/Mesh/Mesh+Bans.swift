@@ -67,7 +67,8 @@ extension Mesh {
     guard let known = policy.entry(name, isSigned: false) else {
       throw MeshError(
         .operationRefused,
-        signed == nil ? "\(name) is not banned" : "only a CA has decided about \(name); use \"shoal ca unban\"")
+        signed == nil
+          ? "\(name) is not banned" : "the ban list entry of \(name) is signed by a CA; use \"shoal ca unban\"")
     }
     let scope: BanEntry.Scope = onlyNewCertificates ? .earlierCertificates : .nothing
     return try await enforce(
@@ -125,7 +126,7 @@ extension Mesh {
         .operationRefused,
         adopted == nil
           ? "the list of bans is full; lift bans whose certificates have expired"
-          : "there is a later decision about \(entry.name); \"shoal bans\" lists the bans")
+          : "there is a newer ban or unban of \(entry.name); \"shoal bans\" lists the bans")
     }
     for member in members + departed where member.name == entry.name && member.status != .left {
       if certificate(of: member.id).map(entry.refuses) ?? true { try? await evict(member.id) }

@@ -16,7 +16,8 @@ extension Mesh {
     guard phase != .stopped, let epoch = driver.read({ $0.ownEpoch(at: now) }) else {
       throw MeshError(
         .notCoordinating,
-        "\(driver.identity.name) does not coordinate (it is \(coordinationState.rawValue)), so it has no tokens")
+        "\(driver.identity.name) is not the coordinator (state: \(coordinationState.rawValue)), so it cannot issue fencing tokens"
+      )
     }
     return driver.tokens.draw(epoch: epoch, coordinator: driver.identity.id)
   }
@@ -106,7 +107,7 @@ extension Mesh {
         do { isDone = try await run(body, during: token, as: job) } catch  where !Task.isCancelled {
           guard let backoff else {
             driver.logger.error(
-              "the coordinator's job has failed, and does not run again; use whileCoordinating(retryAfter:) to retry it",
+              "the coordinator's job failed and will not be retried; use whileCoordinating(retryAfter:) to retry it",
               metadata: ["error": "\(error)"])
             noteJobFailure(error, of: job)
             throw error
@@ -115,7 +116,7 @@ extension Mesh {
           let delay = previous.map { min($0, backoff.upperBound / 2) * 2 } ?? backoff.lowerBound
           retry = (token.epoch, delay)
           driver.logger.error(
-            "the coordinator's job has failed, and runs again", metadata: ["error": "\(error)", "after": "\(delay)"])
+            "the coordinator's job failed; retrying", metadata: ["error": "\(error)", "after": "\(delay)"])
           noteJobFailure(error, of: job)
           await clock.limit(to: delay) { await self.waitForEnd(of: token.epoch) }
           if !reigns(under: token.epoch) { clearJobFailure(of: job) }

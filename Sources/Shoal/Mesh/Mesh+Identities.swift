@@ -42,7 +42,7 @@ extension Mesh {
   ///
   /// - Throws: `MeshError` with code `.stopped`.
   public func checkIdentities() async throws(MeshError) -> IdentityStatus {
-    guard phase != .stopped else { throw MeshError(.stopped, "the node has stopped already") }
+    guard phase != .stopped else { throw MeshError(.stopped, "the node has already stopped") }
     let others = await askOthers { [self] member in (member.name, await obstacles(at: member)) }
     let all = (others + [(myself.name, await identityObstacles())]).sorted { $0.0 < $1.0 }
     return IdentityStatus(
@@ -80,7 +80,7 @@ extension Mesh {
   }
 
   func ownTrust() throws(MeshError) -> NodeTrustConfiguration {
-    guard phase != .stopped else { throw MeshError(.stopped, "the node has stopped already") }
+    guard phase != .stopped else { throw MeshError(.stopped, "the node has already stopped") }
     guard let trust = driver.keys.trust else {
       throw MeshError(.operationRefused, "\(myself.name) has no identity; start it with --identity and --ca-file")
     }

@@ -31,24 +31,25 @@ extension Mesh {
       causes.append(
         Finding(
           level: isIsolated ? .failing : .degraded, cause: "Another member refuses \(name): \(reason).",
-          effect: "The two hold each other dead.", remedy: "They find each other again once that is mended."))
+          effect: "Each sees the other as dead.", remedy: "They reconnect once that is fixed."))
     }
     let banned = Set(bans.filter { !$0.allowsNewCertificates }.map(\.name))
     causes += missingVoters().compactMap(\.name).filter(banned.contains).map { voter in
       Finding(
-        level: .degraded, cause: "The voter \(voter) is banned.", effect: "The quorum tolerates one failure less.",
+        level: .degraded, cause: "The voter \(voter) is banned.", effect: "The quorum tolerates one failure fewer.",
         remedy: "Give its name a new identity, and run \"shoal unban \(voter) --only-new\".")
     }
     let warnings = [
       expiry(of: ending, "expires", level: .degraded),
       troubles.loading.map {
         Finding(
-          level: .degraded, cause: "\(name) cannot use its changed identity: \($0).",
+          level: .degraded, cause: "\(name) cannot reload its identity: \($0).",
           effect: "It uses the previous one, but would not start again.", remedy: "Correct the file.")
       },
       troubles.writing.map {
         Finding(
-          level: .degraded, cause: "\(name) cannot keep bans: \($0).", effect: "It would forget them at a restart.",
+          level: .degraded, cause: "\(name) cannot save the ban list: \($0).",
+          effect: "Bans would be lost at a restart.",
           remedy: "Let it write that file, or give it a state file, and run \"shoal identities\".")
       },
     ]

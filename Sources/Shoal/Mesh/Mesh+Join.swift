@@ -26,7 +26,7 @@ extension Mesh {
     if endpoints.isEmpty {
       let lookUp = HostResolver.resolve(place.host, port: place.port, on: eventLoop)
       endpoints = (try? await driver.runtime.attempt(within: timeout) { try await lookUp.get() }) ?? []
-      guard !Task.isCancelled else { throw MeshError(.cancelled, "the task that waited was cancelled") }
+      guard !Task.isCancelled else { throw MeshError(.cancelled, "the waiting task was cancelled") }
       guard !endpoints.isEmpty else { throw MeshError(.unreachable, "the name \"\(place.host)\" does not resolve") }
     }
     endpoints.removeAll { $0 == endpoint || $0 == boundEndpoint }
@@ -89,7 +89,7 @@ extension Mesh {
           .unreachable, failures.first?.explanation ?? joinFailure ?? "seed \(seed) did not answer in time")
       }
       do { try await clock.sleep(for: min(.milliseconds(50), end - clock.now)) } catch {
-        throw MeshError(.cancelled, "the task that waited was cancelled")
+        throw MeshError(.cancelled, "the waiting task was cancelled")
       }
     }
   }

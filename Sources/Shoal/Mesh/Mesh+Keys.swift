@@ -24,7 +24,7 @@ extension Mesh {
   ///
   /// - Throws: `MeshError` with code `.stopped`, or `.operationRefused` when this member runs without a key.
   public func checkKeys() async throws(MeshError) -> KeyStatus {
-    guard phase != .stopped else { throw MeshError(.stopped, "the node has stopped already") }
+    guard phase != .stopped else { throw MeshError(.stopped, "the node has already stopped") }
     guard !driver.configuration.insecure else {
       throw MeshError(.operationRefused, "\(myself.name) runs without a key, and so does its cluster")
     }
@@ -92,8 +92,8 @@ extension Mesh {
     guard status.unconfirmed.isEmpty else {
       throw MeshError(
         .operationRefused,
-        "the last change of keys is not confirmed by \(status.unconfirmed.map(\.name).joined(separator: ", ")): "
-          + "their logs may say why; try again when they answer, or are dead")
+        "the last keyring change was not acknowledged by \(status.unconfirmed.map(\.name).joined(separator: ", ")): "
+          + "check their logs, and retry when they respond or are declared dead")
     }
     await adopt(next)
     driver.keys.keep()

@@ -104,7 +104,7 @@ extension Mesh {
     let leftBehind = rest.reduce(into: Logger.Metadata()) { $0.merge($1.leftBehind) { first, _ in first } }
     guard !leftBehind.isEmpty else { return }
     driver.logger.warning(
-      "this member leaves before others have taken over from it; start it again, and drain it before it leaves",
+      "leaving before the handover is complete; restart this member, and drain it before it leaves",
       metadata: leftBehind.merging(["vote": "\(hasVoteToHandOver)"]) { $1 })
   }
 

@@ -25,18 +25,18 @@ extension Mesh {
         "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
         labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
     }
-    return byStatus + byDistance + layers.all.flatMap(\.metrics) + identityMetrics + [
+    return byStatus + byDistance + loadMetrics + layers.all.flatMap(\.metrics) + identityMetrics + [
       MeshMetric(
-        "members_silent", .gauge, "Live members that leave messages unanswered.",
+        "members_silent", .gauge, "Live members that are not responding to messages.",
         Double(living.count { $0.status == .alive && !$0.isResponsive })),
       MeshMetric(
         "health", .gauge, "Cluster health as this member sees it: 0 healthy, 1 degraded, 2 failing.",
         Double(health.level.rawValue)),
       MeshMetric(
-        "regions_unreachable", .gauge, "Other regions that do not answer this member, including those declared dead.",
+        "regions_unreachable", .gauge, "Other regions that this member cannot reach, including those declared dead.",
         Double(driver.read { $0.regionCuts.count } + lostRegions.count)),
       MeshMetric("admitted", .gauge, "1 while this process is a member of its cluster.", isSo(phase == .admitted)),
-      MeshMetric("isolated", .gauge, "1 while this member hears from no other member.", isSo(isIsolated)),
+      MeshMetric("isolated", .gauge, "1 while this member cannot reach any other member.", isSo(isIsolated)),
       MeshMetric(
         "converged", .gauge, "1 while this member has the same member list as the peers it last heard from.",
         isSo(isConverged)),
@@ -49,7 +49,8 @@ extension Mesh {
         Double(coordinator?.epoch ?? 0)
       ),
       MeshMetric(
-        "local_health", .gauge, "How slow this member judges itself to be (Lifeguard score): 0 is healthy, 8 is worst.",
+        "local_health", .gauge,
+        "Lifeguard's local health score, which rises when this member is slow: 0 is healthy, 8 is worst.",
         Double(localHealthScore)
       ),
       MeshMetric(
@@ -76,5 +77,20 @@ extension Mesh {
       .map { name, value in
         MeshMetric(name, .counter, MetricHelpTexts.texts[name] ?? name, Double(value))
       }
+  }
+
+  private var loadMetrics: [MeshMetric] {
+    let load = facts.load
+    return [
+      MeshMetric(
+        "cpu_cores", .gauge, "CPU use of this process over the last five to ten seconds; 1 is one busy core.",
+        load?.cpu ?? 0),
+      MeshMetric(
+        "open_calls", .gauge, "Requests that this member is handling, and its store calls in flight.",
+        Double(load?.openCalls ?? 0)),
+      MeshMetric(
+        "open_sessions", .gauge, "Message sessions that this member has with members and clients.",
+        Double(driver.loop.read { $0.messenger.sessionCount })),
+    ]
   }
 }

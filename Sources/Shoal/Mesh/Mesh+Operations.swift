@@ -71,7 +71,7 @@ extension Mesh {
       }
       throw MeshError(
         .operationRefused,
-        "no new term began within \(timeout): the member that the view names has not answered, or others do not see the same; ask again"
+        "no new term began within \(timeout): the candidate is not responding, or membership has not converged; try again"
       )
     }
     return reign
@@ -128,9 +128,9 @@ extension Mesh {
         }
         return outcome.futureResult
       }.get()
-    } catch { throw MeshError(.stopped, "the node ended while it was asked: \(error)") }
+    } catch { throw MeshError(.stopped, "the node stopped during the request: \(error)") }
     guard let refusal else { return }
-    guard phase != .stopped else { throw MeshError(.stopped, "the node has stopped already") }
+    guard phase != .stopped else { throw MeshError(.stopped, "the node has already stopped") }
     throw MeshError(refusal, name: myself.name)
   }
 }
@@ -151,19 +151,19 @@ extension MeshError {
   init(_ refusal: OperationRefusal, name: String) {
     let reason =
       switch refusal {
-      case .notMember: "\(name) is not a member of a cluster now; wait until it is admitted"
-      case .coordinationOff: "coordination is off at \(name)"
-      case .notCoordinating(let follows?): "\(name) does not coordinate, but \(follows) does; ask that one"
+      case .notMember: "\(name) is not a member of a cluster now; wait until it has joined"
+      case .coordinationOff: "leader election is disabled on \(name)"
+      case .notCoordinating(let follows?): "\(name) is not the coordinator; send this request to \(follows)"
       case .notCoordinating(nil): "\(name) is not the coordinator, and knows of none"
       case .nobodyElseEligible:
-        "no other member may coordinate: the others are observers, excluded, drained, or have stepped down"
+        "no other member is eligible as coordinator: the others are observers, excluded, drained, or have stepped down"
       case .nobodyEligible:
-        "no member may coordinate: all members are observers, excluded or drained; undrain one of them"
-      case .noQuorum: "\(name) sees no majority of the voters; bring voters back, or ask a node that sees more of them"
-      case .isolated: "\(name) is cut off, or held dead by others; ask another node"
+        "no member is eligible as coordinator: all members are observers, excluded or drained; undrain one of them"
+      case .noQuorum: "\(name) cannot reach a quorum; restart the missing voters, or ask a node that reaches them"
+      case .isolated: "\(name) is isolated, or was declared dead; ask another node"
       case .unknownMember: "\(name) knows no such member"
-      case .oneself: "\(name) is the node that was asked; make it leave instead"
-      case .departed: "it has left already"
+      case .oneself: "\(name) cannot evict itself; make it leave instead"
+      case .departed: "it has already left"
       }
     self.init(.operationRefused, reason)
   }

@@ -80,7 +80,7 @@ extension Mesh {
     }
     guard let outcome: PeerOutcome = await ask(question, of: member) else {
       throw MeshError(
-        .operationRefused, "\(member.name) has not answered, and may have done it nevertheless; ask again")
+        .operationRefused, "\(member.name) did not respond, so the outcome is unknown; try again")
     }
     if let refusal = outcome.refusal { throw MeshError(.operationRefused, refusal) }
   }

@@ -28,7 +28,7 @@ extension Mesh {
     let end = clock.now + Self.recoveryPatience * 2
     while let silent = lostVoters?.first(where: \.isPresent) {
       guard clock.now < end, (try? await clock.sleep(for: .milliseconds(200))) != nil else {
-        throw MeshError(.operationRefused, "\(silent) is silent, but not declared dead; stop it, and try again")
+        throw MeshError(.operationRefused, "\(silent) is unresponsive, but not declared dead; stop it, and try again")
       }
     }
     return lostVoters
@@ -39,7 +39,8 @@ extension Mesh {
       throw MeshError(.nobodyEligible, name: myself.name)
     }
     guard named.id == id || named.release?.hasPrefix("0.3.") == false else {
-      throw MeshError(.operationRefused, "\(named.name) would coordinate, but runs a release before 0.4; upgrade it")
+      throw MeshError(
+        .operationRefused, "\(named.name) would become coordinator, but runs a release before 0.4; upgrade it")
     }
     let (events, before) = (events.makeAsyncIterator(), reignHistory.last?.reign.epoch ?? 0)
     if named.id == id { try await forceQuorum() } else { try await operate(.formQuorum, on: named) }
@@ -48,7 +49,7 @@ extension Mesh {
     }
     let names = Set(lost.compactMap(\.name))
     driver.logger.warning(
-      "an operator has given up lost voters; their machines must not return with their old files",
+      "an operator removed lost voters from the quorum; do not restart them with their old state files",
       metadata: ["voters": "\(lost.map(\.description).joined(separator: ", "))"])
     for member in departed where member.status == .dead && names.contains(member.name) { try? await evict(member.id) }
   }

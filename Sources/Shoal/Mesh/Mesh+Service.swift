@@ -29,8 +29,8 @@ extension Mesh: Service {
     await shutdown()
     switch reason {
     case nil, .shutdown, .left(.left): return
-    case .left(let cause): throw MeshError(.stopped, "the cluster has put the node out: \(cause.name)")
-    case .refused(let refusal): throw MeshError(.stopped, "the cluster has refused the node: \(refusal)")
+    case .left(let cause): throw MeshError(.stopped, "the node was removed from the cluster: \(cause.name)")
+    case .refused(let refusal): throw MeshError(.stopped, "the cluster rejected the node: \(refusal)")
     }
   }
 }

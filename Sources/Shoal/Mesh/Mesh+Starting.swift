@@ -127,12 +127,12 @@ extension Mesh {
       }
     } catch {
       driver.abandon()
-      throw MeshError(.stopped, "the node ended while it started: \(error)")
+      throw MeshError(.stopped, "the node failed during startup: \(error)")
     }
     guard case .stopped(let reason) = result else { return }
     await shutdown()
     if reason == .refused(.invalidRecord), let joinFailure { throw MeshError(.refused, joinFailure) }
     if case .refused(let refusal) = reason { throw MeshError(refusal, name: driver.identity.name) }
-    throw MeshError(.stopped, "the node was stopped while it started: \(reason)")
+    throw MeshError(.stopped, "the node was stopped during startup: \(reason)")
   }
 }

@@ -88,7 +88,8 @@ extension Mesh {
     }.get()
     guard let spread else {
       throw MeshError(
-        .operationRefused, "\(myself.name) is cut off or leaving, and spreads no marker; trace from another member")
+        .operationRefused,
+        "\(myself.name) is isolated or leaving, and cannot gossip a marker; trace from another member")
     }
     return spread
   }

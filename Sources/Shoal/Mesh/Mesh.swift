@@ -100,6 +100,12 @@ public final class Mesh: MessageSender {
     ]
   }
 
+  /// The datagrams that this member has sent, and its bytes on UDP and TCP.
+  package var sentTotals: (packets: UInt64, bytes: UInt64) {
+    let transport = publisher.read { $0.transport }
+    return (transport.datagramsWritten, transport.datagramBytesWritten + transport.streamBytesWritten)
+  }
+
   /// Totals of how suspicions have ended, and of how late timers were.
   var observedTimes: SuspicionAndTimerStats.Totals { publisher.read { $0.times } }
 
@@ -121,9 +127,9 @@ public final class Mesh: MessageSender {
     let events = publisher.subscribe()
     while phase == .idle || phase == .joining {
       guard await events.nextOfService() == nil else { continue }
-      guard phase == .stopped else { throw MeshError(.cancelled, "the task that waited was cancelled") }
+      guard phase == .stopped else { throw MeshError(.cancelled, "the waiting task was cancelled") }
     }
-    guard phase == .admitted else { throw MeshError(.stopped, "the node ended before it was in its cluster") }
+    guard phase == .admitted else { throw MeshError(.stopped, "the node stopped before it joined its cluster") }
   }
 
   // MARK: Messages, handlers and events
@@ -252,6 +258,6 @@ public final class Mesh: MessageSender {
       driver.step { node, now, outbox in node.engine.perform(command, now: now, into: &outbox) }
       return true
     }.get()
-    guard isDone == true, phase != .stopped else { throw MeshError(.stopped, "the node has stopped already") }
+    guard isDone == true, phase != .stopped else { throw MeshError(.stopped, "the node has already stopped") }
   }
 }

@@ -36,10 +36,10 @@ extension MessageError {
     case .refused(let refusal): self.init(refusal, peer: peer)
     case .orderBroken:
       self.init(
-        .unknown, "this node has lost its place in total order; whether node \(peer) got the message is not known",
+        .unknown, "this node fell behind on totally ordered topics; delivery to node \(peer) is unknown",
         mayHaveArrived: true)
     case .noSequencer:
-      self.init(.noCoordinator, "no coordinator took the message, and it was not sent to node \(peer)")
+      self.init(.noCoordinator, "no coordinator accepted the message, and it was not sent to node \(peer)")
     }
   }
 

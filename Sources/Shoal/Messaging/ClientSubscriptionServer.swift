@@ -52,7 +52,7 @@ final class ClientSubscriptionServer: Sendable {
   /// Answers a client's query for publications: at once if there are new ones, otherwise when one arrives, or when a
   /// third of the query's timeout is over.
   func answer(_ request: ReceivedMessage) async throws -> [UInt8] {
-    guard let mesh = request.mesh else { throw MessageError(.noHandler, "only members pass publications on") }
+    guard let mesh = request.mesh else { throw MessageError(.noHandler, "only members forward publications") }
     let client = request.sender
     var query = try TopicPollRequest(request.bytes)
     follow(query.topics, by: client)

@@ -107,9 +107,9 @@ extension MessageError {
     switch outcome {
     case .delivered: return nil
     case .notDelivered where refusal != nil:
-      self.init(.refused, "node \(peer) does not take this client: \(refusal?.clientReason ?? "")")
+      self.init(.refused, "node \(peer) rejected this client: \(refusal?.clientReason ?? "")")
     case .notDelivered:
-      self.init(.notDelivered, "node \(peer) is gone, or held this one for gone, before it got the message")
+      self.init(.notDelivered, "node \(peer) died or left, or declared this node dead, before it got the message")
     case .unknown:
       self = .unknown(peer)
     }
@@ -145,33 +145,35 @@ extension MessageError {
   }
 
   static func notMember(_ peer: NodeID) -> MessageError {
-    MessageError(.notMember, "no living member has the NodeID \(peer); look it up in mesh.members")
+    MessageError(.notMember, "no live member has the NodeID \(peer); look it up in mesh.members")
   }
 
   static func outboxFull(_ peer: NodeID) -> MessageError {
-    let whom = peer == .unknown ? "with what this node has published" : "for node \(peer)"
+    let whom = peer == .unknown ? "for publications" : "for node \(peer)"
     return MessageError(
-      .outboxFull, "too much waits \(whom), or in all; wait for room, or raise messaging.outboxLimit")
+      .outboxFull,
+      "the send queue \(whom) is full, or all queues together are; retry later, or raise messaging.outboxLimit")
   }
 
   static func noCoordinator(_ timeout: Duration) -> MessageError {
     MessageError(
       .noCoordinator,
-      "no coordinator took the publication within \(timeout), and it was not sent; see mesh.coordinator, and try again")
+      "no coordinator accepted the publication within \(timeout), and it was not sent; see mesh.coordinator, and try again"
+    )
   }
 
   static let tooManyPings = MessageError(
-    .outboxFull, "too many pings wait for answers already; send fewer at once")
+    .outboxFull, "too many pings are in flight; send fewer at once")
 
-  static let stopped = MessageError(.stopped, "the node has stopped already")
+  static let stopped = MessageError(.stopped, "the node has already stopped")
   static let stoppedMeanwhile = MessageError(
-    .stopped, "the node has stopped before the peer has answered", mayHaveArrived: true)
-  static let cancelled = MessageError(.cancelled, "the task that waited was cancelled", mayHaveArrived: true)
+    .stopped, "the node stopped before the peer replied", mayHaveArrived: true)
+  static let cancelled = MessageError(.cancelled, "the waiting task was cancelled", mayHaveArrived: true)
   static let cancelledBeforeSending = MessageError(.cancelled, "the task was cancelled before the message was sent")
 
   static func unknown(_ peer: NodeID) -> MessageError {
     MessageError(
-      .unknown, "node \(peer) is gone, or held this one for gone; whether it got the message is not known",
+      .unknown, "node \(peer) died or left, or declared this node dead; the message may or may not have arrived",
       mayHaveArrived: true)
   }
 

@@ -47,7 +47,7 @@ extension MessageSender {
   ) async throws(MessageError) -> Answer {
     var attempts = RetryBackoff(
       timeout: timeout, clock: (self as? any MessageSenderWithClock)?.clock ?? SystemRuntime().clock)
-    var last = MessageError(.notMember, "no member was there to take the request within \(timeout)")
+    var last = MessageError(.notMember, "no member was available for the request within \(timeout)")
     repeat {
       guard let member = await receiver() else { continue }
       do throws(MessageError) { return try await body(member, attempts.timeLeft) } catch {

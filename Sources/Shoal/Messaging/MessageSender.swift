@@ -99,7 +99,8 @@ extension MessageSender {
     let reply = try await request(
       try encode(value), to: receiver, timeout: timeout, options: options.naming(Value.self))
     do { return try serializer.decode(type, from: reply) } catch {
-      throw MessageError(.notDecodable, "the reply of node \(receiver) is no \(type): \(error)", mayHaveArrived: true)
+      throw MessageError(
+        .notDecodable, "the reply of node \(receiver) cannot be decoded as \(type): \(error)", mayHaveArrived: true)
     }
   }
 

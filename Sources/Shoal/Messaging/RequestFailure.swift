@@ -99,7 +99,7 @@ struct RequestFailure: Equatable {
         remote: thrown.map { MessageError.Remote(thrown: $0, serializer: serializer) })
     case .notDecodable: MessageError(.notDecodable, "node \(peer) could not read the request: \(text)")
     case .leaving:
-      MessageError(.leaving, "node \(peer) is leaving and takes no new requests; ask another member")
+      MessageError(.leaving, "node \(peer) is leaving and accepts no new requests; ask another member")
     }
   }
 }

@@ -23,7 +23,7 @@ struct ApplicationHealthInputs: Sendable {
         .init(
           level: .failing,
           cause: "\(name) has won the election with epoch \(epoch), but the lowest usable epoch is \(lowest).",
-          effect: "It does not coordinate.",
+          effect: "It cannot act as coordinator.",
           remedy: "Make the election strategy grant an epoch of at least Candidacy.lowestEpoch."))
     }
     if let (coordinator, error) = failedJob {
@@ -31,7 +31,7 @@ struct ApplicationHealthInputs: Sendable {
         .init(
           level: .degraded,
           cause: "A job of the coordinator \(coordinator) has failed\(error.map { ": \($0)" } ?? "").",
-          effect: "No member does its work now.",
+          effect: "The job is not running anywhere.",
           remedy: "Read the log of \(coordinator). With whileCoordinating(retryAfter:), a failed job runs again."))
     }
     let remedy = "Speed the subscriber up, or use Topic.skippingSlowSubscribers()."

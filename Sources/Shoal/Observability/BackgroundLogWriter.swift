@@ -94,7 +94,7 @@ struct BackgroundLogHandler: LogHandler {
       if dropped > 0 {
         handler.log(
           event: LogEvent(
-            level: .warning, message: "log lines were lost, since they could not be written",
+            level: .warning, message: "dropped log lines that could not be written",
             metadata: ["count": "\(dropped)"], source: event.source, file: event.file, function: event.function,
             line: event.line))
       }

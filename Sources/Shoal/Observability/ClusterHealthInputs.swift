@@ -89,21 +89,22 @@ package struct ClusterHealthInputs: Sendable {
       findings.append(
         Finding(
           level: .failing, cause: "\(name) has not joined its cluster yet: \(joinFailure).",
-          effect: "It knows nothing about the cluster.",
-          remedy: "It goes on trying; start a seed, or give it another with \"shoal join\"."
+          effect: "It has no member list.",
+          remedy: "It keeps retrying. Fix that cause, or add a seed with \"shoal join\"."
             + (quorum?.isRemembered == true ? " If all other members are gone for good, run \"shoal recover\"." : "")))
     }
     if isIsolated {
       findings.append(
         Finding(
-          level: .failing, cause: "\(name) hears no other member.", effect: "What it says about the others may be old.",
-          remedy: "Look at the network of its machine. If that works, all others have stopped: start them."
+          level: .failing, cause: "\(name) is isolated: it cannot reach any other member.",
+          effect: "Its member list may be stale.",
+          remedy: "Check its network. If that works, all other members are down: start them."
             + (quorum == nil ? "" : " \(Self.recoveryHint)")))
     }
     if links.isHeldDead {
       findings.append(
         Finding(
-          level: .failing, cause: "The others hold \(name) for dead, because it was cut off.",
+          level: .failing, cause: "Other members declared \(name) dead after it lost its network.",
           effect: "It gets no calls and owns no keys.",
           remedy: "It returns by itself once its connection has been stable for a while (detection.returnProof)."))
     }
@@ -111,13 +112,13 @@ package struct ClusterHealthInputs: Sendable {
       findings.append(
         Finding(
           level: .degraded, cause: "The service at \(name) is unhealthy: \(serviceFailure).",
-          effect: "Other members coordinate, own its keys and get its work.", remedy: "Look at that service."))
+          effect: "Other members take over its leadership, keys and requests.", remedy: "Check that service."))
     }
     if let diskFailure {
       findings.append(
         Finding(
           level: .degraded, cause: "\(name) cannot write to its disk: \(diskFailure).",
-          effect: "Other members coordinate, and own its keys.", remedy: "Make room on the disk, or mend it."))
+          effect: "Other members take over its leadership and keys.", remedy: "Free disk space, or repair the disk."))
     }
     return findings
   }
@@ -125,14 +126,14 @@ package struct ClusterHealthInputs: Sendable {
   var voterFinding: ClusterHealth.Finding? {
     if let founder = awaitedVoters?.deadFounder {
       return Finding(
-        level: .failing, cause: "\(founder) has died before it chose the first voters, or is cut off.",
+        level: .failing, cause: "\(founder) failed or became unreachable before it bootstrapped the quorum.",
         effect: "There is no coordinator.",
         remedy: "Start it again, or run \"shoal evict \(founder)\" if it is gone for good.")
     }
     if let awaitedVoters = awaitedVoters?.count, living < awaitedVoters {
       return Finding(
         level: .failing, cause: "\(living) of \(awaitedVoters) expected members have started.",
-        effect: "There is no coordinator before all \(awaitedVoters) have been there once.", remedy: "Start the others."
+        effect: "No coordinator is elected until all \(awaitedVoters) have joined.", remedy: "Start the others."
       )
     }
     guard let quorum else { return nil }
@@ -142,7 +143,7 @@ package struct ClusterHealthInputs: Sendable {
           level: 2 * quorum.withoutPlacement.count >= quorum.size ? .failing : .degraded,
           cause:
             "\(quorum.withoutPlacement.count) of \(quorum.size) voters run without placement: \(Self.list(quorum.withoutPlacement)).",
-          effect: "Keys are placed only while a majority of the voters runs placement.",
+          effect: "Stores work only while a majority of the voters has placement (--copies) enabled.",
           remedy: quorum.isOpen
             ? "Start more agents with --copies; the votes then move to them."
             : "Start them with --copies, or name other voters.")
@@ -155,12 +156,12 @@ package struct ClusterHealthInputs: Sendable {
     }
     let (missing, majority) = (quorum.missing.count, quorum.size / 2 + 1)
     let present = quorum.size - missing
-    let areAway = missing == 1 ? "voters is away" : "voters are away"
+    let areAway = missing == 1 ? "voters is down" : "voters are down"
     let cause = "\(missing) of \(quorum.size) \(areAway): \(Self.list(quorum.missing))."
     guard present < majority else {
       let effect =
         present == majority
-        ? "One more, and there is no coordinator." : "The quorum survives \(Self.failures(present - majority))."
+        ? "One more failure loses the quorum." : "The quorum tolerates \(Self.failures(present - majority))."
       return Finding(
         level: .degraded, cause: cause, effect: effect,
         remedy: quorum.isOpen
@@ -169,9 +170,9 @@ package struct ClusterHealthInputs: Sendable {
     }
     let needed = majority - present
     return Finding(
-      level: .failing, cause: cause,
+      level: .failing, cause: "Quorum lost. \(cause)",
       effect: layers.storeMargin != nil
-        ? "There is no coordinator, and stores do not answer." : "There is no coordinator.",
+        ? "There is no coordinator, and stores are unavailable." : "There is no coordinator.",
       remedy: missing == 1
         ? "Start it. If it is gone for good, run \"shoal recover\"."
         : "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)")
@@ -185,8 +186,8 @@ package struct ClusterHealthInputs: Sendable {
     guard !links.foreign.isEmpty, joinFailure == nil else { return nil }
     return Finding(
       level: .degraded,
-      cause: "\(name) has met another cluster with the same name and key, at \(Self.list(links.foreign)).",
-      effect: "The two refuse each other, and share no members, entries or locks.",
+      cause: "\(name) was contacted by a different cluster with the same name and key, at \(Self.list(links.foreign)).",
+      effect: "The two reject each other, and share no members, entries or locks.",
       remedy: "Correct the seeds that lead from one to the other. To move an agent, stop it and run \"shoal detach\".")
   }
 
@@ -196,16 +197,17 @@ package struct ClusterHealthInputs: Sendable {
     guard !hasCoordinator, (voterFinding?.level ?? .well) < .failing else { return nil }
     let stopsStores = isVacancyLong && quorum != nil && layers.storeMargin != nil
     let level: ClusterHealth.Level = stopsStores ? .failing : .degraded
-    let effect = stopsStores ? "Stores do not answer." : "Work for the coordinator waits."
+    let effect = stopsStores ? "Stores are unavailable." : "The coordinator's jobs are paused."
     guard mayAnybodyCoordinate else {
       return Finding(
-        level: level, cause: "No member may coordinate: all are drained, observers or not eligible.",
+        level: level, cause: "No member can become coordinator: all are drained, observers or not eligible.",
         effect: effect, remedy: "Run \"shoal undrain\" at one of them.")
     }
     return Finding(
       level: level, cause: "There is no coordinator.", effect: effect,
       remedy: isVacancyLong
-        ? "Run \"shoal coordinator\"." : "It takes a second or two. If it lasts, run \"shoal coordinator\".")
+        ? "Run \"shoal coordinator\"."
+        : "An election takes a second or two. If this persists, run \"shoal coordinator\".")
   }
 
   var memberFindings: [ClusterHealth.Finding] {
@@ -213,22 +215,23 @@ package struct ClusterHealthInputs: Sendable {
     if !silent.isEmpty {
       findings.append(
         Finding(
-          level: .degraded, cause: "\(Self.list(silent)) \(silent.count == 1 ? "does" : "do") not answer.",
-          effect: "Calls to \(silent.count == 1 ? "it" : "them") wait.", remedy: "Run \"shoal why \(silent[0])\"."))
+          level: .degraded, cause: "\(Self.list(silent)) \(silent.count == 1 ? "is" : "are") not responding.",
+          effect: "Calls to \(silent.count == 1 ? "it" : "them") are delayed.",
+          remedy: "Run \"shoal why \(silent[0])\"."))
     }
     if !links.broken.isEmpty || !links.brokenEnds.isEmpty { findings.append(linkFinding) }
     if !links.withoutStreams.isEmpty {
       findings.append(
         Finding(
           level: .degraded,
-          cause: "No TCP connection of \(Self.list(links.withoutStreams)) works, although UDP passes.",
+          cause: "TCP is failing on \(Self.list(links.withoutStreams)), although UDP works.",
           effect: "No message arrives there, so other members take over the work if they can.",
           remedy: "Check the firewall, the sidecar and the limit of open files there."))
     }
     if !links.lossy.isEmpty {
       findings.append(
         Finding(
-          level: .degraded, cause: "Most packets of \(Self.list(links.lossy)) get lost.",
+          level: .degraded, cause: "Heavy packet loss on \(Self.list(links.lossy)).",
           effect: "Other members get the work until the loss has ended.",
           remedy: "Check the network card, the cable and the switch port there."))
     }
@@ -237,8 +240,9 @@ package struct ClusterHealthInputs: Sendable {
       findings.append(
         Finding(
           level: .degraded,
-          cause: "\(Self.list(names)) \(names.count == 1 ? "runs" : "run") with another \(difference) than \(name).",
-          effect: "The two sides hold each other dead.",
+          cause:
+            "\(Self.list(names)) \(names.count == 1 ? "runs" : "run") with a different \(difference) than \(name).",
+          effect: "Each side sees the other as dead.",
           remedy: "Give both sides the same \(difference), and restart the side that you have changed."))
     }
     let dead = dead.filter { mismatches[$0] == nil }
@@ -247,15 +251,16 @@ package struct ClusterHealthInputs: Sendable {
         Finding(
           level: .degraded,
           cause:
-            "All members of zone \(Self.list(massFailure.zones)) are gone; dead are \(Self.list(dead, further: massFailure.forgotten)).",
-          effect: "They may live, and have a cluster of their own.", remedy: "Look at the network between the zones."))
+            "All members of zone \(Self.list(massFailure.zones)) are dead: \(Self.list(dead, further: massFailure.forgotten)).",
+          effect: "They may still be running behind a network partition.",
+          remedy: "Check the network between the zones."))
     } else if !dead.isEmpty {
       findings.append(
         Finding(
           level: .degraded, cause: "\(Self.list(dead, further: massFailure.forgotten)) died.",
-          effect: "\(living) \(living == 1 ? "member is" : "members are") left.",
+          effect: "\(living) \(living == 1 ? "member remains" : "members remain").",
           remedy:
-            "\"shoal why \(dead[0])\" says how. Start it again, or run \"shoal evict \(dead[0])\" if it is gone for good."
+            "\"shoal why \(dead[0])\" shows the evidence. Restart it, or run \"shoal evict \(dead[0])\" if it is gone for good."
         )
       )
     }
@@ -272,14 +277,15 @@ package struct ClusterHealthInputs: Sendable {
       }
     return Finding(
       level: .degraded, cause: cause, effect: "Other members relay their messages.",
-      remedy: "Look at the network and the firewalls between them.")
+      remedy: "Check the network and the firewalls between them.")
   }
 
   var praise: String {
-    let seats = quorum.map { ", \($0.size) of \($0.size) voters are there" } ?? ""
+    let seats = quorum.map { ", \($0.size) of \($0.size) voters are up" } ?? ""
     let margins = [quorum.map { ($0.size - 1) / 2 }, layers.storeMargin]
-    let margin = margins.compactMap(\.self).min().map { " The cluster survives \(Self.failures($0))." } ?? ""
-    return (living == 1 ? "One member, alone" : "All \(living) members answer") + "\(seats)\(layers.praise).\(margin)"
+    let margin = margins.compactMap(\.self).min().map { " The cluster tolerates \(Self.failures($0))." } ?? ""
+    return (living == 1 ? "1 member is alive" : "All \(living) members are alive")
+      + "\(seats)\(layers.praise).\(margin)"
   }
 
   /// Returns the first five names, and the number of others.

@@ -12,6 +12,8 @@ final class MembershipEventLogger {
   private var memberNews = MassEventLogSummarizer()
   /// Whether a log line that sums up events about many members is scheduled.
   private var isSummingUp = false
+  /// The number of members that have arrived with the member list; nil once this member has joined.
+  private var listedCount: Int? = 0
   private var logger: Logger { reporter.logger }
 
   init(_ reporter: NodeLoggerAndCounters, name: String, tracer: (any Tracer)?) {
@@ -25,7 +27,7 @@ final class MembershipEventLogger {
     spans.observe(event, at: now)
     switch event {
     case .joined(let member):
-      note(.info, "member joined", member)
+      if let count = listedCount { listedCount = count + 1 } else { note(.info, "member joined", member) }
       compareName(with: member)
     case .updated(let member): note(.debug, "member updated its record", member)
     case .metadataChanged(let member): note(.debug, "member's metadata changed", member)
@@ -33,10 +35,12 @@ final class MembershipEventLogger {
     case .recovered(let member): note(.info, "member is alive again", member)
     case .died(let member): note(.warning, "member died", member)
     case .left(let member): note(.info, "member left", member)
-    case .reaped(let member): note(.debug, "member forgotten", member)
-    case .admitted(let member, let founded): note(.info, founded ? "founded the cluster" : "joined the cluster", member)
-    case .isolated: logger.warning("no member answers: this node seems to be isolated, and declares none dead")
-    case .isolationEnded: logger.info("no longer isolated: a member answers again, or none is left")
+    case .reaped(let member): note(.debug, "member reaped", member)
+    case .admitted(let member, let founded):
+      let size: Logger.Metadata = listedCount.take().map { ["members": "\($0 + 1)"] } ?? [:]
+      note(.info, founded ? "bootstrapped a new cluster" : "joined the cluster", member, size)
+    case .isolated: logger.warning("no member is reachable; this node seems isolated, and will not declare others dead")
+    case .isolationEnded: logger.info("no longer isolated: a member responded, or all were declared dead")
     case .coordinatorChanged(let reign?):
       logger.info(
         "coordinator changed",
@@ -44,7 +48,7 @@ final class MembershipEventLogger {
           "name": "\(reign.name)", "node": "\(reign.coordinator.short)", "epoch": "\(reign.epoch)",
           "reason": "\(reign.reason.name)",
         ])
-    case .coordinatorChanged(nil): logger.info("there is no coordinator at the moment")
+    case .coordinatorChanged(nil): logger.info("no coordinator (leader)")
     case .joinFailed(let failure):
       reporter.complain("join attempt failed", ["reason": "\(failure.explanation)"], cause: failure.explanation)
     case .stopped(.left(let reason)): logger.info("stopped: left the cluster", metadata: ["reason": "\(reason.name)"])
@@ -58,66 +62,67 @@ final class MembershipEventLogger {
     case .seedsSilent(let patience):
       guard let patience else {
         reporter.complain(
-          "no seed answers, and this node does not found a cluster alone; start a seed, or set membership.foundsAloneAfter (--found-alone-after)"
+          "no seed is reachable; not bootstrapping a new cluster; start a seed, or set membership.foundsAloneAfter (--found-alone-after)"
         )
         return
       }
       reporter.complain(
-        "no seed answers; this node founds a cluster alone when it has searched for long enough",
+        "no seed is reachable; will bootstrap a new cluster after a timeout",
         ["after": "\(patience / 1_000_000_000) s"])
     case .datagramsBlocked(let member):
-      reporter.complain("a member is reached over TCP only; let UDP pass between the two", about(member))
+      reporter.complain("a member is reachable over TCP only; allow UDP between the two machines", about(member))
     case .connectionsBlocked(let member):
-      reporter.complain("a member takes no connections and connects itself instead; let TCP pass to it", about(member))
+      reporter.complain(
+        "cannot connect to a member, so it connects back instead; allow inbound TCP there", about(member))
     case .newcomerUnreachable(let name, let endpoint):
       reporter.complain(
-        "a newcomer was turned away, since it does not answer at its address",
+        "rejected a joining node that is unreachable at its advertised address",
         ["name": "\(name)", "address": "\(endpoint)"])
     case .metadataUnavailable(let member, let attempts):
       var metadata = about(member)
       metadata["attempts"] = "\(attempts)"
-      reporter.complain("a member's metadata cannot be pulled; a path may swallow long packets", metadata)
+      reporter.complain("cannot fetch a member's metadata; the network may drop large packets (MTU)", metadata)
     case .regionUnreachable(let cut):
       let details: Logger.Metadata = ["cut": "\(cut)", "members": "\(cut.memberCount)"]
       logger.warning(
         cut.isBypassed
-          ? "another region answers only through a third one; look at the network between the regions"
-          : "another region does not answer, and its members get no new work; look at the network between the regions",
+          ? "a region is reachable only through a third region; check the network between the regions"
+          : "a region is unreachable, and its members get no new requests; check the network between the regions",
         metadata: details)
     case .regionReached(let cut):
-      logger.info("another region answers again", metadata: ["region": "\(cut.theirs ?? UnreachableRegion.unnamed)"])
+      logger.info("a region is reachable again", metadata: ["region": "\(cut.theirs ?? UnreachableRegion.unnamed)"])
     case .regionLost(let cut):
       logger.warning(
-        "another region has not answered for detection.crossRegionTimeout, and its members are declared dead",
+        "a region was unreachable for detection.crossRegionTimeout; declared its members dead",
         metadata: ["cut": "\(cut)", "members": "\(cut.memberCount)"])
     case .firstRelease, .returnedFromDeath: break
     case .epochTooLow(let epoch, let lowest):
       reporter.complain(
-        "this member has won the election with too low an epoch, and does not coordinate; make the election strategy grant at least Candidacy.lowestEpoch",
+        "this member has won the election with too low an epoch, and cannot lead; make the election strategy grant at least Candidacy.lowestEpoch",
         ["epoch": "\(epoch)", "lowest": "\(lowest)"])
     case .epochRefused:
-      reporter.complain("an epoch was refused, since it is higher than any clock; a member may be broken or hostile")
+      reporter.complain("rejected an implausibly high epoch; a member may be broken or hostile")
     case .addressTaken(let member, let newcomer):
       reporter.complain(
         "a member's address belongs to another process now", about(member).merging(["now": "\(newcomer)"]) { $1 })
     case .noCoordinator:
       let missing = engine.namedVoters.filter { !$0.isPresent }.map(\.description)
       reporter.complain(
-        "no member has coordinated for a while; \"shoal coordinator\" says why",
+        "no coordinator for several seconds; \"shoal coordinator\" says why",
         missing.isEmpty ? [:] : ["missing voters": "\(missing.joined(separator: ", "))"])
     case .steppedAside:
       reporter.complain(
-        "this node lets another member coordinate, since its links to most voters are broken; look at its network")
+        "giving up leadership, because this node cannot reach most voters; check its network")
     case .losesPackets:
-      reporter.complain("this member loses most of its packets, and drains until that ends; check its network")
-    case .packetLossEnded: logger.notice("lost packets are no longer a reason for this member to drain")
+      reporter.complain("heavy packet loss; draining this member until it ends; check its network")
+    case .packetLossEnded: logger.notice("packet loss has ended; no longer draining because of it")
     case .clustersMet(let ours, let theirs):
       reporter.complain(
-        "two clusters that did not know each other have become one, since their name and key are the same; if they should be two, give one of them another name (--cluster)",
+        "two clusters merged, because their name and key are the same; to keep clusters apart, give them different names (--cluster)",
         about(theirs).merging(["name": "\(theirs.name)", "met by the cluster of": "\(ours)"]) { $1 })
     case .otherCluster(let contact):
       reporter.complain(
-        "a process of another cluster was refused; correct the seeds that lead from one cluster to the other, or move a member with \"shoal detach\"",
+        "rejected a node of another cluster; correct the seeds that lead from one cluster to the other, or move a member with \"shoal detach\"",
         [
           "address": "\(contact.endpoint?.description ?? "a client")",
           "theirs": "\(contact.cluster?.description ?? "started from the same state file")",
@@ -128,16 +133,16 @@ final class MembershipEventLogger {
         "this node's state file is a copy of a running member's, and will not be used again; run \"shoal detach\"")
     case .streamsLost:
       reporter.complain(
-        "no TCP connection of this member works, and it drains until that ends; check its firewall or sidecar")
-    case .streamsRestored: logger.notice("TCP is no longer a reason for this member to drain")
+        "all TCP connections fail; draining this member until they work; check its firewall or sidecar")
+    case .streamsRestored: logger.notice("TCP works again; no longer draining because of it")
     case .otherElection(let name, let election):
       reporter.complain(
-        "a process with another election strategy was refused; give all members the same one",
+        "rejected a node with a different election strategy; give all members the same one",
         ["name": "\(name)", "election": "\(election ?? "built-in")"])
     case .component(let name, let warning): reporter.complain("\(warning)", ["component": "\(name)"])
     case .settingsDiffer:
       reporter.complain(
-        "most members were started with another policy, other voters or another lease than this node; theirs hold until more agents are restarted"
+        "this node's election policy, voters or lease differ from the majority's; the majority's settings apply until more agents are restarted"
       )
     }
   }
@@ -155,7 +160,7 @@ final class MembershipEventLogger {
       ["name": "\(member.name)", "address": "\(member.endpoint)"])
   }
 
-  private func note(_ level: Logger.Level, _ message: Logger.Message, _ member: Member) {
+  private func note(_ level: Logger.Level, _ message: Logger.Message, _ member: Member, _ more: Logger.Metadata = [:]) {
     guard level >= logger.logLevel else { return }
     guard memberNews.admit("\(message)", about: member.name, at: reporter.runtime.monotonic) else {
       return sumUpLater()
@@ -165,7 +170,7 @@ final class MembershipEventLogger {
       "incarnation": "\(member.incarnation)", "address": "\(member.endpoint)",
     ]
     if let reason = member.leaveReason { metadata["reason"] = "\(reason.name)" }
-    logger.log(level: level, message, metadata: metadata)
+    logger.log(level: level, message, metadata: metadata.merging(more) { $1 })
   }
 
   private func sumUpLater() {

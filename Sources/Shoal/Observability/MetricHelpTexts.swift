@@ -17,7 +17,7 @@ enum MetricHelpTexts {
     "verdicts_postponed": "Times this member delayed declaring a peer dead, having just declared several others dead.",
     "stalls_noticed": "Pauses of this process that the failure detector noticed and allowed for.",
     "stalls": "Process stalls longer than 50 ms.",
-    "region_cuts": "Times another region stopped answering this member.",
+    "region_cuts": "Times another region became unreachable from this member.",
     "isolations": "Times this member heard from no peer and considered itself isolated.",
     // Counters of gossip and joining members
     "updates_sent": "Member updates sent.",
@@ -35,7 +35,7 @@ enum MetricHelpTexts {
     "join_attempts": "Rounds of join requests to the seed nodes.",
     "joins_admitted": "Joins that this member admitted.",
     "joins_refused": "Joins that this member refused.",
-    "joins_redirected": "Admitted joiners that were sent to another member for the member list.",
+    "joins_redirected": "Joining nodes that were redirected to another member to download the member list.",
     "evictions": "Members that this member evicted.",
     "metadata_pulls_started": "Attempts to fetch another member's metadata.",
     "metadata_pulls_failed": "Failed metadata fetches. They are retried.",
@@ -93,7 +93,7 @@ enum MetricHelpTexts {
     "publications_malformed": "Publications that could not be decoded.",
     "publications_of_strangers": "Publications whose publisher is not a known member.",
     "publications_ordered": "Publications on totally ordered topics that this member numbered as coordinator.",
-    "orders_broken": "Times this member lost its place in totally ordered topics and may have missed publications.",
+    "orders_broken": "Times this member fell behind on totally ordered topics and may have missed publications.",
     // Counters of packets and connections
     "datagrams_received": "Datagrams received from members and processed.",
     "datagrams_sent": "Datagrams that the protocol queued for sending.",

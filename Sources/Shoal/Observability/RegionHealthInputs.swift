@@ -54,7 +54,8 @@ struct RegionHealthInputs: Sendable {
       effect: effect, remedy: "Set --tag region=NAME there.")
     let misspelt = similar.map {
       ClusterHealth.Finding(
-        level: .degraded, cause: "The regions \"\($0)\" and \"\($1)\" count as two, but their names are nearly equal.",
+        level: .degraded,
+        cause: "The regions \"\($0)\" and \"\($1)\" have nearly equal names, but count as two regions.",
         effect: effect, remedy: "Spell the tag \"region\" in one way; \"shoal members\" shows it.")
     }
     return (untagged.isEmpty ? [] : [missing]) + [misspelt].compactMap(\.self)
@@ -65,7 +66,7 @@ struct RegionHealthInputs: Sendable {
     func members(_ cut: UnreachableRegion, _ one: String, _ several: String) -> String {
       cut.memberCount == 1 ? "The only member there \(one)" : "The \(cut.memberCount) members there \(several)"
     }
-    let remedy = "Look at the network between the regions; \"shoal rtt\" shows which ways work."
+    let remedy = "Check the network between the regions; \"shoal rtt\" shows which links work."
     return cuts.map { cut in
       let effect =
         cut.isBypassed

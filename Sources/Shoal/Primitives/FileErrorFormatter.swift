@@ -34,7 +34,7 @@ package enum FileErrorFormatter {
   private static func reason(for code: Int32) -> String {
     switch code {
     case ENOENT: "there is no such file or folder"
-    case EACCES, EPERM: "this user may not"
+    case EACCES, EPERM: "permission denied"
     case EISDIR: "it is a folder"
     case ENOTDIR, EEXIST: "a part of its path is not a folder"
     case EROFS: "the disk is read-only"

@@ -39,7 +39,7 @@ enum FileWriter {
     guard folder >= 0 else { throw DiskFailure("is in a folder that cannot be opened") }
     defer { close(folder) }
     // Some file systems, such as those shared with a virtual machine, cannot force folders at all.
-    guard force(folder) || errno == EINVAL else { throw DiskFailure("is in a folder that cannot be forced to disk") }
+    guard force(folder) || errno == EINVAL else { throw DiskFailure("is in a folder that cannot be synced to disk") }
   }
 
   /// Forces an open file to disk. On macOS, `fsync` leaves the data in the drive's cache.

@@ -67,9 +67,10 @@ extension MeshError {
   init(_ refusal: Refusal, name: String) {
     switch refusal {
     case .nameTaken:
-      self.init(.nameTaken, "the name \"\(name)\" belongs to a living member; choose another, or stop that one first")
+      self.init(.nameTaken, "the name \"\(name)\" is used by a live member; choose another, or stop that member first")
     case .noCommonVersion:
-      self.init(.noCommonVersion, "the cluster speaks no protocol version that this build speaks; upgrade one of them")
+      self.init(
+        .noCommonVersion, "the cluster and this build have no protocol version in common; upgrade the older one")
     case .evicted:
       self.init(
         .refused, "\"\(name)\" was evicted by an operator before it had joined; start it again to join as a new process"
@@ -92,12 +93,13 @@ extension MeshError {
     let seeds = failures.map(\.seed).joined(separator: ", ")
     switch cause {
     case .unknownKey:
-      self.init(.wrongKey, "the seed \(seeds) does not hold this key; every node of a cluster needs the same one")
+      self.init(.wrongKey, "the seed \(seeds) has a different cluster key; all nodes of a cluster need the same key")
     case .wrongCluster:
       self.init(
-        .wrongCluster, "the seed \(seeds) holds this key, but belongs to another cluster; check clusterID (--cluster)")
+        .wrongCluster, "the seed \(seeds) has the same key, but belongs to another cluster; check clusterID (--cluster)"
+      )
     case .noCommonVersion:
-      self.init(.noCommonVersion, "the seed \(seeds) speaks another version of the handshake; upgrade one of them")
+      self.init(.noCommonVersion, "the seed \(seeds) uses an incompatible handshake version; upgrade one of them")
     case .refused, .timedOut, .unreachable, .identity, .wrongPeer, .closedByPeer, .reset, .overloaded: return nil
     }
   }
@@ -112,7 +114,7 @@ extension MeshError {
     }
     let isFull = !failures.isEmpty && failures.allSatisfy { $0.cause == .refused(.tooManyClients) }
     let reasons =
-      failures.isEmpty ? "no seed leads to another process" : failures.map(\.explanation).joined(separator: "; ")
-    self.init(isFull ? .tooManyClients : .unreachable, "no member has let this client in: \(reasons)")
+      failures.isEmpty ? "no seed address points to another node" : failures.map(\.explanation).joined(separator: "; ")
+    self.init(isFull ? .tooManyClients : .unreachable, "no member accepted this client: \(reasons)")
   }
 }

@@ -25,13 +25,13 @@ package enum TextFile {
   package static func text(_ bytes: [UInt8]) throws(Failure) -> String {
     if bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) {
       guard let text = String(data: Data(bytes), encoding: .utf16) else {
-        throw Failure(description: "it begins as UTF-16 does, and is not; save it as UTF-8")
+        throw Failure(description: "it is invalid UTF-16; save it as UTF-8")
       }
       return text
     }
     let bytes = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes[...]
     guard !bytes.contains(0) else {
-      throw Failure(description: "it is UTF-16 without a byte order mark, or no text; save it as UTF-8")
+      throw Failure(description: "it is UTF-16 without a byte order mark, or binary; save it as UTF-8")
     }
     if let text = String(validating: bytes, as: UTF8.self) { return text }
     var lines: [String] = []
@@ -41,7 +41,7 @@ package enum TextFile {
           ?? String(validating: withoutComment(line), as: UTF8.self)
       else {
         throw Failure(
-          description: "line \(lines.count + 1) is not UTF-8, perhaps of an older Windows; save the file as UTF-8")
+          description: "line \(lines.count + 1) is not UTF-8; save the file as UTF-8")
       }
       lines.append(text)
     }

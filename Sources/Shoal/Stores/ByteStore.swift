@@ -138,7 +138,7 @@ public struct ByteStore: Sendable {
     let traits = traits.union(confirmation.traits)
     let outcome = try await call(.set(value, life: life, traits: traits, condition: condition), on: key)
     guard case .done(let version) = outcome else {
-      throw StoreError(.unknown, "the answer for \(key) cannot be understood")
+      throw StoreError(.unknown, "the reply for \(key) cannot be decoded")
     }
     return version
   }
@@ -190,7 +190,7 @@ extension ByteStore {
   package func noteUnreadable(_ key: String, _ reason: String) {
     guard driver.unreadableEntries.insert(key, of: name) else { return }
     driver.reporter.logger.warning(
-      "an entry of a store cannot be read here; another release of this service may have set it",
+      "cannot decode a store entry; another release of this service may have written it",
       metadata: ["store": "\(name)", "key": "\(key)", "reason": "\(reason)"])
   }
 }

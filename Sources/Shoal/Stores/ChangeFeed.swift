@@ -69,7 +69,7 @@ final class ChangeFeed: Sendable {
         return true
       } catch {
         guard error.code != .noStores else {
-          store.complain("the changes of a store cannot be followed", key: prefix, reason: error.message)
+          store.complain("cannot watch a store for changes", key: prefix, reason: error.message)
           return false
         }
         try? await store.clock.sleep(for: .milliseconds(200))

@@ -157,7 +157,7 @@ extension Store {
         } catch {
           let metadata: Logger.Metadata = ["store": "\(bytes.name)", "key": "\(due.key)", "reason": "\(error)"]
           bytes.driver.reporter.logger.log(
-            level: Task.isCancelled ? .info : .error, "the work on a due entry has failed, and is done again soon",
+            level: Task.isCancelled ? .info : .error, "the handler of a due entry failed; retrying soon",
             metadata: metadata)
           return .failed
         }

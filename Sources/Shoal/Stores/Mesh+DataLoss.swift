@@ -40,7 +40,7 @@ extension Mesh {
     let end = clock.now + Self.recoveryPatience
     while let first = others.first {
       guard clock.now < end, (try? await clock.sleep(for: .milliseconds(200))) != nil else {
-        throw MeshError(.operationRefused, "\(first.name) has not written all its entries again yet; see its log")
+        throw MeshError(.operationRefused, "\(first.name) has not restored all its entries yet; see its log")
       }
       others = await membersWithSetAsideEntries()
     }

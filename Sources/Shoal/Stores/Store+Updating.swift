@@ -28,14 +28,14 @@ extension Store {
       try? await bytes.clock.sleep(for: min(pause * bytes.runtime.random(in: 0...1), end - bytes.clock.now))
       pause = min(pause * 2, .milliseconds(100))
     } while bytes.clock.now + longest * 3 < end
-    throw StoreError(.conditionFailed, "other members have changed \(key) each time before this one could; try again")
+    throw StoreError(.conditionFailed, "the update of \(key) kept conflicting with concurrent writes; try again")
   }
 
   private func encode<Update: EntryUpdate>(_ update: Update, for key: String) throws(StoreError) -> StoreReadModifyWrite
   {
     let argument: [UInt8]
     do { argument = try serializer.encode(update) } catch {
-      throw StoreError(.notCodable, "the update of \(key) cannot be made into bytes: \(error)")
+      throw StoreError(.notCodable, "the update of \(key) cannot be encoded: \(error)")
     }
     // 4,096 bytes of the message are left for the key and the update's name.
     let limit = bytes.driver.messageLimit - 4_096
@@ -52,11 +52,12 @@ extension Store {
     of type: Update.Type, on key: String, from outcome: StoreOutcome
   ) throws(StoreError) -> Update.Answer {
     guard case .replied(let reply) = outcome else {
-      throw StoreError(.unknown, "the update of \(key) was carried out, but its answer is lost")
+      throw StoreError(.unknown, "the update of \(key) was applied, but its result was lost")
     }
     do { return try serializer.decode(Update.Answer.self, from: reply) } catch {
       throw StoreError(
-        .unknown, "the update of \(key) was carried out, but its answer is no \(Update.Answer.self): \(error)")
+        .unknown,
+        "the update of \(key) was applied, but its result cannot be decoded as \(Update.Answer.self): \(error)")
     }
   }
 
@@ -72,7 +73,7 @@ extension Store {
     var next = former
     let answer: Update.Answer
     do { answer = try update.apply(to: &next, by: serializer) } catch {
-      throw StoreError(.notUnderstood, "the update of \(key) cannot be carried out: \(error)")
+      throw StoreError(.notUnderstood, "the update of \(key) cannot be applied: \(error)")
     }
     if let count = next.value?.count, count > ByteStore.valueLimit {
       throw StoreError(

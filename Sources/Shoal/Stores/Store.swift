@@ -49,7 +49,7 @@ public struct Store<Value: Codable & Sendable>: Sendable {
         value: try read(entry.value, of: key).value, version: entry.version, timeLeft: entry.timeLeft)
       decoded.wakesOwner = entry.wakesOwner
       return decoded
-    } catch { throw StoreError(.notCodable, "\(key) has a value that is no \(Value.self): \(error)") }
+    } catch { throw StoreError(.notCodable, "\(key) has a value that cannot be decoded as \(Value.self): \(error)") }
   }
 
   /// Decodes a stored value. If that fails, properties that are missing or unreadable are taken from `defaults`.
@@ -72,7 +72,7 @@ public struct Store<Value: Codable & Sendable>: Sendable {
     _ value: Value, for key: String, inPlaceOf stored: [UInt8]? = nil, _ former: Value? = nil
   ) throws(StoreError) -> [UInt8] {
     do { return try serializer.encode(value, inPlaceOf: stored, former) } catch {
-      throw StoreError(.notCodable, "the value for \(key) cannot be made into bytes: \(error)")
+      throw StoreError(.notCodable, "the value for \(key) cannot be encoded: \(error)")
     }
   }
 

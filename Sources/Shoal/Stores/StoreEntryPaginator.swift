@@ -216,7 +216,7 @@ extension Cursor {
     self.init(partition: Int(parts[0]), key: String(decoding: bytes, as: UTF8.self))
     guard self.token == token, partitions.contains(partition ?? partitions.lowerBound) else {
       throw StoreError(
-        .invalidInput, "this is not a page token of this cluster; pass the token of the page before as it is")
+        .invalidInput, "this is not a page token of this cluster; pass the previous page's token unchanged")
     }
   }
 }

@@ -58,24 +58,25 @@ extension StoreError {
   static func noStores(at member: String) -> StoreError {
     StoreError(
       .noStores,
-      "\(member) keeps no stores; set placement.storeMemoryLimit (--store-limit), or ask a member that has it")
+      "\(member) has stores disabled; set placement.storeMemoryLimit (--store-limit), or ask a member that has it")
   }
 
   init(_ refusal: StoreRefusal, key: String) {
     switch refusal {
     case .conditionFailed:
-      self.init(.conditionFailed, "\(key) is not as the condition wants it; read it again")
+      self.init(.conditionFailed, "compare-and-set failed for \(key); read it again")
     case .noOwner, .notReady, .notOwner, .forgotten:
       self.init(
-        .noOwner, "no member that can be reached owns \(key.isEmpty ? "all of these keys" : key) now; try again")
+        .noOwner,
+        "\(key.isEmpty ? "one of the keys" : key) is unavailable: its partition has no reachable owner; try again")
     case .tooFewCopies:
-      self.init(.tooFewCopies, "only one member has \(key) now, and changes must be on two; try again")
+      self.init(.tooFewCopies, "\(key) has only one live replica, but writes need two; try again")
     case .notUnderstood:
-      self.init(.notUnderstood, "the owner of \(key) could not carry out the update; its log says why")
+      self.init(.notUnderstood, "the owner of \(key) could not apply the update; its log says why")
     case .full:
       self.init(
         .full,
-        "the owner of \(key) has no room for more; raise placement.storeMemoryLimit (--store-limit), add members, or give entries a TTL"
+        "the owner of \(key) is out of store memory; raise placement.storeMemoryLimit (--store-limit), add members, or give entries a TTL"
       )
     }
   }

@@ -85,14 +85,14 @@ package final class NodeSocketSet: TransportPort, @unchecked Sendable {
     switch code {
     case EAGAIN, ENOBUFS:
       reporter.complain(
-        "datagrams are dropped, since the system's buffers for them are full; this machine is overloaded")
+        "dropping UDP packets, because the socket buffers are full; this machine is overloaded")
     case EAFNOSUPPORT:
       reporter.complain(
         "members of another address family cannot be reached; bind [::] instead of an IPv4 address, or give them addresses of this family",
         ["to": "\(target)", "bound": "\(endpoint?.description ?? "")"])
     default:
       reporter.complain(
-        "datagrams cannot be sent; look at this machine's network and firewall",
+        "cannot send UDP packets; check this machine's network and firewall",
         ["to": "\(target)", "error": "\(unsafe String(cString: strerror(code)))"])
     }
   }
@@ -111,7 +111,7 @@ package final class NodeSocketSet: TransportPort, @unchecked Sendable {
   func accept(_ stream: SocketStream) -> (any StreamReceiver)? {
     guard DescriptorReserve.isReached() else { return receiver?.accept(stream) }
     reporter.complain(
-      "connections are turned away, since this process may not open more files; raise its limit (ulimit -n, or LimitNOFILE in a unit file)",
+      "rejecting connections: too many open files; raise the limit (ulimit -n, or LimitNOFILE in a unit file)",
       ["limit": "\(FileLimit.current)"])
     acceptFailed()
     return nil
@@ -137,7 +137,7 @@ package final class NodeSocketSet: TransportPort, @unchecked Sendable {
     channel.closeFuture.whenComplete { [self] _ in
       guard !isClosed else { return }
       reporter.count { $0.socketsLost += 1 }
-      reporter.complain("the node's \(kind.name) socket has ended; it is being opened again")
+      reporter.complain("the node's \(kind.name) socket was closed; reopening it")
       let hasLasted = reporter.runtime.monotonic.since(openedAt) > Self.longestReopenWait
       reopen(kind, attempt: hasLasted ? 0 : attempt + 1)
     }
@@ -157,7 +157,7 @@ package final class NodeSocketSet: TransportPort, @unchecked Sendable {
           reporter.logger.notice("the node's \(kind.name) socket is open again")
         case .failure(let error):
           reporter.complain(
-            "a socket of the node cannot be opened again; the node goes on trying",
+            "cannot reopen a socket; retrying",
             ["socket": "\(kind.name)", "address": "\(endpoint)", "error": "\(error)"])
           reopen(kind, attempt: attempt + 1)
         }

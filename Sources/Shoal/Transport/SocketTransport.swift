@@ -61,7 +61,7 @@ public struct SocketTransport: Transport {
       return MeshError(
         .addressUnavailable, "\(endpoint.host) is not an address of this machine; bind one that is, or 0.0.0.0")
     case EACCES:
-      return MeshError(.addressUnavailable, "port \(endpoint.port) needs rights that this process does not have")
+      return MeshError(.addressUnavailable, "port \(endpoint.port) needs privileges that this process lacks")
     default: return MeshError(.addressUnavailable, "cannot bind \(endpoint): \(error)")
     }
   }

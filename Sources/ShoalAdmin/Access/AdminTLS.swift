@@ -41,11 +41,11 @@ public struct AdminTLS: Sendable {
     let timeLeft = end.timeIntervalSinceNow
     guard timeLeft < Self.notice else { return nil }
     guard timeLeft > 0 else {
-      return "the certificate \(certificate) has expired, and clients refuse it; put a new one in its place"
+      return "the certificate \(certificate) has expired, and clients reject it; replace it"
     }
     let days = Int(timeLeft / 86_400)
     return
-      "the certificate \(certificate) expires in \(days == 0 ? "less than a day" : "\(days + 1) days"); put a new one in its place"
+      "the certificate \(certificate) expires in \(days == 0 ? "less than a day" : "\(days + 1) days"); replace it"
   }
 
   /// Logs a warning once a day while the certificate is about to expire, and when it has expired. Returns when the task

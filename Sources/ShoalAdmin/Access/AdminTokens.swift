@@ -42,14 +42,15 @@ package struct AdminTokens: Sendable {
     if words.count == 1 {
       // A template with an empty variable leaves such a line, whose text anyone can guess.
       guard !words[0].hasPrefix("stores:") else {
-        throw AdminError(.noToken, "The list of stores in \(source) has no token behind it.")
+        throw AdminError(.noToken, "The list of stores in \(source) is not followed by a token.")
       }
       return (.role(.admin), try AdminToken(String(words[0]), from: source))
     }
     guard words.count == 2, let grant = TokenPermissions(words[0]) else {
       throw AdminError(
         .noToken,
-        "The token in \(source) must stand alone, or behind its role: read, operate, admin, or stores:NAME,NAME.")
+        "The token in \(source) must be alone on its line, or follow its role: read, operate, admin, or stores:NAME,NAME."
+      )
     }
     return (grant, try AdminToken(String(words[1]), from: source))
   }

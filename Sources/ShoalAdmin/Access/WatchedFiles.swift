@@ -45,9 +45,9 @@ final class WatchedFiles<Value: Sendable>: Sendable {
       state.stamps = stamps
       do {
         state.value = try make()
-        logger.notice("read again, for they have changed", metadata: ["files": "\(paths)"])
+        logger.notice("reloaded changed files", metadata: ["files": "\(paths)"])
       } catch {
-        logger.error("a changed file is not used, and the control API goes on with what it had: \(error)")
+        logger.error("could not reload a changed file; the HTTP API keeps the previous contents: \(error)")
       }
       return state.value
     }

@@ -9,9 +9,9 @@ package final class APIConcurrencyLimits: Sendable {
     /// Calls that end within seconds.
     case ordinary = "calls"
     /// Calls that wait for a lock, a job or the answer of another member.
-    case waiting = "waits for locks, jobs and answers"
+    case waiting = "blocking requests for locks, jobs and replies"
     /// Calls that wait for updates, and need no token on loopback.
-    case watching = "waits for changes"
+    case watching = "blocking queries"
   }
 
   /// Maximum number of open connections of a server: a quarter of the files that this process may open, from 256 to 4,096.
@@ -48,12 +48,12 @@ package final class APIConcurrencyLimits: Sendable {
     }
     if isDue {
       logger.warning(
-        "calls of clients are refused, because too many are under way",
+        "rejecting API requests: too many in flight",
         metadata: ["kind": "\(kind.rawValue)", "limit": "\(crowd.limit)"])
     }
     throw AdminFailure(
       .unavailable,
-      "\(crowd.limit) \(kind.rawValue) are under way, and no more are taken; ask again, or at another agent.")
+      "\(crowd.limit) \(kind.rawValue) are in flight, which is the limit; retry, or use another agent.")
   }
 }
 #endif

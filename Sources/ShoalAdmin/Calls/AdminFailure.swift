@@ -48,7 +48,7 @@ package struct AdminFailure: Error {
   }
 
   static let notJoined = AdminFailure(
-    .unavailable, "The agent has not joined its cluster yet; ask again.", isNotJoined: true)
+    .unavailable, "The agent has not joined its cluster yet; try again.", isNotJoined: true)
 
   /// Tells a client why a message was not sent, or a request not answered.
   ///

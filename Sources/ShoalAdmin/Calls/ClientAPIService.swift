@@ -77,7 +77,8 @@ package struct ClientAPIService: Sendable {
     try mesh.requireJoined()
     guard mesh.placement.isEnabled else {
       throw AdminFailure(
-        .notFound, "Keys are not placed at this agent; start it with --copies, or ask an agent that has that option.")
+        .notFound,
+        "Key placement is disabled on this agent; start it with --copies, or ask an agent that has that option.")
     }
   }
 }

@@ -31,6 +31,8 @@ package final class EventFeed: Sendable {
   private let mesh: Mesh
   private let events: MeshEvents.Iterator
   private let state = Mutex(State())
+  /// Tells `tellStatus` that a reader has come.
+  private let arrivals = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
   init(_ mesh: Mesh) { (self.mesh, events) = (mesh, mesh.events.makeAsyncIterator()) }
 
@@ -57,13 +59,10 @@ package final class EventFeed: Sendable {
 
   /// Offers the events of the day to other members, and takes over what they have recorded before this member started.
   private func learnHistory() async {
-    mesh.shareHistory { [weak self] in
-      let events = self?.state.withLock { $0.day.events } ?? []
-      return (try? ReportCoding.encode(events)).map { Array($0) } ?? []
-    }
+    mesh.shareHistory { [weak self] in self?.state.withLock { $0.day.encoded() } ?? [] }
     let start = EventReport("").time
-    guard (try? await mesh.waitUntilAdmitted()) != nil, let events = await EventHistory.ask(mesh) else { return }
-    state.withLock { $0.day.merge(events, before: start) }
+    guard (try? await mesh.waitUntilAdmitted()) != nil, let bytes = await EventHistory.ask(mesh) else { return }
+    state.withLock { $0.day.inherit(bytes, before: start) }
   }
 
   /// Streams all members with the latest events, and then each new event.
@@ -88,8 +87,9 @@ package final class EventFeed: Sendable {
       return state.nextReader - 1
     }
     guard let number else {
-      throw AdminFailure(.tooMany, "\(Self.readerLimit) watch already, or the agent is about to stop.")
+      throw AdminFailure(.tooMany, "\(Self.readerLimit) clients already stream events, or the agent is stopping.")
     }
+    arrivals.continuation.yield()
     reader.onTermination = { [weak self] _ in self?.state.withLock { _ = $0.readers.removeValue(forKey: number) } }
     return stream
   }
@@ -106,8 +106,7 @@ package final class EventFeed: Sendable {
 
   /// The events of the last 24 hours that are later than a time, in milliseconds since 1970.
   func history(after time: UInt64) -> HistoryReport {
-    let day = state.withLock { $0.day }
-    return HistoryReport(since: day.since, events: day.after(time))
+    state.withLock { $0.day.report(after: time) }
   }
 
   private func put(_ report: EventReport) {
@@ -126,30 +125,36 @@ package final class EventFeed: Sendable {
     }
   }
 
-  /// Sends the cluster's state and traffic to all readers once a second. Readers take this as a heartbeat.
+  /// Sends the cluster's state and traffic once a second while there are readers, who take this as a heartbeat.
   private func tellStatus() async {
-    func sent() -> (packets: UInt64, bytes: UInt64) {
-      let counters = mesh.counters
-      func value(_ name: String) -> UInt64 { counters.first { $0.name == name }?.value ?? 0 }
-      return (value("datagrams_written"), value("datagram_bytes_written") + value("stream_bytes_written"))
+    var before = (time: ContinuousClock.now, sent: mesh.sentTotals)
+    for await _ in arrivals.stream {
+      while hasReaders {
+        let now = (time: ContinuousClock.now, sent: mesh.sentTotals)
+        // After a time without readers, the rates are the means of that time.
+        let seconds = max(1, UInt64((now.time - before.time).components.seconds))
+        var report = EventReport("status")
+        report.fingerprint = Hexadecimal.digits(mesh.fingerprint)
+        report.converged = mesh.isConverged
+        report.isolated = mesh.isIsolated
+        report.coordinator = mesh.coordinator.map { TermReport($0) }
+        report.judge(mesh)
+        report.packetsPerSecond = (now.sent.packets - before.sent.packets) / seconds
+        report.bytesPerSecond = (now.sent.bytes - before.sent.bytes) / seconds
+        before = now
+        put(report)
+        if let health = report.health { tellChange(of: health) }
+        guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }
+      }
     }
-    var before = sent()
-    repeat {
-      let now = sent()
-      var report = EventReport("status")
-      report.fingerprint = Hexadecimal.digits(mesh.fingerprint)
-      report.converged = mesh.isConverged
-      report.isolated = mesh.isIsolated
-      report.coordinator = mesh.coordinator.map { TermReport($0) }
-      // Judges the cluster's health only while there are readers, because that takes a look at all members and
-      // partitions.
-      if state.withLock({ !$0.readers.isEmpty }) { report.judge(mesh) }
-      report.packetsPerSecond = now.packets - before.packets
-      report.bytesPerSecond = now.bytes - before.bytes
-      before = now
-      put(report)
-      if let health = report.health { tellChange(of: health) }
-    } while (try? await Task.sleep(for: .seconds(1))) != nil
+  }
+
+  /// Whether the feed has readers. Without readers the last status is dropped, because it would grow stale.
+  private var hasReaders: Bool {
+    state.withLock { state in
+      if state.readers.isEmpty { state.status = nil }
+      return !state.readers.isEmpty
+    }
   }
 
   /// Reports a new level of health. The history has no such events, because health is judged only for readers.

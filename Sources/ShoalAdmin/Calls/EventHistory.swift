@@ -11,9 +11,13 @@ struct EventHistory: Sendable {
   /// Maximum number of events. Beyond it, the oldest are dropped.
   static let limit = 2_000
 
-  private(set) var events: [EventReport] = []
+  private var events: [EventReport] = []
+  /// The JSON of the first events. A seed node answers every joiner, and so encodes each event only once.
+  private var encodings: [Data] = []
+  /// Another member's events as JSON, and the start of this member. They are decoded when they are first needed.
+  private var inherited: (bytes: [UInt8], start: UInt64)?
   /// The time from which on events are known, in milliseconds since 1970.
-  private(set) var since = EventReport("").time
+  private var since = EventReport("").time
   /// Living members that an operator drains.
   private var draining: Set<NodeID> = []
 
@@ -31,8 +35,13 @@ struct EventHistory: Sendable {
   }
 
   /// Takes over the events that another member has recorded before this member started.
-  mutating func merge(_ others: [EventReport], before start: UInt64) {
-    events = others.filter { $0.time < start } + events.filter { $0.time >= start }
+  mutating func inherit(_ bytes: [UInt8], before start: UInt64) { inherited = (bytes, start) }
+
+  private mutating func mergeInherited() {
+    guard let (bytes, start) = inherited.take(),
+      let others = try? ReportCoding.decode([EventReport].self, from: Data(bytes))
+    else { return }
+    (events, encodings) = (others.filter { $0.time < start } + events.filter { $0.time >= start }, [])
     since = min(since, events.first?.time ?? since)
     trim(now: max(start, events.last?.time ?? 0))
   }
@@ -40,15 +49,34 @@ struct EventHistory: Sendable {
   private mutating func trim(now: UInt64) {
     let oldest = now > Self.span ? now - Self.span : 0
     let expired = events.firstIndex { $0.time >= oldest } ?? events.count
-    events.removeFirst(max(expired, events.count - Self.limit))
+    let dropped = max(expired, events.count - Self.limit)
+    events.removeFirst(dropped)
+    encodings.removeFirst(min(dropped, encodings.count))
     since = max(since, oldest, events.count == Self.limit ? events[0].time : 0)
   }
 
-  func after(_ time: UInt64) -> [EventReport] { events.filter { $0.time > time } }
+  mutating func report(after time: UInt64) -> HistoryReport {
+    mergeInherited()
+    return HistoryReport(since: since, events: events.filter { $0.time > time })
+  }
+
+  /// All events as a JSON list, for a member that has just started.
+  mutating func encoded() -> [UInt8] {
+    mergeInherited()
+    guard let more = try? events[encodings.count...].map({ try ReportCoding.encode($0) }) else { return [] }
+    encodings += more
+    var bytes = [UInt8(ascii: "[")]
+    for encoding in encodings {
+      if bytes.count > 1 { bytes.append(UInt8(ascii: ",")) }
+      bytes += encoding
+    }
+    return bytes + [UInt8(ascii: "]")]
+  }
 
   /// Members that died within the last 24 hours and have not returned, without those in `known`. A member that started
   /// after a death knows of the dead member only from this history.
-  func missing(besides known: Set<String>) -> [MemberReport] {
+  mutating func missing(besides known: Set<String>) -> [MemberReport] {
+    mergeInherited()
     var dead: [String: MemberReport] = [:]
     for event in events {
       guard let member = event.member else { continue }
@@ -61,14 +89,13 @@ struct EventHistory: Sendable {
 extension EventHistory {
   /// Asks other members for the events from before this member started: the coordinator first, then the members that
   /// joined first.
-  static func ask(_ mesh: Mesh) async -> [EventReport]? {
-    let others = mesh.members.filter { $0.id != mesh.id && $0.release != nil }.sorted { one, other in
-      (one.id == mesh.coordinator?.coordinator ? 0 : one.seniority)
-        < (other.id == mesh.coordinator?.coordinator ? 0 : other.seniority)
+  static func ask(_ mesh: Mesh) async -> [UInt8]? {
+    let (myself, coordinator) = (mesh.id, mesh.coordinator?.coordinator)
+    let others = mesh.members.filter { $0.id != myself && $0.release != nil }.sorted { one, other in
+      (one.id == coordinator ? 0 : one.seniority) < (other.id == coordinator ? 0 : other.seniority)
     }
     for member in others.prefix(3) {
-      guard let bytes = await mesh.history(of: member), !bytes.isEmpty else { continue }
-      if let events = try? ReportCoding.decode([EventReport].self, from: Data(bytes)) { return events }
+      if let bytes = await mesh.history(of: member), !bytes.isEmpty { return bytes }
     }
     return nil
   }

@@ -63,7 +63,7 @@ package final class JobAPIService: Sendable {
     guard try await scheduler(list).finish(id, token) else {
       throw AdminFailure(
         .refused,
-        "The worker with token \(token) does not have the job \(id) any more: its lease is over, or the job was changed."
+        "The worker with token \(token) no longer holds the job \(id): its lease expired, or the job was changed."
       )
     }
   }
@@ -85,7 +85,7 @@ package final class JobAPIService: Sendable {
       guard dispatchers[key] != nil || dispatchers.count < Self.dispatcherLimit else {
         throw AdminFailure(
           .tooMany,
-          "Jobs of \(Self.dispatcherLimit) lists were taken here in the last two minutes; ask another agent for \(list)."
+          "This agent has served \(Self.dispatcherLimit) job lists in the last two minutes, which is the limit; use another agent for \(list)."
         )
       }
       let former = dispatchers[key]

@@ -23,7 +23,7 @@ package final class LockAPIService: Sendable {
   /// - Throws: `AdminFailure` when others had the lock all the time; `StoreError`; `CancellationError`.
   package func take(_ name: String, for lease: Duration?, waiting wait: Duration) async throws -> LockReport {
     guard let grant = try await lock(name).take(for: lease ?? Self.standardLease, waiting: wait) else {
-      throw AdminFailure(.locked, "Another holder has the lock \(name).")
+      throw AdminFailure(.locked, "The lock \(name) is held by another client.")
     }
     var report = LockReport(grant)
     // A cluster of one member cannot be partitioned.
@@ -61,7 +61,7 @@ package final class LockAPIService: Sendable {
 
   private func lost(_ name: String, _ token: UInt64) -> AdminFailure {
     AdminFailure(
-      .refused, "The holder with token \(token) does not have the lock \(name) any more; others may have had it since."
+      .refused, "The holder with token \(token) no longer holds the lock \(name); others may have acquired it since."
     )
   }
 }

@@ -19,7 +19,7 @@ extension Mesh {
     guard phase == .idle || phase == .joining else { return }
     let reason = joinFailure ?? "no seed has answered so far"
     throw AdminFailure(
-      .unavailable, "\(myself.name) has not joined its cluster yet: \(reason). It goes on trying.", isNotJoined: true)
+      .unavailable, "\(myself.name) has not joined its cluster yet: \(reason). It keeps retrying.", isNotJoined: true)
   }
 
   /// The living member with this name, or with a NodeID that begins with it: eight digits at least.
@@ -27,7 +27,7 @@ extension Mesh {
     try requireJoined()
     let found =
       member(named: name) ?? members.first { name.utf8.count >= 8 && $0.id.description.hasPrefix(name.lowercased()) }
-    guard let found else { throw AdminFailure(.notFound, "\(myself.name) knows no living member \"\(name)\".") }
+    guard let found else { throw AdminFailure(.notFound, "\(myself.name) knows no live member \"\(name)\".") }
     return found
   }
 

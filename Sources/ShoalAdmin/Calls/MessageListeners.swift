@@ -74,14 +74,14 @@ package final class MessageListeners: Sendable {
       prune(&state)
       guard !state.isClosed, state.listeners.count < Self.limit else {
         throw AdminFailure(
-          .tooMany, "\(Self.limit) listen already, or the agent is about to stop; end one of them.")
+          .tooMany, "\(Self.limit) clients already listen, or the agent is stopping; close one of them.")
       }
       for case .messages(let name) in interests { try MessagingAPIService.check(name: name) }
       let new = interests.subtracting(state.observed)
       guard state.observed.count + new.count <= Self.nameLimit else {
         throw AdminFailure(
           .tooMany,
-          "Clients have listened to \(Self.nameLimit) names of messages here, and no more are taken until a restart; use fewer names."
+          "Clients have listened to \(Self.nameLimit) message names on this agent, which is the limit until a restart; use fewer names."
         )
       }
       let listener = ListenerQueue<Message>()

@@ -30,7 +30,7 @@ package struct MessagingAPIService: Sendable {
           try await Task.sleep(for: Self.patience)
           throw AdminFailure(
             .timedOut,
-            "\(member.name) has not said within \(Self.patience) that it has the message; it may get it yet.")
+            "\(member.name) did not acknowledge the message within \(Self.patience); it may still arrive.")
         }
         try await group.next()
         group.cancelAll()
@@ -98,7 +98,7 @@ package struct MessagingAPIService: Sendable {
 
   func refuseMyself(_ member: Member) throws(AdminFailure) {
     guard member.id == mesh.myself.id else { return }
-    throw AdminFailure(.refused, "\(member.name) is the agent that was asked; name another member.")
+    throw AdminFailure(.refused, "\(member.name) is this agent itself; name another member.")
   }
 
   static func node(_ member: Member) -> MemberRecordReport.Node {

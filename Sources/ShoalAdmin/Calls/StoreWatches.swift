@@ -33,7 +33,7 @@ package final class StoreWatches: Sendable {
       state.watches.removeAll { $0.watch?.isOver ?? true }
       guard !state.isClosed, state.watches.count < Self.limit else {
         throw AdminFailure(
-          .tooMany, "\(Self.limit) watch stores already, or the agent is about to stop; end one of them.")
+          .tooMany, "\(Self.limit) clients already watch stores, or the agent is stopping; close one of them.")
       }
       let watch = StoreWatch(store, under: prefix)
       state.watches.append(WeakWatch(watch: watch))

@@ -429,8 +429,8 @@ package struct AdminClient: Sendable {
     switch answer.status {
     case 401:
       return token == nil
-        ? AdminError(.noToken, "The agent at \(address) wants a token; give a file that holds one with --token-file.")
-        : AdminError(.wrongToken, "The agent at \(address) has another token than the one given.")
+        ? AdminError(.noToken, "The agent at \(address) requires an access token; pass a token file with --token-file.")
+        : AdminError(.wrongToken, "The agent at \(address) rejected the access token.")
     case 404: return AdminError(.unknownMember, report.error)
     case 503 where report.notJoined == true: return AdminError(.notJoined, report.error)
     default:
@@ -440,7 +440,7 @@ package struct AdminClient: Sendable {
   }
 
   private var notAnAgent: AdminError {
-    AdminError(.notAnAgent, "What answers at \(address) is not a Shoal agent; check --admin or SHOAL_ADMIN.")
+    AdminError(.notAnAgent, "The server at \(address) is not a Shoal agent; check --admin or SHOAL_ADMIN.")
   }
 
   static func failure(_ error: AdminHTTPTransport.Failure, at address: AdminAddress) -> AdminError {
@@ -455,7 +455,7 @@ package struct AdminClient: Sendable {
     case .invalid:
       AdminError(
         .notAnAgent,
-        "What answers at \(address) is not a Shoal agent, or is served over TLS; check --admin, and give --tls-ca if so."
+        "The server at \(address) is not a Shoal agent, or is served over TLS; check --admin, and give --tls-ca if so."
       )
     case .untrusted(let reason):
       AdminError(
@@ -463,9 +463,9 @@ package struct AdminClient: Sendable {
         "No secure connection to the agent at \(address): \(reason). Check --tls-ca, --tls-cert and --tls-key.")
     case .silent(let span):
       AdminError(
-        .noAgent, "The agent at \(address) has said nothing for \(span); it is paused, overloaded, or cut off.")
+        .noAgent, "The agent at \(address) has sent nothing for \(span); it is paused, overloaded or unreachable.")
     case .brokenOff:
-      AdminError(.noAgent, "The agent at \(address) has ended the connection; it was killed, or has failed.")
+      AdminError(.noAgent, "The agent at \(address) closed the connection; it was killed or crashed.")
     }
   }
 }

@@ -189,7 +189,7 @@ extension AdminHTTPTransport.Failure: CustomStringConvertible {
     switch self {
     case .unreachable(let reason), .untrusted(let reason): reason
     case .timeout, .silent: "it does not answer in time"
-    case .invalid, .brokenOff: "its answer is no HTTP"
+    case .invalid, .brokenOff: "its response is not HTTP"
     }
   }
 
@@ -209,8 +209,8 @@ extension AdminHTTPTransport.Failure: CustomStringConvertible {
   /// Translates an error text of the TLS library for operators. Unknown texts are returned as they are.
   private static func reason(in report: String) -> String {
     let reasons = [
-      ("CERTIFICATE_VERIFY_FAILED", "its certificate is not signed by that authority, or not valid now"),
-      ("WRONG_VERSION_NUMBER", "it speaks plain HTTP"), ("CERTIFICATE_REQUIRED", "it wants a client certificate"),
+      ("CERTIFICATE_VERIFY_FAILED", "its certificate is not signed by that CA, or not valid now"),
+      ("WRONG_VERSION_NUMBER", "it speaks plain HTTP"), ("CERTIFICATE_REQUIRED", "it requires a client certificate"),
       ("UNKNOWN_CA", "it does not accept the client certificate"),
       ("CERTIFICATE", "it does not accept the client certificate"),
     ]

@@ -11,7 +11,7 @@ package enum SeedDiscoveryHTTPSClient {
   package static func send(_ request: SeedDiscoveryHTTPClient.Request) async throws -> HTTPAnswer {
     guard let url = URLComponents(url: request.url, resolvingAgainstBaseURL: false), let host = url.host,
       let port = UInt16(exactly: url.port ?? 443)
-    else { throw AdminError(.invalidAddress, "it is no URL") }
+    else { throw AdminError(.invalidAddress, "it is not a URL") }
     let exchange = AdminHTTPTransport(
       address: try AdminAddress("\(host):\(port)"), timeout: .seconds(5),
       tls: try context(authorities: ProcessInfo.processInfo.environment["SSL_CERT_FILE"]))
@@ -29,7 +29,7 @@ package enum SeedDiscoveryHTTPSClient {
     do { return try NIOSSLContext(configuration: configuration) } catch {
       throw AdminError(
         .unusableCertificate,
-        "\(file ?? "this machine's authorities") cannot be read; install ca-certificates, or set SSL_CERT_FILE")
+        "\(file ?? "the system's CA certificates") cannot be read; install ca-certificates, or set SSL_CERT_FILE")
     }
   }
 }

@@ -9,7 +9,7 @@ const actions = {
   },
   undrain: {
     needs: 'operate', title: 'End drain',
-    effect: name => `${name} takes work and partitions again, and may coordinate.`,
+    effect: name => `${name} takes work and partitions again, and can become coordinator.`,
   },
   elect: {
     needs: 'operate', title: 'Force election',
@@ -121,7 +121,7 @@ function askForToken(isWanted) {
   $('entry-text').append(' Tokens are in the file that the agent\'s setting admin-token-file names. '
     + 'This tab keeps yours until you close it.');
   setText($('entry').querySelector('.error'), sessionStorage.getItem('token') && isWanted
-    ? 'The agent does not know the token that you gave.' : '');
+    ? 'The agent rejected your token.' : '');
   $('forget').hidden = !sessionStorage.getItem('token');
   if (!$('entry').open) $('entry').showModal();
 }
@@ -134,7 +134,7 @@ async function giveToken(event) {
     let answer = await request('v1/access', {}, token);
     // Agents of older releases have no `v1/access`. There, `v1/self` tells whether the token is right.
     if (answer.status === 404) answer = await request('v1/self', {}, token);
-    if (answer.status === 401) return setText(error, 'The agent does not know this token.');
+    if (answer.status === 401) return setText(error, 'The agent rejected this token.');
     if (!answer.ok) return setText(error, await sentenceOf(answer));
   } catch {
     return setText(error, 'The agent does not answer. Try again.');

@@ -18,6 +18,7 @@ function diagnose({ standing, why, details }, lostZone) {
       'They may still be running as a separate cluster. Check the network between the zones.'];
   }
   if (standing === 'suspect') return ['no answer so far', 'It has a few seconds to answer.'];
+  if (!why) return ['no answer: cause unknown', 'Check its process, its machine and its network.'];
   return ['no answer: machine or network', 'Check its machine, then its network.'];
 }
 

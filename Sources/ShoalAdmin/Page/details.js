@@ -10,13 +10,13 @@ const propertiesOf = {
   Clock: process => clockText(process) + (isClockOff(process) ? ' from this agent\'s: correct it' : ''),
   Load: loadText,
   'Process memory': ({ details: { load } }) => load?.memoryBytes && size(load.memoryBytes),
-  Memory: memoryText,
+  'Store memory': memoryText,
   Partitions: ({ details }) => details.partitions,
   Actors: ({ details }) => details.actors?.map(({ type, running }) => `${type}: ${running}`).join('\n'),
   Tags: ({ member }) => Object.entries(member.tags).map(tag => tag.join(' = ')).join('\n'),
   Role: ({ member }) => member.role,
   Flags: ({ member }) => member.flags?.join(', '),
-  Identity: ({ member }) => member.id,
+  ID: ({ member }) => member.id,
 };
 
 for (const title of Object.keys(propertiesOf)) $('properties').append(make('dt', {}, title), make('dd'));

@@ -42,7 +42,7 @@ function drawZones() {
 function drawAgreement() {
   const { living, asked, agreeing, silent, older } = agreement ?? {};
   const parts = [`${agreeing} of ${asked - older} ${asked < living ? 'asked ' : ''}members agree`,
-    silent && `${silent} did not answer`, older && `${older} of an older release cannot tell`];
+    silent && `${silent} did not answer`, older && `${older} run an older release`];
   // The answers are outdated once a member has come or gone.
   setText($('agreement'), living === livingOf(expected()) ? parts.filter(Boolean).join('; ') : '');
 }
@@ -82,7 +82,7 @@ const makeSeat = ({ name, present }) => make('span', { className: present ? '' :
 function spare(seats) {
   const present = seats.filter(seat => seat.present).length;
   const more = present - Math.floor(seats.length / 2) - 1;
-  const advice = more < 0 ? `${-more} more needed; after a loss for good, run "shoal recover".`
+  const advice = more < 0 ? `${-more} more needed; if they are lost permanently, run "shoal recover".`
     : more ? `Tolerates ${count(more, 'more failure')}.`
     : 'Tolerates no more failures.';
   return `${present} of ${count(seats.length, 'voter')}. ${advice}`;
@@ -91,11 +91,11 @@ function spare(seats) {
 function drawPartitions() {
   const { count: all, copies, incomplete, lost } = status.partitions ?? {};
   const figure = all
-    && (lost ? `${lost} have no replica` : incomplete ? `${incomplete} lack a replica` : 'all replicated');
-  const more = incomplete > lost ? ` ${incomplete - lost} more lack a replica.` : '';
+    && (lost ? `${lost} unavailable` : incomplete ? `${incomplete} under-replicated` : 'all replicated');
+  const more = incomplete > lost ? ` ${incomplete - lost} more are under-replicated.` : '';
   drawFact('partitions', figure, [all, copies, incomplete, lost], () => [
     bar([1 - incomplete / all, 'well'], [(incomplete - lost) / all, 'suspect'], [lost / all, 'dead']),
-    make('small', {}, lost ? `Their keys cannot be used.${more}`
+    make('small', {}, lost ? `They have no live replica.${more}`
       : `${all} partitions, ${count(copies, 'replica')} each`),
   ]);
 }

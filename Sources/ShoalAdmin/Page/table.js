@@ -36,12 +36,13 @@ const columns = [
   ['Status', ({ standing }) => urgency.indexOf(standing) + 1 || 9, ({ standing }) => standing],
   ['Since', process => -sinceOf(process)],
   ['Release', ({ member }) => member.release, ({ member }) => visible(member.release ?? ''), isReleaseOdd],
-  ['Clock', ({ details }) => details.clockOffset, clockText, isClockOff],
+  ['Clock skew', ({ details }) => details.clockOffset, clockText, isClockOff],
   ['Round trip', ({ details }) => details.roundTrip,
     ({ details }) => details.roundTrip === undefined ? '' : `${details.roundTrip.toFixed(1)} ms`],
-  ['Memory', ({ details }) => details.storeBytes, memoryText],
+  ['Store memory', ({ details }) => details.storeBytes, memoryText],
   ['Partitions', ({ details }) => details.partitions, ({ details }) => String(details.partitions ?? '')],
   ['Load', ({ details }) => details.load?.cpu, loadText],
+  ['Address', ({ member }) => member.address, ({ member }) => visible(member.address)],
 ];
 
 // The number of the column to sort by, from 1; negative for descending order. Members without a value come last.

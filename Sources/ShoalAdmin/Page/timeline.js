@@ -72,7 +72,7 @@ function hide(timelineItem, lane) {
 
 const goodbyes = { evicted: 'was evicted', nameConflict: 'left: an older process has its name' };
 const reigns = {
-  left: 'the previous one left', died: 'the previous one died', isolated: 'the previous one was cut off',
+  left: 'the previous one left', died: 'the previous one died', isolated: 'the previous one was isolated',
   leaseLost: 'the previous one lost its majority', drained: 'the previous one is draining',
   abdicated: 'the previous one stepped down', forced: 'an operator asked for an election',
 };
@@ -95,7 +95,7 @@ const tellers = {
   },
   left: ({ member }) =>
     member.leaveReason !== 'superseded' && ['other', signs.left, goodbyes[member.leaveReason] ?? 'left'],
-  forgotten: () => ['other', '·', 'was forgotten'],
+  forgotten: () => ['other', '·', 'was reaped'],
   updated: tellUpdate,
   coordinator({ coordinator, time }) {
     const last = timelineItems.findLast(timelineItem => timelineItem.lane === 'coordinator');
@@ -104,7 +104,7 @@ const tellers = {
     const reason = reigns[coordinator.reason];
     return ['coordinator', '★', `became coordinator${reason ? `: ${reason}` : ''}`, coordinator.name];
   },
-  isolated: () => ['warnings', '!', 'heard no other member'],
+  isolated: () => ['warnings', '!', 'became isolated'],
   'isolation ended': () => ['warnings', '✓', 'is no longer isolated'],
   'rebalancing ended': () => ['other', '⇄', 'Partitions moved', ''],
   'join failed': ({ why }) => timelineItems.at(-1)?.why !== why && ['warnings', '!', 'could not join'],

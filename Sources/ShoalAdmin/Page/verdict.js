@@ -39,8 +39,7 @@ function showVerdict() {
 
 function makeFinding({ level, cause, effect, remedy }) {
   const rest = [effect, remedy].filter(Boolean).join(' ');
-  const lead = level === 'failing' && / voters (is|are) away/.test(cause) ? 'Quorum lost. ' : '';
-  return make('li', { className: level }, make('b', {}, lead + visible(cause)), rest ? ` ${visible(rest)}` : '');
+  return make('li', { className: level }, make('b', {}, visible(cause)), rest ? ` ${visible(rest)}` : '');
 }
 
 // Judges the cluster's health in the page itself, since agents of older releases do not report it.
@@ -49,12 +48,12 @@ function ownVerdict() {
   const names = troubles().flat().map(entry => entry.name).slice(0, 5).join(', ');
   const causes = [
     why && !entries.size && `This agent could not join its cluster: ${why}.`,
-    status.isolated && 'This agent hears no other member.',
+    status.isolated && 'This agent cannot reach any other member.',
     !status.coordinator && 'There is no coordinator.',
     names && `In trouble: ${names}.`,
   ].filter(Boolean);
   const level = causes.length ? 'degraded' : 'well';
-  return { level, findings: causes.map(cause => ({ level, cause })), summary: 'All members answer.' };
+  return { level, findings: causes.map(cause => ({ level, cause })), summary: 'All members are alive.' };
 }
 
 // MARK: Outdated data

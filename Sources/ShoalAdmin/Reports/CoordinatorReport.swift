@@ -72,10 +72,10 @@ package struct QuorumReport: Codable, Sendable, Hashable {
   }
 
   var sentences: [String] {
-    let promises = granted.map { "; the agent that was asked has the promise of \($0)" } ?? ""
-    let needs = "A coordinator needs \(majority) of \(seats) seats\(promises)."
+    let promises = granted.map { "; \($0) granted this agent the lease" } ?? ""
+    let needs = "Quorum: \(majority) of \(seats) voters\(promises)."
     guard let missing, !missing.isEmpty else { return [needs] }
-    return [needs, "Voters that are missing: \(missing.joined(separator: ", "))."]
+    return [needs, "Missing voters: \(missing.joined(separator: ", "))."]
   }
 }
 
@@ -125,42 +125,42 @@ extension CoordinatorReport {
     var sentences: [String] = []
     if let coordinator {
       sentences.append(
-        "\(coordinator.name) (\(coordinator.id.prefix(8))) coordinates under epoch \(coordinator.epoch): "
+        "\(coordinator.name) (\(coordinator.id.prefix(8))) is the coordinator (leader), epoch \(coordinator.epoch): "
           + "\(Self.beginning(coordinator.reason)).")
     } else {
-      sentences.append("There is no coordinator, as far as \(node) knows.")
+      sentences.append("\(node) sees no coordinator (leader).")
     }
-    sentences.append("\(node), the node asked, \(standing); the policy is \(policy).")
+    sentences.append("This agent, \(node), \(standing). Election policy: \(policy).")
     if let quorum { sentences += quorum.sentences }
     return sentences
   }
 
   private static func beginning(_ reason: String) -> String {
     switch reason {
-    case "first": "there was no coordinator before"
-    case "left": "the coordinator before had left"
-    case "died": "the coordinator before had died"
-    case "superseded": "the view named it instead of the one before"
-    case "isolated": "the coordinator before was cut off"
-    case "leaseLost": "the coordinator before had too few votes to renew its lease"
-    case "merged": "two coordinators met after a network partition"
-    case "drained": "an operator drained the coordinator before"
-    case "abdicated": "the coordinator before had abdicated"
+    case "first": "first election"
+    case "left": "the previous coordinator left"
+    case "died": "the previous coordinator died"
+    case "superseded": "the election policy prefers it to the previous coordinator"
+    case "isolated": "the previous coordinator was isolated"
+    case "leaseLost": "the previous coordinator lost its quorum"
+    case "merged": "a network partition healed"
+    case "drained": "an operator drained the previous coordinator"
+    case "abdicated": "the previous coordinator stepped down"
     case "forced": "an operator forced an election"
-    default: "how the previous term ended was not seen"
+    default: "this agent did not see the previous term end"
     }
   }
 
   private var standing: String {
     switch state {
-    case "coordinating": "coordinates"
-    case "following": "follows"
-    case "settling": "is next, and waits until its view has been unchanged for a while"
-    case "confirming": "is next, and asks others whether they see the same"
-    case "isolated": "is cut off, and does not coordinate"
-    case "noQuorum": "is next, but has no quorum"
-    case "noneEligible": "sees no member that may coordinate"
-    default: "takes no part"
+    case "coordinating": "is the leader"
+    case "following": "is a follower"
+    case "settling": "is a candidate, and waits for a stable member list"
+    case "confirming": "is a candidate, and checks that its peers have the same member list"
+    case "isolated": "is isolated, and cannot lead"
+    case "noQuorum": "is a candidate, but has no quorum"
+    case "noneEligible": "sees no eligible member"
+    default: "takes no part in elections"
     }
   }
 }

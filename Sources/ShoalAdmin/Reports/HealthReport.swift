@@ -17,6 +17,9 @@ package struct HealthReport: Codable, Sendable, Hashable {
   /// The problems, worst first; empty when the cluster is healthy.
   package var findings: [Finding]
 
+  /// The level for people, who read `healthy` where JSON has `well`.
+  package var levelTitle: String { level == "well" ? "healthy" : level }
+
   package init(_ health: ClusterHealth) {
     (level, summary) = (health.level.name, health.summary)
     findings = health.findings.map {

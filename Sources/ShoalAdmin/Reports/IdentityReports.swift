@@ -35,7 +35,7 @@ package struct CertificateModeReport: Codable, Sendable, Hashable {
     let lines =
       certificates.map { "\($0.name)  valid until \($0.validUntil)  CA \($0.ca)" }
       + [required ? "Identities are required." : "Identities are optional: the cluster key is enough to join."]
-      + (unready.isEmpty ? ["All living members are ready."] : unready.map { "\($0.name) is not ready: \($0.reason)." })
+      + (unready.isEmpty ? ["All live members are ready."] : unready.map { "\($0.name) is not ready: \($0.reason)." })
     return lines.joined(separator: "\n")
   }
 }
@@ -74,7 +74,7 @@ package struct BansReport: Codable, Sendable, Hashable {
     if bans.isEmpty { lines.append("There are no bans.") }
     if !unconfirmed.isEmpty {
       lines.append(
-        "Not confirmed by \(unconfirmed.joined(separator: ", ")): they have not answered, or cannot store the change. Their logs may say why."
+        "Not acknowledged by \(unconfirmed.joined(separator: ", ")): they have not answered, or cannot store the change. Their logs may say why."
       )
     }
     return lines.joined(separator: "\n")

@@ -25,12 +25,12 @@ package struct KeysReport: Codable, Sendable, Hashable {
     var lines = accepted.map { id in id == sealing ? "\(id)  in use" : "\(id)  accepted" }
     lines.append(
       unconfirmed.isEmpty
-        ? "All living members have confirmed these keys."
-        : "Not confirmed by \(unconfirmed.joined(separator: ", ")): their logs may say why. Run this again once that is mended."
+        ? "All live members have acknowledged this keyring."
+        : "Not acknowledged by \(unconfirmed.joined(separator: ", ")): their logs may say why. Run this again once that is fixed."
     )
     if !dead.isEmpty {
       lines.append(
-        "Dead: \(dead.joined(separator: ", ")). They cannot come back with a key that is removed; put the new one in their key files."
+        "Dead: \(dead.joined(separator: ", ")). They cannot rejoin with a removed key; put the new one in their key files."
       )
     }
     return lines.joined(separator: "\n")

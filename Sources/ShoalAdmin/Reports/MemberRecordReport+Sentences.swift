@@ -18,17 +18,17 @@ extension MemberRecordReport {
     if let cut { sentences.append("\(cut), so this node gets no direct answer from any member there.") }
     if let suspicion { sentences.append(suspicion) }
     if suspectedHere, member.status == .alive {
-      sentences.append("This node suspects it in private, and goes on asking before it tells anybody.")
+      sentences.append("This node suspects it, but has not gossiped that yet; probing continues.")
     }
     if let detour {
-      let since = "It does not answer this node's pings over UDP since \(Self.clock(detour.since)), but answers"
+      let since = "It has not answered this node's UDP pings since \(Self.clock(detour.since)), but answers"
       sentences.append(
         detour.helper.map { "\(since) through \($0.label): the link is broken." }
           ?? "\(since) over TCP: UDP is blocked between the two.")
     }
     if let connectsItselfSince {
       sentences.append(
-        "It takes no connections from this node since \(Self.clock(connectsItselfSince)), but connects itself when asked: TCP to it is "
+        "This node cannot connect to it since \(Self.clock(connectsItselfSince)), but it connects back on request: inbound TCP there is "
           + "blocked.")
     }
     if let evidence {
@@ -41,11 +41,11 @@ extension MemberRecordReport {
 
   private var standing: String {
     switch member.leaveReason {
-    case .left: "left of its own accord"
-    case .evicted: "left, evicted by an operator"
-    case .superseded: "left, superseded by a newer process of the same name"
-    case .nameConflict: "left, because a more senior process has its name"
-    case nil: member.isSelf ? "\(member.status.name), the node asked," : member.status.name
+    case .left: "left (graceful leave)"
+    case .evicted: "left (evicted by an operator)"
+    case .superseded: "left (superseded by a newer process of the same name)"
+    case .nameConflict: "left (an older member has the same name)"
+    case nil: member.isSelf ? "\(member.status.name) (this agent)" : member.status.name
     }
   }
 
@@ -60,21 +60,21 @@ extension MemberRecordReport {
     case .alive where suspectedAt <= statusSince:
       return "It was suspected at \(start) and refuted that after \(length)."
     case .dead: return "It was suspected at \(start); the suspicion lasted \(length)."
-    case .alive, .left: return "It was suspected at \(start) before that."
+    case .alive, .left: return "It was last suspected at \(start)."
     }
   }
 
   private var verdict: String? {
     guard let decidedHere else { return nil }
-    guard decidedHere else { return "Another node reached the verdict; it was adopted here." }
+    guard decidedHere else { return "Declared dead by another member; this agent learned it by gossip." }
     if let paths = evidence?.paths, paths.contains("alone") {
       return paths.contains("refused")
-        ? "Its process is gone, and no other member was left to confirm that: decided here."
-        : "This node took itself for the last one: decided here."
+        ? "Declared dead by this agent: connection refused, and no other member was left to confirm it."
+        : "Declared dead by this agent: no peer was reachable, and the isolation timeout expired."
     }
     return evidence?.paths.contains("refused") == true
-      ? "There was nothing left to wait for: decided here."
-      : "This node's own suspicion ran out unrefuted: decided here."
+      ? "Declared dead by this agent: connection refused."
+      : "Declared dead by this agent: the suspicion timed out without a refutation."
   }
 
   private func time(_ instant: UInt64, now: UInt64) -> String {
@@ -111,8 +111,8 @@ extension MemberRecordReport.Node {
 
 extension MemberRecordReport.Accusation {
   var sentence: String {
-    guard !witnesses.isEmpty else { return "\(accuser.label) accused it; no other member has confirmed that." }
-    return "\(accuser.label) accused it; \(joined(witnesses.map(\.label))) heard nothing from it either."
+    guard !witnesses.isEmpty else { return "Suspected by \(accuser.label); not confirmed by another member." }
+    return "Suspected by \(accuser.label), confirmed by \(joined(witnesses.map(\.label)))."
   }
 
   var pathSentence: String {
@@ -121,17 +121,17 @@ extension MemberRecordReport.Accusation {
     let hasVerdictOverTCP = paths.contains("refused") || paths.contains("stalled")
     let tried = paths.filter { $0 != "stream" || !hasVerdictOverTCP }.map { path in
       switch path {
-      case "direct": "a ping over UDP got no answer"
-      case "indirect": "a ping through other nodes got no answer"
-      case "stream": "a connection over TCP got no answer"
-      case "alone": "no witness was left"
+      case "direct": "a UDP ping timed out"
+      case "indirect": "an indirect ping timed out"
+      case "stream": "a TCP ping timed out"
+      case "alone": "no other member was reachable to confirm it"
       case "region": "no member of its region answered"
-      case "stalled": "the kernel accepted a connection and the process said nothing, so it is paused"
-      case "refused": "a connection over TCP was refused, so the process is gone"
+      case "stalled": "the process did not respond on an accepted TCP connection, so it is paused"
+      case "refused": "a TCP connection was refused, so the process is gone"
       default: "the path \"\(path)\" failed"
       }
     }
-    return tried.isEmpty ? "Which paths were tried is not known." : "Grounds: \(joined(tried))."
+    return tried.isEmpty ? "This agent has no probe details." : "Evidence: \(joined(tried))."
   }
 
   private func joined(_ parts: [String]) -> String {

@@ -31,10 +31,11 @@ package struct DrainReport: Codable, Sendable, Hashable {
   /// The report in a plain sentence, for operators.
   package var sentence: String {
     switch (draining, coordinating) {
-    case (true, true): "\(name) is draining and still coordinates: \(openTokens) fencing tokens are out\(limit)."
-    case (true, false): "\(name) is draining and does not coordinate.\(handover?.sentence ?? "")"
-    case (false, true): "\(name) is not draining, and coordinates."
-    case (false, false): "\(name) is not draining, and may coordinate when it is its turn."
+    case (true, true):
+      "\(name) is draining and is still the coordinator: \(openTokens) fencing tokens are in use\(limit)."
+    case (true, false): HandoverReport.sentence(handover, of: name)
+    case (false, true): "\(name) is in service, and is the coordinator."
+    case (false, false): "\(name) is in service, and is eligible as coordinator."
     }
   }
 
@@ -50,7 +51,7 @@ package struct RemoteDrainReport: Codable, Sendable, Hashable {
 
   /// The report in a plain sentence, for operators.
   package var sentence: String {
-    draining ? "\(name) is draining.\(handover?.sentence ?? "")" : "\(name) takes part in everything again."
+    draining ? HandoverReport.sentence(handover, of: name) : "\(name) is back in service."
   }
 }
 
@@ -68,11 +69,14 @@ package struct HandoverReport: Codable, Sendable, Hashable {
     (partitions, vote, pending) = (rest.partitions, rest.hasVote, rest.isPending)
   }
 
-  /// What is left as a sentence after a space; empty when nothing is.
-  fileprivate var sentence: String {
-    let parts = [partitions > 0 ? "\(partitions) partitions" : nil, vote ? "a vote" : nil].compactMap(\.self)
-    guard !parts.isEmpty else { return "" }
-    return " It still has \(parts.joined(separator: " and "))\(pending ? "" : ", which no other member can take now")."
+  /// Says whether a member is drained, or what it still has. Older agents report no handover.
+  fileprivate static func sentence(_ rest: HandoverReport?, of name: String) -> String {
+    guard let rest else { return "\(name) is draining." }
+    let parts = [rest.partitions > 0 ? "\(rest.partitions) partitions" : nil, rest.vote ? "a vote" : nil]
+      .compactMap(\.self)
+    guard !parts.isEmpty else { return "\(name) is \(rest.pending ? "draining" : "drained")." }
+    let obstacle = rest.pending ? "" : ", which no other member can take now"
+    return "\(name) is draining. It still has \(parts.joined(separator: " and "))\(obstacle)."
   }
 }
 
@@ -121,7 +125,7 @@ package struct ReloadReport: Codable, Sendable, Hashable {
   package var sentence: String {
     let now =
       applied.isEmpty
-      ? "\(name) has read its settings; none changed at once" : "\(name) has changed its \(list(applied))"
+      ? "\(name) reloaded its settings; no reloadable setting changed" : "\(name) reloaded its \(list(applied))"
     return now + (waiting.isEmpty ? "." : "; a restart is needed for \(list(waiting)).")
   }
 

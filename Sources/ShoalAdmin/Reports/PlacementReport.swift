@@ -122,11 +122,11 @@ package struct KeyPlacementReport: Codable, Sendable, Hashable {
   /// The report in a plain sentence, for operators.
   package var sentence: String {
     guard let owner = holders.first else {
-      return "\(key) lies in partition \(partition), which has no owner at the moment."
+      return "\(key) is in partition \(partition), which has no owner at the moment."
     }
     let copies = holders.dropFirst().map(\.name)
-    let rest = copies.isEmpty ? "" : "; copies are on \(copies.joined(separator: " and "))"
-    return "\(key) lies in partition \(partition), which \(owner.name) (\(owner.address)) owns\(rest)."
+    let rest = copies.isEmpty ? "" : "; replicas are on \(copies.joined(separator: " and "))"
+    return "\(key) is in partition \(partition), which \(owner.name) (\(owner.address)) owns\(rest)."
   }
 }
 #endif

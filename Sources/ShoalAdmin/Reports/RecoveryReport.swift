@@ -54,14 +54,14 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
       lines += [
         "The quorum is lost: it lacks \(lostVoters.joined(separator: ", ")).",
         "  Bring them back. If they are gone for good, \"shoal recover --accept-data-loss\" evicts them, and gives the",
-        "  votes to living members. Writes, locks and jobs that only the absent members have are then lost.",
+        "  votes to live members. Writes, locks and jobs that only the absent members have are then lost.",
         "  \(Self.splitWarning)",
       ]
     }
     if !awaitedVoters.isEmpty {
       lines += [
-        "The coordinator has made no partition map yet. If that lasts, it waits for \(awaitedVoters.joined(separator: ", ")).",
-        "  Start these voters. If they are gone for good, \"shoal recover --accept-data-loss\" goes on with an older map.",
+        "The coordinator has not built a partition map yet. If this persists, it waits for \(awaitedVoters.joined(separator: ", ")).",
+        "  Start these voters. If they are gone for good, \"shoal recover --accept-data-loss\" continues with an older map.",
       ]
     }
     if waiting > 0 {
@@ -69,7 +69,7 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
       lines += [
         "\(waiting) partitions wait for \(names.isEmpty ? "a member to start them" : names.joined(separator: ", ")).",
         "  Bring them back. If they are gone for good, \"shoal recover --accept-data-loss\" restarts the partitions",
-        "  with what living members have. Writes that only the absent members have are then lost.",
+        "  with the data of live members. Writes that only the absent members have are then lost.",
       ]
     }
     if let last = restarted.last {
@@ -82,20 +82,21 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
       ]
     }
     if !setAside.isEmpty {
-      lines += ["\(name) has set aside entries that the cluster does not have:"] + setAside.map { "  \($0)" }
+      lines += ["\(name) has recovery files with entries that the cluster does not have:"] + setAside.map { "  \($0)" }
     }
     if !setAsideElsewhere.isEmpty {
-      lines.append("Entries are set aside at \(setAsideElsewhere.joined(separator: ", ")).")
+      lines.append("There are recovery files on \(setAsideElsewhere.joined(separator: ", ")).")
     }
     if !setAside.isEmpty || !setAsideElsewhere.isEmpty {
       lines += [
-        "  \"shoal recover --accept-data-loss\" writes those again whose keys have no value, so deleted keys may return.",
+        "  \"shoal recover --accept-data-loss\" restores the entries whose keys are absent, so deleted keys may return.",
         "  To choose by hand, edit or remove the files first; each line is an entry in JSON.",
       ]
     }
     if let placedAt { lines.append("\(name) knows no partitions; run \"shoal recover\" at \(placedAt), too.") }
     return lines.isEmpty
-      ? "No partition waits or has lost entries, and none are set aside." : lines.joined(separator: "\n")
+      ? "No partition is unavailable or has lost entries, and there are no recovery files."
+      : lines.joined(separator: "\n")
   }
 
   /// What accepting the loss does, as sentences for the time afterwards.
@@ -103,12 +104,12 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
     var steps: [String] = []
     if alone == true { steps.append("\(name) has started the cluster as its only voter.") }
     if let voters = lostVoters ?? (awaitedVoters.isEmpty ? nil : awaitedVoters) {
-      steps.append("The cluster goes on without \(voters.joined(separator: ", ")).")
+      steps.append("The cluster continues without \(voters.joined(separator: ", ")).")
     }
     if waiting > 0 { steps.append("\(waiting) partitions no longer wait for absent members.") }
     let writers = (setAside.isEmpty ? [] : [name]) + setAsideElsewhere
     if !writers.isEmpty {
-      steps.append("The entries set aside at \(writers.joined(separator: ", ")) are written again.")
+      steps.append("Restored the entries in the recovery files of \(writers.joined(separator: ", ")).")
       steps.append("Keys that had been deleted meanwhile are back; the logs of these agents name the written keys.")
     }
     return steps.isEmpty ? ["There was nothing to recover."] : steps

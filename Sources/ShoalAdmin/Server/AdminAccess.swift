@@ -26,7 +26,7 @@ package struct AdminAccess: Sendable {
       tokens = { read.current }
       return
     }
-    try configuration.requireTokens(for: "the control API", at: configuration.address)
+    try configuration.requireTokens(for: "the HTTP API", at: configuration.address)
     let token = AdminToken.random()
     drawn = token
     tokens = { AdminTokens(token) }
@@ -57,8 +57,8 @@ extension AdminServer.Configuration {
     guard tokenFile == nil, !address.isLoopback else { return }
     throw AdminError(
       .noToken,
-      "Serving \(service) on \(address), beyond this machine, needs a token: "
-        + "give a file that holds one with --admin-token-file, or serve on 127.0.0.1.")
+      "Serving \(service) on \(address), which is not a loopback address, needs a token: "
+        + "pass a token file with --admin-token-file, or serve on 127.0.0.1.")
   }
 }
 #endif

@@ -113,8 +113,8 @@ extension AdminRequestAuthorizer.Refusal {
     case .origin:
       "Requests from web pages are refused: this one carries an Origin header that --admin-allow-origin does not name."
     case .host: "There must be one Host header, and it must name this machine: localhost, 127.0.0.1 or [::1]."
-    case .missingToken: "This call needs a token of the agent's, as in \"Authorization: Bearer TOKEN\"."
-    case .wrongToken: "The token is not one of this agent's."
+    case .missingToken: "This request needs an access token, as in \"Authorization: Bearer TOKEN\"."
+    case .wrongToken: "The access token is invalid."
     case .missingRole(let role): "This call needs a token with the role \(role.rawValue)."
     case .limitedToken: "The token is limited to the entries of the stores that the agent's token file names for it."
     }

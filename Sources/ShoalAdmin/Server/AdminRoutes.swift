@@ -96,7 +96,7 @@ enum AdminRoutes {
     let member = try mesh.livingMember(name)
     guard let bytes = await mesh.metadata(of: member.id) else {
       throw AdminFailure(
-        .unavailable, "The metadata of \(member.name) has not come to \(mesh.myself.name) yet; ask again.")
+        .unavailable, "The metadata of \(member.name) has not reached \(mesh.myself.name) yet; try again.")
     }
     return bytes
   }

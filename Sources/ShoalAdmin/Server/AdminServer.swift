@@ -244,7 +244,7 @@ public final class AdminServer: Service {
       var iterator = bound.makeAsyncIterator()
       port = try await iterator.next() ?? 0
     } catch {
-      throw Self.bindFailure(error, of: "The control API", at: configuration.address, option: "--admin")
+      throw Self.bindFailure(error, of: "The HTTP API", at: configuration.address, option: "--admin")
     }
     let address = configuration.address.with(port: port)
     do {

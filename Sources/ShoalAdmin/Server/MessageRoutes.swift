@@ -69,7 +69,7 @@ struct MessageRoutes: Sendable {
     let topics = try MessagingAPIService.topics(
       parameters.list("topic"), filters: parameters.list("filter"), order: orders.first ?? .fifo)
     if topics.isEmpty, !orders.isEmpty {
-      throw AdminFailure(.invalid, "order is about topics; give one with topic=.")
+      throw AdminFailure(.invalid, "order= needs topic=.")
     }
     return topics
   }

@@ -27,7 +27,7 @@ package enum MonitoringRoutes {
         switch await mesh.askForPartitions() {
         case .told(let keys) where keys.isAtRisk: return try answer(PartitionFacts.risk)
         case .unanswered:
-          return try answer("this agent runs without placement, and no agent with placement has answered it")
+          return try answer("this agent runs without placement, and no agent with placement responded")
         case .unknown: return try AdminRoutes.answer(["status": "ok", "partitions": "unknown"])
         case .told, nil: return try answer(nil)
         }
@@ -55,10 +55,10 @@ package enum MonitoringRoutes {
   /// Why the next member should not be restarted yet; nil when a restart is safe.
   private static func risk(in mesh: Mesh) -> String? {
     if let reason = mesh.unreadiness { return reason }
-    if mesh.isHeldDead { return "the other members hold it for dead, because it was cut off" }
+    if mesh.isHeldDead { return "other members declared it dead after it lost its network" }
     if let failure = mesh.stateFailure { return "its state cannot be written to disk: \(failure)" }
     if let suspect = mesh.members.first(where: \.isSilent) {
-      return "\(suspect.name) does not answer"
+      return "\(suspect.name) is not responding"
     }
     let seats = mesh.seats
     let present = seats.count(where: \.isPresent)

@@ -119,7 +119,7 @@ struct OperatorActionRoutes: Sendable {
         return member
       }
       guard let evicted else {
-        throw AdminFailure(.notFound, "\(mesh.myself.name) knows no member \"\(name)\", nor do others.")
+        throw AdminFailure(.notFound, "\(mesh.myself.name) knows no member \"\(name)\", nor do its peers.")
       }
       return try AdminRoutes.answer(EvictionReport(evicted))
     }

@@ -90,7 +90,8 @@ struct QueryParameters {
     get throws {
       guard let text = text("token") else { return nil }
       guard let token = UInt64(text) else {
-        throw AdminFailure(.invalid, "token is \(text.debugDescription), but must be a number as the agent gave it.")
+        throw AdminFailure(
+          .invalid, "token is \(text.debugDescription), but must be the number that the agent returned.")
       }
       return token
     }

@@ -23,7 +23,8 @@ struct RecoveryRoutes: Sendable {
     try QueryParameters(of: request)
     if !mesh.mayFoundAgain { try mesh.requireJoined() }
     if !mesh.mayFoundAgain, mesh.lostVoters == nil, let other = mesh.otherMemberWithPlacement {
-      throw AdminFailure(.notFound, "Keys are not placed at this agent; ask an agent with --copies, such as \(other).")
+      throw AdminFailure(
+        .notFound, "Key placement is disabled on this agent; ask an agent with --copies, such as \(other).")
     }
     do { try await body() } catch { throw AdminFailure(.refused, "\(error).") }
     return try AdminRoutes.answer(await RecoveryReport(mesh))

@@ -9,7 +9,7 @@ package struct RestartRisks: Codable, Sendable, Hashable {
   package var members: [String: String] = [:]
 
   init(in mesh: Mesh) {
-    all = mesh.phase == .admitted ? Self.commonRisk(in: mesh) : "the node that was asked is \(mesh.phase)"
+    all = mesh.phase == .admitted ? Self.commonRisk(in: mesh) : "this agent is \(mesh.phase)"
     let living = mesh.members
     let ends = living.filter(\.hasBrokenLink).map(\.name)
     for member in ends.count >= 2 ? living : [] {
@@ -25,7 +25,7 @@ package struct RestartRisks: Codable, Sendable, Hashable {
       let away = mesh.missingVoters(besides: name)
       guard !Self.allowsLoss(seats: seats.count, present: seats.count - away.count) else { continue }
       let names = away.map(\.description).joined(separator: ", ")
-      members[name] = "\(name) votes, and \(away.count) of \(seats.count) voters are away: \(names)"
+      members[name] = "\(name) is a voter, and \(away.count) of \(seats.count) voters are down: \(names)"
     }
   }
 
@@ -33,7 +33,7 @@ package struct RestartRisks: Codable, Sendable, Hashable {
 
   /// Why no member should be restarted; nil when there is no common reason.
   static func commonRisk(in mesh: Mesh) -> String? {
-    if !mesh.isConverged { return "members do not agree yet on who is there" }
+    if !mesh.isConverged { return "membership has not converged" }
     let mayCoordinate = mesh.members.contains { $0.isEligible }
     return mayCoordinate && mesh.coordinator == nil ? "no coordinator" : nil
   }

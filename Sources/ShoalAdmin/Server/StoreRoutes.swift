@@ -147,7 +147,7 @@ struct StoreRoutes: Sendable {
         unwanted.map { unwanted in version.map { unwanted.contains($0, weakly: true) } ?? false } ?? false
       guard isWanted, !isUnwanted else {
         throw AdminFailure(
-          .conditionFailed, "\(key) is not as If-Match or If-None-Match want it; nothing was changed.",
+          .conditionFailed, "\(key) does not meet the If-Match or If-None-Match precondition; nothing was changed.",
           mayBeApplied: false)
       }
       do throws(AdminFailure) {
@@ -160,7 +160,8 @@ struct StoreRoutes: Sendable {
       }
     }
     throw AdminFailure(
-      .unavailable, "Others change \(key) all the time, and nothing was changed; ask again.", mayBeApplied: false
+      .unavailable, "The write of \(key) kept conflicting with concurrent writes; nothing was changed. Try again.",
+      mayBeApplied: false
     )
   }
 

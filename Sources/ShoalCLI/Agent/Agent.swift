@@ -38,7 +38,7 @@ struct Agent {
   private func runToEnd() async throws {
     // Whether SIGHUP came while the agent was joining. It then reads its settings again once it has joined.
     let isReloadDue = Mutex(false)
-    if settings.file != nil { signals.onHangUp { isReloadDue.withLock { $0 = true } } }
+    signals.onHangUp { isReloadDue.withLock { $0 = true } }
     // Each client that waits for a lock or a job keeps a connection open.
     FileDescriptorLimit.raiseLimit(to: 65_536)
     // The control API starts before the mesh. If it cannot start, other members do not see the agent join and leave
@@ -55,17 +55,15 @@ struct Agent {
     } catch {
       await grpcServer?.shutdown()
       await server.shutdown()
-      // The agent was told to stop while it joined, and has said goodbye to the members that had let it in. This is no
+      // The agent was told to stop while it joined, and has left the members that had admitted it. This is no
       // failure.
       if signals.hasFired, (error as? MeshError)?.code == .stopped { return log.release() }
       throw Self.explained(error)
     }
     let reload = AgentReload(mesh: mesh, log: log, settings: settings, typed: typed)
     server.serve(mesh) { try await reload.perform() }
-    if settings.file != nil {
-      signals.onHangUp { await Self.reload(by: reload, logger: self.mesh.logger) }
-      if isReloadDue.withLock({ $0 }) { await Self.reload(by: reload, logger: self.mesh.logger) }
-    }
+    signals.onHangUp { await Self.reload(by: reload, logger: self.mesh.logger) }
+    if isReloadDue.withLock({ $0 }) { await Self.reload(by: reload, logger: self.mesh.logger) }
     announce(mesh, server, grpcServer)
     let manager = SystemdNotifier()
     manager?.tell("READY=1", "STATUS=Listening on \(mesh.boundEndpoint), control API on \(server.address)")
@@ -74,7 +72,8 @@ struct Agent {
       async let watching: Void? = manager?.watch(mesh)
       async let exporting: Void? = exporter?.run(for: mesh)
       async let remembering: Void? = peers?.follow(mesh)
-      _ = await (watching, exporting, remembering)
+      async let releasing: Void = ProcessMemory.releaseStartupPages()
+      _ = await (watching, exporting, remembering, releasing)
     }
     let reason = await mesh.waitUntilStopped()
     manager?.tell("STOPPING=1")
@@ -92,7 +91,7 @@ struct Agent {
       let report = try await reload.perform()
       logger.notice("\(report.sentence)")
     } catch {
-      logger.error("the settings were not read, and nothing has changed: \(error)")
+      logger.error("reload failed; keeping the current settings: \(error)")
     }
   }
 
@@ -112,7 +111,7 @@ struct Agent {
     let myself = mesh.myself
     let grpc = grpcServer.map { "gRPC on \($0.address), " } ?? ""
     log.release(
-      first: AgentLogHandler.line(
+      first: log.format.line(
         level: .info, message: "listening on \(mesh.boundEndpoint), \(grpc)control API on \(server.address)",
         metadata: [
           "name": "\(myself.name)", "node": "\(myself.id.short)", "status": "\(myself.status)",
@@ -145,7 +144,7 @@ struct Agent {
         "\(name) was superseded: a newer process joined the cluster under the same name.", status: .superseded)
     case .left(.nameConflict):
       throw CommandFailure(
-        "\(name) stopped: a more senior process in the cluster has the same name; choose another.", status: .nameTaken)
+        "\(name) stopped: an older member has the same name; choose another.", status: .nameTaken)
     case .refused(let refusal):
       throw CommandFailure("\(name) was refused by the cluster: \(refusal).", status: .refused)
     }

@@ -14,7 +14,7 @@ struct AgentCommand: AsyncParsableCommand {
       The first agent needs no seed node and starts the cluster. Every other agent needs the address of a live member, \
       and retries its seeds until one answers. One port serves UDP and TCP. Logs go to stderr; the first line names \
       both addresses. SIGINT or SIGTERM starts a graceful leave; a second signal stops the agent at once. SIGHUP \
-      reloads the configuration file; an agent without one leaves the cluster.
+      reloads the configuration, and never stops the agent.
 
       Every option can also be set in the file, as in "bind: 10.0.0.5:7946", or in the environment, as in SHOAL_BIND. \
       The environment overrides the file, and the command line overrides both.
@@ -88,11 +88,14 @@ struct AgentCommand: AsyncParsableCommand {
   @Option(help: "Minimum log level: trace, debug, info, notice, warning, error or critical.")
   var logLevel = LogLevelOption.info
 
+  @Option(help: ArgumentHelp("Format of the log: text, or json for one object per line.", valueName: "format"))
+  var logFormat = AgentLog.Format.text
+
   func validate() throws {
-    if member.bind == admin, !admin.hasSuffix(":0") {
-      throw ValidationError("--bind and --admin are both \(admin); give the control API a port of its own.")
+    if member.bindAddress == admin, !admin.hasSuffix(":0") {
+      throw ValidationError("--bind and --admin are both \(admin); give the HTTP API a port of its own.")
     }
-    if let grpc, [member.bind, admin].contains(grpc), !grpc.hasSuffix(":0") {
+    if let grpc, [member.bindAddress, admin].contains(grpc), !grpc.hasSuffix(":0") {
       throw ValidationError("--grpc is \(grpc), as is another address; give gRPC a port of its own.")
     }
     if (adminTlsCert == nil) != (adminTlsKey == nil) || (adminTlsClientCa != nil && adminTlsCert == nil) {
@@ -103,7 +106,7 @@ struct AgentCommand: AsyncParsableCommand {
     }
     if member.insecure, try EnvironmentVariables().value(KeySource.variable) != nil {
       throw ValidationError(
-        "--insecure and \(KeySource.variable) exclude each other; unset the variable or drop the option.")
+        "--insecure and \(KeySource.variable) are mutually exclusive; unset the variable or drop the option.")
     }
   }
 
@@ -116,21 +119,21 @@ struct AgentCommand: AsyncParsableCommand {
   func run(by settings: AgentSettings) async throws {
     FileLimit.raise(to: Self.fewestFiles)
     FileLimit.economize()
-    let log = AgentLog()
+    let log = AgentLog(format: logFormat)
     let logger = Logger(label: "shoal") { _ in AgentLogHandler(log: log) }
     if member.insecure {
       logger.warning(
-        "--insecure: everyone who reaches the port can read, join and impersonate members; agents that others start like this on one network are one cluster, unless --cluster differs"
+        "--insecure: everyone who reaches the port can read, join and impersonate members; all insecure agents with the same --cluster can merge into one cluster"
       )
     }
     for warning in settings.warnings + warnings { logger.warning("\(warning)") }
     if FileLimit.current < Self.fewestFiles {
       logger.warning(
-        "this process may open few files only, sockets included; raise its limit (ulimit -n, or LimitNOFILE in a unit file)",
+        "the open file limit is low; raise it (ulimit -n, or LimitNOFILE in a unit file)",
         metadata: ["limit": "\(FileLimit.current)", "wanted": "\(Self.fewestFiles)"])
     }
     log.level = logLevel.level
-    let signals = SignalWatch()
+    let signals = SignalWatch(endsAtHangUp: false)
     let exporter = try exporter(logger: logger)
     var mesh = try meshConfiguration(logger: logger)
     mesh.tracer = exporter?.tracer
@@ -154,7 +157,7 @@ struct AgentCommand: AsyncParsableCommand {
     var command = self
     command.admin = "\(AdminAddress.standard)"
     logger.warning(
-      "SHOAL_ADMIN is \(admin), where this agent cannot listen; its control API is at \(command.admin), unless --admin says otherwise"
+      "SHOAL_ADMIN is \(admin), where this agent cannot listen; its HTTP API is at \(command.admin), unless --admin says otherwise"
     )
     return command
   }
@@ -212,7 +215,7 @@ struct AgentCommand: AsyncParsableCommand {
         environment: ProcessInfo.processInfo.environment, logger: logger)
     } catch {
       guard otlp == nil else { throw error }
-      logger.warning("nothing is exported: \(error)")
+      logger.warning("telemetry export is disabled: \(error)")
       return nil
     }
   }
@@ -242,7 +245,7 @@ struct AgentCommand: AsyncParsableCommand {
     guard member.insecure || keys != nil else {
       throw CommandFailure(
         "There is no cluster key: make one with \"shoal keygen --out cluster.key\" and give --key-file cluster.key, or set "
-          + "\(KeySource.variable). To run without, spell out --insecure.", status: .wrongUse)
+          + "\(KeySource.variable). To run without encryption, pass --insecure.", status: .wrongUse)
     }
     do {
       var configuration = try member.configuration(keys: keys, logger: logger)

@@ -31,7 +31,7 @@ actor AgentReload {
   func perform() async throws -> ReloadReport {
     let new = try AgentSettings(typed)
     if let file = new.file, settings.has(from: file), !new.has(from: file) {
-      throw CommandFailure("\(file) has no settings any more: it was emptied, or is a pipe, which can be read once.")
+      throw CommandFailure("\(file) has no settings any more: it is empty, or is a pipe, which can be read once.")
     }
     let command = try AgentCommand.parse(new.words)
     let metadata = try command.member.metadataFile.map { try MetadataFile.read($0) } ?? []

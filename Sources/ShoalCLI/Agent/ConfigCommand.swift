@@ -29,13 +29,13 @@ struct ConfigCommand: ParsableCommand {
       let command: AgentCommand
       do { command = try AgentCommand.parse(settings.words) } catch {
         throw CommandFailure(
-          "The file \(file) is in order, but not the SHOAL_ variables of this shell: \(AgentCommand.message(for: error))",
+          "The file \(file) is valid, but this shell's SHOAL_ variables are not: \(AgentCommand.message(for: error))",
           status: .wrongUse)
       }
       do { try command.check() } catch { throw CommandFailure("\(file): \(error)", status: .wrongUse) }
       for warning in settings.warnings + command.warnings { try StandardOutput.say("Warning: \(warning).") }
       let isEmpty = !settings.has(from: file)
-      try StandardOutput.say(isEmpty ? "\(file) is in order, and sets nothing." : "\(file) is in order.")
+      try StandardOutput.say(isEmpty ? "\(file) is valid, and sets nothing." : "\(file) is valid.")
       if getuid() == 0, let key = command.member.keyFile, FileErrorFormatter.isOwnedByRoot(key) {
         try StandardOutput.say("Only root can read \(key): an agent of another user needs chown USER \(key).")
       }
@@ -82,7 +82,7 @@ struct ConfigCommand: ParsableCommand {
 struct ReloadCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "reload",
-    abstract: "Make an agent read its configuration file again.",
+    abstract: "Reload an agent's configuration.",
     discussion: """
       Tags, metadata and the log level change at once. The output lists the changes that need a restart. An invalid \
       file changes nothing. SIGHUP also reloads the file. Needs the agent's token.
@@ -92,7 +92,7 @@ struct ReloadCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {
@@ -117,7 +117,7 @@ struct TagsCommand: AsyncParsableCommand {
   @Argument(help: ArgumentHelp("A tag to set. An empty value removes the tag.", valueName: "key=value"))
   var tags: [TagOption]
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {

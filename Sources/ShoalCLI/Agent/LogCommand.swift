@@ -21,7 +21,7 @@ struct LogCommand: AsyncParsableCommand {
     help: ArgumentHelp("\(DebugLogTopicsReport.allTopics), all or off.", valueName: "topic"), transform: Self.topics)
   var topics: [[LogTopic]] = []
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   @Sendable private static func topics(in word: String) throws -> [LogTopic] {

@@ -19,9 +19,9 @@ struct PeerFile {
   /// Each combination of cluster, name, address and seeds has its own file, so an agent with other settings starts
   /// afresh. Nil for an agent that picks a free port, since others do not know its next one.
   init?(for member: MemberOptions) {
-    guard !member.bind.hasSuffix(":0") else { return nil }
+    guard !member.bindAddress.hasSuffix(":0") else { return nil }
     (advertise, stateFile) = (member.advertise, member.coordination.stateFile)
-    let settings = [member.cluster, member.memberName, member.bind] + member.seeds
+    let settings = [member.cluster, member.memberName, member.bindAddress] + member.seeds
     path =
       "\(AdminTokenFile.folder())/peers-\(String(StableHash.hash(of: settings.joined(separator: "\n")), radix: 16))"
   }

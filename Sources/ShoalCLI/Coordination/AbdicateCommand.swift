@@ -15,14 +15,14 @@ struct AbdicateCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {
     let report = try await agent.ask("to abdicate", timeout: .seconds(20)) { client in try await client.abdicate() }
     let next =
-      report.coordinator.map { "\($0.name) coordinates under epoch \($0.epoch)" } ?? "there is no coordinator yet"
-    try StandardOutput.say(report, asJSON: json, or: "\(report.name) has abdicated: \(next).")
+      report.coordinator.map { "\($0.name) is the coordinator, epoch \($0.epoch)" } ?? "there is no coordinator yet"
+    try StandardOutput.say(report, asJSON: json, or: "\(report.name) stepped down: \(next).")
   }
 }
 #endif

@@ -20,7 +20,7 @@ struct CoordinatorCommand: AsyncParsableCommand {
   @Flag(help: "List the latest terms that the agent has seen, at most 64.")
   var history = false
 
-  @Flag(help: "Print the agent's answer as JSON; times are milliseconds since 1970.")
+  @Flag(help: "Print JSON; times are milliseconds since 1970.")
   var json = false
 
   func run() async throws {
@@ -40,7 +40,7 @@ enum CoordinatorHistoryFormatter {
     let rows = reigns.map { entry in
       [
         String(entry.reign.epoch), entry.reign.name, String(entry.reign.id.prefix(8)), entry.reign.reason,
-        clock(entry.from), entry.until.map(clock) ?? "", entry.end ?? "lasts",
+        clock(entry.from), entry.until.map(clock) ?? "", entry.end ?? "current",
       ]
     }
     return MemberTableFormatter.aligned([["EPOCH", "NAME", "ID", "CAUSE", "FROM", "UNTIL", "END"]] + rows)

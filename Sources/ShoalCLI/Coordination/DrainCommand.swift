@@ -31,7 +31,7 @@ struct DrainCommand: AsyncParsableCommand {
     transform: DurationAndSizeParser.seconds)
   var timeout = DrainReport.standardTimeout / .seconds(1)
 
-  @Flag(help: "Print the agent's last answer as JSON.")
+  @Flag(help: "Print the final state as JSON.")
   var json = false
 
   func validate() throws {
@@ -73,7 +73,7 @@ struct DrainCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: report.sentence)
     guard report.draining else { throw CommandFailure("\(report.name) was undrained meanwhile.") }
     guard report.handover?.pending != true else {
-      throw CommandFailure("Nothing has moved for a minute. The drain goes on; \"shoal status\" says what is wrong.")
+      throw CommandFailure("No progress for a minute. The drain continues; \"shoal status\" says what is wrong.")
     }
     guard report.handover?.partitions ?? 0 == 0 else {
       throw CommandFailure(
@@ -113,7 +113,7 @@ struct UndrainCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {

@@ -15,14 +15,14 @@ struct ElectCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {
     let report = try await agent.ask("for an election", timeout: .seconds(20)) { client in try await client.elect() }
     try StandardOutput.say(
       report, asJSON: json,
-      or: "\(report.reign.name) coordinates under epoch \(report.reign.epoch), for the reason \(report.reign.reason).")
+      or: "\(report.reign.name) is the coordinator, epoch \(report.reign.epoch) (reason: \(report.reign.reason)).")
   }
 }
 #endif

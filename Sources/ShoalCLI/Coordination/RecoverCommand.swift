@@ -5,7 +5,7 @@ import ShoalAdmin
 struct RecoverCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "recover",
-    abstract: "Recover from a lost quorum, lost partitions, and entries that were set aside.",
+    abstract: "Recover from a lost quorum or lost partitions, and restore recovery files.",
     discussion: """
       Without a flag it changes nothing, and shows what --accept-data-loss would do and what may be lost. The flags \
       need an admin token.
@@ -16,13 +16,13 @@ struct RecoverCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Go on without the absent members. Writes that only those members have are lost.")
+  @Flag(help: "Continue without the absent members. Writes that only those members have are lost.")
   var acceptDataLoss = false
 
   @Flag(help: "Clear the health finding about restarted partitions that may have lost entries.")
   var acknowledge = false
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {

@@ -107,7 +107,7 @@ final class HeldLock: Sendable {
     let answer: Answer? = try await wait.ask { _ in
       attempts += 1
       if attempts > 1, let signal = state.withLock({ $0.command })?.interruption {
-        throw CommandFailure("Signal \(signal) has ended the attempts \(deed).")
+        throw CommandFailure("Interrupted by signal \(signal) while trying \(deed).")
       }
       return isLost ? nil : try await agent.ask(deed, timeout: min(timeLeft, .seconds(15)), request)
     }
@@ -161,7 +161,7 @@ final class HeldLock: Sendable {
       // After any other error there is nothing to release, because the lock was lost before.
       guard (error as? AdminError)?.isTemporary == true else { return }
       StandardError.say(
-        "The lock \(name) was not released, and ends by itself within \(Int(lease / .seconds(1))) s: \(error)")
+        "The lock \(name) was not released, and expires within \(Int(lease / .seconds(1))) s: \(error)")
     }
   }
 
@@ -175,7 +175,7 @@ final class HeldLock: Sendable {
       state.withLock { $0.isLost = true }
       command.send(signal)
       if signal == SIGTERM {
-        StandardError.say("The lock \(name) could not be renewed, and others can have it soon; the command is ended.")
+        StandardError.say("The lock \(name) could not be renewed and is about to expire; stopping the command.")
       }
     }
   }

@@ -39,7 +39,9 @@ struct LockCommand: AsyncParsableCommand {
     let ending = try await HeldLock.holding(lock.name, lease: lock.duration, at: agent, within: &wait) { held in
       try await held.run(lock.command)
     }
-    guard let ending else { throw CommandFailure("Another holder has the lock \(lock.name).", status: .lockTaken) }
+    guard let ending else {
+      throw CommandFailure("The lock \(lock.name) is held by another client.", status: .lockTaken)
+    }
     ending.exit()
   }
 }

@@ -38,7 +38,7 @@ struct OnceCommand: AsyncParsableCommand {
     var wait = LockWait(every.length, forAgent: Self.restartTime)
     let first = try await wait.ask { _ in try await agent.ask(Self.reading, timeout: .seconds(15), note) }
     if let first, every.isDone(at: start, by: first), !every.isAhead(first, of: .now) {
-      return StandardError.hint("\(lock.name) was done in this period already.")
+      return StandardError.hint("\(lock.name) has already run in this period.")
     }
     var claim = Claim.none
     let ending = try await HeldLock.holding("once \(lock.name)", lease: lock.duration, at: agent, within: &wait) {
@@ -63,10 +63,10 @@ struct OnceCommand: AsyncParsableCommand {
     if claim != .confirmed, try await isDone(at: start, under: held) {
       guard claim == .none else {
         throw CommandFailure(
-          "\(lock.name) has not run here, and its period is used up; it is not known whether another machine ran it.",
+          "\(lock.name) did not run here, and may not run again in this period; it is unknown whether another machine ran it.",
           status: .lockTaken)
       }
-      StandardError.hint("\(lock.name) was done on another machine.")
+      StandardError.hint("\(lock.name) ran on another machine.")
       return LockedCommandOutcome(status: 0)
     }
     if neverTwice, claim != .confirmed {
@@ -77,12 +77,12 @@ struct OnceCommand: AsyncParsableCommand {
     var ending = try await held.run(lock.command)
     guard ending.status == 0 else { return ending }
     if let signal = ending.interruption {
-      StandardError.say("\(lock.name) was told to end by signal \(signal), so it does not count as a success.")
+      StandardError.say("\(lock.name) was interrupted by signal \(signal), so it does not count as a success.")
       ending.status = 128 + signal
     } else if !neverTwice {
       do { try await writeNote(for: start, under: held) } catch is HeldLock.Lost {
         throw CommandFailure(
-          "\(lock.name) has succeeded, but its lock was lost before that was noted; another machine may run it again.",
+          "\(lock.name) has succeeded, but its lock was lost before that was recorded; another machine may run it again.",
           status: .lockTaken)
       }
     }
@@ -105,17 +105,17 @@ struct OnceCommand: AsyncParsableCommand {
     guard let note = try await held.ask(Self.reading, note) else { return false }
     guard every.isAhead(note, of: .now) else { return every.isDone(at: start, by: note) }
     let report =
-      "\(lock.name) is noted as done for \(note), more than a period ahead of this machine's clock. "
+      "\(lock.name) is recorded as done for \(note), more than a period ahead of this machine's clock. "
       + "Check the clocks and time zones of all machines."
     guard !neverTwice else {
-      throw CommandFailure("\(report) If it may run, remove the note: shoal remove \(Self.store) \(lock.name)")
+      throw CommandFailure("\(report) To let it run, remove that record: shoal remove \(Self.store) \(lock.name)")
     }
     StandardError.say("Warning: \(report) The command runs now.")
     return false
   }
 
   private func writeNote(for start: RecurringCalendarPeriod.Moment, under held: HeldLock) async throws {
-    try await held.ask("to note that a command has run") { client in
+    try await held.ask("to record that a command has run") { client in
       try await client.setEntry(
         lock.name, of: Self.store, to: Array(every.note(for: start).utf8),
         life: min(every.length * 2 / .seconds(1), Self.longestTTL))

@@ -19,7 +19,7 @@ struct EvictCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   @Flag(help: "Do not ask before evicting a live member.")
@@ -34,9 +34,10 @@ struct EvictCommand: AsyncParsableCommand {
       })
     {
       StandardError.say(
-        "\(member.node) is alive. Its process will stop, and no supervisor starts it again. Type its name to go on:")
+        "\(member.node) is alive. Its process will stop, and will not be restarted automatically. Type its name to confirm:"
+      )
       guard readLine()?.trimmingCharacters(in: .whitespaces) == member.node else {
-        throw CommandFailure("\(member.node) stays.", status: .failure)
+        throw CommandFailure("\(member.node) was not evicted.", status: .failure)
       }
     }
     let report = try await agent.ask("to evict a member", timeout: .seconds(15)) { client in

@@ -6,7 +6,7 @@ import ShoalCore
 struct JoinCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "join",
-    abstract: "Give a running agent a further seed node.",
+    abstract: "Make a running agent join a cluster through a seed node.",
     discussion: """
       An agent that still searches joins the seed's cluster. An agent that has a cluster merges it with the seed's, \
       unless its cluster has a quorum, a coordinator and stores. The agent forgets the seed when it stops, so add it to \
@@ -20,12 +20,13 @@ struct JoinCommand: AsyncParsableCommand {
   @Argument(help: ArgumentHelp("Address of a member; the default port is 7946.", valueName: "host:port"))
   var seed: String
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {
     let report = try await agent.ask("to join", timeout: .seconds(20)) { try await $0.join(seed) }
-    try StandardOutput.say(report, asJSON: json, or: "\(report.name) is in one cluster with \(report.seed.name).")
+    try StandardOutput.say(
+      report, asJSON: json, or: "\(report.name) is now in the same cluster as \(report.seed.name).")
   }
 }
 #endif

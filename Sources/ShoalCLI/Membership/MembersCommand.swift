@@ -9,16 +9,20 @@ struct MembersCommand: AsyncParsableCommand {
     commandName: "members",
     abstract: "List the live members, as an agent sees them.",
     discussion: """
-      A * marks the agent that answered. Agents with the same fingerprint see the same live members. "converged" means \
+      A * marks the agent that answered, and FLAGS marks the coordinator (leader) and the voters. \
+      Agents with the same fingerprint see the same live members. "converged" means \
       that the most recently heard peers have this agent's fingerprint. If the agent has not joined its cluster yet, \
       the command prints the reason and exits with status 14.
 
         shoal members
         shoal members --all
+        shoal members --tag role=web --status alive
         shoal members --json --admin 127.0.0.1:7957
       """)
 
   @OptionGroup var agent: AdminOptions
+
+  @OptionGroup var filter: MemberFilter
 
   @Flag(help: "Include dead and left members that the agent still remembers.")
   var all = false
@@ -26,16 +30,20 @@ struct MembersCommand: AsyncParsableCommand {
   @Flag(help: "Add incarnation, seniority and role.")
   var wide = false
 
-  @Flag(help: "Print the agent's answer as JSON, including dead and left members.")
+  @Flag(help: "Print JSON, including dead and left members.")
   var json = false
 
   private static let deadShown = 50
 
   func run() async throws {
-    let report = try await agent.client().members()
-    guard !json else { return try StandardOutput.say(jsonText(report)) }
+    let client = try agent.client()
+    let report = try await client.members()
+    var shown = report
+    shown.members = filter.select(from: report.members, includesDeparted: all || json)
+    guard !json else { return try StandardOutput.say(jsonText(shown)) }
     let living = report.members.filter { $0.status.isLiving }
-    try StandardOutput.say(MemberTableFormatter.text(all ? report.members : living, isWide: wide))
+    let leadership = try? await client.coordinator()
+    try StandardOutput.say(MemberTableFormatter.text(shown.members, leadership: leadership, isWide: wide))
     try StandardOutput.say(
       "\n\(living.count) living, fingerprint \(report.fingerprint), \(report.converged ? "converged" : "not converged")"
     )
@@ -46,7 +54,7 @@ struct MembersCommand: AsyncParsableCommand {
       try StandardOutput.say("\(dead.count) dead: \(dead.prefix(Self.deadShown).joined(separator: ", "))\(rest)")
     }
     if report.isolated {
-      try StandardOutput.say("isolated: this agent hears no other member, and what it says of the others may be old")
+      try StandardOutput.say("isolated: this agent cannot reach any other member, so this list may be stale")
     }
   }
 }
@@ -55,9 +63,11 @@ struct MembersCommand: AsyncParsableCommand {
 enum MemberTableFormatter {
   /// Returns a table of members.
   ///
-  /// - Parameter isWide: whether to show all columns. Otherwise only the important ones are shown, so that most tables
-  ///   fit 80 characters.
-  static func text(_ members: [MemberReport], isWide: Bool) -> String {
+  /// - Parameters:
+  ///   - leadership: names the coordinator and the voters.
+  ///   - isWide: whether to show all columns. Otherwise only the important ones are shown, so that most tables fit 80
+  ///     characters.
+  static func text(_ members: [MemberReport], leadership: CoordinatorReport?, isWide: Bool) -> String {
     let releases = Set(members.map(\.release)).count > 1
     let roles = isWide || members.contains { $0.role != .member }
     let all: [(title: String, isShown: Bool, cell: (MemberReport) -> String)] = [
@@ -66,15 +76,21 @@ enum MemberTableFormatter {
       ("INCARNATION", isWide, { String($0.incarnation) }), ("SENIORITY", isWide, { String($0.seniority) }),
       ("ROLE", roles, { "\($0.role)" }),
       // Releases are shown only while they differ, as during an update.
-      ("RELEASE", releases, { $0.release ?? "before 0.3" }), ("FLAGS", true, flags), ("TAGS", true, tags),
+      ("RELEASE", releases, { $0.release ?? "before 0.3" }), ("FLAGS", true, { flags($0, leadership) }),
+      ("TAGS", true, tags),
     ]
     let columns = all.filter(\.isShown)
     let rows: [[String]] = members.map { member in columns.map { $0.cell(member) } }
     return aligned([columns.map(\.title)] + rows)
   }
 
-  private static func flags(_ member: MemberReport) -> String {
-    (member.flags.names + (member.status == .alive && !member.isResponsive ? ["silent"] : [])).joined(separator: ",")
+  private static func flags(_ member: MemberReport, _ leadership: CoordinatorReport?) -> String {
+    let marks = [
+      ("coordinator", leadership?.coordinator?.id == member.id.description),
+      ("voter", member.status.isLiving && leadership?.quorum?.present?.contains(member.name) == true),
+      ("silent", member.status == .alive && !member.isResponsive),
+    ]
+    return (member.flags.names + marks.filter(\.1).map(\.0)).joined(separator: ",")
   }
 
   private static func tags(_ member: MemberReport) -> String {

@@ -63,7 +63,7 @@ struct PingCommand: AsyncParsableCommand {
     let report = PingReport(of: first.member, trips.all)
     try StandardOutput.say(report, asJSON: json, or: PingTableFormatter.text(report))
     if let failure {
-      throw CommandFailure("It was broken off after \(trips.all.count) of \(count): \(failure.message)")
+      throw CommandFailure("Aborted after \(trips.all.count) of \(count): \(failure.message)")
     }
     try Self.judge(report)
   }

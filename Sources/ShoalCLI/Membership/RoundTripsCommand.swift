@@ -7,21 +7,36 @@ import ShoalAdmin
 struct RoundTripsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rtt",
-    abstract: "Print the round-trip times between all regions and zones.",
+    abstract: "Print the round-trip time to a member, or between all regions and zones.",
     discussion: """
-      Members say where they run with the tags region and zone. One member of each zone pings members of every zone \
+      With NODE, the agent pings that member five times, as "shoal ping" does; this needs its token.
+
+      Without NODE, the command prints a matrix. Members say where they run with the tags region and zone. One member of each zone pings members of every zone \
       over UDP. A row holds the times from its zone, in milliseconds. Exits with status 1 if a zone gets no answer \
       from another one, or a region was declared dead.
 
+        shoal rtt orders-2
         shoal rtt
       """)
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
+  @Argument(help: ArgumentHelp("A member's name, or at least the first eight digits of its ID.", valueName: "node"))
+  var node: String?
+
+  func validate() throws {
+    if node == "" { throw ValidationError("NODE is empty; give a member's name, or leave it out for all zones.") }
+  }
+
   func run() async throws {
+    if let node {
+      var ping = try PingCommand.parse(["--count", "5", "--interval", "0", "--", node])
+      (ping.agent, ping.json) = (agent, json)
+      return try await ping.run()
+    }
     let matrix = try await agent.ask("for round trips", timeout: .seconds(15)) { try await $0.roundTrips() }
     let rows = matrix.places.enumerated().map { row, place in
       ["\(row + 1)", place.title, "\(place.members)"]
@@ -33,7 +48,7 @@ struct RoundTripsCommand: AsyncParsableCommand {
     let cells = Set(rows.flatMap { $0.dropFirst(3) })
     let notes = [
       cells.contains(Self.silence) ? "\(Self.silence): no ping was answered." : nil,
-      cells.contains("?") ? "?: no member there has answered this agent, or all run a release before 0.4." : nil,
+      cells.contains("?") ? "?: no member there responded to this agent, or all run a release before 0.4." : nil,
       matrix.lost.isEmpty ? nil : TerminalTextSanitizer.line("Declared dead: \(matrix.lost.joined(separator: ", "))."),
       matrix.omitted > 0 ? "\(matrix.omitted) smaller regions are left out." : nil,
       matrix.places.allSatisfy { $0.region == nil && $0.zone == nil }

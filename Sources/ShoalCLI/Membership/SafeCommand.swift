@@ -51,7 +51,7 @@ struct SafeCommand: AsyncParsableCommand {
       }
       guard wait, isEarly(start) else {
         let sentence = member.map { "\($0) should not be restarted now" } ?? "No member should be restarted now"
-        throw CommandFailure("\(sentence): \(risk ?? "that has been safe for a moment only").", status: .failure)
+        throw CommandFailure("\(sentence): \(risk ?? "it has been safe for less than five seconds").", status: .failure)
       }
       try await Task.sleep(for: .milliseconds(500))
     }

@@ -15,14 +15,15 @@ struct StatusCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {
     let report = try await agent.client().health()
     let lines = report.findings.map { "\($0.level): \($0.cause) \($0.effect) \($0.remedy)" }
     try StandardOutput.say(
-      report, asJSON: json, or: lines.isEmpty ? "well: \(report.summary)" : lines.joined(separator: "\n"))
+      report, asJSON: json,
+      or: lines.isEmpty ? "\(report.levelTitle): \(report.summary)" : lines.joined(separator: "\n"))
     if !report.findings.isEmpty { throw ExitCode.failure }
   }
 }

@@ -33,7 +33,7 @@ struct TraceCommand: AsyncParsableCommand {
   @Option(help: ArgumentHelp("Write an HTML page with the convergence curve and the gossip tree.", valueName: "path"))
   var html: String?
 
-  @Flag(help: "Print the agent's answer as JSON; times are seconds.")
+  @Flag(help: "Print JSON; times are seconds.")
   var json = false
 
   func validate() throws {
@@ -108,9 +108,10 @@ private struct TraceRenderer {
   private var finding: String {
     let (older, left) = (report.members.count { $0.gap == .olderRelease }, report.members.count { $0.gap == .left })
     let note =
-      (older > 0 ? "; \(older) of a release before 0.4 cannot tell" : "") + (left > 0 ? "; \(left) left meanwhile" : "")
+      (older > 0 ? "; \(older) of a release before 0.4 cannot report it" : "")
+      + (left > 0 ? "; \(left) left meanwhile" : "")
     let members = report.members.count < report.others ? "asked members" : "members"
-    guard able > 0 else { return "There is no other member that can tell when the marker arrived\(note)." }
+    guard able > 0 else { return "No other member can report when the marker arrived\(note)." }
     guard let all = curve.value(percent: 100) else {
       return "\(reached.count) of \(able) \(members) confirmed the marker\(note)."
     }
@@ -120,12 +121,12 @@ private struct TraceRenderer {
 
   private func way(to member: TracedMember) -> String {
     switch member.gap {
-    case .notReached: "answers, but lacks the marker"
+    case .notReached: "responds, but has not received the marker"
     case .noAnswer: "does not answer"
     case .left: "has left"
     case .olderRelease: "runs a release before 0.4"
     case nil:
-      TerminalTextSanitizer.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown way")")
+      TerminalTextSanitizer.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown path")")
     }
   }
 
@@ -159,7 +160,7 @@ private struct TraceRenderer {
     page.pictures.tree = InteractiveChartData.Tree(
       caption: "The first arrival of the marker at \(ChartTextFormatter.count(reached.count, "member"))."
         + (report.members.count < report.others
-          ? " A dot without a line was told by a member that was not asked." : ""),
+          ? " A dot without a line got the marker from a member that was not queried." : ""),
       members: [
         InteractiveChartData.Tree.Member(
           name: origin, time: 0, teller: nil, way: "where the marker began", isOrigin: true)

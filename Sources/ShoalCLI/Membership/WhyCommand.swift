@@ -15,7 +15,7 @@ struct WhyCommand: AsyncParsableCommand {
 
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON; times are milliseconds since 1970.")
+  @Flag(help: "Print JSON; times are milliseconds since 1970.")
   var json = false
 
   @OptionGroup var member: MemberArgument

@@ -22,7 +22,7 @@ struct BroadcastCommand: AsyncParsableCommand {
 
   @OptionGroup var topicOptions: TopicOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   @Argument(help: ArgumentHelp("The text to send, as UTF-8; at most 1 MiB.", valueName: "text"))
@@ -41,7 +41,7 @@ struct BroadcastCommand: AsyncParsableCommand {
     try StandardOutput.say(report, asJSON: json, or: BroadcastAckTableFormatter.text(report))
     let count = report.acknowledged.count + report.missing.count
     guard report.complete else {
-      throw CommandFailure("\(report.missing.count) of \(count) members are not known to have it.")
+      throw CommandFailure("\(report.missing.count) of \(count) members did not acknowledge the message.")
     }
   }
 }
@@ -52,9 +52,10 @@ enum BroadcastAckTableFormatter {
     let count = report.acknowledged.count + report.missing.count
     guard count > 0 else { return "There is no other member to send it to." }
     let rows =
-      report.acknowledged.map { row($0, "has it", "") } + report.missing.map { row($0.node, "missing", $0.reason) }
+      report.acknowledged.map { row($0, "acknowledged", "") }
+      + report.missing.map { row($0.node, "missing", $0.reason) }
     return MemberTableFormatter.aligned([["NAME", "ID", "RECEIPT", "WHY"]] + rows)
-      + "\n\n\(report.acknowledged.count) of \(count) have it"
+      + "\n\n\(report.acknowledged.count) of \(count) acknowledged"
   }
 
   private static func row(_ node: MemberRecordReport.Node, _ receipt: String, _ why: String) -> [String] {

@@ -58,7 +58,7 @@ struct ListenCommand: AsyncParsableCommand {
       try await client.listen(to: topics, hearsLocal: local) { report in try Self.show(report, json: json) }
     }
     signals.onFirst { listening.cancel() }
-    StandardError.hint("Listening at \(client.address); Ctrl-C ends it.")
+    StandardError.hint("Listening at \(client.address); press Ctrl-C to stop.")
     do {
       try await listening.value
     } catch is CancellationError {
@@ -71,14 +71,14 @@ struct ListenCommand: AsyncParsableCommand {
   private static func show(_ report: ReceivedMessageReport, json: Bool) throws {
     guard !json else { return try StandardOutput.say(jsonLine(report)) }
     if report.lost > 0 {
-      StandardError.say("\(report.lost) messages were lost here: they came faster than they were read.")
+      StandardError.say("\(report.lost) messages were dropped, because they arrived faster than they were read.")
     }
     if report.missed > 0 {
       StandardError.say("The agent may have missed publications before this one.")
     }
     if let broken = report.orderBroken {
       StandardError.say(
-        "The agent has lost its place in total order behind \(broken); from here on it goes on where the order is now.")
+        "The agent fell behind on totally ordered topics after \(broken), and resumes at the latest publication.")
     }
     let topic = report.topic.map { " [\(TerminalTextSanitizer.line($0))]" } ?? ""
     let cut = report.bytes > ReceivedMessageReport.textLimit ? " … (\(report.bytes) bytes)" : ""

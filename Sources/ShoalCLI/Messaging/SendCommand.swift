@@ -20,7 +20,7 @@ struct SendCommand: AsyncParsableCommand {
   @Flag(help: "Wait until the member's process acknowledges the text.")
   var acknowledged = false
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   @OptionGroup var member: MemberArgument
@@ -38,7 +38,7 @@ struct SendCommand: AsyncParsableCommand {
     }
     guard !json else { return try StandardOutput.say(jsonText(report)) }
     let name = report.receiver.label
-    try StandardOutput.say(report.acknowledged ? "\(name) has it." : "Queued for \(name).")
+    try StandardOutput.say(report.acknowledged ? "\(name) acknowledged the message." : "Queued for \(name).")
   }
 }
 #endif

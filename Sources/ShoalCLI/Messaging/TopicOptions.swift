@@ -18,7 +18,7 @@ struct TopicOptions: ParsableArguments {
   ///
   /// - Parameter hasTopic: whether the command names a topic.
   func require(hasTopic: Bool) throws {
-    if order != .fifo, !hasTopic { throw ValidationError("--order is about topics; give one with --topic.") }
+    if order != .fifo, !hasTopic { throw ValidationError("--order needs --topic.") }
   }
 }
 

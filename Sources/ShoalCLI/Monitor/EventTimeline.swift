@@ -27,10 +27,10 @@ struct EventTimeline {
   mutating func tell(_ event: EventReport) {
     switch event.kind {
     case "coordinator":
-      let text = event.coordinator == nil ? "No coordinator" : "coordinates"
+      let text = event.coordinator == nil ? "No coordinator" : "became coordinator"
       add(event, .other, text, name: event.coordinator?.name)
-    case "isolated": add(event, .warning, "The agent hears no other member")
-    case "isolation ended": add(event, .other, "The agent hears other members again")
+    case "isolated": add(event, .warning, "The agent is isolated")
+    case "isolation ended": add(event, .other, "The agent is no longer isolated")
     case "rebalancing ended": add(event, .other, "Moved \(event.why ?? "partitions")")
     case "join failed": add(event, .warning, "The agent could not join\(event.why.map { ": \($0)" } ?? "")")
     default: break
@@ -52,10 +52,10 @@ struct EventTimeline {
     case "left": tellLeft(event, member)
     case "died": add(event, .died, "died: \(Self.cause(event.why))")
     case "suspected": add(event, .warning, "is suspected")
-    case "silent": add(event, .warning, "does not answer")
-    case "answers", "recovered": add(event, .other, "answers again")
+    case "silent": add(event, .warning, "is not responding")
+    case "answers", "recovered": add(event, .other, "is responding again")
     case "updated": if let text = Self.change(from: before?.member, to: member) { add(event, .other, text) }
-    case "forgotten": if member.status == .dead { add(event, .other, "was dead for long, and is forgotten") }
+    case "forgotten": if member.status == .dead { add(event, .other, "was reaped from the member list") }
     default: break
     }
   }
@@ -97,16 +97,17 @@ struct EventTimeline {
 
   /// The cause of a death in a few words, from the sentences of evidence.
   private static func cause(_ why: String?) -> String {
-    if why?.contains("the process is gone") == true { return "its process is gone" }
-    if why?.contains("it is paused") == true { return "its process is paused" }
-    return "its machine or its network does not answer"
+    guard let why else { return "the cause is unknown to this agent" }
+    if why.contains("the process is gone") { return "its process is gone" }
+    if why.contains("it is paused") { return "its process is paused" }
+    return "its machine or network is unreachable"
   }
 
   /// What a member has changed about itself; nil for changes that are of no interest to operators.
   private static func change(from before: Member?, to member: Member) -> String? {
     let drains = member.flags.contains(.draining)
     if before?.flags.contains(.draining) ?? false != drains {
-      return drains ? "is draining" : "takes part in everything again"
+      return drains ? "is draining" : "is back in service"
     }
     guard let before, before.tags != member.tags else { return nil }
     let names = Set(before.tags.keys).union(member.tags.keys).filter { before.tags[$0] != member.tags[$0] }

@@ -49,13 +49,14 @@ enum EventLine {
   static func text(_ event: EventReport) -> String? {
     guard event.kind != "status", event.kind != "members" else { return nil }
     let time = Date(timeIntervalSince1970: Double(event.time) / 1_000).formatted(.iso8601)
-    return "\(time)  \(fact(event))\(event.why.map { ": \($0)" } ?? "")"
+    let why = event.health.map { "\($0.levelTitle): \($0.summary)" } ?? event.why
+    return "\(time)  \(fact(event))\(why.map { ": \($0)" } ?? "")"
   }
 
   private static func fact(_ event: EventReport) -> String {
     switch event.kind {
     case "coordinator":
-      return event.coordinator.map { "\($0.name) coordinates, epoch \($0.epoch)" } ?? "no coordinator"
+      return event.coordinator.map { "\($0.name) is the coordinator, epoch \($0.epoch)" } ?? "no coordinator"
     case "updated":
       let tags = (event.member?.tags ?? [:]).sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
       return "\(event.member?.name ?? "") updated: \(tags.joined(separator: " "))"
@@ -241,7 +242,7 @@ private struct Monitor {
         client in
         try await client.drain(member, timeout: drains ? DrainReport.standardTimeout / .seconds(1) : nil)
       }
-      return "\(report.name) \(report.draining ? "is draining" : "takes part in everything again")."
+      return "\(report.name) \(report.draining ? "is draining" : "is back in service")."
     } catch { return "\(error)" }
   }
 }

@@ -58,7 +58,7 @@ extension MonitorModel {
     if member.status.isLiving {
       mode = .question(member: member.name, drains: !member.flags.contains(.draining))
     } else {
-      notice = "\(member.name) is dead. Only living members can be drained."
+      notice = "\(member.name) is dead. Only live members can be drained."
     }
   }
 

@@ -42,9 +42,13 @@ extension MonitorModel {
   /// The lines for the cluster's health: cause, effect and remedy of each problem that the agent finds, the worst
   /// first.
   private func verdict(_ paint: TerminalColours) -> [String] {
-    guard let health = status?.health else { return wrapped("… Waiting for the agent's verdict.").map { paint($0) } }
+    guard let health = status?.health else {
+      return wrapped("… Waiting for the agent's health report.").map { paint($0) }
+    }
     let (sign, tint) = Self.sign(of: health.level)
-    guard !health.findings.isEmpty else { return block("\(sign) \(health.level)", ": \(health.summary)", paint, tint) }
+    guard !health.findings.isEmpty else {
+      return block("\(sign) \(health.levelTitle)", ": \(health.summary)", paint, tint)
+    }
     return health.findings.flatMap { finding in
       let (sign, tint) = Self.sign(of: finding.level)
       return block(
@@ -70,15 +74,15 @@ extension MonitorModel {
       }
       return TerminalColours(hasColours: hasColours)(text, .yellow)
     }
-    let coordinator = status?.coordinator.map { "★ \($0.name) coordinates" } ?? "no coordinator"
+    let coordinator = status?.coordinator.map { "★ coordinator \($0.name)" } ?? "no coordinator"
     var facts = ["\(livingCount) member\(livingCount == 1 ? "" : "s")", coordinator]
     if !filter.isEmpty { facts.insert("\(members.count) with \"\(filter)\"", at: 0) }
     if let status {
-      facts.append(status.converged == true ? "all agree" : "not all agree")
+      facts.append(status.converged == true ? "converged" : "not converged")
       if let node = status.node, let cluster = status.cluster { facts.append("as \(node) of \(cluster) sees it") }
-      if let view = status.fingerprint { facts.append("view \(view.prefix(8))") }
+      if let view = status.fingerprint { facts.append("fingerprint \(view.prefix(8))") }
       if let packets = status.packetsPerSecond, let bytes = status.bytesPerSecond {
-        facts.append("it sends \(packets) packets, \(bytes) B a second")
+        facts.append("sends \(packets) packets/s, \(bytes) B/s")
       }
     }
     facts = facts.map { TerminalTextSanitizer.line($0) }
@@ -93,7 +97,7 @@ extension MonitorModel {
   /// The lines for all members, and which of them show the chosen member.
   private func memberLines(_ paint: TerminalColours, now: UInt64) -> (lines: [String], chosen: Range<Int>) {
     guard !members.isEmpty || filter.isEmpty else {
-      return (wrapped("No member fits the filter.").map { paint($0) }, 0..<0)
+      return (wrapped("No member matches the filter.").map { paint($0) }, 0..<0)
     }
     var (lines, chosen) = ([String](), 0..<0)
     let place = chosenPlace
@@ -119,8 +123,8 @@ extension MonitorModel {
   private func trouble(_ process: Process, _ paint: TerminalColours, isChosen: Bool, now: UInt64) -> [String] {
     let (sign, word, tint, reason) =
       switch process.standing {
-      case .suspect: ("?", "suspect", TerminalColours.Tint.yellow, process.why ?? "it has not answered so far")
-      case .silent: ("…", "silent", .magenta, "it does not answer the agent that is asked")
+      case .suspect: ("?", "suspect", TerminalColours.Tint.yellow, process.why ?? "it has not responded yet")
+      case .silent: ("…", "silent", .magenta, "it is not responding to this agent")
       case .dead: ("✕", "dead", .red, process.why ?? "the agent does not know why")
       case .draining, .alive, .left: ("‖", "draining", .cyan, "it takes no new work")
       }

@@ -21,29 +21,29 @@ extension MonitorModel {
   }
 
   private var verdictInFull: [String] {
-    guard let health = status?.health else { return wrapped("The agent has sent no verdict yet.") }
-    guard !health.findings.isEmpty else { return wrapped("\(health.level): \(health.summary)") }
+    guard let health = status?.health else { return wrapped("The agent has sent no health report yet.") }
+    guard !health.findings.isEmpty else { return wrapped("\(health.levelTitle): \(health.summary)") }
     return health.findings.flatMap { finding in
       wrapped("\(finding.level): \(finding.cause)") + wrapped("  \(finding.effect)") + wrapped("  \(finding.remedy)")
     }
   }
 
   private static let help = [
-    "j k ↓ ↑       go through the members; h l ← → to the next column",
+    "j k ↓ ↑       select a member; h l ← → to the next column",
     "g G           go to the first or the last member",
     "PageUp PageDn go half a screen",
-    "Enter         say why the chosen member is as it is; again to ask anew",
+    "Enter         explain the selected member's status; again to refresh",
     "/             show only members whose name or tags contain a text",
-    "d             drain the chosen member, or end its drain",
-    "v             show the whole verdict",
-    "e             show all events that are known",
-    "Esc           go back; among the members, end the filter and go to the top",
+    "d             drain or undrain the selected member",
+    "v             show the full health report",
+    "e             show all events",
+    "Esc           go back, or clear the filter",
     "q Ctrl-C      quit; q goes back from a page",
     "",
-    "? suspect     others got no answer, and it may be declared dead",
-    "… silent      it does not answer the agent that is asked",
+    "? suspect     probes failed; it may be declared dead",
+    "… silent      it is not responding to this agent",
     "✕ dead        it was declared dead",
-    "‖ draining    an operator has it give its work to others",
+    "‖ draining    its work moves to other members",
     "★             the coordinator",
     "",
     "Times are UTC, by the agent's clock.",
@@ -58,13 +58,13 @@ extension MonitorModel {
     case .members: return (notice.map { wrapped($0) } ?? []).map { paint($0, .yellow) } + [keys]
     case .typingFilter:
       let typed = TerminalTextSanitizer.shortened(TerminalTextSanitizer.line("/\(filter)"), width: size.columns - 1)
-      let hint = "  Enter keeps the filter, Esc ends it"
+      let hint = "  Enter keeps the filter, Esc clears it"
       let isRoom = TerminalTextSanitizer.width(of: typed) + 1 + TerminalTextSanitizer.width(of: hint) <= size.columns
       return [typed + paint(" ", isChosen: true) + (isRoom ? hint : "")]
     case .question(let member, true):
-      return wrapped("Drain \(member)? It gives its work to others. y/n").map { paint($0, .yellow) }
+      return wrapped("Drain \(member)? Its work moves to other members. y/n").map { paint($0, .yellow) }
     case .question(let member, false):
-      return wrapped("End the drain of \(member)? It takes part in everything again. y/n").map { paint($0, .yellow) }
+      return wrapped("Undrain \(member) and return it to service? y/n").map { paint($0, .yellow) }
     case .page: return [Self.fitting(["g/G ends", "j/k scroll", "q back"], width: size.columns)]
     }
   }

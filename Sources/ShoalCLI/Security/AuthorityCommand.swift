@@ -133,7 +133,7 @@ struct AuthorityCommand: ParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print what a certificate says, or the IDs of the CAs in a CA file.")
+      abstract: "Print a certificate's contents, or the IDs of the CAs in a CA file.")
 
     @Argument(help: "An identity file, a certificate, or a CA file.")
     var file: String
@@ -165,7 +165,7 @@ struct AuthorityCommand: ParsableCommand {
 
   struct Unban: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Sign the end of a signed ban. Apply it with \"shoal ban --signed FILE\".")
+      abstract: "Sign the removal of a signed ban. Apply it with \"shoal ban --signed FILE\".")
 
     @OptionGroup var signing: Signing
 

@@ -8,7 +8,7 @@ import ShoalSecurity
 struct TrustOptions: ParsableArguments {
   @OptionGroup var agent: AdminOptions
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   /// Prints the bans. Fails when members have not acknowledged them.
@@ -63,7 +63,7 @@ struct BanCommand: AsyncParsableCommand {
         $0.name == name || name.utf8.count >= 8 && $0.id.description.hasPrefix(name.lowercased())
       }
       let report = try await client.ban(name)
-      if !known { StandardError.say("No living member is named \(name). The ban holds for clients and later members.") }
+      if !known { StandardError.say("No live member is named \(name). The ban applies to clients and later members.") }
       return report
     }
   }

@@ -23,7 +23,7 @@ struct KeysCommand: ParsableCommand {
   struct Asking: ParsableArguments {
     @OptionGroup var agent: AdminOptions
 
-    @Flag(help: "Print the agent's answer as JSON.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     func accepts(_ id: ClusterKey.ID) async throws -> Bool {

@@ -27,7 +27,7 @@ struct ActorsCommand: AsyncParsableCommand {
     try StandardOutput.say(ActorTableFormatter(report.members).text)
     let answered = Set(report.members.map(\.name))
     let silent = try await client.members().members.filter { $0.status.isLiving && !answered.contains($0.name) }
-    if !silent.isEmpty { try StandardOutput.say("\nNot counted, since they have not answered: \(names(silent))") }
+    if !silent.isEmpty { try StandardOutput.say("\nNot counted (no response): \(names(silent))") }
   }
 
   private func names(_ members: [MemberReport]) -> String {

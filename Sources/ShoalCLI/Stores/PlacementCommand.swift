@@ -8,7 +8,7 @@ struct PlacementCommand: AsyncParsableCommand {
     commandName: "placement",
     abstract: "Show which members hold a key, or how partitions are distributed.",
     discussion: """
-      TerminalKeyPress placement requires agents that run with a replica count (--copies).
+      Key placement requires agents that run with a replica count (--copies).
 
         shoal placement
         shoal placement user:7
@@ -22,14 +22,14 @@ struct PlacementCommand: AsyncParsableCommand {
   @Option(help: "The key's store, if that has a home of its own (--store-home).")
   var store: String?
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   /// In larger clusters, members without partitions are only counted.
   private static let allShownUpTo = 1_000
 
   func validate() throws {
-    if key == nil, store != nil { throw ValidationError("--store does nothing without a key.") }
+    if key == nil, store != nil { throw ValidationError("--store has no effect without a key.") }
     if key == "" { throw ValidationError("The key is empty; give one, or nothing for all partitions.") }
   }
 
@@ -49,7 +49,7 @@ struct PlacementCommand: AsyncParsableCommand {
       let counts = report.counts(of: member.id)
       return [member.name, member.id.short, "\(counts.owned)", "\(counts.held)", "\(counts.coming)"]
     }
-    let table = MemberTableFormatter.aligned([["NAME", "ID", "OWNS", "HAS", "GETS"]] + rows)
+    let table = MemberTableFormatter.aligned([["NAME", "ID", "PRIMARY", "REPLICAS", "INCOMING"]] + rows)
     let homes = (report.homes ?? []).map { home in
       let place = home.bound ? "bound to \(home.region)" : "with owners in \(home.region)"
       return "\n"

@@ -29,7 +29,7 @@ struct EntriesCommand: AsyncParsableCommand {
   @Option(help: "The page token that the previous page printed.")
   var pageToken: String?
 
-  @Flag(help: "Print the agent's answer as JSON.")
+  @Flag(help: "Print JSON.")
   var json = false
 
   /// Number of entries that are fetched at a time, unless the user names a size.

@@ -74,7 +74,7 @@ struct AdminOptions: ParsableArguments {
   func explained(_ error: AdminError, asking deed: String, of client: AdminClient) -> any Error {
     guard error.code == .noToken else { return error }
     return CommandFailure(
-      "Asking the agent at \(client.address) \(deed) needs its token, and there is none in "
+      "Asking the agent at \(client.address) \(deed) needs its access token, and there is none in "
         + "\(AdminTokenFile.path(port: client.address.port)) that can be read. Run this as the user who runs the agent, "
         + "as root for the system's own service, or give --token-file PATH.")
   }

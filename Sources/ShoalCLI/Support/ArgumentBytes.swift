@@ -11,7 +11,7 @@ enum ArgumentBytes {
       guard let argument = unsafe CommandLine.unsafeArgv[position] else { continue }
       guard unsafe String(validatingCString: argument) == nil else { continue }
       throw ValidationError(
-        "Argument \(position) is not UTF-8; texts and names are. Other bytes can be sent by a program, or encoded, as in base64."
+        "Argument \(position) is not valid UTF-8. Encode binary data first, for example as base64."
       )
     }
   }

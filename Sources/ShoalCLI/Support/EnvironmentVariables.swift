@@ -16,7 +16,7 @@ struct EnvironmentVariables {
     guard let first = value.first else { return nil }
     guard !StrayQuoteDetector.all.contains(first) || first != value.last else {
       throw CommandFailure(
-        "The variable \(name) has quotes around its value; leave them out, as \"docker --env-file\" wants it.",
+        "The variable \(name) has quotes around its value; remove them. \"docker --env-file\" does not strip quotes.",
         status: .wrongUse)
     }
     return value
@@ -30,7 +30,7 @@ struct EnvironmentVariables {
       .sorted().compactMap { name in
         let option = name.dropFirst(AgentOption.prefix.count).lowercased().replacing("_", with: "-")
         return AgentOption.nearest(to: option).map {
-          "the variable \(name) is ignored, since it is not a setting; \($0.variable) is one"
+          "the variable \(name) is not a setting and is ignored; did you mean \($0.variable)?"
         }
       }
   }

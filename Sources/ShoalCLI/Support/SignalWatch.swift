@@ -22,8 +22,15 @@ final class SignalWatch: Sendable {
 
   private let state = Mutex(State())
 
-  init() {
+  /// - Parameter endsAtHangUp: false to ignore SIGHUP until `onHangUp` gives it an action.
+  init(endsAtHangUp: Bool = true) {
+    if !endsAtHangUp { onHangUp {} }
     CaughtSignals.handle([SIGINT, SIGTERM] + (CaughtSignals.isIgnored(SIGHUP) ? [] : [SIGHUP])) { self.received($0) }
+  }
+
+  /// Makes SIGHUP harmless until a watch takes it over. Other signals keep their effect.
+  static func disarmHangUp() {
+    if !CaughtSignals.isIgnored(SIGHUP) { signal(SIGHUP) { _ in } }
   }
 
   var hasFired: Bool { state.withLock { $0.received != nil } }

@@ -1,6 +1,6 @@
 /// Bytes that are cut off or damaged, or that encode another type.
 struct MalformedBytes: Error, CustomStringConvertible {
-  var description = "the bytes are cut off or damaged"
+  var description = "the data is truncated or corrupt"
 }
 
 extension [UInt8] {

@@ -3,7 +3,7 @@ extension JoinFailure {
   package var explanation: String {
     switch cause {
     case .unresolvable:
-      "seed \(seed) has no address: its name does not resolve, or its source names none (the log says why)"
+      "seed \(seed) has no address: its name does not resolve, or its discovery source is empty (the log says why)"
     case .noMemberList:
       "seed \(seed) admitted this node, but no member has sent the member list; check that a seed node runs and accepts TCP connections"
     case .notReached(let endpoint):
@@ -17,28 +17,28 @@ extension JoinFailure {
         + (isClient ? "connect anew" : "stop this node and run \"shoal detach\"") + " to move to that cluster"
     case .refused(let refusal):
       switch refusal {
-      case .notAdmitted: "seed \(seed) is not in a cluster itself yet"
+      case .notAdmitted: "seed \(seed) has not joined a cluster itself yet"
       case .busy: "seed \(seed) is busy"
       case .full: "seed \(seed) says that the cluster is full"
       case .nameTaken: "seed \(seed) says that the name is taken"
-      case .noCommonVersion: "seed \(seed) speaks no common version"
-      case .invalidRecord: "seed \(seed) refused our record"
+      case .noCommonVersion: "seed \(seed) has no protocol version in common with this node"
+      case .invalidRecord: "seed \(seed) rejected this node's member record"
       case .evicted: "seed \(seed) says that this process was evicted"
       case .unreachable: "seed \(seed) does not reach this node at its address"
-      case .tooManyClients, .memberIdentity: "seed \(seed) does not take this client: \(refusal.clientReason)"
+      case .tooManyClients, .memberIdentity: "seed \(seed) rejected this client: \(refusal.clientReason)"
       }
     case .stream(let failure):
       switch failure {
-      case .refused: "nothing listens at seed \(seed)"
+      case .refused: "nothing listens at seed \(seed); check that its agent is running"
       case .timedOut: "seed \(seed) did not answer in time"
       case .unreachable: "seed \(seed) cannot be reached"
-      case .unknownKey: "seed \(seed) does not hold our key"
-      case .wrongCluster: "seed \(seed) belongs to another cluster id"
-      case .noCommonVersion: "seed \(seed) speaks another version of the handshake"
+      case .unknownKey: "seed \(seed) has a different cluster key; check --key-file"
+      case .wrongCluster: "seed \(seed) has a different cluster name; check --cluster"
+      case .noCommonVersion: "seed \(seed) uses an incompatible handshake version"
       case .identity(let cause): "the handshake with seed \(seed) failed: \(cause)"
-      case .wrongPeer: "seed \(seed) is another process than expected"
-      case .closedByPeer, .reset: "seed \(seed) closed the connection before it admitted us"
-      case .overloaded: "this node is out of descriptors or over a limit"
+      case .wrongPeer: "seed \(seed) is a different process than expected"
+      case .closedByPeer, .reset: "seed \(seed) closed the connection during the join"
+      case .overloaded: "this node is out of file descriptors, or at its connection limit"
       }
     }
   }
@@ -49,11 +49,11 @@ extension Refusal {
   package var clientReason: String {
     switch self {
     case .tooManyClients:
-      "it has as many clients as it takes; connect through another member, close clients that are done, or raise its "
+      "it has reached its client limit; connect through another member, close clients that are done, or raise its "
         + "messaging.clientLimit"
-    case .memberIdentity: "it knows a member of the same NodeID; connect again, to draw another"
-    case .noCommonVersion: "it speaks no common version of the protocol; upgrade one of them"
-    case .notAdmitted: "it is not in a cluster itself yet"
+    case .memberIdentity: "it knows a member of the same NodeID; reconnect to get a new ID"
+    case .noCommonVersion: "it has no protocol version in common with this client; upgrade the older one"
+    case .notAdmitted: "it has not joined a cluster itself yet"
     case .nameTaken, .invalidRecord, .busy, .full, .evicted, .unreachable: "\(self)"
     }
   }

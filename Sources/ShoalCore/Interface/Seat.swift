@@ -12,7 +12,7 @@ public struct Seat: Sendable, Hashable {
 extension Seat: CustomStringConvertible {
   /// Name of the voter, with the similar name that was most likely meant, if any.
   public var description: String {
-    guard let name else { return "a voter that is not known" }
+    guard let name else { return "an unknown voter" }
     return similarName.map { "\(name) (no member has this name; did you mean \($0)?)" } ?? name
   }
 }

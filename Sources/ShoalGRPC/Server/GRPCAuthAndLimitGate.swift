@@ -85,8 +85,8 @@ final class GRPCAuthAndLimitGate: ServerInterceptor {
     // The call was cancelled because the server is about to stop, or because the deadline is over. A client that has
     // cancelled the call itself does not get this answer.
     return isClosed.load(ordering: .relaxed)
-      ? RPCError(code: .unavailable, message: "The agent is about to stop; call another one.")
-      : RPCError(code: .deadlineExceeded, message: "The deadline of the call is over.")
+      ? RPCError(code: .unavailable, message: "The agent is stopping; call another one.")
+      : RPCError(code: .deadlineExceeded, message: "Deadline exceeded.")
   }
 
   /// The operation of a call. Throws unless the call's token allows it.

@@ -30,7 +30,7 @@ final class ResponderClientRouter: Sendable {
         throw RPCError(
           code: .resourceExhausted,
           message:
-            "\(Self.limit) clients answer already, or there were \(Self.nameLimit) names; use another agent."
+            "\(Self.limit) clients already handle requests, or they have used \(Self.nameLimit) names; use another agent."
         )
       }
       state.respondents.append((respondent, names))
@@ -52,7 +52,7 @@ final class ResponderClientRouter: Sendable {
     }
     let respondents = state.withLock { $0.respondents.filter { $0.names.contains(message.name) }.map(\.respondent) }
     guard let respondent = respondents.min(by: { $0.openQuestions < $1.openQuestions }) else {
-      throw RequestNotDeliveredError(description: "no program answers \"\(message.name)\" there at the moment")
+      throw RequestNotDeliveredError(description: "no client handles \"\(message.name)\" there now")
     }
     return try await respondent.ask(message)
   }
@@ -111,10 +111,10 @@ final class ResponderClient: Sendable {
       try await withCheckedThrowingContinuation { answer in
         let refusal = state.withLock { state -> (any Error)? in
           if Task.isCancelled { return CancellationError() }
-          if state.isClosed { return RequestNotDeliveredError(description: "the program that answers has gone") }
+          if state.isClosed { return RequestNotDeliveredError(description: "the responding client disconnected") }
           if state.open.count >= Self.limit {
             return RequestNotDeliveredError(
-              description: "the program that answers has \(Self.limit) open requests already")
+              description: "the responding client already has \(Self.limit) requests in flight")
           }
           state.open[number] = Open(message: message, answer: answer)
           return nil
@@ -154,7 +154,7 @@ final class ResponderClient: Sendable {
       return state.open.values
     }
     for question in open {
-      let reason = "the program that answers has gone"
+      let reason = "the responding client disconnected"
       question.answer.resume(
         throwing: question.isSent ? NoAnswer(description: reason) : RequestNotDeliveredError(description: reason))
     }

@@ -41,7 +41,7 @@ extension ShoalGRPCService {
           bytes, to: member.id, timeout: timeout, options: options)
       } catch {
         if let unattended = error.remoteError(as: RequestNotDeliveredError.self) {
-          throw AdminFailure(.unavailable, "\(member.name) did not take the request: \(unattended); call again.")
+          throw AdminFailure(.unavailable, "\(member.name) did not accept the request: \(unattended); call again.")
         }
         let hasFailed = error.code == .remoteFailure
         throw AdminFailure(error, "\(member.name) \(hasFailed ? "has answered with an error" : "has not answered")")

@@ -69,7 +69,7 @@ struct ShoalGRPCService: Shoal_V1_Shoal.ServiceProtocol {
       try await obeyingClient { try await body(writer) }
       try Task.checkCancellation()
       throw RPCError(
-        code: .unavailable, message: "The agent is about to stop, or this client reads too slowly; call again.")
+        code: .unavailable, message: "The agent is stopping, or this client reads too slowly; call again.")
     }
   }
 

@@ -31,8 +31,8 @@ package enum IdentityProblem: UInt8, Sendable, CaseIterable {
     case .notYetValid:
       "the certificate of \(name) is valid from \(UTCTime.text(certificate.validity.lowerBound)), but \(time); "
         + "correct that clock, or the clock of the CA's machine"
-    case .banned: "\(name) is banned, says \(judge); \"shoal bans\" lists the bans"
-    case .issuedBeforeBan: "\(name) is banned with this certificate, says \(judge); issue a new one"
+    case .banned: "\(name) is banned on \(judge); \"shoal bans\" lists the bans"
+    case .issuedBeforeBan: "\(name) is banned with this certificate on \(judge); issue a new one"
     case .notMember:
       "the certificate of \(name) is a client's, and cannot be used by a member; issue one with --role member"
     }

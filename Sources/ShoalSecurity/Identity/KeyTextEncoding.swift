@@ -57,5 +57,5 @@ enum KeyTextEncoding: String, CaseIterable {
 }
 
 extension KeyError {
-  static let damaged = KeyError(message: "it is damaged or cut off, or comes from a later release of Shoal")
+  static let damaged = KeyError(message: "it is corrupt or truncated, or comes from a later release of Shoal")
 }

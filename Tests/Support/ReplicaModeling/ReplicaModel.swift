@@ -123,7 +123,7 @@ package struct ReplicaModel {
 
   private func brokenPromise(in state: State) -> String? {
     let partition = maps[Int(state.map)].partition
-    if partition.lostAt != nil, !state.hasTimedOut { return "the partition restarts without a complete replica" }
+    if partition.lostAt != nil, !state.hasTimedOut { return "the partition restarts without an in-sync replica" }
     guard state.isAcknowledged else { return nil }
     if state.isAcknowledgedAlone { return "one replica alone acknowledges the write" }
     if !state.isSetAside, !state.replicas.contains(where: \.hasWrite) { return "no member has the acknowledged write" }

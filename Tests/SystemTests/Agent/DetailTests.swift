@@ -58,7 +58,7 @@ import Testing
           events = try await ask("/v1/history", HistoryReport.self, of: late).events
         }
         #expect(
-          events.contains { $0.kind == "died" && $0.member?.name == "c" && $0.why?.contains("accused it") == true })
+          events.contains { $0.kind == "died" && $0.member?.name == "c" && $0.why?.contains("Suspected by") == true })
         #expect(!late.mesh.departed.contains { $0.name == "c" })
         var first: EventReport?
         do {

@@ -140,7 +140,7 @@ struct MessageRoutesTests {
         address: agent.server.address, token: agent.token, timeout: .seconds(60), silenceLimit: .milliseconds(50))
       let error = await #expect(throws: AdminError.self) { try await client.listen { _ in } }
       #expect(error?.code == .noAgent)
-      #expect(error?.message.contains("has said nothing for 0.05 seconds") == true)
+      #expect(error?.message.contains("has sent nothing for 0.05 seconds") == true)
     }
   }
 

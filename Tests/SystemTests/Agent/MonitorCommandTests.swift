@@ -17,7 +17,7 @@ struct MonitorCommandTests {
   func members(columns: Int) async throws {
     try await AgentHarness.run(beside: ["多米-2", "orders-3"]) { agent, _ in
       try await TerminalProgram.run(monitor(agent), columns: columns, rows: columns == 80 ? 24 : 10) { terminal in
-        for text in ["✓ well", "3 members, ★ a coordinates", "多米-2", "orders-3", "q quit"] {
+        for text in ["✓ healthy", "3 members, ★ coordinator a", "多米-2", "orders-3", "q quit"] {
           #expect(await terminal.shows(text), "\(text)")
         }
         try terminal.press("q")
@@ -56,7 +56,7 @@ struct MonitorCommandTests {
     try await AgentHarness.run(placement: .init()) { agent in
       #expect(try await agent.waits { agent.mesh.placement.isComplete })
       try await TerminalProgram.run(monitor(agent)) { terminal in
-        #expect(await terminal.shows("✓ well"))
+        #expect(await terminal.shows("✓ healthy"))
         let other = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint], placement: .init())
         #expect(await terminal.shows("Moved 256 partitions in "))
         await other.shutdown()
@@ -81,7 +81,7 @@ struct MonitorCommandTests {
   func restart() async throws {
     try await AgentHarness.run(beside: ["b"]) { agent, _ in
       try await TerminalProgram.run(monitor(agent)) { terminal in
-        #expect(await terminal.shows("2 members, ★ a coordinates"))
+        #expect(await terminal.shows("2 members, ★ coordinator a"))
         terminal.forget()
         await agent.server.shutdown()
         #expect(await terminal.shows("s ago; trying again"))
@@ -90,7 +90,7 @@ struct MonitorCommandTests {
         let server = try await AdminServer.start(
           .init(address: agent.server.address, logger: AgentHarness.silent, tokenPath: { _ in file }), for: agent.mesh
         )
-        #expect(await terminal.shows("2 members, ★ a coordinates"))
+        #expect(await terminal.shows("2 members, ★ coordinator a"))
         try terminal.press("q")
         #expect(await terminal.end() == .success)
         await server.shutdown()
@@ -129,7 +129,7 @@ struct MonitorCommandTests {
     try await AgentHarness.run { agent in
       let environment = areOff ? ["NO_COLOR": "1"] : [:]
       try await TerminalProgram.run(monitor(agent), environment: environment) { terminal in
-        #expect(await terminal.shows("✓ well"))
+        #expect(await terminal.shows("✓ healthy"))
         let hasColours = (30...37).contains { terminal.text.contains("\u{1B}[\($0)m") }
         #expect(hasColours != areOff)
       }
@@ -140,7 +140,7 @@ struct MonitorCommandTests {
   func size() async throws {
     try await AgentHarness.run { agent in
       try await TerminalProgram.run(monitor(agent)) { terminal in
-        #expect(await terminal.shows("✓ well"))
+        #expect(await terminal.shows("✓ healthy"))
         terminal.forget()
         let stty = ["/bin/sh", "-c", "stty cols 40 rows 10 < \(terminal.terminal)"]
         let change = try await FinishedProgram.run(stty)

@@ -85,7 +85,7 @@ struct OperationTests {
       #expect(report.coordinator?.name == "b" && report.coordinator?.reason == "abdicated")
       #expect((report.coordinator?.epoch ?? 0) > before.epoch)
       let error = await #expect(throws: AdminError.self) { try await agent.client.abdicate() }
-      #expect(error?.message.contains("a does not coordinate, but b does") == true)
+      #expect(error?.message.contains("a is not the coordinator; send this request to b") == true)
     }
   }
 
@@ -112,7 +112,7 @@ struct OperationTests {
       #expect(await others[0].waitUntilStopped() == .left(.evicted))
       #expect(try await agent.waits { others[1].departed.map(\.leaveReason) == [.evicted] })
       let again = await #expect(throws: AdminError.self) { try await agent.client.evict("b") }
-      #expect(again?.code == .refused && again?.message.contains("left already") == true)
+      #expect(again?.code == .refused && again?.message.contains("already left") == true)
       let unknown = await #expect(throws: AdminError.self) { try await agent.client.evict("nobody") }
       #expect(unknown?.code == .unknownMember)
       let oneself = await #expect(throws: AdminError.self) { try await agent.client.evict("a") }

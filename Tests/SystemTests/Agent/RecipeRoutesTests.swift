@@ -117,7 +117,7 @@ import Testing
       #expect(try await ask("POST", "/v1/jobs/mails/42/done?token=\(taken.token)", agent).status == 409)
       let list = try await agent.client.entries(of: "jobs.mails", under: "").entries
       #expect(list.map(\.key) == ["42"] && (4_000...5_000).contains(list.first?.timeLeft ?? 0))
-      #expect(try await ask("PUT", "/v1/jobs/mails/42", agent, body: "no JSON").status == 400)
+      #expect(try await ask("PUT", "/v1/jobs/mails/42", agent, body: "not a JSON").status == 400)
       #expect(try await ask("POST", "/v1/jobs/mails/42/done", agent).status == 400)
     }
   }

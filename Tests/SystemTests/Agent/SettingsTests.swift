@@ -21,6 +21,7 @@ import Testing
       "",
       "bind: 10.0.0.5:7946\nseed: [10.0.0.6:7946, b.internal:7946]\ntag:\n  role: db\n  zone: eu1\nnot-eligible: true\n",
       "{\"name\": \"007\", \"lease\": 2.5, \"voter\": [\"a\", \"b\", \"c\"], \"insecure\": false}",
+      "bind: 10.0.0.5\nadvertise: a.internal\nsuspicion: phi\nlog-format: json\n", "bind: '::1'\n",
       "name: &me a\nvoter: [*me, b, c]\n",
       "name: -a\ninsecure: yes\nfound-alone-after: 5\n",
       "preset: LAN\nlog-level: warn\nseed: db-1,10.0.0.6\nvoter: a\nlease: 1500ms\ntolerated-pause: 1m30s\npolicy: HighestID\n",
@@ -28,14 +29,14 @@ import Testing
     ])
   func accepted(text: String) async throws {
     let output = try await check(text)
-    #expect(output.status == 0 && output.text.contains("is in order"), "\(output.errors)")
+    #expect(output.status == 0 && output.text.contains("is valid"), "\(output.errors)")
   }
 
   @Test(
     "a mistake is told with the file, the setting and the rule",
     arguments: [
       ("sead: 10.0.0.5:7946", "mean seed"), ("help: true", "not a setting"), ("name:", "no value"),
-      ("bind: [10.0.0.5:1, 10.0.0.5:2]", "one value"), ("bind: nowhere", "HOST:PORT"), ("seed: x:y", "HOST:PORT"),
+      ("bind: [10.0.0.5:1, 10.0.0.5:2]", "one value"), ("bind: 7946", "HOST:PORT"), ("seed: x:y", "HOST:PORT"),
       ("tolerated-freeze: 2x", "500ms"), ("store-limit: 1XB", "512MiB"), ("seed-header: secret", "NAME=VALUE"),
       ("admin-allow-origin: '*'", "https://app.example.com"),
       ("key-file: /nonexistent", "/nonexistent"), ("admin: 0.0.0.0:7947", "token"), ("expected-size: 99", "1 to 31"),
@@ -45,7 +46,7 @@ import Testing
       ("voter: {a: 10.0.0.1}", "voter takes a list"), ("bind: [::]:7946", "needs quotes"), ("name: '\"a\"'", "a quote"),
       ("seed: ''", "no value"), ("tolerated-freeze: nan", "0.1 to 60"),
       ("advertise: 0.0.0.0:1", "not the address of one machine"), ("{\"copies\": 1, \"copies\": 2}", "more than once"),
-      ("[1, 2]", "by their names"), ("tag: [&a [x=1], [*a, *a]]", "a list within"),
+      ("[1, 2]", "map of setting names"), ("tag: [&a [x=1], [*a, *a]]", "a nested list"),
       ("tag: [&a x=1" + String(repeating: ", *a", count: 21) + "]", "20 YAML aliases"),
       ("bind: [", "YAML"), ("config: other.yaml", "config"),
       ("state: /nonexistent/state", "no folder /nonexistent"), ("state: /tmp", "the folder /tmp"),

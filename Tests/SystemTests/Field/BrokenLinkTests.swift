@@ -40,7 +40,7 @@ extension FieldTests {
         _ = try await network.ending(of: "n1")
         try network.startAgent(on: "n1")
         try await network.until("n1 has joined") { network.log(of: "n1").contains("joined the cluster") }
-        #expect(network.log(of: "n1").ranges(of: "founded the cluster").count == 1)
+        #expect(network.log(of: "n1").ranges(of: "bootstrapped a new cluster").count == 1)
       }
     }
 
@@ -64,7 +64,7 @@ extension FieldTests {
         for name in Self.names { _ = try await network.ending(of: name) }
         for name in ["n2", "n3"] { try start(name) }
         try await network.until("two voters have a coordinator") {
-          try network.shoal("n2", "status").text.contains("One more, and there is no coordinator.")
+          try network.shoal("n2", "status").text.contains("One more failure loses the quorum.")
             && network.shoal("n2", "coordinator", "--json").text.contains("\"epoch\"")
         }
       }

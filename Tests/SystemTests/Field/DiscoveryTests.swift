@@ -81,7 +81,7 @@ extension FieldTests {
           try network.startAgent(on: "n\(number)", number == 3 ? ["--cluster", "other"] : [])
           try await network.until("n\(number) runs") { network.living(at: "n\(number)") == 1 }
         }
-        #expect(try network.shoal("n2", "join", "10.77.0.1").text.contains("n2 is in one cluster with n1"))
+        #expect(try network.shoal("n2", "join", "10.77.0.1").text.contains("n2 is now in the same cluster as n1"))
         try await network.until("n1 sees both") { network.living(at: "n1") == 2 }
         let refusal = try network.shoal("n2", "join", "10.77.0.3")
         #expect(!refusal.isSuccess && refusal.text.contains("another cluster"), "\(refusal.text)")

@@ -49,7 +49,7 @@ extension DataFieldTests {
           network.succeeds("[ $(date +%s) -gt $(($(stat -c %Y \(network.folder)/expired.identity) + 1)) ]", on: "n1")
         }
         let attempts = [
-          (files("n3", in: network), "n3 is banned, says n1"),
+          (files("n3", in: network), "n3 is banned on n1"),
           (files("expired", in: network), "the certificate of n3 expired at"),
           (files("foreign", ca: "both", in: network), "which n1 does not trust"),
           (files("n2", in: network), #"the certificate is for the name "n2", not "n3""#),

@@ -29,16 +29,16 @@ extension FieldTests {
         let browser = try await Self.openPage(of: ["n1", "n2", "n3"], ["--expected-size", "3"], in: network)
         try await network.until("n2 may be restarted") { try network.shoal("n1", "safe", "n2").isSuccess }
         network.signal("n2", SIGKILL)
-        try await browser.until("#findings", says: "1 of 3 voters is away: n2.")
+        try await browser.until("#findings", says: "1 of 3 voters is down: n2.")
         let answer = try network.shoal("n1", "safe", "n3")
-        #expect(!answer.isSuccess && answer.text.contains("n3 votes, and 1 of 3 voters are away: n2"))
+        #expect(!answer.isSuccess && answer.text.contains("n3 is a voter, and 1 of 3 voters are down: n2"))
 
         network.signal("n3", SIGKILL)
-        let sentence = "2 of 3 voters are away: n2, n3. There is no coordinator. Start one of them."
+        let sentence = "2 of 3 voters are down: n2, n3. There is no coordinator. Start one of them."
         try await browser.until("#findings", says: "Quorum lost. \(sentence)")
         try await browser.until("#seats", says: "quorum lost")
         try await browser.until("!document.querySelector('#seats .offer')")
-        try await browser.until("document.title.startsWith('✕ 2 of 3 voters are away: n2, n3')")
+        try await browser.until("document.title.startsWith('✕ 2 of 3 voters are down: n2, n3')")
         let status = try network.shoal("n1", "status")
         #expect(status.text.contains("failing: \(sentence)"))
       }
@@ -149,7 +149,7 @@ extension FieldTests {
         network.signal("n2", SIGSTOP)
         network.signal("n3", SIGKILL)
         try await browser.until("#attention-title", says: "Needs attention: 2")
-        try await browser.until("#cards", says: "accused it")
+        try await browser.until("#cards", says: "Suspected by")
         network.signal("n2", SIGCONT)
         try await browser.until("#attention-title", says: "Needs attention: 1")
         try await browser.until("#events", says: "n3 died: process gone")
@@ -287,7 +287,7 @@ extension FieldTests {
         try await browser.until("#cards", says: "process gone")
         #expect(try faults() == [])
         try await browser.click(".member[title^='n3:']")
-        try await browser.until("#details", says: "What happened to it")
+        try await browser.until("#details", says: "Address")
         #expect(try faults() == [])
       }
     }

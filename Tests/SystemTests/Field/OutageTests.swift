@@ -30,7 +30,7 @@ extension OutageFieldTests {
         try await network.pass(seconds: 5)
         try network.on("n4", outage.end)
         try await network.until("all see all again") { names.allSatisfy { network.living(at: $0) == 4 } }
-        #expect(network.log(of: "n4").contains("datagrams cannot be sent"))
+        #expect(network.log(of: "n4").contains("cannot send UDP packets"))
       }
     }
   }

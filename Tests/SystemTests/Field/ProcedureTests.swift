@@ -45,7 +45,7 @@ extension DataFieldTests {
         try await cluster.shell("cmp \(newKey) \(key)", on: ["db-1", "db-2"])
         try await cluster.shell("systemctl start shoal", on: ["db-3"])
         try await cluster.network.until("db-3 is refused") {
-          cluster.network.log(of: "db-3").contains("does not hold our key")
+          cluster.network.log(of: "db-3").contains("has a different cluster key; check --key-file")
         }
         try await cluster.shell("cp \(newKey) \(key); systemctl restart shoal", on: ["db-3"])
         try await cluster.awaitHealth(of: Self.hosts)
@@ -168,7 +168,7 @@ extension DataFieldTests {
           "rm ~/.local/state/shoal/state; echo 'cluster: other' >> agent.yaml", on: ["db-1", "db-2"])
         try await cluster.shell("systemctl start shoal", on: Self.hosts)
         try await cluster.network.until("the clusters stay apart") {
-          cluster.network.living(at: "db-1") == 2 && cluster.network.log(of: "db-3").contains("another cluster id")
+          cluster.network.living(at: "db-1") == 2 && cluster.network.log(of: "db-3").contains("different cluster name")
         }
         // The new cluster needs its three voters once.
         try await cluster.stop(["db-3"])

@@ -21,13 +21,13 @@ extension FieldTests {
       }
     }
 
-    @Test("a closed terminal makes an agent leave")
+    @Test("SIGHUP reloads the settings of an agent without a configuration file, and does not stop it")
     func hangup() async throws {
       try await FieldNetwork.run { network in
         try await network.startCluster(["n1", "n2"])
         network.signal("n2", SIGHUP)
-        #expect(try await network.ending(of: "n2") == .success)
-        try await network.until("the other one saw it leave") { network.log(of: "n1").contains("member left name=n2") }
+        try await network.until("it has reloaded") { network.log(of: "n2").contains("reloaded its settings") }
+        #expect(network.living(at: "n2") == 2 && !network.log(of: "n1").contains("member left"))
       }
     }
 
@@ -67,7 +67,7 @@ extension FieldTests {
         try await network.until("messages reach it") {
           try network.shoal("n1", "send", "n3", "hello", "--acknowledged").isSuccess
         }
-        #expect(network.log(of: "n3").contains("may open few files only"))
+        #expect(network.log(of: "n3").contains("open file limit is low"))
       }
     }
   }

@@ -104,8 +104,8 @@ extension DataFieldTests {
           let entries = try lines.map { try JSONDecoder().decode([String: String].self, from: Data($0.utf8)) }
           return Set(entries.filter { $0["store"] == "s" && $0["value"] == "Grüße" }.compactMap { $0["key"] }) == lost
         }
-        #expect(try network.shoal("n1", "recover").text.contains("Entries are set aside at n2"))
-        #expect(try network.shoal("n2", "status").text.contains("n2 has set aside entries"))
+        #expect(try network.shoal("n1", "recover").text.contains("There are recovery files on n2"))
+        #expect(try network.shoal("n2", "status").text.contains("n2 has recovery files"))
         #expect(api(at: "n2", "metrics", shows: "^shoal_store_set_aside_files [1-9]", in: network))
         let newer = try #require(lost.min())
         #expect(try network.shoal("n1", "set", "s", newer, "newer").isSuccess)

@@ -70,7 +70,8 @@ extension FieldTests {
         #expect(!rest.isSuccess && rest.text.contains("Declared dead: us-east."), "\(rest.text)")
         try await browser.until("#cards", says: "3 members of region us-east")
         #expect(
-          try network.shoal("eu1", "placement", "7", "--store", "orders").text.contains(/which eu. .* copies are on eu/)
+          try network.shoal("eu1", "placement", "7", "--store", "orders").text.contains(
+            /which eu. .* replicas are on eu/)
         )
         network.signal("eu3", SIGTERM)
         try await network.until("the last two members of eu-west are needed") {

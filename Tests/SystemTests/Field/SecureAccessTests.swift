@@ -47,7 +47,7 @@ extension FieldTests {
             "cd \(folder) && test $(\(metric) | awk '!/^#/ { printf \"%d\", $2 }') = "
               + "$(date +%s --date \"$(openssl x509 -in agent.pem -noout -enddate | cut -d= -f2)\")", on: "n1"))
         #expect(members("", say: "--tls-ca"))
-        #expect(members("--tls-ca \(folder)/first.pem", say: "it wants a client certificate"))
+        #expect(members("--tls-ca \(folder)/first.pem", say: "it requires a client certificate"))
         #expect(members("--tls-ca \(folder)/first.pem --tls-cert \(folder)/client.pem", say: "one is missing"))
         try network.start(
           ["sh", "-c", "\(shoal) monitor --json \(client)/first.pem"], on: "n1", as: "monitor")
@@ -55,9 +55,9 @@ extension FieldTests {
 
         try network.on("n1", "cd \(folder) && \(Self.certificates("second"))")
         try await network.until("the new certificate is served") {
-          !members("--tls-ca \(folder)/first.pem", say: "wants")
+          !members("--tls-ca \(folder)/first.pem", say: "requires")
         }
-        #expect(members("--tls-ca \(folder)/first.pem", say: "not signed by that authority"))
+        #expect(members("--tls-ca \(folder)/first.pem", say: "not signed by that CA"))
         #expect(members("\(client)/second.pem", say: "it does not accept the client certificate"))
         try network.on("n1", "cp \(folder)/second.pem \(folder)/first.pem")
         try await network.until("the new authority counts") { members("\(client)/second.pem", say: "n1") }

@@ -31,11 +31,11 @@ extension FieldTests {
         try await network.startCluster(["n1", "n2", "n3"], ["--expected-size", "3"])
         for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
         try network.on("n3", "ip link set eth0 down")
-        try await awaitStatus(of: "n3", says: "n3 hears no other member", in: network)
-        try await awaitStatus(of: "n1", says: "1 of 3 voters is away: n3", in: network)
+        try await awaitStatus(of: "n3", says: "n3 is isolated", in: network)
+        try await awaitStatus(of: "n1", says: "1 of 3 voters is down: n3", in: network)
         try await awaitStatus(of: "n1", says: "n3 died", in: network)
         try network.on("n3", "ip link set eth0 up")
-        try await awaitStatus(of: "n3", says: "The others hold n3 for dead", in: network)
+        try await awaitStatus(of: "n3", says: "Other members declared n3 dead", in: network)
         for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
       }
     }
@@ -48,9 +48,9 @@ extension FieldTests {
         var number = 0
         try await network.until("the store refuses an entry") {
           number += 1
-          return try network.shoal("n1", "set", "pages", "\(number)", value).text.contains("no room for more")
+          return try network.shoal("n1", "set", "pages", "\(number)", value).text.contains("out of store memory")
         }
-        try await awaitStatus(of: "n1", says: "% of the memory for stores at n1 is taken", in: network)
+        try await awaitStatus(of: "n1", says: "% of the store memory of n1 is in use", in: network)
         #expect(try network.shoal("n1", "status").text.contains("Raise --store-limit"))
       }
     }

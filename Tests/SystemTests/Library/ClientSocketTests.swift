@@ -52,7 +52,7 @@ import Testing
       try await second.send([1], to: nodes[0].myself.id, options: .acknowledged)
     }
     #expect(refused?.code == .refused)
-    #expect(refused?.message.contains("as many clients") == true)
+    #expect(refused?.message.contains("client limit") == true)
     await first.close()
     #expect(await nodes[0].waitsFor { nodes[0].counter("clients") == 0 })
     try await second.send([1], to: nodes[0].myself.id, options: .acknowledged)
@@ -124,6 +124,6 @@ import Testing
       try await MeshClient.connect(to: [seed], key: key, configuration: Self.configuration)
     }
     #expect(nobody?.code == .unreachable)
-    #expect(nobody?.message.contains("nothing listens at seed \(seed)") == true)
+    #expect(nobody?.message.contains("nothing listens at seed \(seed); check that its agent is running") == true)
   }
 }

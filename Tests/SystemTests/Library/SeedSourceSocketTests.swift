@@ -20,7 +20,7 @@ import Testing
     defer { try? FileManager.default.removeItem(at: path) }
     let first = try await Mesh.start(MeshHarness.configuration("a", key: key))
     let second = try await start("b", through: "file:\(path.path)", key: key)
-    #expect(second.phase == .joining && second.joinFailure?.contains("its source names none") == true)
+    #expect(second.phase == .joining && second.joinFailure?.contains("its discovery source is empty") == true)
     try Data("not an address\n\(first.endpoint)\n".utf8).write(to: path)
     #expect(await second.sees(2))
     try Data().write(to: path)

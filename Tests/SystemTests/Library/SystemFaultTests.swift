@@ -160,7 +160,7 @@ import Darwin
       port.sockets.channels[.datagrams]?.close(promise: nil)
       return DatagramBootstrap(group: port.eventLoop).bind(to: node.endpoint.socketAddress)
     }.get()
-    #expect(await node.waitsFor { lines.count(with: "cannot be opened again") > 0 })
+    #expect(await node.waitsFor { lines.count(with: "cannot reopen a socket") > 0 })
     #expect(node.counter("sockets_reopened") == 0)
     try await other.close()
     #expect(await node.counts("sockets_reopened", atLeast: 1))

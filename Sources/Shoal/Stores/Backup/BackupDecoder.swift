@@ -19,7 +19,7 @@ struct BackupDecoder {
     if checksum == nil { try readMark() }
     var (contents, start) = ([[UInt8]](), 0)
     while let previous = checksum, start < unread.count {
-      guard summary == nil else { throw damage("bytes follow its end") }
+      guard summary == nil else { throw damage("it has trailing data") }
       guard unread.count - start >= 4 else { break }
       let length = unread[start..<start + 4].reduce(0) { $0 << 8 | Int($1) }
       guard length <= BackupBlock.contentLimit else { throw damage("a block is too long") }

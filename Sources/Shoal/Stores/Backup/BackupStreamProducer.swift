@@ -51,7 +51,7 @@ package struct BackupStreamProducer: Sendable {
     }
     guard partition <= count else { return nil }
     guard stores.placements.map.dividesKeys(as: map) else {
-      throw BackupError(.clusterFailed, "the cluster has merged with another one meanwhile; try again")
+      throw BackupError(.clusterFailed, "the cluster merged with another one during the backup; try again")
     }
     if partition == count, early.popFirst() != nil {
       self.partition = 0

@@ -57,7 +57,7 @@ extension Mesh {
     // A new owner begins its versions at its coordinator's epoch times 1,024, also if its partition has restarted.
     let epoch = max(mark.epoch, mark.version >> 10)
     guard epoch <= Reign.highestClockEpoch else {
-      throw BackupError(.invalidFile, "the backup has an epoch or a version that is higher than any clock")
+      throw BackupError(.invalidFile, "the backup has an implausibly high epoch or version")
     }
     try await restorer.requireNoEntries(besides: mark.id)
     // The old cluster may have begun later terms after the backup, so a new term is needed for a higher epoch.

@@ -32,10 +32,10 @@ extension StoreDriver {
     var metadata: Logger.Metadata = ["partitions": "\(rebalancing.partitions)"]
     if let reason = rebalancing.reason { metadata["reason"] = "\(reason)" }
     guard let time = rebalancing.time else {
-      return reporter.logger.info("partitions begin to move between members", metadata: metadata)
+      return reporter.logger.info("partition rebalancing started", metadata: metadata)
     }
     metadata["after"] = "\(time)"
-    reporter.logger.info("partitions have moved between members", metadata: metadata)
+    reporter.logger.info("partition rebalancing finished", metadata: metadata)
   }
 
   /// Logs a problem of placement or stores. Call it on the event loop.
@@ -49,22 +49,23 @@ extension StoreDriver {
         ], cause: "partitions \(key.move.target.short)")
     }
     switch failure {
-    case .silent(let key): complain("a member did not copy a partition in time; others are asked for a while", key)
-    case .failed(let key): complain("a member could not copy a partition; another one is asked", key)
+    case .silent(let key):
+      complain("replicating a partition to a member timed out; using other members for a while", key)
+    case .failed(let key): complain("replicating a partition to a member failed; trying another member", key)
     case .damagedRecords:
       reporter.complain(
-        "some entries of stores that this node had kept on disk are damaged; it gets them from other members")
+        "some store entries on disk are corrupt; fetching them from other replicas")
     case .olderDisk(let member):
       reporter.complain(
-        "this node's disk has older entries of stores than another member's, and takes over the later ones",
+        "store entries on this node's disk are stale; fetching newer ones from another replica",
         ["member": "\(name(member))"])
     case .unread(let member):
       reporter.complain(
-        "a member cannot read what this node says about stores; bring both to one version of Shoal",
+        "a member cannot decode this node's store messages; run the same Shoal version on both",
         ["member": "\(name(member))"])
     case .setAside(let partition, let entries):
       reporter.complain(
-        "this node had entries of stores that the other members do not have, and has set them aside; run shoal recover",
+        "moved store entries that no other member has into a recovery file; run shoal recover",
         [
           "partition": "\(partition)", "entries": "\(entries)",
           "files":
@@ -73,7 +74,7 @@ extension StoreDriver {
     case .lostEntries(let partitions):
       // Each loss is logged, however soon it follows another one.
       reporter.logger.error(
-        "partitions restart without their complete replicas, and may have lost entries; run shoal recover",
+        "partitions restarted without an in-sync replica, and may have lost entries; run shoal recover",
         metadata: [
           "count": "\(partitions.count)",
           "partitions": "\(partitions.prefix(32).map { "\($0)" }.joined(separator: " "))",
@@ -84,18 +85,18 @@ extension StoreDriver {
       )
     case .hotKey(let key):
       reporter.complain(
-        "most calls to this member's entries are about one key, which one member alone serves; keep its value at hand, or spread it over several keys",
+        "hot key: most store requests on this member are for one key; cache its value, or spread it over several keys",
         ["key": "\(key)"])
     case .otherPartitions(let count):
       reporter.complain(
-        "this cluster has another number of partitions than this node's settings, and keeps it permanently",
+        "ignoring this node's partition count, which was fixed when the cluster was created",
         ["partitions": "\(count)", "configured": "\(configuration.partitions)"])
     case .otherHomes:
       reporter.complain(
-        "this cluster has other homes of stores than this node's settings, and keeps them permanently")
+        "ignoring this node's store homes, which were fixed when the cluster was created")
     case .noMap(let coordinator):
       reporter.complain(
-        "keys have no places, since the coordinator does not place them; set MeshConfiguration.placement (--copies) on all members that may coordinate",
+        "keys have no owners, because placement is disabled on the coordinator; set MeshConfiguration.placement (--copies) on all eligible members",
         ["coordinator": "\(name(coordinator))"])
     }
   }

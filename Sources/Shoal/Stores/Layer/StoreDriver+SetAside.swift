@@ -22,7 +22,7 @@ extension StoreDriver {
         }
         if case let written = zip(lines, outcomes).filter({ $1 == .written }), !written.isEmpty {
           reporter.logger.warning(
-            "entries that were set aside are back in the stores; remove those that had been deleted on purpose",
+            "restored entries from a recovery file; remove any that had been deleted on purpose",
             metadata: [
               "file": "\(path).done", "count": "\(written.count)",
               "firstKeys": "\(written.prefix(20).map(\.0.entryKey.text))",
@@ -33,9 +33,9 @@ extension StoreDriver {
         let reason =
           (error as? DiskFailure).map { "it \($0.what)" } ?? (error as? StoreError)?.message ?? "it is damaged"
         reporter.logger.error(
-          "entries that were set aside cannot be written again; remove the cause, and run shoal recover again",
+          "cannot restore entries from a recovery file; fix the cause, and run shoal recover again",
           metadata: ["file": "\(path)", "reason": "\(reason)"])
-        throw MeshError(.operationRefused, "the entries of \(path) cannot be written again: \(reason)")
+        throw MeshError(.operationRefused, "the entries of \(path) cannot be restored: \(reason)")
       }
     }
   }

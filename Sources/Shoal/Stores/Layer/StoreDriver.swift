@@ -40,8 +40,8 @@ final class StoreDriver: StoreAccessProvider {
     if !homes.groups.isEmpty, let region = homes.unmetRegion(of: store, in: placements.map) {
       throw StoreError(
         .invalidInput,
-        "\(member.identity.name) binds the store \(store) to \(region), but its cluster was founded without that; "
-          + "correct placement.storeHomes (--store-home), or found a new cluster")
+        "\(member.identity.name) binds the store \(store) to \(region), but its cluster was created without that home; "
+          + "correct placement.storeHomes (--store-home), or create a new cluster")
     }
     let outcome = await withCheckedContinuation { (continuation: CheckedContinuation<StoreOutcome, Never>) in
       begin(operation, on: key, partition: partition, of: store, timeout: timeout) {
@@ -100,7 +100,7 @@ extension StoreDriver: PlacementHostDelegate {
 
   func note(_ report: SplitBrainMergeReport) {
     reporter.logger.notice(
-      "entries that this member had changed on another side of a split have been merged",
+      "merged entries that were written during a network partition",
       metadata: [
         "entries": "\(report.entries)", "conflicts": "\(report.conflicts)", "lost": "\(report.refused)",
       ])
@@ -139,7 +139,7 @@ extension StoreDriver: PlacementHostDelegate {
     guard let handler = member.handlers.updateHandler(update.name) else {
       complain(
         about: update, in: work,
-        "an update of a store's entry is left to its caller, since this member has no handler for it")
+        "no handler for a store update on this member; the caller applies it instead")
       return nil
     }
     do {
@@ -152,7 +152,7 @@ extension StoreDriver: PlacementHostDelegate {
       entry = next
       return reply
     } catch {
-      complain(about: update, in: work, "an update of a store's entry was not carried out", reason: "\(error)")
+      complain(about: update, in: work, "a store update failed", reason: "\(error)")
       return nil
     }
   }

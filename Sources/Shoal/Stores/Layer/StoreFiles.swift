@@ -14,12 +14,12 @@ struct StoreFiles: ComponentRecordStorage {
   func load(into component: inout any Component, after state: [UInt8]?, from path: String) throws(MeshError) {
     var records = PackedRecords()
     do { try storage?.forEachRecord { records.append($1, under: $0) } } catch {
-      throw MeshError(.diskFailed, "the entries of stores cannot be read from disk: \(error)")
+      throw MeshError(.diskFailed, "cannot read the store file: \(error)")
     }
     guard !records.hasUnknownKind else {
       throw MeshError(
         .invalidConfiguration,
-        "a later version of Shoal has written the entries of stores; start that version, or give this one a file of its own"
+        "the store file was written by a later version of Shoal; start that version, or give this one a file of its own"
       )
     }
     if let state { try Self.check(state, in: path) }
@@ -49,10 +49,11 @@ struct StoreFiles: ComponentRecordStorage {
       let reason =
         switch error {
         case .laterVersion: "was written by a later version of Shoal; start that version"
-        case .damaged: "is damaged; put the right one in its place"
+        case .damaged: "is corrupt; restore it"
         }
       throw MeshError(
-        .invalidConfiguration, "\(path) \(reason), or remove it: this node then gets the places of keys from the others"
+        .invalidConfiguration,
+        "\(path) \(reason), or remove it: this node then gets the partition map from other members"
       )
     }
   }

@@ -41,7 +41,7 @@ struct StoreLayerSettings: FeatureLayerFactory {
     if entryStorage != nil, configuration.stateFile == nil || placement?.storeMemoryLimit == nil {
       throw MeshError(
         .invalidConfiguration,
-        "entryStorage keeps entries of stores: set stateFile and placement.storeMemoryLimit as well")
+        "entryStorage is set, so set stateFile and placement.storeMemoryLimit as well")
     }
     guard placement == nil || configuration.messaging.messageLimit >= 1 << 20 else {
       throw MeshError(

@@ -28,7 +28,7 @@ package struct PartitionFacts: Codable, Sendable {
   package var byteLimit = 0
 
   /// Why no member should be restarted while `isAtRisk` holds.
-  package static let risk = "not every partition has all its copies"
+  package static let risk = "some partitions are under-replicated"
 
   package init(partitions: Int, copies: Int) { (self.partitions, self.copies) = (partitions, copies) }
 }
@@ -37,7 +37,7 @@ extension ClusterHealthInputs {
   /// Adds what the state of the partitions means for the cluster's health.
   package mutating func add(_ keys: PartitionFacts) {
     layers.findings += findings(about: keys)
-    layers.praise += ", and every key has \(keys.copies) \(keys.copies == 1 ? "copy" : "copies")"
+    layers.praise += ", and every key has \(keys.copies) \(keys.copies == 1 ? "replica" : "replicas")"
     if keys.byteLimit > 0 { layers.storeMargin = keys.copies - 1 }
   }
 
@@ -46,10 +46,10 @@ extension ClusterHealthInputs {
     guard keys.hasMap else {
       return [
         Finding(
-          level: keys.byteLimit > 0 ? .failing : .degraded, cause: "Keys are not placed yet.",
-          effect: "Stores do not answer.",
+          level: keys.byteLimit > 0 ? .failing : .degraded, cause: "Partitions are not assigned to members yet.",
+          effect: "Stores are unavailable.",
           remedy:
-            "It takes a few seconds after the start. If it lasts although a member coordinates, start each agent with --copies or --not-eligible."
+            "It takes a few seconds after the start. If this persists although there is a coordinator, start each agent with --copies or --not-eligible."
         )
       ]
     }
@@ -59,7 +59,7 @@ extension ClusterHealthInputs {
       let step =
         keys.replacedHolders.isEmpty || !keys.formerHolders.isEmpty
         ? "Start \(names)"
-        : "The store files of \(Self.list(keys.replacedHolders)) are other ones than before: put them back"
+        : "The store files of \(Self.list(keys.replacedHolders)) were replaced: restore the original files"
       findings.append(
         Finding(
           level: .failing, cause: "\(keys.lost) of \(keys.partitions) partitions have no live replica.",
@@ -71,36 +71,36 @@ extension ClusterHealthInputs {
       findings.append(
         Finding(
           level: .failing, cause: "\(keys.stalled) of \(keys.partitions) partitions wait for \(Self.list(awaited)).",
-          effect: "Their keys do not answer.",
-          remedy: "If it lasts, run \"shoal \(silent.first.map { "why \($0)" } ?? "rtt")\"."))
+          effect: "Their keys are unavailable.",
+          remedy: "If this persists, run \"shoal \(silent.first.map { "why \($0)" } ?? "rtt")\"."))
     }
     if keys.restarted > 0 {
       findings.append(
         Finding(
           level: .degraded,
-          cause: "\(keys.restarted) of \(keys.partitions) partitions have restarted without a complete replica.",
+          cause: "\(keys.restarted) of \(keys.partitions) partitions have restarted without an in-sync replica.",
           effect: "Entries may be lost. Deleted keys may be back, and actors may have lost their state.",
           remedy: "Run \"shoal recover\"."))
     }
     if keys.setAsideFiles > 0 {
       findings.append(
         Finding(
-          level: .degraded, cause: "\(name) has set aside entries that the other members do not have.",
+          level: .degraded, cause: "\(name) has recovery files with entries that no other member has.",
           effect: "Stores do not return them.", remedy: "Run \"shoal recover\"."))
     }
     if keys.copies == 1, keys.wantedCopies > 1, keys.byteLimit > 0 {
       findings.append(
         Finding(
-          level: .degraded, cause: "One member alone keeps entries.", effect: "No other member has a replica of them.",
+          level: .degraded, cause: "Only one member stores entries.", effect: "No other member has a replica of them.",
           remedy: "Start another agent with --copies."))
     }
     if keys.incomplete > 0 {
       findings.append(
         Finding(
-          level: .degraded, cause: "\(keys.incomplete) of \(keys.partitions) partitions lack a replica.",
+          level: .degraded, cause: "\(keys.incomplete) of \(keys.partitions) partitions are under-replicated.",
           effect: hasCoordinator
-            ? "They are being copied, or wait half a minute for members that are away; do not restart a member now."
-            : "They are copied when there is a coordinator.",
+            ? "They are being replicated, or wait 30 s for members that are down; do not restart a member now."
+            : "Replication resumes when there is a coordinator.",
           remedy: "If their number does not fall, run \"shoal placement\"."))
     }
     let percentage = keys.byteLimit == 0 ? 0 : keys.usedBytes * 100 / keys.byteLimit
@@ -108,7 +108,7 @@ extension ClusterHealthInputs {
       findings.append(
         Finding(
           level: percentage >= 99 ? .failing : .degraded,
-          cause: "\(percentage) % of the memory for stores at \(name) is taken.",
+          cause: "\(percentage) % of the store memory of \(name) is in use.",
           effect: percentage >= 99 ? "New entries are refused." : "When it is full, new entries are refused.",
           remedy: "Raise --store-limit, or add an agent."))
     }

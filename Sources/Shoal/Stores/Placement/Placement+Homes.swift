@@ -19,14 +19,14 @@ extension Placement {
           cause:
             "The region \(home.region) is the home of keys, but has \(count) \(count == 1 ? "member" : "members") for them.",
           effect: !home.isBound
-            ? "Other regions own them." : stopsWrites ? "They cannot be written." : "They lack a replica.",
+            ? "Other regions own them." : stopsWrites ? "They cannot be written." : "They are under-replicated.",
           remedy: "Start members with the tag region=\(home.region), or correct the home; the members' regions are: "
             + "\(regions.isEmpty ? "none" : regions)."))
     }
     if !map.homes.hasRules(of: StoreHomeRegions(configuration)) {
       findings.append(
         ClusterHealth.Finding(
-          level: .degraded, cause: "\(name) has other store homes than its cluster was founded with.",
+          level: .degraded, cause: "\(name) has different store homes than its cluster was created with.",
           effect: "The cluster's homes apply, and \(name) refuses calls to the stores that only it binds.",
           remedy: "Set --store-home to the homes that \"shoal placement\" prints."))
     }

@@ -11,7 +11,7 @@ extension Placement {
   /// - Throws: `MeshError` with code `.operationRefused` when no coordinator has done so within 10 s.
   public func acknowledgeLosses() async throws(MeshError) {
     let version = map.version
-    try await ask("noted the acknowledgement") {
+    try await ask("recorded the acknowledgement") {
       $0.acknowledgeLosses(upTo: version, in: &$1)
     } until: {
       $0.unacknowledgedLosses.isEmpty || $0.acknowledged >= version
@@ -39,7 +39,9 @@ extension Placement {
     _ request: @escaping @Sendable (inout PlacementComponent, inout ComponentContext) -> Void,
     until isDone: (PlacementMap) -> Bool
   ) async throws(MeshError) {
-    guard isEnabled else { throw MeshError(.operationRefused, "\(driver.identity.name) does not place keys") }
+    guard isEnabled else {
+      throw MeshError(.operationRefused, "\(driver.identity.name) runs without placement (--copies)")
+    }
     guard coordinator != nil else {
       throw MeshError(.operationRefused, "there is no coordinator; run \"shoal status\"")
     }
@@ -49,7 +51,7 @@ extension Placement {
       driver.eventLoop.execute { [driver] in _ = driver.withComponent(PlacementComponent.self, request) }
       guard clock.now < end, (try? await clock.sleep(for: .milliseconds(100))) != nil else {
         throw MeshError(
-          .operationRefused, "no coordinator has \(effect); it needs most voters, and must run Shoal 0.4 or later")
+          .operationRefused, "no coordinator has \(effect); it needs a quorum, and must run Shoal 0.4 or later")
       }
     }
   }

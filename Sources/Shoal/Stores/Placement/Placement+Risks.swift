@@ -5,7 +5,7 @@ import ShoalStore
 extension Placement {
   /// Why an agent without placement cannot judge a member with it.
   package static let unknownPartitions =
-    "it may hold partitions, which the asked agent does not know because it runs without placement; ask its own agent"
+    "it may hold partitions, which this agent cannot see because it runs without placement; ask its own agent"
 
   func handover(of member: Member, hasVote: Bool) -> PendingPartitionHandover {
     PendingPartitionHandover(

@@ -14,13 +14,14 @@ enum PlacementHealthInputs: Sendable {
     case .departed(let names):
       [
         .init(
-          level: .degraded, cause: "No member with placement runs any more.", effect: "Stores do not answer.",
+          level: .degraded, cause: "No member with placement runs any more.", effect: "Stores are unavailable.",
           remedy: "Start \(ClusterHealthInputs.list(names)).")
       ]
     case .unfitCoordinator(let name):
       [
         .init(
-          level: .degraded, cause: "The coordinator \(name) runs without placement.", effect: "Keys are not placed.",
+          level: .degraded, cause: "The coordinator \(name) runs without placement.",
+          effect: "Partitions are not assigned to members.",
           remedy: "Start each agent with --copies or --not-eligible.")
       ]
     case .summary(let flags, let coordinator):
@@ -35,7 +36,7 @@ enum PlacementHealthInputs: Sendable {
   private static let texts: [(flag: PartitionMapSummary.Flags, cause: String, effect: String)] = [
     (.unavailable, "have no live replica", "Their keys can be neither read nor written."),
     (
-      .restarted, "have restarted without a complete replica",
+      .restarted, "have restarted without an in-sync replica",
       "Entries may be lost. Deleted keys may be back, and actors may have lost their state."
     ),
     (.incomplete, "lack a replica", "Do not restart a member with placement now."),

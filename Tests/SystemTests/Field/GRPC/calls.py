@@ -148,7 +148,7 @@ class Calls(unittest.TestCase):
         self.assertEqual(len(next(publications).payload), (4 << 20) - 1024)
         publications.cancel()
         error = self.fails(grpc.StatusCode.NOT_FOUND, a.Send, pb.SendRequest(member="é" * 100000))
-        self.assertIn("knows no living member", error.details())
+        self.assertIn("knows no live member", error.details())
 
     def test_targets(self):
         """A target with several loopback addresses is accepted, unless it also names another machine."""

@@ -18,20 +18,23 @@ enum ProcessSpawner {
   /// - Parameters:
   ///   - count: the number of the command's words.
   ///   - variable: one more variable of the command's environment, as in `NAME=VALUE`.
-  static func command(ofLast count: Int, variable: String) throws(Failure) -> pid_t {
+  ///   - input: the command's standard input; nil for that of this program.
+  static func command(ofLast count: Int, variable: String?, input: Int32? = nil) throws(Failure) -> pid_t {
     let first = Int(CommandLine.argc) - count
     let words = unsafe (first..<first + count).map { unsafe CommandLine.unsafeArgv[$0] }
-    let name = String(variable.prefix { $0 != "=" } + "=")
-    var variables = unsafe [strdup(variable)]
-    defer { unsafe free(variables[0]) }
+    let name = variable.map { String($0.prefix { $0 != "=" } + "=") }
+    let added = unsafe variable.flatMap { unsafe strdup($0) }
+    defer { unsafe free(added) }
+    var variables = unsafe added == nil ? [] : [added]
     var next = unsafe environ
     while let present = unsafe next.pointee {
-      if unsafe strncmp(present, name, name.utf8.count) != 0 { unsafe variables.append(present) }
+      if name.map({ unsafe strncmp(present, $0, $0.utf8.count) != 0 }) ?? true { unsafe variables.append(present) }
       unsafe next += 1
     }
-    do { return try unsafe start([], followedBy: words, variables: variables) } catch {
+    do { return try unsafe start([], followedBy: words, variables: variables, input: input) } catch {
       guard error.number == ENOEXEC else { throw error }
-      return try unsafe start(["/bin/sh", "-c", #"exec "$0" "$@""#], followedBy: words, variables: variables)
+      return try unsafe start(
+        ["/bin/sh", "-c", #"exec "$0" "$@""#], followedBy: words, variables: variables, input: input)
     }
   }
 
@@ -39,12 +42,13 @@ enum ProcessSpawner {
   ///
   /// - Parameter group: the process group to join; 0 for a new one.
   static func script(_ text: String, group: pid_t, input: Int32) throws(Failure) -> pid_t {
-    try unsafe start(["/bin/sh", "-c", text], followedBy: [], variables: [], group: group, input: input)
+    try unsafe start(
+      ["/bin/sh", "-c", text], followedBy: [], variables: [], group: group, input: input, isSilent: true)
   }
 
   private static func start(
     _ texts: [String], followedBy words: [UnsafeMutablePointer<CChar>?], variables: [UnsafeMutablePointer<CChar>?],
-    group: pid_t = 0, input: Int32? = nil
+    group: pid_t = 0, input: Int32?, isSilent: Bool = false
   ) throws(Failure) -> pid_t {
     #if canImport(Darwin)
     var attributes: posix_spawnattr_t?
@@ -70,8 +74,8 @@ enum ProcessSpawner {
     unsafe posix_spawnattr_setpgroup(&attributes, group)
     unsafe posix_spawnattr_setflags(
       &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
-    if let input {
-      unsafe posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO)
+    if let input { unsafe posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO) }
+    if isSilent {
       unsafe posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0)
       unsafe posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
     }

@@ -1,0 +1,153 @@
+#if Tools
+import ArgumentParser
+import Foundation
+import Programs
+import Shoal
+import ShoalCharts
+
+struct AgentsCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "agents",
+    abstract: "Start agent processes at once through one seed node, let them idle, kill some, and measure each step.",
+    discussion: """
+      The agents run on this machine, with encryption and default settings. The join ends when ten agents, spread over \
+      the order of starts, count all members; the others are checked afterwards. Detection ends when all survivors \
+      count the right number of live members, where a suspect still counts. CPU time and memory need Linux. \
+      --beside serf alternates with Serf, which make rivals installs.
+
+      Example: shoal-bench agents --nodes 100 --victims 90
+      Example: shoal-bench agents --nodes 100 --victims 0 --idle 15 --beside serf
+      """)
+
+  @Option(help: "The number of agents.")
+  var nodes = 20
+
+  @Option(help: "How many agents are killed at once; 0 for none.")
+  var victims = 1
+
+  @Option(help: "How often all of this is repeated.")
+  var runs = 3
+
+  @Option(help: "Seconds for which CPU time is measured after the join.")
+  var idle = 8
+
+  @Option(help: "Also measure this agent: serf.")
+  var beside: AgentProgram?
+
+  @OptionGroup var file: ReportFile
+
+  private static let join = Metric("join", "s")
+  private static let joinCPU = Metric("join_cpu", "s")
+  private static let idleCPU = Metric("idle_cpu", "s")
+  private static let resident = Metric("resident_bytes", "B")
+  private static let dirty = Metric("private_bytes", "B")
+
+  func validate() throws {
+    try check("--nodes", nodes, in: 2...500)
+    try check("--victims", victims, in: 0...nodes - 1)
+    try check("--runs", runs, in: 1...100)
+    try check("--idle", idle, in: 1...3_600)
+    if beside == .shoal { throw ValidationError("--beside takes serf.") }
+  }
+
+  func run() throws {
+    if beside != nil, !FileManager.default.isExecutableFile(atPath: AgentProgram.serfPath) {
+      throw StepFailure("serf is not installed: 'make rivals' installs it.")
+    }
+    try file.begin()
+    let rows = [
+      ("start and join", Self.join), ("start and join: CPU time of all agents", Self.joinCPU),
+      ("idle for \(idle) s: CPU time of all agents", Self.idleCPU), ("resident memory of one agent", Self.resident),
+      ("its private part", Self.dirty), ("until all survivors declare the killed agents dead", .deadEverywhere),
+    ]
+    var samples = Samples()
+    for run in 1...runs {
+      Terminal.note("run \(run) of \(runs)")
+      let own = try measure(.shoal)
+      let rival = try beside.map(measure) ?? [:]
+      for (_, metric) in rows {
+        guard let value = own[metric] else { continue }
+        samples.add(metric, value)
+        guard let other = rival[metric] else { continue }
+        samples.add(Self.ofSerf(metric), other)
+        samples.add(Self.overSerf(metric), value / other)
+      }
+    }
+    let measured = rows.filter { samples.has($0.1) }
+    let options = "--nodes \(nodes) --victims \(victims) --runs \(runs) --idle \(idle)"
+    try file.finish(
+      Report(
+        "agents \(options)\(beside == nil ? "" : " --beside serf")", transport: .loopback, nodes: nodes, runs: runs,
+        samples: samples, markdown: beside == nil ? samples.table(measured) : Self.comparison(measured, samples)))
+  }
+
+  private static func ofSerf(_ metric: Metric) -> Metric { Metric("serf_\(metric.name)", metric.unit) }
+  private static func overSerf(_ metric: Metric) -> Metric { Metric("\(metric.name)_over_serf", "1") }
+
+  private static func comparison(_ rows: [(title: String, metric: Metric)], _ samples: Samples) -> String {
+    ChartTextFormatter.markdown(
+      [["median", "Shoal", "Serf", "Shoal / Serf"]]
+        + rows.map { title, metric in
+          [title]
+            + [metric, ofSerf(metric), overSerf(metric)].map {
+              ChartTextFormatter.figure(samples.figures(of: $0).p50, unit: $0.unit)
+            }
+        })
+  }
+
+  private func measure(_ program: AgentProgram) throws -> [Metric: Double] {
+    try StoreCommand.inFolder { [nodes, victims, idle] folder in
+      func wait(untilEach numbers: some Sequence<Int>, counts count: Int, among servers: Servers) async throws {
+        for number in numbers {
+          try await Servers.until {
+            let live = try await program.liveCount(
+              port: servers.ports[number], folder: folder.appendingPathComponent("\(number)"))
+            guard live == count else {
+              throw Exchange.Broken(description: "n\(number) of \(program) counts \(live) members, not \(count)")
+            }
+          }
+        }
+      }
+      let key = try ClusterKey.generate().base64
+      var (begun, usedBefore) = (ContinuousClock.now, 0.0)
+      let servers = try await Servers.start(nodes, in: folder) { number, ports, path in
+        program.command(number: number, port: ports[number], seed: number == 0 ? nil : ports[0], key: key, folder: path)
+      } afterFirst: { seed in
+        // If the seed node does not start, the wait for the others reports that.
+        try? await wait(untilEach: [0], counts: 1, among: seed)
+        (begun, usedBefore) = (.now, ProcessUsage.seconds(of: seed.programs) ?? 0)
+      }
+      defer { servers.stop() }
+      var figures: [Metric: Double] = [:]
+      try await wait(
+        untilEach: stride(from: nodes - 1, through: 0, by: -max(1, nodes / 10)), counts: nodes, among: servers)
+      figures[Self.join] = (ContinuousClock.now - begun) / .seconds(1)
+      let joined = ProcessUsage.seconds(of: servers.programs)
+      figures[Self.joinCPU] = joined.map { $0 - usedBefore }
+      try await Task.sleep(for: .seconds(idle))
+      figures[Self.idleCPU] = ProcessUsage.seconds(of: servers.programs).map { $0 - (joined ?? 0) }
+      figures[Self.resident] = ProcessUsage.medianBytes("Rss", of: servers.programs)
+      figures[Self.dirty] = ProcessUsage.medianBytes("Private_Dirty", of: servers.programs)
+      try await wait(untilEach: 0..<nodes, counts: nodes, among: servers)
+      guard victims > 0 else { return figures }
+      let killed = ContinuousClock.now
+      for victim in servers.programs.suffix(victims) { victim.send(SIGKILL) }
+      try await wait(untilEach: 0..<nodes - victims, counts: nodes - victims, among: servers)
+      figures[.deadEverywhere] = (ContinuousClock.now - killed) / .seconds(1)
+      return figures
+    }
+  }
+}
+
+extension Samples {
+  /// A table with the median and the maximum of some metrics.
+  func table(_ rows: [(title: String, metric: Metric)]) -> String {
+    ChartTextFormatter.markdown(
+      [["", "median", "max"]]
+        + rows.map { title, metric in
+          let figures = figures(of: metric)
+          return [title] + [figures.p50, figures.max].map { ChartTextFormatter.figure($0 ?? 0, unit: metric.unit) }
+        })
+  }
+}
+#endif
