@@ -34,6 +34,8 @@ LAST_RELEASE := 70d7164a
 HAS_LAST_RELEASE = $(shell [ "$$(uname)" = Linux ] && git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
 SOURCES := Package.swift Sources Tests bench Examples
 
+PREFIX ?= $(if $(filter 0,$(shell id -u)),/usr/local,$(HOME)/.local)
+
 NODES ?=
 SEED ?= 7
 SEEDS ?= 100
@@ -49,7 +51,7 @@ ARGS ?=
 ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent shoal-bench build example quick test test-build test-virtual test-real last-release field upgrade
+.PHONY: help demo demo-agent agent install shoal-bench build example quick test test-build test-virtual test-real last-release field upgrade
 .PHONY: allocations embedding sim campaign scenarios baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
@@ -72,6 +74,15 @@ demo-agent: agent ## Five agents: join, kill, restart, leave; KEEP=1 leaves thre
 agent: ## Build the agent, .build/release/shoal. Installs what is missing.
 	@scripts/install
 	$(BUILD) --product shoal
+
+install: agent ## Install the agent in ~/.local/bin, or for root in /usr/local/bin; PREFIX and DESTDIR choose another place.
+ifeq ($(shell uname),Linux)
+	scripts/link-agent .build/release .build/shoal-standalone
+else
+	cp .build/release/shoal .build/shoal-standalone
+endif
+	mkdir -p '$(DESTDIR)$(PREFIX)/bin'
+	install -s -m 0755 .build/shoal-standalone '$(DESTDIR)$(PREFIX)/bin/shoal'
 
 shoal-bench: ## Build the benchmark, .build/release/shoal-bench. Installs what is missing.
 	@scripts/install
@@ -199,6 +210,7 @@ check: ## Run the CI checks, and print the time of each step: lint, demos, all t
 		.ci/step "lint" $(MAKE) lint; \
 		.ci/beside "$(MAKE) check-demo-build" "$(MAKE) test MEANWHILE=check-scenarios"; \
 		.ci/step "demo" $(MAKE) -C .build/demo demo; \
+		.ci/step "make install" sh -c "$(MAKE) -o agent install DESTDIR=.build/installed PREFIX= && .build/installed/bin/shoal version"; \
 		.ci/step "demo of agents" $(MAKE) -o agent demo-agent'
 
 # Uses the time in which the real tests wait. It must not build in .build/release, whose programs are running.
@@ -222,7 +234,7 @@ nightly: ## Run what is too slow for `check`: campaigns with new random seeds, p
 		.ci/step "examples" swift build --package-path Examples --scratch-path .build/examples; \
 		.ci/step "packages" $(MAKE) package'
 
-package: build ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them.
+package: agent ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them.
 	.ci/package .build/release
 	.ci/try-packages
 

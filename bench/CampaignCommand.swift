@@ -43,7 +43,7 @@ struct CampaignCommand: ParsableCommand {
     try check("--ticks", ticks, in: 10...100_000)
     try check("--jobs", jobs, in: 1...256)
     if lasting, stores || ticks != Scenario.defaultTicks {
-      throw ValidationError("--lasting has scenarios of its own; leave out --stores and --ticks.")
+      throw ValidationError("--lasting uses its own scenarios; leave out --stores and --ticks.")
     }
   }
 
@@ -88,7 +88,7 @@ struct CampaignCommand: ParsableCommand {
     print(
       "\(report.scenarios) scenarios, each run \(stores || lasting ? "once" : "twice"), \(report.eventsHandled) events, "
         + "\(report.virtualTime.components.seconds) s of virtual time, in \(ChartTextFormatter.time(elapsed))")
-    print("What happened in them:")
+    print("Events in these scenarios:")
     print(ChartTextFormatter.table(report.faults.all.map { [$0.name, "\($0.count)"] }))
     if let healing = report.healing {
       print(
@@ -139,7 +139,7 @@ enum FailureText {
     var lines = ["Broken:"] + failure.violations.prefix(violationsShown).map { "  \($0)" }
     let others = failure.violations.count - violationsShown
     if others > 0 { lines.append("  … and \(others) more") }
-    lines += ["", "What the members concerned saw before the first of these:"] + failure.lastEvents.map { "  \($0)" }
+    lines += ["", "Events at the affected members before the first violation:"] + failure.lastEvents.map { "  \($0)" }
     return lines.joined(separator: "\n")
   }
 

@@ -179,7 +179,7 @@ public final class MeshActorSystem: DistributedActorSystem {
     else {
       throw ActorCallError(
         .invalidIdentity,
-        "a key has up to \(Self.keyLimit) bytes and no control characters, unlike \(key.debugDescription)"
+        "the key \(key.debugDescription) is invalid; use at most \(Self.keyLimit) bytes and no control characters"
       )
     }
     return try reference(to: ActorIdentity(type: ActorTypeName.of(type), key: key))

@@ -40,7 +40,7 @@ public struct Compressed<Value: Codable & Sendable>: ByteCodable, Sendable {
   public func encodedBytes() throws -> [UInt8] {
     let text = try JSONMessageSerializer().encode(value)
     guard text.count <= Self.limit else {
-      let reason = "the value has \(text.count) bytes, but may have \(Self.limit)"
+      let reason = "the value has \(text.count) bytes, but the limit is \(Self.limit)"
       throw EncodingError.invalidValue(value, .init(codingPath: [], debugDescription: reason))
     }
     return Self.bytes(of: text)

@@ -18,6 +18,13 @@ package struct AgentOption: Decodable {
   /// Whether the option's values have the form key=value, as tags do.
   package var hasNames: Bool { valueName == "key=value" }
 
+  /// Describes an option by what is needed to read its values.
+  package init(_ name: String, isFlag: Bool = false, isRepeating: Bool = false, hasNames: Bool = false) {
+    (names, kind, shouldDisplay) = ([Name(name: name)], isFlag ? "flag" : "option", true)
+    (abstract, valueName, defaultValue) = (nil, hasNames ? "key=value" : nil, nil)
+    self.isRepeating = isRepeating
+  }
+
   /// The rule that a value breaks, as the end of a sentence about its setting.
   package struct Rule: Error {
     package let text: String

@@ -232,10 +232,13 @@ package struct MemberOptions: ParsableArguments {
       throw ValidationError("--store-home has no effect without --store-limit.")
     }
     if let twice = Dictionary(grouping: storeHomes, by: \.store).first(where: { $0.value.count > 1 }) {
-      throw ValidationError("--store-home names \"\(twice.key)\" twice; give each store one home.")
+      throw ValidationError("--store-home names \"\(twice.key)\" twice; give each store one home region.")
     }
     if let crossRegionTimeout, !(0.1...3_600).contains(crossRegionTimeout) {
       throw ValidationError("--cross-region-timeout is \(crossRegionTimeout), but must be 0.1 to 3600 seconds.")
+    }
+    if suspicion == .phi, toleratedFreeze != nil {
+      throw ValidationError("--suspicion phi computes its own timeouts; drop it, or drop --tolerated-freeze.")
     }
     if let toleratedFreeze, !(0.1...60).contains(toleratedFreeze) {
       throw ValidationError("--tolerated-freeze is \(toleratedFreeze), but must be 0.1 to 60 seconds.")

@@ -53,7 +53,8 @@ struct RaftReport: Sendable {
     let remedy = "Check that apply is deterministic, and that a release which changes it raises machineVersion."
     if checks.hasDiverged {
       add(
-        .degraded, "This replica of the Raft group \(group) differs from the majority.", "Its calls wait for a repair.",
+        .degraded, "This replica of the Raft group \(group) differs from the majority.",
+        "Its calls wait until the leader's snapshot replaces its state.",
         remedy)
     } else if !checks.isComparable {
       add(
@@ -62,7 +63,7 @@ struct RaftReport: Sendable {
     } else if checks.group.isDisputed {
       add(
         .degraded, "The replicas of the Raft group \(group) differ, and no state has a majority.",
-        "Reads depend on the member.", remedy)
+        "Different members may return different results.", remedy)
     }
     return findings
   }
@@ -95,7 +96,7 @@ struct RaftReport: Sendable {
       ("halted", "1 if this replica cannot read the log.", failure == nil ? 0 : 1),
       ("term", "Raft's term.", term), ("commit_index", "The last committed entry.", commit),
       ("applied_index", "The last applied entry.", applied), ("voters", "Voters of the group.", list.names.count),
-      ("voters_in_sync", "Voters that run and have caught up.", inSync),
+      ("voters_in_sync", "Raft voters that are up and have caught up.", inSync),
     ]
     let help = "Times that this replica differed from the majority."
     return gauges.map { MeshMetric(name: "shoal_raft_\($0)", kind: .gauge, help: $1, value: Double($2)) }

@@ -131,7 +131,7 @@ import Testing
     let archive = try actors.actor(Archive.self, "a")
     try await archive.keep(bytes: 1_000)
     let long = await #expect(throws: ActorCallError.self) { try await archive.keep(bytes: 2_000_000) }
-    #expect(long?.message.contains("may have 1048576") == true)
+    #expect(long?.message.contains("the limit is 1048576") == true)
     let infinite = await #expect(throws: ActorCallError.self) { try await archive.echo(.infinity) }
     #expect(infinite?.code == .notCodable && infinite?.mayHaveRun == false)
   }

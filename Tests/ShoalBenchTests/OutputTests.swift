@@ -84,7 +84,7 @@ import Testing
       statuses: [1])
     let reports = try JSONDecoder().decode([Report].self, from: Data(result.text.utf8))
     #expect(reports.map { $0.command?.contains("toleratedFreeze=1s --") } == [true, false])
-    #expect(result.errors.contains(/B: detection.toleratedFreeze=4s +4\.\d+ s +[45]\.\d+ s +[\d.]+ +real/))
+    #expect(result.errors.contains(/B: detection.toleratedFreeze=4s +4\.\d+ s +[45]\.\d+ s +[\d.]+ +significant/))
     #expect(result.errors.matches(of: /Unmet: .*=(\d)s/).map(\.1) == ["4"])
     let seeds = try await bench("detect --nodes 10 --runs 5 --seed 1,101").text
     #expect(seeds.hasSuffix("which is within the noise.\n"))

@@ -138,7 +138,7 @@ struct IdentityTests {
         #expect(await !answers(member, to: client))
         #expect(await answers(member, to: other))
       }
-      let changes = cluster.timeline.filter { $0.contains("keys have changed") }
+      let changes = cluster.timeline.filter { $0.contains("keyring changed") }
       #expect(changes.count >= 6 && !changes.contains { $0.contains(" app") })
       #expect(cluster.timeline.contains { $0.contains(" app") && $0.contains("app is banned") })
     }

@@ -53,7 +53,7 @@ import Testing
       #expect(error?.code == .wrongCluster && error?.message.contains("shoal detach") == true)
       for mesh in cluster.members {
         #expect(mesh.members.count == 1 && mesh.departed.isEmpty)
-        #expect(mesh.health.summary.contains("contacted by a different cluster"))
+        #expect(mesh.health.summary.contains("contacted by another cluster"))
         #expect(cluster.logCount(with: "\(mesh.myself.name): warning", "rejected a node of another cluster") == 1)
       }
       try await cluster.wait(within: .seconds(100)) { cluster.members.allSatisfy { $0.health.level == .well } }

@@ -44,7 +44,7 @@ import Testing
       try await cluster.run(for: .seconds(26))
       #expect(starts.withLock { $0 } == [0, 1, 3, 7, 12, 17] && cluster[1].health.level == .degraded)
       try await cluster.run(for: .seconds(2))
-      #expect(cluster[1].health.level == .well && cluster.logCount(with: "runs again", "DatabaseDown") == 5)
+      #expect(cluster[1].health.level == .well && cluster.logCount(with: "retrying", "DatabaseDown") == 5)
       job.cancel()
       try await job.value
     }

@@ -320,7 +320,7 @@ import Testing
         #require(try await topic.consumer("a").fetch(waiting: .seconds(20))).token)
       cluster.heal()
       try await cluster.wait(within: .seconds(120)) { metric("lost_leases", at: 1) == 1 }
-      #expect(cluster[1].health.findings.contains { $0.cause.contains("log has lost its lease") })
+      #expect(cluster[1].health.findings.contains { $0.cause.contains("log has lost the lease") })
       try await cluster.wait(within: .seconds(120)) { cluster[1].health.level == .well }
     }
   }

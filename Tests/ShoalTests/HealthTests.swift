@@ -35,7 +35,7 @@ struct HealthTests {
     #expect(failing.level == .failing)
     #expect(
       failing.summary
-        == "2 of 3 voters are down: db-2, db-3 (no member has this name; did you mean db3?). There is no coordinator, and stores are unavailable. Start one of them. If they are gone for good, run \"shoal recover\"."
+        == "Quorum lost. 2 of 3 voters are down: db-2, db-3 (no member has this name; did you mean db3?). There is no coordinator, and stores are unavailable. Start one of them. If they are gone for good, run \"shoal recover\"."
     )
     let degraded = Self.health { $0.quorum?.missing = ["db-2"] }
     #expect(degraded.level == .degraded && degraded.summary.contains("One more failure loses the quorum."))
@@ -93,7 +93,7 @@ struct HealthTests {
   @Test("a member that runs with another key is not called dead")
   func otherKey() {
     let health = Self.health { ($0.dead, $0.mismatches) = (["db-2"], ["db-2": "key"]) }
-    #expect(health.findings.map(\.cause) == ["db-2 runs with another key than db-1."])
+    #expect(health.findings.map(\.cause) == ["db-2 runs with a different key than db-1."])
   }
 
   @Test("health names a member that keeps entries alone")
@@ -138,7 +138,7 @@ struct HealthTests {
       }
     } test: { cluster in
       let (sick, other) = (cluster[0], cluster[1])
-      for (trouble, reason) in [(State.sick, "the database does not answer"), (.hanging, "it has not answered")] {
+      for (trouble, reason) in [(State.sick, "the database does not answer"), (.hanging, "the health check")] {
         try await cluster.wait { other.coordinator?.coordinator == sick.id }
         state.withLock { $0 = trouble }
         try await cluster.wait { other.isCoordinator && other.member(sick.id)?.isAvailable == false }

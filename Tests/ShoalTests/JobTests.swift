@@ -59,14 +59,14 @@ import Testing
       let names = (0..<1_000).map { "job-\($0)" }.filter { cluster[0].placement.isOwner(of: $0) }.prefix(10).sorted()
       for name in names { try await nextJobs.schedule(name, NextReport(path: name)) }
       cluster.task(on: 0) { _ in await jobs.run { _, _ in Issue.record("a job of another release has run") } }
-      try await cluster.wait { cluster.logCount(with: "cannot be read") == names.count }
+      try await cluster.wait { cluster.logCount(with: "cannot decode a store entry") == names.count }
       #expect(try await jobs.names == names)
       try await jobs.cancel(names[0])
       let done = Shared<Set<String>>([])
       cluster.task(on: 1) { _ in await nextJobs.run { job, _ in done.change { _ = $0.insert(job.path) } } }
       try await cluster.wait { (try? await jobs.names) == [] }
       #expect(done.value == Set(names.dropFirst()))
-      #expect(cluster.logCount(with: "cannot be read") == names.count)
+      #expect(cluster.logCount(with: "cannot decode a store entry") == names.count)
     }
   }
 

@@ -128,7 +128,7 @@ struct KeyChangeTests {
       _ = try await cluster[0].removeKey(old.id)
       cluster.heal()
       for side in [cluster.members[..<2], cluster.members[2...]] {
-        try await cluster.wait { side.contains { $0.health.summary.contains("with another key than") } }
+        try await cluster.wait { side.contains { $0.health.summary.contains("with a different key than") } }
       }
       try await cluster.wait { cluster.logCount(with: "warning", "peer rejected") >= 2 }
     }

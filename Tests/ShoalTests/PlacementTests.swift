@@ -56,7 +56,7 @@ import Testing
       }
       #expect(begun?.duration == nil && ended?.duration != nil)
       for sentence in ["rebalancing started", "rebalancing finished"] {
-        try await cluster.wait { cluster.logCount(with: "node-0: \(sentence)", "node-1 joined", "256") == 1 }
+        try await cluster.wait { cluster.logCount(with: "node-0: partition \(sentence)", "node-1 joined", "256") == 1 }
       }
       for node in cluster.members { await cluster.crash(node) }
       #expect(await rebalancings.next() == nil)

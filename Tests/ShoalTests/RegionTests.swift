@@ -206,12 +206,12 @@ import Testing
     try await run(3) {
       $0.placement?.home = .preferred("mars")
     } test: { cluster in
-      #expect(cluster[2].health.summary.contains("region mars is the home of keys, but has 0 members"))
+      #expect(cluster[2].health.summary.contains("region mars is the home region of some keys, but has only 0 members"))
     }
     try await run(6) {
       if $0.name == "node-1" { $0.placement?.home = .bound(to: "us") }
     } test: { cluster in
-      #expect(cluster[1].health.summary.contains("node-1 binds keys to us, but"))
+      #expect(cluster[1].health.summary.contains("node-1 pins keys to the region us, but"))
     }
   }
 
@@ -235,7 +235,8 @@ import Testing
       } while token != nil
       #expect(paged == 16)
       let causes = cluster[1].health.findings.map(\.cause)
-      #expect(causes.contains("The region eu is the home of keys, but has 1 member for them."), "\(causes)")
+      #expect(
+        causes.contains("The region eu is the home region of some keys, but has only 1 member for them."), "\(causes)")
     }
   }
 
@@ -267,7 +268,8 @@ import Testing
       if $0.name == "node-2" { Self.homes(&$0) }
     } test: { cluster in
       let error = await #expect(throws: StoreError.self) { try await cluster[2].store("eu.orders").set("a", [1]) }
-      #expect(error?.code == .invalidInput && error?.message.contains("binds the store eu.orders to eu") == true)
+      #expect(
+        error?.code == .invalidInput && error?.message.contains("pins the store eu.orders to the region eu") == true)
       let stored = try await cluster[0].store("eu.orders").get("a")
       #expect(stored == nil && cluster[2].health.summary.contains("node-2 has different store homes"))
       #expect(cluster.timeline.contains { $0.contains("ignoring this node's store homes") })

@@ -65,7 +65,7 @@ import Testing
       let settings = ClusterSettings("mail", on: cluster[0], default: Mails())
       try await settings.change { $0.isPaused = true }
       for text in ["one", "two"] { try await cluster[0].store("settings", of: [String].self).set("mail", [text]) }
-      try await cluster.wait { cluster.logCount(with: "cannot be read", "mail") == 1 }
+      try await cluster.wait { cluster.logCount(with: "cannot decode a store entry", "mail") == 1 }
       #expect(settings.current.isPaused)
       let late = ClusterSettings("mail", on: cluster[0], default: Mails())
       let refusal = await #expect(throws: StoreError.self) { try await late.load() }
@@ -73,7 +73,7 @@ import Testing
       await #expect(throws: StoreError.self) { try await settings.change { $0.isPaused = false } }
       try await settings.replace(with: Mails(isPaused: true))
       try await cluster.wait { late.isLoaded && late.current.isPaused }
-      #expect(cluster.logCount(with: "cannot be read", "mail") == 1)
+      #expect(cluster.logCount(with: "cannot decode a store entry", "mail") == 1)
     }
   }
 

@@ -154,8 +154,8 @@ import Testing
       let expected = New(isPaused: true, mode: .quick, limits: Limits(count: 7, size: 2), rules: [Rule(path: "/")])
       for _ in 0..<3 { #expect(try await things.get("a")?.value == expected) }
       // Only the replaced mode is logged. Missing fields are not.
-      try await cluster.wait { cluster.logCount(with: "cannot be read", "mode") > 0 }
-      #expect(cluster.logCount(with: "cannot be read", "mode") == 1)
+      try await cluster.wait { cluster.logCount(with: "cannot decode a store entry", "mode") > 0 }
+      #expect(cluster.logCount(with: "cannot decode a store entry", "mode") == 1)
       // An update of another field keeps the old mode for members that can read it.
       try await things.update("a") { thing in
         var thing = thing
@@ -192,7 +192,7 @@ import Testing
       #expect(error.code == .notCodable)
       #expect(try await numbers.entries().mapValues(\.value) == ["a": 1, "c": 2])
       #expect(try await numbers.bytes.keys().sorted() == ["a", "b", "c"])
-      #expect(cluster.logCount(with: "cannot be read", "key=b") == 1)
+      #expect(cluster.logCount(with: "cannot decode a store entry", "key=b") == 1)
     }
   }
 

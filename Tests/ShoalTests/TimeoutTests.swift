@@ -108,7 +108,8 @@ import Testing
       }
       try await cluster.wait { seen["end"] == ["stopped"] }
       #expect(cluster.elapsed - begin < .seconds(5) && cluster[0].status(of: leaver.id) == .left)
-      #expect(cluster.logCount(with: "error: a request handler waits for leave()") == (kind == "request" ? 1 : 0))
+      #expect(
+        cluster.logCount(with: "error: deadlock: a request handler awaits leave()") == (kind == "request" ? 1 : 0))
     }
   }
 

@@ -11,7 +11,7 @@ struct AgentsCommand: ParsableCommand {
     abstract: "Start agent processes at once through one seed node, let them idle, kill some, and measure each step.",
     discussion: """
       The agents run on this machine, with encryption and default settings. The join ends when ten agents, spread over \
-      the order of starts, count all members; the others are checked afterwards. Detection ends when all survivors \
+      the order of starts, count all members; Shoal's other agents are checked afterwards. Detection ends when all survivors \
       count the right number of live members, where a suspect still counts. CPU time and memory need Linux. \
       --beside serf alternates with Serf, which make rivals installs.
 
@@ -28,8 +28,8 @@ struct AgentsCommand: ParsableCommand {
   @Option(help: "How often all of this is repeated.")
   var runs = 3
 
-  @Option(help: "Seconds for which CPU time is measured after the join.")
-  var idle = 8
+  @Option(help: "Seconds for which idle CPU time is measured, from 8 s after the join on.")
+  var idle = 3
 
   @Option(help: "Also measure this agent: serf.")
   var beside: AgentProgram?
@@ -99,7 +99,8 @@ struct AgentsCommand: ParsableCommand {
     try StoreCommand.inFolder { [nodes, victims, idle] folder in
       func wait(untilEach numbers: some Sequence<Int>, counts count: Int, among servers: Servers) async throws {
         for number in numbers {
-          try await Servers.until {
+          // An agent of Serf that has missed a join learns of it only at a full sync, which may take minutes.
+          try await Servers.until(limit: .seconds(300)) {
             let live = try await program.liveCount(
               port: servers.ports[number], folder: folder.appendingPathComponent("\(number)"))
             guard live == count else {
@@ -122,13 +123,14 @@ struct AgentsCommand: ParsableCommand {
       try await wait(
         untilEach: stride(from: nodes - 1, through: 0, by: -max(1, nodes / 10)), counts: nodes, among: servers)
       figures[Self.join] = (ContinuousClock.now - begun) / .seconds(1)
-      let joined = ProcessUsage.seconds(of: servers.programs)
-      figures[Self.joinCPU] = joined.map { $0 - usedBefore }
+      figures[Self.joinCPU] = ProcessUsage.seconds(of: servers.programs).map { $0 - usedBefore }
+      try await Task.sleep(for: .seconds(8))
+      let settled = ProcessUsage.seconds(of: servers.programs) ?? 0
       try await Task.sleep(for: .seconds(idle))
-      figures[Self.idleCPU] = ProcessUsage.seconds(of: servers.programs).map { $0 - (joined ?? 0) }
+      figures[Self.idleCPU] = ProcessUsage.seconds(of: servers.programs).map { $0 - settled }
       figures[Self.resident] = ProcessUsage.medianBytes("Rss", of: servers.programs)
       figures[Self.dirty] = ProcessUsage.medianBytes("Private_Dirty", of: servers.programs)
-      try await wait(untilEach: 0..<nodes, counts: nodes, among: servers)
+      if program == .shoal || victims > 0 { try await wait(untilEach: 0..<nodes, counts: nodes, among: servers) }
       guard victims > 0 else { return figures }
       let killed = ContinuousClock.now
       for victim in servers.programs.suffix(victims) { victim.send(SIGKILL) }

@@ -26,7 +26,7 @@ struct MicroCommand: ParsableCommand {
       Example: shoal-bench micro --instructions --json micro.json
       """)
 
-  @Option(help: ArgumentHelp("Only this operation. May be repeated.", valueName: "name"))
+  @Option(help: ArgumentHelp("Measure only this operation. May be repeated.", valueName: "name"))
   var operation: [String] = []
 
   @Flag(help: "Count instructions too, under valgrind: a minute or so.")

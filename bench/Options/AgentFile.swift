@@ -19,7 +19,7 @@ struct AgentFile: Sendable {
   /// Options of an agent beyond those of its member.
   private static let ofAgentAlone: Set = [
     "admin", "admin-token-file", "admin-tls-cert", "admin-tls-key", "admin-tls-client-ca", "admin-allow-origin",
-    "grpc", "otlp", "otlp-header", "log-level",
+    "grpc", "otlp", "otlp-header", "log-level", "log-format",
   ]
 
   init(_ path: String) throws {

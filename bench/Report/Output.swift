@@ -28,7 +28,7 @@ struct Output: ParsableArguments, Sendable {
 
   var json: String? { file.json }
 
-  @Option(help: "A bound such as 'dead_everywhere.p50<=2.7'. Unmet, the exit status is 1. May be repeated.")
+  @Option(help: "An assertion such as 'dead_everywhere.p50<=2.7'; if it fails, the exit status is 1. May be repeated.")
   var expect: [String] = []
 
   func expectations(among metrics: [Metric]) throws -> [Expectation] {

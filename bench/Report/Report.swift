@@ -85,7 +85,7 @@ package struct Report: Codable, Sendable {
       if (try? JSONDecoder().decode([Self].self, from: data)) != nil {
         throw StepFailure("'\(name)' holds the reports of several variants; take one out, as with: jq '.[0]'")
       }
-      throw StepFailure("'\(name)' is no report of shoal-bench, as --json writes them: \(error)")
+      throw StepFailure("'\(name)' is not a report of shoal-bench, as --json writes them: \(error)")
     }
   }
 

@@ -76,7 +76,7 @@ protocol SimulatedScenario: BenchScenario {
 extension SimulatedScenario {
   func measure(in cluster: any Cluster) throws -> Samples {
     guard let cluster = cluster as? SimulatedCluster else {
-      throw StepFailure("\(Self.name) runs in virtual time only.")
+      throw StepFailure("\(Self.name) runs only in the simulator.")
     }
     return try simulate(in: cluster)
   }
@@ -111,7 +111,7 @@ extension BenchScenario {
     let regions = options.network.conditions.topology?.regions.count ?? 1
     guard regions <= nodes else { throw ValidationError("there are \(regions) regions, but --nodes is \(nodes)") }
     if !isSimulated, self is any SimulatedScenario {
-      throw ValidationError("\(Self.name) runs in virtual time only: leave out --transport loopback")
+      throw ValidationError("\(Self.name) runs only in the simulator: leave out --transport loopback")
     }
     let memory = ProcessInfo.processInfo.physicalMemory
     let needed = isSimulated ? SimulatedCluster.memory(nodes: nodes) : RealCluster.memory(nodes: nodes)

@@ -56,9 +56,9 @@ struct Study {
 
     if wantsClassic {
       do {
-        let classic = try experiments[0].classic.play(label: "classic SWIM, for scale: ")
+        let classic = try experiments[0].classic.play(label: "classic SWIM, for comparison: ")
         chart.lines.append(classic.line)
-        remarks.insert("Classic SWIM, for scale. \(scenario.finding(in: classic))", at: 0)
+        remarks.insert("Classic SWIM, for comparison. \(scenario.finding(in: classic))", at: 0)
       } catch let failure as StepFailure { remarks.append("Classic SWIM has no curve here. \(failure)") }
     }
     try files.write(

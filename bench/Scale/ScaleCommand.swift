@@ -9,7 +9,7 @@ struct ScaleCommand: ParsableCommand {
     commandName: "scale",
     abstract: "Measure what a very large cluster costs one member: memory, a join, updates, restarts, a repair.",
     discussion: """
-      A real protocol engine joins a real seed node. All other members are stand-ins that probe it, send it updates and \
+      A real protocol engine joins a real seed node. All other members are lightweight fakes that probe it, send it updates and \
       acknowledge its packets in the real wire format. The network has 0.25 ms of latency and 1 Gbit/s. CPU times, \
       steps and memory are those of the engine, without encryption, system calls, event handlers, broadcasts and placement.
       Example: shoal-bench scale --members 100000 --expect 'join_time.p50<=2'

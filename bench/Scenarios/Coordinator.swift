@@ -63,7 +63,7 @@ struct Coordinator: BenchScenario {
     switch cluster {
     case let cluster as SimulatedCluster: try simulate(in: cluster)
     case let cluster as RealCluster: try play(in: cluster)
-    default: throw StepFailure("\(Self.name) runs on no other cluster.")
+    default: throw StepFailure("\(Self.name) does not support this kind of cluster.")
     }
   }
 

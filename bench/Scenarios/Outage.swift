@@ -26,7 +26,7 @@ struct Outage: SimulatedScenario {
     throw ValidationError(
       names.count < 2
         ? "--uplink needs several regions; add --regions 3"
-        : "--uplink \(uplink) is no region; there are \(names.joined(separator: ", "))")
+        : "--uplink \(uplink) is not a region; there are \(names.joined(separator: ", "))")
   }
 
   var question: Question {

@@ -108,9 +108,9 @@ struct Servers: Sendable {
     }
   }
 
-  /// Calls `body` until it succeeds, for half a minute at most, and waits for each answer for a second.
-  static func until<Result>(_ body: () async throws -> Result) async throws -> Result {
-    let end = ContinuousClock.now + .seconds(30)
+  /// Calls `body` until it succeeds, for `limit` at most, and waits for each answer for a second.
+  static func until<Result>(limit: Duration = .seconds(30), _ body: () async throws -> Result) async throws -> Result {
+    let end = ContinuousClock.now + limit
     while true {
       do { return try await Exchange.$patience.withValue(.seconds(1), operation: body) } catch {
         if ContinuousClock.now > end { throw error }

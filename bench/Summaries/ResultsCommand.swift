@@ -39,7 +39,7 @@ extension SeriesEntry {
 struct TourCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "tour",
-    abstract: "Some of everything in a few minutes: simulated and real nodes, messages, single steps.")
+    abstract: "Run a sample of all benchmarks in a few minutes: simulated and real nodes, messages, single steps.")
 
   static let entries = [
     SeriesEntry("crash", "1,000 simulated nodes: one crashes", "detect --nodes 1000 --runs 10"),
@@ -48,7 +48,7 @@ struct TourCommand: ParsableCommand {
     SeriesEntry("rest", "200 idle real nodes", "steady --nodes 200 --runs 1 --transport loopback"),
     SeriesEntry("real-crash", "200 real nodes: one falls silent", "detect --nodes 200 --runs 1 --transport loopback"),
     SeriesEntry("message", "two real nodes exchange messages", "message --rounds 1 --duration 0.5"),
-    SeriesEntry("micro", "what single steps of a node cost", "micro"),
+    SeriesEntry("micro", "CPU cost of single protocol operations", "micro"),
   ]
 
   @OptionGroup var file: ReportFile
@@ -75,7 +75,7 @@ struct ResultsCommand: ParsableCommand {
 
   @Option(
     help:
-      "Measure only commands whose name begins so, again if they are kept; none to write the page alone. May be repeated."
+      "Measure only the reports with this name prefix, even if they exist; none only rewrites the page. May be repeated."
   )
   var only: [String] = []
 
@@ -160,7 +160,7 @@ struct ResultsCommand: ParsableCommand {
   func run() throws {
     if let name = only.first(where: { name in name != "none" && !Self.entries.contains { $0.name.hasPrefix(name) } }) {
       throw ValidationError(
-        "--only \(name) begins none of these names: \(Self.entries.map(\.name).joined(separator: " "))")
+        "--only \(name) is not a prefix of any of these names: \(Self.entries.map(\.name).joined(separator: " "))")
     }
     let due = Self.entries.filter { entry in
       only.isEmpty

@@ -104,7 +104,7 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
       isWatched = false
       guard !isStopped, let since = self.writingSince else { return }
       guard eventLoop.now >= since + Self.patience else { return watch() }
-      fail(because: "the disk has not answered for \(Self.patience.nanoseconds / 1_000_000_000) s")
+      fail(because: "the disk has not responded for \(Self.patience.nanoseconds / 1_000_000_000) s")
     }
   }
 

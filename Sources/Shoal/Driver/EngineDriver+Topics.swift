@@ -29,7 +29,7 @@ extension EngineDriver {
     }
     for name in facts.members {
       reporter.complain(
-        "a slow subscriber blocks this member's publications; the log of its member names the topic",
+        "a slow subscriber blocks this member's publications; the subscriber's own log names the topic",
         ["name": "\(name)"], cause: "blocked by \(name)")
     }
     for topic in facts.ownTopics {

@@ -98,7 +98,7 @@ extension Mesh {
 
   private static let absence =
     "it has no identity; restart it with --identity, --ca-file and --identities accept"
-  private static let silence = "it has not answered, or has not stored the bans; its log may say why"
+  private static let silence = "it did not respond, or could not save the ban list; its log may say why"
 
   private func obstacles(at member: Member) async -> [String] {
     guard certificate(of: member.id) != nil else {

@@ -89,7 +89,7 @@ extension Mesh {
         "open_calls", .gauge, "Requests that this member is handling, and its store calls in flight.",
         Double(load?.openCalls ?? 0)),
       MeshMetric(
-        "open_sessions", .gauge, "Message sessions that this member has with members and clients.",
+        "open_sessions", .gauge, "Members and clients with which this member has an open message channel.",
         Double(driver.loop.read { $0.messenger.sessionCount })),
     ]
   }

@@ -89,7 +89,7 @@ extension Mesh {
     guard let spread else {
       throw MeshError(
         .operationRefused,
-        "\(myself.name) is isolated or leaving, and cannot gossip a marker; trace from another member")
+        "\(myself.name) is isolated or leaving, and cannot gossip a test update; trace from another member")
     }
     return spread
   }

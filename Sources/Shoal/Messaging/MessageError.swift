@@ -122,7 +122,7 @@ extension MessageError {
 
   static let ownQueueFull = MessageError(
     .outboxFull,
-    "the queue of this member's messages to itself is full, and their handler cannot wait for room; send from another task"
+    "the queue of this member's messages to itself is full, and their own handler would deadlock if it waited; send from another task"
   )
 
   static func noRoom(within timeout: Duration) -> MessageError {

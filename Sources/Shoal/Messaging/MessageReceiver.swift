@@ -288,7 +288,7 @@ final class MessageReceiver: Sendable {
       return own.map { state.requests.removeValue(forKey: $0.key) } != nil
     }
     if isInRequest {
-      logger.error("a request handler waits for leave(), so its reply is never sent; call leave() in a new Task")
+      logger.error("deadlock: a request handler awaits leave(), so its reply is never sent; call leave() in a new Task")
     }
     await gate.runtime.clock.limit(to: limit) { await self.waitUntilFinished() }
   }

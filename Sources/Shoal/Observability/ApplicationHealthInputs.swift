@@ -49,7 +49,8 @@ struct ApplicationHealthInputs: Sendable {
           level: .degraded,
           cause:
             "A slow subscriber at \(ClusterHealthInputs.list(backpressure.members)) blocks the publications of \(name).",
-          effect: "They wait, or fail at their timeouts.", remedy: "The health report there names the topic. \(remedy)")
+          effect: "They wait, or fail at their timeouts.",
+          remedy: "The health report of that member names the topic. \(remedy)")
       )
     }
     return findings

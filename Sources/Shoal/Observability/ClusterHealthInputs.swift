@@ -105,8 +105,8 @@ package struct ClusterHealthInputs: Sendable {
       findings.append(
         Finding(
           level: .failing, cause: "Other members declared \(name) dead after it lost its network.",
-          effect: "It gets no calls and owns no keys.",
-          remedy: "It returns by itself once its connection has been stable for a while (detection.returnProof)."))
+          effect: "It gets no requests and owns no keys.",
+          remedy: "It rejoins by itself once its connection has been stable for a while (detection.returnProof)."))
     }
     if let serviceFailure = application.serviceFailure {
       findings.append(
@@ -145,7 +145,7 @@ package struct ClusterHealthInputs: Sendable {
             "\(quorum.withoutPlacement.count) of \(quorum.size) voters run without placement: \(Self.list(quorum.withoutPlacement)).",
           effect: "Stores work only while a majority of the voters has placement (--copies) enabled.",
           remedy: quorum.isOpen
-            ? "Start more agents with --copies; the votes then move to them."
+            ? "Start more agents with --copies; they then replace these voters."
             : "Start them with --copies, or name other voters.")
       }
       guard quorum.size < quorum.wantedSize else { return nil }
@@ -165,7 +165,7 @@ package struct ClusterHealthInputs: Sendable {
       return Finding(
         level: .degraded, cause: cause, effect: effect,
         remedy: quorum.isOpen
-          ? "Start it again, or start another agent, which takes over its vote once it has run for 10 s."
+          ? "Start it again, or start another agent, which replaces it as a voter after 10 s."
           : "Start \(missing == 1 ? "it" : "them") again.")
     }
     let needed = majority - present
@@ -186,7 +186,7 @@ package struct ClusterHealthInputs: Sendable {
     guard !links.foreign.isEmpty, joinFailure == nil else { return nil }
     return Finding(
       level: .degraded,
-      cause: "\(name) was contacted by a different cluster with the same name and key, at \(Self.list(links.foreign)).",
+      cause: "\(name) was contacted by another cluster with the same name and key, at \(Self.list(links.foreign)).",
       effect: "The two reject each other, and share no members, entries or locks.",
       remedy: "Correct the seeds that lead from one to the other. To move an agent, stop it and run \"shoal detach\".")
   }

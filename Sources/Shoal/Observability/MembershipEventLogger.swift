@@ -12,7 +12,7 @@ final class MembershipEventLogger {
   private var memberNews = MassEventLogSummarizer()
   /// Whether a log line that sums up events about many members is scheduled.
   private var isSummingUp = false
-  /// The number of members that have arrived with the member list; nil once this member has joined.
+  /// The number of members in the downloaded member list, with this one; nil once this member has joined.
   private var listedCount: Int? = 0
   private var logger: Logger { reporter.logger }
 
@@ -37,7 +37,7 @@ final class MembershipEventLogger {
     case .left(let member): note(.info, "member left", member)
     case .reaped(let member): note(.debug, "member reaped", member)
     case .admitted(let member, let founded):
-      let size: Logger.Metadata = listedCount.take().map { ["members": "\($0 + 1)"] } ?? [:]
+      let size: Logger.Metadata = listedCount.take().map { ["members": "\($0)"] } ?? [:]
       note(.info, founded ? "bootstrapped a new cluster" : "joined the cluster", member, size)
     case .isolated: logger.warning("no member is reachable; this node seems isolated, and will not declare others dead")
     case .isolationEnded: logger.info("no longer isolated: a member responded, or all were declared dead")
@@ -142,7 +142,7 @@ final class MembershipEventLogger {
     case .component(let name, let warning): reporter.complain("\(warning)", ["component": "\(name)"])
     case .settingsDiffer:
       reporter.complain(
-        "this node's election policy, voters or lease differ from the majority's; the majority's settings apply until more agents are restarted"
+        "this node's election policy, voters or lease differ from the majority's; the majority's settings apply until most agents run with the new ones"
       )
     }
   }

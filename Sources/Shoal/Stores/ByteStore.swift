@@ -122,7 +122,8 @@ public struct ByteStore: Sendable {
     _ key: String, _ value: [UInt8], _ life: Duration?, traits: EntryFlags, if condition: StoreCondition
   ) async throws(StoreError) -> UInt64 {
     guard value.count <= Self.valueLimit else {
-      throw StoreError(.invalidInput, "the value for \(key) has \(value.count) bytes, but may have \(Self.valueLimit)")
+      throw StoreError(
+        .invalidInput, "the value for \(key) has \(value.count) bytes, but the limit is \(Self.valueLimit)")
     }
     return try await change(key, to: value, for: life, traits: traits, if: condition)
   }
@@ -147,10 +148,10 @@ public struct ByteStore: Sendable {
     guard range.contains(text.utf8.count) else {
       throw StoreError(
         .invalidInput,
-        "\(what) has \(range.lowerBound) to \(range.upperBound) bytes, but this one has \(text.utf8.count)")
+        "\(what) must have \(range.lowerBound) to \(range.upperBound) bytes, but has \(text.utf8.count)")
     }
     guard WireTextValidator.isValid(text) else {
-      throw StoreError(.invalidInput, "\(what) has no control characters, but \(text.debugDescription) has")
+      throw StoreError(.invalidInput, "\(what) must not contain control characters, but is \(text.debugDescription)")
     }
   }
 
@@ -159,7 +160,7 @@ public struct ByteStore: Sendable {
   ) async throws(StoreError) -> StoreOutcome {
     try Self.check(name, "a store's name", in: 1...128)
     guard !name.utf8.contains(UInt8(ascii: "/")) else {
-      throw StoreError(.invalidInput, "a store's name has no \"/\", but \(name) has")
+      throw StoreError(.invalidInput, "the store name \(name) must not contain \"/\"")
     }
     try Self.check(key, "a key", in: 0...Self.keyLimit)
     if case .update(let update) = operation { try Self.check(update.name, "an update's name", in: 0...Self.keyLimit) }

@@ -75,7 +75,8 @@ extension Store {
   ) async {
     guard let stores else {
       return bytes.driver.reporter.logger.error(
-        "due entries are handled by members; a client owns no keys", metadata: ["store": "\(bytes.name)"])
+        "only members can handle scheduled entries, because a client owns no keys", metadata: ["store": "\(bytes.name)"]
+      )
     }
     let work = DueWork()
     let (due, source) = AsyncStream.makeStream(of: StoredDueEntry.self, bufferingPolicy: .bufferingNewest(1_024))
@@ -157,7 +158,7 @@ extension Store {
         } catch {
           let metadata: Logger.Metadata = ["store": "\(bytes.name)", "key": "\(due.key)", "reason": "\(error)"]
           bytes.driver.reporter.logger.log(
-            level: Task.isCancelled ? .info : .error, "the handler of a due entry failed; retrying soon",
+            level: Task.isCancelled ? .info : .error, "the handler of a scheduled store entry failed; retrying soon",
             metadata: metadata)
           return .failed
         }

@@ -42,7 +42,7 @@ extension Store {
     guard argument.count <= limit else {
       throw StoreError(
         .invalidInput,
-        "the update of \(key) has \(argument.count) bytes, but may have \(limit) (messaging.messageLimit)")
+        "the update of \(key) has \(argument.count) bytes, but the limit is \(limit) (messaging.messageLimit)")
     }
     return StoreReadModifyWrite(
       name: MessageTypeName.of(Update.self), argument: argument, isAnsweredByMajority: bytes.confirmation == .majority)
@@ -78,7 +78,7 @@ extension Store {
     if let count = next.value?.count, count > ByteStore.valueLimit {
       throw StoreError(
         .notUnderstood,
-        "the update would make the value of \(key) \(count) bytes long, but it may have \(ByteStore.valueLimit)")
+        "the update would make the value of \(key) \(count) bytes long, but the limit is \(ByteStore.valueLimit)")
     }
     guard next != former else { return answer }
     let life = next.timeLeft.map { timeLeft -> Duration in

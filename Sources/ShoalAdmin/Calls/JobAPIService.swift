@@ -63,7 +63,7 @@ package final class JobAPIService: Sendable {
     guard try await scheduler(list).finish(id, token) else {
       throw AdminFailure(
         .refused,
-        "The worker with token \(token) no longer holds the job \(id): its lease expired, or the job was changed."
+        "The worker with fencing token \(token) no longer holds the job \(id): its lease expired, or the job was changed."
       )
     }
   }

@@ -61,7 +61,8 @@ package final class LockAPIService: Sendable {
 
   private func lost(_ name: String, _ token: UInt64) -> AdminFailure {
     AdminFailure(
-      .refused, "The holder with token \(token) no longer holds the lock \(name); others may have acquired it since."
+      .refused,
+      "The client with fencing token \(token) no longer holds the lock \(name); others may have acquired it since."
     )
   }
 }

@@ -92,7 +92,7 @@ package struct MessagingAPIService: Sendable {
     guard !Message.isValid(name: name) else { return }
     throw AdminFailure(
       .invalid,
-      "A message's name has at most \(Message.nameLimit) bytes and no control characters, unlike \(name.debugDescription)."
+      "The message name \(name.debugDescription) is invalid; use at most \(Message.nameLimit) bytes and no control characters."
     )
   }
 

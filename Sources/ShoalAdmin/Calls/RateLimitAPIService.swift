@@ -24,7 +24,7 @@ package struct RateLimitAPIService: Sendable {
   {
     try mesh.requireJoined()
     guard !name.utf8.contains(UInt8(ascii: "/")) else {
-      throw AdminFailure(.invalid, "A limit's name has no \"/\", but \(name) has.")
+      throw AdminFailure(.invalid, "The rate limit's name \(name) must not contain \"/\".")
     }
     let decision = try await RateLimiter(name, on: mesh, limit: limit, per: span, algorithm: algorithm).take(key)
     return RateLimitDecisionReport(

@@ -435,7 +435,7 @@ package struct AdminClient: Sendable {
     case 503 where report.notJoined == true: return AdminError(.notJoined, report.error)
     default:
       return AdminError(
-        .refused, "The agent at \(address) refused: \(report.error)", mayPass: [503, 504].contains(answer.status))
+        .refused, "The agent at \(address) refused: \(report.error)", mayPass: [429, 503, 504].contains(answer.status))
     }
   }
 

@@ -78,7 +78,7 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
       lines += [
         "\(restarted.count) partitions have restarted, and may have lost entries: \(numbers)",
         "  Keys that had been deleted in these partitions may be back.",
-        "  \"shoal placement KEY\" tells the partition of a key. \"shoal recover --acknowledge\" clears this finding.",
+        "  \"shoal placement KEY\" tells the partition of a key. \"shoal recover --acknowledge\" clears this warning.",
       ]
     }
     if !setAside.isEmpty {

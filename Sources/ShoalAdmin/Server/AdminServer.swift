@@ -119,7 +119,7 @@ public final class AdminServer: Service {
   /// Answers requests about a mesh. Until the mesh has started, the answer is 503.
   private final class Dispatcher: Sendable {
     struct Served: Sendable {
-      let responder: RouterResponder<BasicRequestContext>
+      let makeResponder: @Sendable () -> RouterResponder<BasicRequestContext>
       let calls: ClientAPIService
       /// The task that sends events to all clients that watch.
       let telling: Task<Void, Never>
@@ -128,6 +128,8 @@ public final class AdminServer: Service {
     private let makeGuard: @Sendable () -> AdminRequestAuthorizer
     private let tls: WatchedFiles<AdminTLS.Served>?
     private let served = Mutex<Served?>(nil)
+    /// The routes, which are built for the first request.
+    private let responder = Mutex<RouterResponder<BasicRequestContext>?>(nil)
     private let closing = Mutex(false)
     private let budgets: APIConcurrencyLimits
 
@@ -149,16 +151,24 @@ public final class AdminServer: Service {
 
     func open(for mesh: Mesh, reload: (@Sendable () async throws -> ReloadReport)?) {
       let calls = ClientAPIService(for: mesh)
-      let responder = AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, reload: reload)
-        .buildResponder()
+      let makeResponder = { @Sendable [tls, makeGuard, budgets] in
+        AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, reload: reload).buildResponder()
+      }
       served.withLock {
-        $0 = Served(responder: responder, calls: calls, telling: Task { await calls.feed.follow() })
+        $0 = Served(makeResponder: makeResponder, calls: calls, telling: Task { await calls.feed.follow() })
       }
       calls.listeners.attach()
     }
 
     func respond(to request: Request, context: BasicRequestContext) async throws -> Response {
-      if let present { return try await present.responder.respond(to: request, context: context) }
+      if let present {
+        let routes = responder.withLock { responder in
+          let routes = responder ?? present.makeResponder()
+          responder = routes
+          return routes
+        }
+        return try await routes.respond(to: request, context: context)
+      }
       // The process counts as alive while it looks for its cluster.
       if request.uri.path == "/live" { return try AdminRoutes.answer(["status": "ok"]) }
       return try AdminErrors.answer(.notJoined)

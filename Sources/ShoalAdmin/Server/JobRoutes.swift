@@ -37,7 +37,7 @@ struct JobRoutes: Sendable {
     }
     router.post("v1/jobs/:scheduler/:id/done") { request, context in
       guard let token = try QueryParameters(of: request, texts: ["token"]).token else {
-        throw AdminFailure(.invalid, "Give the token that came with the job, as in token=7.")
+        throw AdminFailure(.invalid, "Give the fencing token that came with the job, as in token=7.")
       }
       let (list, id) = try place(in: context)
       try await jobs.finish(id, of: list, token)

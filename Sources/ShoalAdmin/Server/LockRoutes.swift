@@ -26,7 +26,7 @@ struct LockRoutes: Sendable {
       let parameters = try QueryParameters(of: request, texts: ["token"])
       let name = try AdminRoutes.name(in: context)
       guard let token = try parameters.token else {
-        throw AdminFailure(.invalid, "Give the token that came with the lock, as in token=7.")
+        throw AdminFailure(.invalid, "Give the fencing token that came with the lock, as in token=7.")
       }
       try await locks.release(name, token)
       return Response(status: .noContent)

@@ -91,7 +91,8 @@ struct QueryParameters {
       guard let text = text("token") else { return nil }
       guard let token = UInt64(text) else {
         throw AdminFailure(
-          .invalid, "token is \(text.debugDescription), but must be the number that the agent returned.")
+          .invalid,
+          "token is \(text.debugDescription), but must be the fencing token (a number) that came with the lock or job.")
       }
       return token
     }

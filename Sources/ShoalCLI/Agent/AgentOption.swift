@@ -7,7 +7,20 @@ extension AgentOption {
 
   static let prefix = "SHOAL_"
 
-  static let all = declared(by: AgentCommand.self)
+  /// The options of `AgentCommand`, without their help. Asking the parser for them would take a sixth of an agent's
+  /// start. `table` checks that the lists agree.
+  static let all: [AgentOption] = {
+    let single = """
+      config name bind advertise transport register-command cluster key-file identity ca-file identities role \
+      metadata-file preset found-alone-after policy expected-size lease voter-timeout state copies store-limit \
+      store-file lost-partition-wait partitions shared-home tolerated-freeze tolerated-pause cross-region-timeout \
+      suspicion admin admin-token-file admin-tls-cert admin-tls-key admin-tls-client-ca grpc otlp log-level log-format
+      """
+    return single.utf8.split(separator: UInt8(ascii: " ")).map { AgentOption(String(Substring($0))) }
+      + ["seed", "voter", "store-home", "admin-allow-origin"].map { AgentOption($0, isRepeating: true) }
+      + ["tag", "seed-header", "otlp-header"].map { AgentOption($0, isRepeating: true, hasNames: true) }
+      + ["not-eligible", "compress", "insecure"].map { AgentOption($0, isFlag: true) }
+  }()
 
   static func named(_ name: String) -> AgentOption? { all.first { $0.name == name } }
 
@@ -18,7 +31,12 @@ extension AgentOption {
 
   /// All options as the table in `docs/CONFIGURATION.md`.
   static var table: String {
-    let rows = all.map { option in
+    let options = declared(by: AgentCommand.self)
+    func shapes(_ options: [AgentOption]) -> Set<String> {
+      Set(options.map { "\($0.name) \($0.isFlag) \($0.isRepeating) \($0.hasNames)" })
+    }
+    precondition(shapes(options) == shapes(all), "AgentOption.all differs from the options of AgentCommand")
+    let rows = options.map { option in
       let value = option.isFlag ? "" : " \(option.valueName?.uppercased() ?? "VALUE")"
       let meaning = option.abstract?.replacing("|", with: "\\|") ?? ""
       return

@@ -8,7 +8,7 @@ import ShoalOptions
 struct DetachCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "detach",
-    abstract: "Take a stopped agent out of its cluster, so that it can join another one.",
+    abstract: "Remove a stopped agent's ties to its cluster, so that it can join another one.",
     discussion: """
       Moves the agent's state file, store file and the files beside them into folders named FILE+detached-TIME, and \
       deletes no data. The agent then starts like a new one. To undo that, move the files back. Takes the agent's \

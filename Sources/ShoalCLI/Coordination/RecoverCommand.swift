@@ -19,7 +19,7 @@ struct RecoverCommand: AsyncParsableCommand {
   @Flag(help: "Continue without the absent members. Writes that only those members have are lost.")
   var acceptDataLoss = false
 
-  @Flag(help: "Clear the health finding about restarted partitions that may have lost entries.")
+  @Flag(help: "Clear the health warning about restarted partitions that may have lost entries.")
   var acknowledge = false
 
   @Flag(help: "Print JSON.")
@@ -40,7 +40,7 @@ struct RecoverCommand: AsyncParsableCommand {
       report = try await agent.ask("to acknowledge a loss", timeout: .seconds(15)) {
         try await $0.recover("acknowledge")
       }
-      if !json { try StandardOutput.say("The restart of \(count) partitions is acknowledged.") }
+      if !json { try StandardOutput.say("Acknowledged the possible data loss in \(count) partitions.") }
     }
     try StandardOutput.say(report, asJSON: json, or: report.text)
   }

@@ -14,7 +14,7 @@ struct MemberFilter: ParsableArguments {
   @Option(
     name: .customLong("status"), parsing: .singleValue,
     help: ArgumentHelp(
-      "Only members with this status: alive, suspect, dead or left; repeatable. Default: alive and suspect.",
+      "Only members with this status: alive, suspect, dead or left; repeatable.",
       valueName: "status"),
     transform: { text in
       // Serf and Consul call dead members failed.

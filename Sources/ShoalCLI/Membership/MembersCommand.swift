@@ -27,7 +27,7 @@ struct MembersCommand: AsyncParsableCommand {
   @Flag(help: "Include dead and left members that the agent still remembers.")
   var all = false
 
-  @Flag(help: "Add incarnation, seniority and role.")
+  @Flag(help: "Add incarnation, seniority (join order) and role.")
   var wide = false
 
   @Flag(help: "Print JSON, including dead and left members.")

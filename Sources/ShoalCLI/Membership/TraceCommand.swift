@@ -9,10 +9,10 @@ import ShoalOptions
 struct TraceCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "trace",
-    abstract: "Gossip a marker, and show when each member received it and from which peer.",
+    abstract: "Gossip a test update, and show when each member received it and from which peer.",
     discussion: """
-      The marker is a number in the agent's own record. Other members see an update of the agent, and nothing else \
-      changes. The machines' clocks need not agree. Exits 1 if a queried member lacks the marker or does not answer. \
+      The test update is a number in the agent's own member record. Other members see an update of the agent, and nothing else \
+      changes. The machines' clocks need not agree. Exits 1 if a queried member lacks the update or does not answer. \
       Needs the agent's token.
 
         shoal trace --html trace.html
@@ -26,7 +26,7 @@ struct TraceCommand: AsyncParsableCommand {
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp(
-      "How long to wait for members that lack the marker: 1 to 120; default: \(GossipTraceReport.standardTimeout).",
+      "How long to wait for members that lack the test update: 1 to 120; default: \(GossipTraceReport.standardTimeout).",
       valueName: "seconds"), transform: { Int(exactly: try DurationAndSizeParser.seconds($0).rounded(.up)) ?? 0 })
   var timeout = GossipTraceReport.standardTimeout
 
@@ -63,7 +63,7 @@ struct TraceCommand: AsyncParsableCommand {
     let missing = report.members.count { $0.gap == .notReached || $0.gap == .noAnswer }
     guard missing == 0 else {
       throw CommandFailure(
-        "\(ChartTextFormatter.count(missing, "member")) did not confirm the marker within \(timeout) s; see \"shoal status\"."
+        "\(ChartTextFormatter.count(missing, "member")) did not confirm the test update within \(timeout) s; see \"shoal status\"."
       )
     }
   }
@@ -88,7 +88,7 @@ private struct TraceRenderer {
   }
 
   private var origin: String { TerminalTextSanitizer.line(report.origin) }
-  private var title: String { "A marker spreads from \(origin)" }
+  private var title: String { "A test update spreads from \(origin)" }
 
   private var setting: String {
     let asked = report.members.count < report.others ? ", of which \(report.members.count) were asked" : ""
@@ -102,7 +102,8 @@ private struct TraceRenderer {
 
   private var chart: Chart {
     Chart(
-      "Members that have the marker", over: "time since its publication", lines: [ChartLine("Shoal", curves: [curve])])
+      "Members that have the test update", over: "time since its publication",
+      lines: [ChartLine("Shoal", curves: [curve])])
   }
 
   private var finding: String {
@@ -111,17 +112,17 @@ private struct TraceRenderer {
       (older > 0 ? "; \(older) of a release before 0.4 cannot report it" : "")
       + (left > 0 ? "; \(left) left meanwhile" : "")
     let members = report.members.count < report.others ? "asked members" : "members"
-    guard able > 0 else { return "No other member can report when the marker arrived\(note)." }
+    guard able > 0 else { return "No other member can report when the test update arrived\(note)." }
     guard let all = curve.value(percent: 100) else {
-      return "\(reached.count) of \(able) \(members) confirmed the marker\(note)."
+      return "\(reached.count) of \(able) \(members) confirmed the test update\(note)."
     }
-    return "\(able) of \(able) \(members) had the marker after \(ChartTextFormatter.figure(all, unit: "s")), "
+    return "\(able) of \(able) \(members) had the test update after \(ChartTextFormatter.figure(all, unit: "s")), "
       + "and half of them after \(ChartTextFormatter.figure(curve.value(percent: 50), unit: "s"))\(note)."
   }
 
   private func way(to member: TracedMember) -> String {
     switch member.gap {
-    case .notReached: "responds, but has not received the marker"
+    case .notReached: "responds, but has not received the test update"
     case .noAnswer: "does not answer"
     case .left: "has left"
     case .olderRelease: "runs a release before 0.4"
@@ -158,16 +159,16 @@ private struct TraceRenderer {
         way: way(to: member))
     }
     page.pictures.tree = InteractiveChartData.Tree(
-      caption: "The first arrival of the marker at \(ChartTextFormatter.count(reached.count, "member"))."
+      caption: "The first arrival of the test update at \(ChartTextFormatter.count(reached.count, "member"))."
         + (report.members.count < report.others
-          ? " A dot without a line got the marker from a member that was not queried." : ""),
+          ? " A dot without a line got the update from a member that was not queried." : ""),
       members: [
         InteractiveChartData.Tree.Member(
-          name: origin, time: 0, teller: nil, way: "where the marker began", isOrigin: true)
+          name: origin, time: 0, teller: nil, way: "origin of the test update", isOrigin: true)
       ]
         + members,
       packets: nil)
-    page.details = [HTMLReportPage.Table("The last members to get the marker", rows: slowest)]
+    page.details = [HTMLReportPage.Table("The slowest members to receive the test update", rows: slowest)]
     return page
   }
 }

@@ -19,7 +19,7 @@ struct PlacementCommand: AsyncParsableCommand {
   @Argument(help: "A key; default: all partitions, counted by member.")
   var key: String?
 
-  @Option(help: "The key's store, if that has a home of its own (--store-home).")
+  @Option(help: "The key's store, if that store has its own home region (--store-home).")
   var store: String?
 
   @Flag(help: "Print JSON.")

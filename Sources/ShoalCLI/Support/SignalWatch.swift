@@ -22,16 +22,16 @@ final class SignalWatch: Sendable {
 
   private let state = Mutex(State())
 
-  /// - Parameter endsAtHangUp: false to ignore SIGHUP until `onHangUp` gives it an action.
+  /// - Parameter endsAtHangUp: false to ignore SIGHUP until `onHangUp` gives it an action, also under `nohup`.
   init(endsAtHangUp: Bool = true) {
     if !endsAtHangUp { onHangUp {} }
-    CaughtSignals.handle([SIGINT, SIGTERM] + (CaughtSignals.isIgnored(SIGHUP) ? [] : [SIGHUP])) { self.received($0) }
+    CaughtSignals.handle([SIGINT, SIGTERM] + (endsAtHangUp && CaughtSignals.isIgnored(SIGHUP) ? [] : [SIGHUP])) {
+      self.received($0)
+    }
   }
 
   /// Makes SIGHUP harmless until a watch takes it over. Other signals keep their effect.
-  static func disarmHangUp() {
-    if !CaughtSignals.isIgnored(SIGHUP) { signal(SIGHUP) { _ in } }
-  }
+  static func disarmHangUp() { signal(SIGHUP) { _ in } }
 
   var hasFired: Bool { state.withLock { $0.received != nil } }
 

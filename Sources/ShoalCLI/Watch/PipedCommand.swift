@@ -9,6 +9,9 @@ enum PipedCommand {
     // The command may exit before it has read its input. And while SIGCHLD is ignored, the system keeps no status.
     signal(SIGPIPE, SIG_IGN)
     signal(SIGCHLD, SIG_DFL)
+    // The command inherits this. Its read from the terminal then fails, instead of stopping it for good.
+    signal(SIGTTIN, SIG_IGN)
+    signal(SIGTTOU, SIG_IGN)
     var ends: [Int32] = [-1, -1]
     guard unsafe pipe(&ends) == 0 else { throw ProcessSpawner.Failure(number: errno) }
     // A daemon that the command starts must not keep the connection to the agent, or the pipe, open.
@@ -22,6 +25,9 @@ enum PipedCommand {
       close(ends[1])
       throw error
     }
+    // If this program is killed, the command must not run on beside that of the next watch.
+    let watchdog = ProcessGroupWatchdog.killing(process)
+    defer { watchdog?.dismiss() }
     return await withTaskCancellationHandler { [end = ends[1]] in
       await withCheckedContinuation { continuation in
         Thread.detachNewThread { continuation.resume(returning: feed(process, [UInt8](input), through: end)) }

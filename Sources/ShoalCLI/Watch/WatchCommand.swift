@@ -9,8 +9,8 @@ struct WatchCommand: AsyncParsableCommand {
     commandName: "watch",
     abstract: "Run a command with the current members as JSON, now and after each change.",
     discussion: """
-      The command reads {"members": [...]} from its standard input, with the fields of "shoal members --json". It is \
-      started without a shell. A burst of changes leads to one run, and runs never overlap. A run that fails is \
+      The command reads {"members": [...]} from its standard input, with the fields of "shoal members --json". Without \
+      --status, these are the alive and suspect members. The command is       started without a shell. A burst of changes leads to one run, and runs never overlap. A run that fails is \
       repeated after 1 s, and then at growing intervals of up to a minute. While the agent is down, nothing runs; \
       the watch reconnects by itself. SIGINT or SIGTERM ends the watch and a running command.
 
@@ -31,7 +31,7 @@ struct WatchCommand: AsyncParsableCommand {
   private static let reconnectPause = Duration.milliseconds(500)
   /// An agent sends its status every second. After this time without any, the watch connects anew.
   private static let longestSilence = Duration.seconds(5)
-  /// How long a restarted agent that lists only itself gets to find its cluster again, before its list counts.
+  /// How long a new agent that lists only itself gets to find its cluster, before its list counts.
   private static let rejoinTime = Duration.seconds(10)
   private static let longestRetryPause = Duration.seconds(60)
 
@@ -83,43 +83,67 @@ struct WatchCommand: AsyncParsableCommand {
   }
 
   private func runCommand(after changes: AsyncStream<Void>, again: AsyncStream<Void>.Continuation) async throws {
-    var handled: [WatchedMember]?
-    var (hasStarted, retryPause) = (false, Duration.seconds(1))
-    var rejoin = RejoinWait()
+    // The members of the last run, and when that run is repeated if it has failed.
+    var last: (members: [WatchedMember], retryAt: ContinuousClock.Instant?)?
+    var (retryPause, lastObstacle): (Duration, String?) = (.seconds(1), nil)
     for await _ in changes {
       try await Task.sleep(for: Self.burst)
-      guard let all = try? await agent.client().members().members, !rejoin.holdsBack(all, for: Self.rejoinTime) else {
+      let members: [MemberReport]
+      do { members = filter.select(from: try await currentMembers()) } catch {
+        try Task.checkCancellation()
+        // `follow` reports a lost connection.
+        if (error as? AdminError)?.code != .noAgent, exchange(&lastObstacle, with: "\(error)") != "\(error)" {
+          StandardError.say("\(error)")
+        }
         try await Task.sleep(for: Self.reconnectPause)
         again.yield()
         continue
       }
-      let members = filter.select(from: all)
+      lastObstacle = nil
       let state = members.map(WatchedMember.init)
-      guard state != handled else { continue }
-      let failure: String
-      do throws(ProcessSpawner.Failure) {
-        let input = (try? ReportCoding.encode(["members": members])) ?? Data()
-        let status = try await PipedCommand.run(lastArguments: command.count, input: input + Data("\n".utf8))
-        hasStarted = true
-        if status == 0 {
-          (handled, retryPause) = (state, .seconds(1))
-          continue
-        }
-        failure = "exited with status \(status)"
-      } catch {
-        failure = "could not be run: \(error)"
-        guard hasStarted else {
-          throw CommandFailure(
-            "\(command[0]) \(failure).", status: error.number == ENOENT ? .noSuchCommand : .unusableCommand)
-        }
+      if let last, last.members == state, last.retryAt.map({ .now < $0 }) ?? true { continue }
+      guard let failure = try await runOnce(with: members, isFirst: last == nil) else {
+        (last, retryPause) = ((state, nil), .seconds(1))
+        continue
       }
       try Task.checkCancellation()
       StandardError.say("\(command[0]) \(failure); retrying in \(retryPause.components.seconds) s.")
-      // The failed run may have applied a part of its list, so the former list needs a run again, too.
-      handled = nil
-      try await Task.sleep(for: retryPause)
-      retryPause = min(retryPause * 2, Self.longestRetryPause)
-      again.yield()
+      let retryAt = ContinuousClock.now + retryPause
+      (last, retryPause) = ((state, retryAt), min(retryPause * 2, Self.longestRetryPause))
+      Task {
+        try await Task.sleep(until: retryAt)
+        again.yield()
+      }
+    }
+  }
+
+  /// Fetches all members.
+  ///
+  /// - Throws: also while the agent is new and alone. An agent without seeds starts a cluster of its own, and finds
+  ///   its former peers a moment later.
+  private func currentMembers() async throws -> [MemberReport] {
+    let client = try agent.client()
+    let members = try await client.members().members
+    guard members.count == 1 else { return members }
+    let report = try await client.explanation(of: members[0].id.description)
+    guard let since = report.records.first?.statusSince, since <= report.now,
+      .milliseconds(report.now - since) < Self.rejoinTime
+    else { return members }
+    throw CommandFailure("The agent has just started and lists only itself; waiting up to 10 s for other members.")
+  }
+
+  /// Runs the command, and returns why it has failed; nil after a success.
+  ///
+  /// - Throws: when the first run cannot be started.
+  private func runOnce(with members: [MemberReport], isFirst: Bool) async throws -> String? {
+    let input = try ReportCoding.encode(["members": members]) + Data("\n".utf8)
+    do {
+      let status = try await PipedCommand.run(lastArguments: command.count, input: input)
+      return status == 0 ? nil : "exited with status \(status)"
+    } catch {
+      guard isFirst else { return "could not be run: \(error)" }
+      throw CommandFailure(
+        "\(command[0]) could not be run: \(error).", status: error.number == ENOENT ? .noSuchCommand : .unusableCommand)
     }
   }
 }
@@ -134,27 +158,6 @@ private struct WatchedMember: Equatable {
 
   init(_ member: MemberReport) {
     (id, endpoint, status, flags, tags) = (member.id, member.endpoint, member.status, member.flags.names, member.tags)
-  }
-}
-
-/// Holds back the list of a restarted agent while that agent is alone. An agent without seeds starts a cluster of its
-/// own, and finds its former peers a moment later.
-private struct RejoinWait {
-  /// The process that last listed other live members.
-  private var connected: NodeID?
-  private var aloneSince: ContinuousClock.Instant?
-
-  mutating func holdsBack(_ members: [MemberReport], for limit: Duration) -> Bool {
-    let agent = members.first(where: \.isSelf)?.id
-    if members.contains(where: { !$0.isSelf && $0.status.isLiving }) {
-      (connected, aloneSince) = (agent, nil)
-      return false
-    }
-    if connected == agent { connected = nil }
-    guard connected != nil else { return false }
-    let since = aloneSince ?? .now
-    aloneSince = since
-    return .now < since + limit
   }
 }
 #endif

@@ -109,7 +109,8 @@ final class Replica<Value: CRDT>: Sendable {
       }
     } catch { throw ReplicationError(.notCodable, "the update of \(name) cannot be encoded and read again: \(error)") }
     throw ReplicationError(
-      .tooLarge, "\(name) would have \(measured) bytes, but may have \(sizeLimit); remove entries, or raise sizeLimit")
+      .tooLarge,
+      "\(name) would have \(measured) bytes, but the limit is \(sizeLimit); remove entries, or raise sizeLimit")
   }
 
   /// Changes the value without publishing the change, and returns whether it differs afterwards.

@@ -62,9 +62,12 @@ extension Replicator {
     let trouble = trouble.withLock(\.self)
     let metrics: [(String, MeshMetric.Kind, String, Int)] = [
       ("loaded", .gauge, "1 once this replica has loaded the value.", replica.isLoaded ? 1 : 0),
-      ("unreadable_entries", .gauge, "Entries that this release cannot decode.", unreadableCount),
-      ("refused_updates", .counter, "Updates that were refused.", trouble.refusals),
-      ("dropped_writes", .counter, "Writes that a compaction has dropped.", trouble.dropped?.count ?? 0),
+      ("unreadable_entries", .gauge, "CRDT entries that this release cannot decode.", unreadableCount),
+      ("refused_updates", .counter, "CRDT updates that were rejected.", trouble.refusals),
+      (
+        "dropped_writes", .counter, "CRDT writes that were lost to a compaction of metadata.",
+        trouble.dropped?.count ?? 0
+      ),
     ]
     return metrics.map { MeshMetric(name: "shoal_crdt_\($0)", kind: $1, help: $2, value: Double($3)) }
   }

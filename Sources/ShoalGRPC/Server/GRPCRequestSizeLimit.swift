@@ -53,7 +53,7 @@ final class GRPCRequestSizeLimit: ChannelDuplexHandler {
     guard !isAnswered else { return }
     var trailers: HPACKHeaders = hasHeaders ? [:] : [":status": "200", "content-type": "application/grpc"]
     trailers.add(name: "grpc-status", value: "\(RPCError.Code.resourceExhausted.rawValue)")
-    trailers.add(name: "grpc-message", value: "The request has \(rest) bytes, but may have \(Self.bytes).")
+    trailers.add(name: "grpc-message", value: "The request has \(rest) bytes, but the limit is \(Self.bytes).")
     // The client ends the stream when it has the status. A reset from this side could overtake the status.
     context.writeAndFlush(wrapOutboundOut(.headers(.init(headers: trailers, endStream: true))), promise: nil)
   }

@@ -12,7 +12,8 @@ extension ShoalGRPCService {
   /// The bytes of a message. Throws if a client with default settings could not receive them.
   private func payload(_ data: Data) throws(AdminFailure) -> [UInt8] {
     guard data.count <= InboundMessage.payloadLimit else {
-      throw AdminFailure(.tooLong, "The payload has \(data.count) bytes, but may have \(InboundMessage.payloadLimit).")
+      throw AdminFailure(
+        .tooLong, "The payload has \(data.count) bytes, but the limit is \(InboundMessage.payloadLimit).")
     }
     return Array(data)
   }

@@ -51,7 +51,7 @@ public struct DurableTopic<Value: Codable & Sendable>: Sendable {
     guard payload.count <= DurableTopics.payloadLimit else {
       throw StoreError(
         .invalidInput,
-        "the publication to \(log.name) has \(payload.count) bytes, but may have \(DurableTopics.payloadLimit)")
+        "the publication to \(log.name) has \(payload.count) bytes, but the limit is \(DurableTopics.payloadLimit)")
     }
     do {
       let offset = try await log.append(payload)

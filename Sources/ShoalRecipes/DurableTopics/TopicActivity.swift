@@ -60,8 +60,8 @@ final class TopicActivity: MeshPlugin {
       },
       recent[.lostLease].map {
         .init(
-          level: .degraded, cause: "A worker of the durable topic \($0) has lost its lease.",
-          effect: "Its batch may be handled twice.", remedy: "Raise the lease above the time of a failover.")
+          level: .degraded, cause: "A worker of the durable topic \($0) has lost the lease on its batch.",
+          effect: "Its batch may be handled twice.", remedy: "Make the lease longer than a failover takes.")
       },
     ].compactMap(\.self)
   }

@@ -84,7 +84,7 @@ struct CommandLineTests {
     let script = "\"$0\" \(command) \"$(printf 'a\\377')\""
     let output = try await FinishedProgram.run(["/bin/sh", "-c", script, BuiltPrograms.shoal])
     #expect(output.status != 0)
-    #expect(output.errors.contains("is not UTF-8"))
+    #expect(output.errors.contains("is not valid UTF-8"))
   }
 
   @Test("a wait for lost partitions that is no time is refused", arguments: ["-1", "soon", "nan", "1e99", ""])
@@ -186,7 +186,7 @@ struct CommandLineTests {
       #expect(now.text.hasPrefix("a ("))
       #expect(now.text.contains("(leader), epoch \(reign.epoch)"))
       let history = try await shoal(["coordinator", "--history"] + admin)
-      #expect(history.text.contains("\(reign.epoch)") && history.text.contains("lasts"))
+      #expect(history.text.contains("\(reign.epoch)") && history.text.contains("current"))
       let json = try await shoal(["coordinator", "--json"] + admin)
       let report = try ReportCoding.decode(CoordinatorReport.self, from: Data(json.text.utf8))
       #expect(report.isSelf && report.state == "coordinating" && report.policy == "oldest")
@@ -246,7 +246,7 @@ struct CommandLineTests {
       #expect(queued.text == "Queued for b.\n")
       let all = try await shoal(["broadcast", "hello"] + options)
       #expect(all.status == 0)
-      #expect(all.text.hasPrefix("NAME  ID        RECEIPT  WHY\nb     "))
+      #expect(all.text.hasPrefix("NAME  ID        RECEIPT       WHY\nb     "))
       #expect(all.text.hasSuffix("\n1 of 1 acknowledged\n"))
       try await others[0].standStill(.process)
       let partial = try await shoal(["broadcast", "hello", "--json"] + options)

@@ -60,17 +60,17 @@ import Testing
   func log() async throws {
     try await LockMachine.run { machine in
       let script =
-        "exec shoal agent --insecure --name 'b\"' --bind 127.0.0.1:0 --admin 127.0.0.1:0 --log-format json "
+        "exec shoal agent --insecure --name 'b\"c' --bind 127.0.0.1:0 --admin 127.0.0.1:0 --log-format json "
         + "--seed \(machine.agent.mesh.endpoint) 2> $0/log"
       let agent = try await FinishedProgram.run(
         ["/bin/sh", "-c", script, machine.folder], environment: machine.environment.filter { $0.key == "PATH" }
       ) { _, _ in
         #expect(try await machine.agent.waits { machine.lines("log").contains { $0.contains("joined the cluster") } })
-        _ = try await machine.agent.client.evict("b\"")
+        _ = try await machine.agent.client.evict("b\"c")
       }
       let lines = try machine.lines("log").map { try JSONDecoder().decode([String: String].self, from: Data($0.utf8)) }
       #expect(lines.allSatisfy { $0["time"] != nil && $0["level"] != nil && $0["message"] != "member joined" })
-      #expect(lines.contains { $0["message"] == "joined the cluster" && $0["members"] == "2" && $0["name"] == "b\"" })
+      #expect(lines.contains { $0["message"] == "joined the cluster" && $0["members"] == "2" && $0["name"] == "b\"c" })
       #expect(agent.status == 10 && lines.last?["message"]?.contains("evicted") == true)
     }
   }

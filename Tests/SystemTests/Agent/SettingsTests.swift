@@ -40,7 +40,7 @@ import Testing
       ("tolerated-freeze: 2x", "500ms"), ("store-limit: 1XB", "512MiB"), ("seed-header: secret", "NAME=VALUE"),
       ("admin-allow-origin: '*'", "https://app.example.com"),
       ("key-file: /nonexistent", "/nonexistent"), ("admin: 0.0.0.0:7947", "token"), ("expected-size: 99", "1 to 31"),
-      ("role: boss", "observer"),
+      ("role: boss", "observer"), ("suspicion: phi\ntolerated-freeze: 8", "own timeouts"),
       ("insecure: perhaps", "true or false"), ("tag: {role: {a: b}}", "tag"),
       ("tag: {role: null}", "no value for role"),
       ("voter: {a: 10.0.0.1}", "voter takes a list"), ("bind: [::]:7946", "needs quotes"), ("name: '\"a\"'", "a quote"),
@@ -98,7 +98,7 @@ import Testing
       "SHOAL_OTLP_HEADER": "key=secret",
     ]
     let lines = try await show("cluster: orders\nvoter: c\n", environment: environment)
-    #expect(lines.first?.contains("SHOAL_EXPECTED_SIZE is one") == true)
+    #expect(lines.first?.contains("did you mean SHOAL_EXPECTED_SIZE?") == true)
     #expect(
       lines.dropFirst().sorted() == [
         "cluster orders from agent.yaml", "otlp-header key=(not shown) from SHOAL_OTLP_HEADER",
@@ -196,11 +196,11 @@ import Testing
       let tags = "name: a\ninsecure: true\nbind: 127.0.0.1:0\nadmin: 127.0.0.1:0\ntag: {role: db}\nexpected-size: 3\n"
       try Data(tags.utf8).write(to: file)
       let reload = try await shoal(["reload"])
-      #expect(reload.text == "a has changed its tag; a restart is needed for expected-size.\n", "\(reload.errors)")
+      #expect(reload.text == "a reloaded its tag; a restart is needed for expected-size.\n", "\(reload.errors)")
       #expect(try await shoal(["members"]).text.contains("role=db"))
       _ = try await shoal(["tags", "role=cache", "zone=eu1"])
       let again = try await shoal(["reload"])
-      #expect(again.text == "a has changed its tag; a restart is needed for expected-size.\n", "\(again.errors)")
+      #expect(again.text == "a reloaded its tag; a restart is needed for expected-size.\n", "\(again.errors)")
       try Data().write(to: file)
       let emptied = try await shoal(["reload"])
       #expect(emptied.status != 0 && emptied.errors.contains("no settings any more"), "\(emptied.errors)")

@@ -18,7 +18,7 @@ extension OutageFieldTests {
       var reason: String? {
         switch self {
         case .streamsOnly: "UDP is blocked between the two"
-        case .noConnectionsIn, .answersOnly: "TCP to it is blocked"
+        case .noConnectionsIn, .answersOnly: "inbound TCP there is blocked"
         }
       }
     }

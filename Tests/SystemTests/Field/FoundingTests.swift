@@ -111,7 +111,7 @@ extension FieldTests {
           shoal detach --state second; test -e entries -a ! -e second+keys -a -e second+detached-*/second+keys
           """, on: "n2")
         try startSecond(seed: "10.77.0.2")
-        try await network.until("n2 runs alone") { network.log(of: "n2").contains("founded") }
+        try await network.until("n2 runs alone") { network.log(of: "n2").contains("bootstrapped a new cluster") }
         #expect(network.living(at: "n1") == 1)
       }
     }
@@ -140,7 +140,7 @@ extension FieldTests {
         }
         try start("copy", seed: "10.77.0.3")
         try await network.until("the copy runs alone") {
-          network.living(at: "copy") == 1 && network.log(of: "copy").contains("founded")
+          network.living(at: "copy") == 1 && network.log(of: "copy").contains("bootstrapped a new cluster")
         }
         #expect(try network.shoal("copy", "join", FieldNetwork.seed).text.contains("a copy of the other's state file"))
         #expect(try network.shoal("n1", "status").text.contains("another cluster"))
@@ -193,7 +193,7 @@ extension FieldTests {
           shoal keys remove $old
           """)
         #expect(isRotated == hasState, "\(network.log(of: "script"))")
-        #expect(hasState || network.log(of: "script").contains("not confirmed by n2"))
+        #expect(hasState || network.log(of: "script").contains("not acknowledged by n2"))
         network.signal("n2", SIGTERM)
         _ = try await network.ending(of: "n2")
         try await startSecond()

@@ -152,7 +152,7 @@ extension DataFieldTests {
 
         try await cluster.shell("echo rubbish > \(map); systemctl start shoal || true", on: ["db-3"])
         try await cluster.network.until("db-3 refuses the file") {
-          cluster.network.log(of: "db-3").contains("state.shoal.placement is damaged")
+          cluster.network.log(of: "db-3").contains("state.shoal.placement is corrupt")
         }
         try await cluster.shell("rm \(map); systemctl start shoal", on: ["db-3"])
         try await cluster.awaitHealth(of: Self.hosts)

@@ -27,7 +27,7 @@ extension FieldTests {
         try await startRedis(sync: "always")
         _ = try await notes("color=red", "color=blue", "size=4", "long=\(long)", "size=")
         try await killRedis()
-        #expect(try await notes("color", status: .status(1)).contains("cannot be read"))
+        #expect(try await notes("color", status: .status(1)).contains("cannot read the store file"))
         try await startRedis(sync: "everysec")
         #expect(try await notes("color", status: .status(1)).contains("start it with --appendfsync always"))
         try await killRedis()

@@ -75,7 +75,7 @@ extension FieldTests {
         )
         network.signal("eu3", SIGTERM)
         try await network.until("the last two members of eu-west are needed") {
-          try network.shoal("eu1", "safe", "eu2").text.contains("stores are bound to eu-west")
+          try network.shoal("eu1", "safe", "eu2").text.contains("stores are pinned to the region eu-west")
         }
         #expect(try browser.consoleErrors().isEmpty)
       }

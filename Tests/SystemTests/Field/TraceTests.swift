@@ -38,7 +38,7 @@ extension FieldTests {
 
         let page = "\(network.folder)/trace.html"
         let answer = try network.shoal("n1", "trace", "--html", page)
-        #expect(answer.text.contains(/100 % ┤.*█/) && answer.text.contains("3 of 3 members had the marker after"))
+        #expect(answer.text.contains(/100 % ┤.*█/) && answer.text.contains("3 of 3 members had the test update after"))
         let browser = try await Browser.start(on: "n1", in: network)
         try browser.open("file://\(page)")
         try await browser.until("document.querySelectorAll('#tree circle').length === 4")
@@ -62,7 +62,7 @@ extension FieldTests {
         network.signal("n3", SIGSTOP)
         let answer = try network.shoal("n1", "trace", "--timeout", "1")
         #expect(!answer.isSuccess && answer.text.contains(/n3 +- +does not answer/))
-        #expect(answer.text.contains("1 of 2 members confirmed the marker"))
+        #expect(answer.text.contains("1 of 2 members confirmed the test update"))
         try await browser.until("#agreement", says: "2 of 3 members agree; 1 did not answer")
         network.signal("n3", SIGCONT)
         try await browser.until("#agreement", says: "3 of 3 members agree")

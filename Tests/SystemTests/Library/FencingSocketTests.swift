@@ -38,7 +38,7 @@ import Testing
     #expect(foreign?.message.contains("belongs to \"a\"") == true)
     try Data("{".utf8).write(to: URL(fileURLWithPath: folder + "/a.state"))
     let damaged = await #expect(throws: MeshError.self) { try await Mesh.start(configuration) }
-    #expect(damaged?.message.contains("damaged") == true)
+    #expect(damaged?.message.contains("corrupt") == true)
     #expect(try Data(contentsOf: URL(fileURLWithPath: folder + "/a.state")) == Data("{".utf8))
     configuration.stateFile = folder + "/none/a.state"
     let lost = await #expect(throws: MeshError.self) { try await Mesh.start(configuration) }

@@ -58,7 +58,7 @@ extension StoreDriver: StoreDriverProvider {
 
   var restartRisks: [NodeID: String] {
     let regions = placement.neededByRegion.mapValues {
-      "stores are bound to \($0), and reject writes with fewer than two members there"
+      "stores are pinned to the region \($0), and reject writes with fewer than two members there"
     }
     let partitions = placement.partitionsAtRisk.mapValues { "\($0) of its partitions have no other in-sync replica" }
     return regions.merging(partitions) { region, _ in region }

@@ -93,7 +93,7 @@ extension StoreDriver {
         ["partitions": "\(count)", "configured": "\(configuration.partitions)"])
     case .otherHomes:
       reporter.complain(
-        "ignoring this node's store homes, which were fixed when the cluster was created")
+        "ignoring this node's store homes (--store-home), which were fixed when the cluster was created")
     case .noMap(let coordinator):
       reporter.complain(
         "keys have no owners, because placement is disabled on the coordinator; set MeshConfiguration.placement (--copies) on all eligible members",

@@ -40,7 +40,7 @@ final class StoreDriver: StoreAccessProvider {
     if !homes.groups.isEmpty, let region = homes.unmetRegion(of: store, in: placements.map) {
       throw StoreError(
         .invalidInput,
-        "\(member.identity.name) binds the store \(store) to \(region), but its cluster was created without that home; "
+        "\(member.identity.name) pins the store \(store) to the region \(region), but its cluster was created without that home; "
           + "correct placement.storeHomes (--store-home), or create a new cluster")
     }
     let outcome = await withCheckedContinuation { (continuation: CheckedContinuation<StoreOutcome, Never>) in

@@ -86,7 +86,7 @@ extension ClusterHealthInputs {
       findings.append(
         Finding(
           level: .degraded, cause: "\(name) has recovery files with entries that no other member has.",
-          effect: "Stores do not return them.", remedy: "Run \"shoal recover\"."))
+          effect: "Reads do not return these entries.", remedy: "Run \"shoal recover\"."))
     }
     if keys.copies == 1, keys.wantedCopies > 1, keys.byteLimit > 0 {
       findings.append(

@@ -17,7 +17,7 @@ extension Placement {
         ClusterHealth.Finding(
           level: stopsWrites ? .failing : .degraded,
           cause:
-            "The region \(home.region) is the home of keys, but has \(count) \(count == 1 ? "member" : "members") for them.",
+            "The region \(home.region) is the home region of some keys, but has only \(count) \(count == 1 ? "member" : "members") for them.",
           effect: !home.isBound
             ? "Other regions own them." : stopsWrites ? "They cannot be written." : "They are under-replicated.",
           remedy: "Start members with the tag region=\(home.region), or correct the home; the members' regions are: "
@@ -26,8 +26,10 @@ extension Placement {
     if !map.homes.hasRules(of: StoreHomeRegions(configuration)) {
       findings.append(
         ClusterHealth.Finding(
-          level: .degraded, cause: "\(name) has different store homes than its cluster was created with.",
-          effect: "The cluster's homes apply, and \(name) refuses calls to the stores that only it binds.",
+          level: .degraded,
+          cause: "\(name) has different store homes (regions of stores) than its cluster was created with.",
+          effect:
+            "The cluster's setting applies, and \(name) rejects requests for stores that only its own setting pins to a region.",
           remedy: "Set --store-home to the homes that \"shoal placement\" prints."))
     }
     guard case .bound(let region) = configuration.home, findings.isEmpty, map.partitions.allSatisfy(\.moves.isEmpty)
@@ -37,7 +39,8 @@ extension Placement {
     guard strays > 0 else { return [] }
     return [
       ClusterHealth.Finding(
-        level: .degraded, cause: "\(name) binds keys to \(region), but \(strays) partitions have replicas elsewhere.",
+        level: .degraded,
+        cause: "\(name) pins keys to the region \(region), but \(strays) partitions have replicas elsewhere.",
         effect: "The coordinator's setting applies.", remedy: "Give all members the same --shared-home.")
     ]
   }
