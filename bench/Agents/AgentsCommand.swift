@@ -8,9 +8,10 @@ import ShoalCharts
 struct AgentsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "agents",
-    abstract: "Start agent processes at once through one seed node, let them idle, kill some, and measure each step.",
+    abstract: "Start agent processes through one seed node, let them idle, kill some, and measure each step.",
     discussion: """
-      The agents run on this machine, with encryption and default settings. The join ends when ten agents, spread over \
+      The agents run on this machine, with encryption and default settings, and start four at a time. \
+      The join ends when ten agents, spread over \
       the order of starts, count all members; Shoal's other agents are checked afterwards. Detection ends when all survivors \
       count the right number of live members, where a suspect still counts. CPU time and memory need Linux. \
       --beside serf alternates with Serf, which make rivals installs.
@@ -95,6 +96,20 @@ struct AgentsCommand: ParsableCommand {
         })
   }
 
+  /// The most agents that are starting at once. That keeps the cores busy. With all at once, some agents of Serf miss a
+  /// join, and need a minute or two to learn of it.
+  private static let startingLimit = 4
+
+  /// Waits until an agent has begun to log, for five seconds at most.
+  private static func waitForLog(of number: Int, in folder: URL) async {
+    guard number >= 0 else { return }
+    let (path, end) = (folder.appendingPathComponent("\(number)/log").path, ContinuousClock.now + .seconds(5))
+    var file = stat()
+    while unsafe stat(path, &file) == 0, file.st_size == 0, ContinuousClock.now < end {
+      try? await Task.sleep(for: .milliseconds(5))
+    }
+  }
+
   private func measure(_ program: AgentProgram) throws -> [Metric: Double] {
     try StoreCommand.inFolder { [nodes, victims, idle] folder in
       func wait(untilEach numbers: some Sequence<Int>, counts count: Int, among servers: Servers) async throws {
@@ -113,10 +128,13 @@ struct AgentsCommand: ParsableCommand {
       var (begun, usedBefore) = (ContinuousClock.now, 0.0)
       let servers = try await Servers.start(nodes, in: folder) { number, ports, path in
         program.command(number: number, port: ports[number], seed: number == 0 ? nil : ports[0], key: key, folder: path)
-      } afterFirst: { seed in
+      } afterEach: { started in
+        guard started.programs.count == 1 else {
+          return await Self.waitForLog(of: started.programs.count - Self.startingLimit, in: folder)
+        }
         // If the seed node does not start, the wait for the others reports that.
-        try? await wait(untilEach: [0], counts: 1, among: seed)
-        (begun, usedBefore) = (.now, ProcessUsage.seconds(of: seed.programs) ?? 0)
+        try? await wait(untilEach: [0], counts: 1, among: started)
+        (begun, usedBefore) = (.now, ProcessUsage.seconds(of: started.programs) ?? 0)
       }
       defer { servers.stop() }
       var figures: [Metric: Double] = [:]

@@ -41,7 +41,8 @@ struct RegionOptions: ParsableArguments, Sendable {
   private static func counts(_ text: String) throws -> [Int] {
     try text.split(separator: ":", omittingEmptySubsequences: false).map { part in
       guard let count = Int(part), (1...100_000).contains(count) else {
-        throw ValidationError("write a number from 1 on, as in 3, or the members of each region, as in 200:20:1")
+        throw ValidationError(
+          "write the number of regions, as in 3, or the member count of each region, as in 200:20:1")
       }
       return count
     }

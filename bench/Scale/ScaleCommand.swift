@@ -7,7 +7,8 @@ import ShoalCore
 struct ScaleCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "scale",
-    abstract: "Measure what a very large cluster costs one member: memory, a join, updates, restarts, a repair.",
+    abstract:
+      "Measure what a very large cluster costs one member: memory, a join, updates, restarts, an anti-entropy sync.",
     discussion: """
       A real protocol engine joins a real seed node. All other members are lightweight fakes that probe it, send it updates and \
       acknowledge its packets in the real wire format. The network has 0.25 ms of latency and 1 Gbit/s. CPU times, \

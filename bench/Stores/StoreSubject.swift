@@ -74,10 +74,10 @@ struct Servers: Sendable {
   ///
   /// - Parameters:
   ///   - command: returns the command line of a process, from its number, all ports, and the path of its folder.
-  ///   - afterFirst: runs between the start of the first process and that of the others.
+  ///   - afterEach: runs after the start of each process, with the processes so far.
   static func start(
     _ count: Int, in folder: URL, _ command: (Int, [Int], String) -> [String],
-    afterFirst: (Servers) async -> Void = { _ in }
+    afterEach: (Servers) async -> Void = { _ in }
   ) async throws -> Servers {
     var ports: [Int] = []
     // Picks ports below the range that systems use for outgoing connections. Some servers also listen on a second port,
@@ -90,7 +90,7 @@ struct Servers: Sendable {
     var servers = Servers(ports: ports, commands: commands, folder: folder)
     for number in ports.indices {
       servers.programs.append(try servers.launch(number))
-      if number == 0 { await afterFirst(servers) }
+      await afterEach(servers)
     }
     return servers
   }

@@ -82,7 +82,7 @@ struct OnceCommand: AsyncParsableCommand {
     } else if !neverTwice {
       do { try await writeNote(for: start, under: held) } catch is HeldLock.Lost {
         throw CommandFailure(
-          "\(lock.name) has succeeded, but its lock was lost before that was recorded; another machine may run it again.",
+          "The command for \(lock.name) succeeded, but the lock was lost before the success was recorded; another machine may run it again.",
           status: .lockTaken)
       }
     }
