@@ -40,7 +40,7 @@ extension FieldTests {
         try await browser.until("!document.querySelector('#seats .offer')")
         try await browser.until("document.title.startsWith('✕ Quorum lost. 2 of 3 voters are down: n2, n3')")
         let status = try network.shoal("n1", "status")
-        #expect(status.text.contains("failing: \(sentence)"))
+        #expect(status.text.contains("failing: Quorum lost. \(sentence)"))
       }
     }
 

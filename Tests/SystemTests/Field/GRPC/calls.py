@@ -141,7 +141,7 @@ class Calls(unittest.TestCase):
         """What is too long is refused with a sentence, and the longest publication reaches a client with default settings."""
         for size in 4 << 20, (4 << 20) - 1000:
             request = pb.PublishRequest(topic="long", payload=bytes(size))
-            self.assertIn("bytes, but may have", self.fails(grpc.StatusCode.RESOURCE_EXHAUSTED, b.Publish, request).details())
+            self.assertIn("bytes, but the limit is", self.fails(grpc.StatusCode.RESOURCE_EXHAUSTED, b.Publish, request).details())
         publications = PLAIN.Subscribe(pb.SubscribeRequest(topics=["t" * 255]), metadata=TOKEN)
         publications.initial_metadata()
         b.Publish(pb.PublishRequest(topic="t" * 255, payload=bytes((4 << 20) - 1024)), metadata=TOKEN)
