@@ -21,7 +21,7 @@ public struct ClusterHealth: Sendable, Hashable {
 
     public static func < (left: Level, right: Level) -> Bool { left.rawValue < right.rawValue }
 
-    /// `well`, `degraded` or `failing`, as API, CLI and logs show it.
+    /// `well`, `degraded` or `failing`, as JSON shows it. The command line prints `healthy` for `well`.
     public var name: String { "\(self)" }
   }
 
