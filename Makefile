@@ -51,7 +51,7 @@ ARGS ?=
 ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent install shoal-bench build example quick test test-build test-virtual test-real last-release field upgrade
+.PHONY: help demo demo-agent agent standalone install shoal-bench build example quick test test-build test-virtual test-real last-release field upgrade
 .PHONY: allocations embedding sim campaign scenarios baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
@@ -75,12 +75,14 @@ agent: ## Build the agent, .build/release/shoal. Installs what is missing.
 	@scripts/install
 	$(BUILD) --product shoal
 
-install: agent ## Install the agent in ~/.local/bin, or for root in /usr/local/bin; PREFIX and DESTDIR choose another place.
+standalone: agent
 ifeq ($(shell uname),Linux)
 	scripts/link-agent .build/release .build/shoal-standalone
 else
 	cp .build/release/shoal .build/shoal-standalone
 endif
+
+install: standalone ## Install the agent in ~/.local/bin, or for root in /usr/local/bin; PREFIX and DESTDIR choose another place.
 	mkdir -p '$(DESTDIR)$(PREFIX)/bin'
 	install -s -m 0755 .build/shoal-standalone '$(DESTDIR)$(PREFIX)/bin/shoal'
 
@@ -175,7 +177,7 @@ bench: shoal-bench ## Run a benchmark tour of a few minutes, or your own command
 	$(if $(filter tour message results,$(or $(ARGS),tour)),$(BUILD) --product shoal-bench-tls)
 	.build/release/shoal-bench $(or $(ARGS),tour)
 
-bench-full: build ## Measure all of bench/RESULTS.md, about four hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
+bench-full: build standalone ## Measure all of bench/RESULTS.md, about four hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
 	@[ -x .build/rivals/memberlist ] && [ -x .build/rivals/store-load ] || $(MAKE) rivals ONLY=go
 	.build/release/shoal-bench results $(ARGS)
 

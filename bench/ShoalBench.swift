@@ -19,6 +19,7 @@ package struct ShoalBench: ParsableCommand {
         shoal-bench split --nodes 50 --html split.html
         shoal-bench disseminate --nodes 10,100,1000 --latency 40ms
         shoal-bench steady --nodes 90 --regions 3 --region-latency 75ms
+        shoal-bench run incident.txt --set detection.toleratedFreeze=2s,5s
         shoal-bench advise --nodes 500 --latency 40ms --loss 0.02
         shoal-bench converge --nodes 500 --transport loopback
         shoal-bench goals --quick
@@ -43,7 +44,7 @@ package struct ShoalBench: ParsableCommand {
 
   static let scenarios: [any ParsableCommand.Type] = [
     Converge.self, Disseminate.self, Metadata.self, Detect.self, Leave.self, Coordinator.self, Steady.self, Split.self,
-    Churn.self, Pause.self, Isolate.self, Outage.self, Anomaly.self, Rapid.self,
+    Churn.self, Pause.self, Isolate.self, Outage.self, Anomaly.self, Rapid.self, RunFile.self,
   ]
 
   package init() {}
@@ -51,8 +52,8 @@ package struct ShoalBench: ParsableCommand {
   package static func main() {
     let words = Array(CommandLine.arguments.dropFirst())
     do {
-      guard let sweep = try Sweep(words) else { return main(words) }
-      try Study(sweep.experiments, words: words).run()
+      if let sweep = try Sweep(words) { return try Study(sweep.experiments, words: words).run() }
+      main(try RunFile.withOptionsOfFile(words))
     } catch { exit(withError: error) }
   }
 }

@@ -64,7 +64,7 @@ struct SimCommand: ParsableCommand {
 
   private func write(_ run: RecordedRun, of scenario: Scenario, _ outcome: ScenarioOutcome, timeline: [String]) throws {
     let pictures = run.pictures
-    let points = pictures.matrix?.frames.map { ChartLine.Point(x: $0.time, percent: $0.correct * 100) } ?? []
+    let points = pictures.matrix?.correctShare ?? []
     let chart = Chart(
       "Members with a correct member list", over: "time since the first start",
       lines: [ChartLine("Shoal", points: points)])

@@ -41,7 +41,10 @@ struct ShoalCommand: AsyncParsableCommand {
         ]),
       CommandGroup(
         name: "Diagnosis",
-        subcommands: [WhyCommand.self, PingCommand.self, RoundTripsCommand.self, TraceCommand.self, LogCommand.self]),
+        subcommands: [
+          WhyCommand.self, IncidentCommand.self, PingCommand.self, RoundTripsCommand.self, TraceCommand.self,
+          LogCommand.self,
+        ]),
       CommandGroup(
         name: "Configuration", subcommands: [ConfigCommand.self, ReloadCommand.self, VersionCommand.self]),
       CommandGroup(

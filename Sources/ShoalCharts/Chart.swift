@@ -21,6 +21,11 @@ package struct Chart: Sendable {
   func caption(for axis: ChartAxis) -> String { axisTitle + (axis.isLogarithmic ? " (log scale)" : "") }
 }
 
+extension InteractiveChartData.Matrix {
+  /// The share of the running members whose member list is correct, over time.
+  package var correctShare: [ChartLine.Point] { frames.map { ChartLine.Point(x: $0.time, percent: $0.correct * 100) } }
+}
+
 /// Draws a chart for a terminal of 80 columns.
 extension Chart {
   private static let columns = 64

@@ -56,6 +56,11 @@ package enum ChartTextFormatter {
     "\(grouped(number)) \(noun)\(number == 1 ? "" : "s")"
   }
 
+  /// Names as a list, as in `a, b, c, d, e and 4 more`.
+  package static func names(_ names: [String]) -> String {
+    names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
+  }
+
   /// Columns of text. The first column and those in `leftAligned` are aligned on the left, all others on the right.
   ///
   /// - Parameter width: the number of cells that a text takes on a terminal. Default: one for each character.

@@ -1,6 +1,6 @@
 import Foundation
 
-/// A report as one HTML file that loads nothing else. Its frame, style and script are in the folder `HTMLReportPage`.
+/// A report as one HTML file that loads nothing else. Its frame, style and script are in the folder `Page`.
 package struct HTMLReportPage: Sendable {
   /// Rows of text, of which the first is the head.
   package struct Table: Sendable {
@@ -20,6 +20,7 @@ package struct HTMLReportPage: Sendable {
   private let command: String
   /// The figures, shown below the chart.
   package var figures: Table?
+  package var waterfalls: [Waterfall] = []
   /// Says which run the pictures and `details` are about.
   package var runNote = ""
   package var pictures = InteractiveChartData()
@@ -49,6 +50,7 @@ package struct HTMLReportPage: Sendable {
       "command": ChartTextFormatter.markup(command),
       "findings": findings.map { "<p>\(ChartTextFormatter.markup($0))</p>" }.joined(separator: "\n"),
       "chart": chart.svg(), "figures": figures.map(Self.html) ?? "", "run": ChartTextFormatter.markup(runNote),
+      "waterfalls": waterfalls.map(\.html).joined(),
       "details": details.map(Self.html).joined(), "data": data,
       "style": "<style>\n\(String(decoding: PackageResources.page_css, as: UTF8.self))</style>",
       "script": "<script>\n\(String(decoding: PackageResources.page_js, as: UTF8.self))</script>",

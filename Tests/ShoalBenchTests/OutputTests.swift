@@ -68,6 +68,34 @@ import Testing
     }
   }
 
+  @Test(
+    "the closing sentences are true, and give reasons",
+    arguments: [
+      ("pause --duration 30s", "declared dead in 2 of 2 runs. All members", "no healthy member"),
+      ("pause --duration 500ms", "declared dead in 0 of 2 runs.", "no healthy member"),
+      ("disseminate --set gossip.fanout=2,5", "does not change t100 here, because updates travel along", "noise"),
+      ("disseminate --set gossip.fanout=1,5 --preset classic", "goes from", "does not change"),
+      ("leave --loss 2% --set messaging.clientLimit=9", "no scenario sends messages", "no loss"),
+      ("advise --regions 3 --traffic 1000", "Recommended: preset lan", "preset local"),
+      ("advise --traffic 1000", "tolerated-pause: 10", "No safe setting"),
+      ("advise --traffic 50", "No safe setting stays within --traffic 50", "Recommended: preset lan"),
+    ])
+  func sentences(command: String, present: String, absent: String) async throws {
+    let output = try await bench("\(command) --nodes 12 --runs 2").text
+    #expect(output.contains(present) && !output.contains(absent), "\(output)")
+  }
+
+  @Test("a comparison with classic SWIM shows the timeouts and the traffic of both, and written files are named")
+  func classic() async throws {
+    try await withFolder { folder in
+      let result = try await bench("detect --nodes 10 --runs 3 --html \(folder)/a.html")
+      #expect(result.text.contains(/\n  Shoal +2\.\d+ s +2 s +\d+ B\/s.*\n  classic SWIM +\d\.\d+ s +4 s +\d+ B\/s/))
+      #expect(result.text.contains(/Shoal with classic's timeout +4\.\d+ s +4 s/))
+      #expect(
+        try result.errors.contains("Wrote \(folder)/a.html") && text("\(folder)/a.html").contains("suspicion timeout"))
+    }
+  }
+
   @Test("a page for 1,000 members is under 5 MB")
   func large() async throws {
     try await withFolder { folder in

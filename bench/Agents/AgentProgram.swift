@@ -1,7 +1,6 @@
 #if Tools
 import ArgumentParser
 import Foundation
-import Programs
 
 /// An agent that `shoal-bench agents` runs.
 enum AgentProgram: String, ExpressibleByArgument {
@@ -10,10 +9,10 @@ enum AgentProgram: String, ExpressibleByArgument {
   static let serfPath = "/usr/bin/serf"
 
   /// The command line of one agent, for `env`. Serf serves its RPC on the port after `port`.
-  func command(number: Int, port: Int, seed: Int?, key: String, folder: String) -> [String] {
+  func command(number: Int, port: Int, seed: Int?, key: String, folder: String, shoal: String) -> [String] {
     switch self {
     case .shoal:
-      ["XDG_STATE_HOME=\(folder)", "SHOAL_KEY=\(key)", BuiltPrograms.shoal, "agent", "--name", "n\(number)"]
+      ["XDG_STATE_HOME=\(folder)", "SHOAL_KEY=\(key)", shoal, "agent", "--name", "n\(number)"]
         + ["--bind", "127.0.0.1:\(port)", "--admin", "127.0.0.1:0"]
         + (seed.map { ["--seed", "127.0.0.1:\($0)"] } ?? [])
     case .serf:

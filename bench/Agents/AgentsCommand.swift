@@ -29,11 +29,17 @@ struct AgentsCommand: ParsableCommand {
   @Option(help: "How often all of this is repeated.")
   var runs = 3
 
-  @Option(help: "Seconds for which idle CPU time is measured, from 8 s after the join on.")
+  @Option(
+    help: "Seconds for which idle CPU time is measured, from 8 s after the join on.", transform: Quantity.wholeSeconds)
   var idle = 3
 
   @Option(help: "Also measure this agent: serf.")
   var beside: AgentProgram?
+
+  @Option(
+    help: ArgumentHelp(
+      "Shoal's agent, such as the one of make install. Default: the one beside this program.", valueName: "path"))
+  var agent: String?
 
   @OptionGroup var file: ReportFile
 
@@ -55,6 +61,9 @@ struct AgentsCommand: ParsableCommand {
     if beside != nil, !FileManager.default.isExecutableFile(atPath: AgentProgram.serfPath) {
       throw StepFailure("serf is not installed: 'make rivals' installs it.")
     }
+    if let agent, !FileManager.default.isExecutableFile(atPath: agent) {
+      throw StepFailure("\(agent) is not a program; 'make standalone' builds .build/shoal-standalone.")
+    }
     try file.begin()
     let rows = [
       ("start and join", Self.join), ("start and join: CPU time of all agents", Self.joinCPU),
@@ -75,7 +84,8 @@ struct AgentsCommand: ParsableCommand {
       }
     }
     let measured = rows.filter { samples.has($0.1) }
-    let options = "--nodes \(nodes) --victims \(victims) --runs \(runs) --idle \(idle)"
+    let options =
+      "--nodes \(nodes) --victims \(victims) --runs \(runs) --idle \(idle)\(agent.map { " --agent \($0)" } ?? "")"
     try file.finish(
       Report(
         "agents \(options)\(beside == nil ? "" : " --beside serf")", transport: .loopback, nodes: nodes, runs: runs,
@@ -100,18 +110,22 @@ struct AgentsCommand: ParsableCommand {
   /// join, and need a minute or two to learn of it.
   private static let startingLimit = 4
 
-  /// Waits until an agent has begun to log, for five seconds at most.
-  private static func waitForLog(of number: Int, in folder: URL) async {
+  /// Waits until an agent has started, for five seconds at most. Before their joins, Serf's agent writes to its log,
+  /// and Shoal's writes its token.
+  private static func waitForStart(of number: Int, in folder: URL) async {
     guard number >= 0 else { return }
     let (path, end) = (folder.appendingPathComponent("\(number)/log").path, ContinuousClock.now + .seconds(5))
+    let state = folder.appendingPathComponent("\(number)/shoal").path
     var file = stat()
-    while unsafe stat(path, &file) == 0, file.st_size == 0, ContinuousClock.now < end {
+    while unsafe stat(path, &file) == 0, file.st_size == 0, !FileManager.default.fileExists(atPath: state),
+      ContinuousClock.now < end
+    {
       try? await Task.sleep(for: .milliseconds(5))
     }
   }
 
   private func measure(_ program: AgentProgram) throws -> [Metric: Double] {
-    try StoreCommand.inFolder { [nodes, victims, idle] folder in
+    try StoreCommand.inFolder { [nodes, victims, idle, agent] folder in
       func wait(untilEach numbers: some Sequence<Int>, counts count: Int, among servers: Servers) async throws {
         for number in numbers {
           // An agent of Serf that has missed a join learns of it only at a full sync, which may take minutes.
@@ -124,13 +138,15 @@ struct AgentsCommand: ParsableCommand {
           }
         }
       }
+      let shoal = agent.map { URL(fileURLWithPath: $0).path } ?? BuiltPrograms.shoal
       let key = try ClusterKey.generate().base64
       var (begun, usedBefore) = (ContinuousClock.now, 0.0)
       let servers = try await Servers.start(nodes, in: folder) { number, ports, path in
-        program.command(number: number, port: ports[number], seed: number == 0 ? nil : ports[0], key: key, folder: path)
+        program.command(
+          number: number, port: ports[number], seed: number == 0 ? nil : ports[0], key: key, folder: path, shoal: shoal)
       } afterEach: { started in
         guard started.programs.count == 1 else {
-          return await Self.waitForLog(of: started.programs.count - Self.startingLimit, in: folder)
+          return await Self.waitForStart(of: started.programs.count - Self.startingLimit, in: folder)
         }
         // If the seed node does not start, the wait for the others reports that.
         try? await wait(untilEach: [0], counts: 1, among: started)

@@ -15,6 +15,8 @@ struct ClusterPlan: Sendable {
   var isRecorded = false
   /// Whether each real member has its own identity.
   var hasIdentities = false
+  /// What the members wait for, which decides from when the causes of their waits are logged; nil for no log.
+  var goal: Question.Goal?
 }
 
 /// A cluster that a scenario acts on: simulated members in virtual time, or real ones on sockets.

@@ -19,7 +19,9 @@ final class SimulatedCluster: Cluster {
   private(set) var viewsAwaitedSince = Duration.zero
   private(set) var joins = JoinProgress()
   /// The traffic of all members before `beginMeasuring`.
-  private var unmeasured = Traffic()
+  private var unmeasured: (time: Duration, byProcess: [Traffic]) = (.zero, [])
+  /// The names that pictures show in place of `node-0` and so on.
+  var aliases: [String: String] = [:]
 
   /// Largest cluster that forms by real joins. Members of larger ones know each other from the start.
   private static let joiningNodes = 64
@@ -58,7 +60,7 @@ final class SimulatedCluster: Cluster {
       }
     }
     world.followUpdate(that: "node-\(plan.nodes - 1)", .joined)
-    viewsAwaitedSince = world.now
+    awaitViews()
     return world.run(
       until: { world in
         joins.note(knownMembers: world.knownMembers, of: plan.nodes, at: world.now - viewsAwaitedSince)
@@ -66,14 +68,30 @@ final class SimulatedCluster: Cluster {
       }, limit: limit)
   }
 
-  func form() throws {
+  private func awaitViews() {
+    viewsAwaitedSince = world.now
+    if plan.goal == .view { logCauses() }
+  }
+
+  /// Makes the present moment the beginning of the path that `phases(over:)` explains.
+  func logCauses() { world.causes = CausalLog(world) }
+
+  /// Where the time went until the last member knew, which took `seconds`.
+  func phases(over seconds: Double) -> [Phase] {
+    Phase.phases(of: world.causes?.path(over: .nanoseconds(Int64((seconds * 1e9).rounded()))) ?? [], in: plan)
+  }
+
+  func form() throws { try form(over: .zero) }
+
+  /// - Parameter span: the time over which the members start. With enough time, their seniority follows their numbers.
+  func form(over span: Duration) throws {
     let period = plan.configuration.detection.probeInterval
     if plan.nodes > Self.joiningNodes {
       world.startFormed(plan.nodes)
       // Each member first measures the round trip to each other region, one in a period.
       world.run(for: period * (2 + (plan.conditions.topology?.regions.count ?? 1)))
     } else {
-      guard converge(over: .zero, limit: Self.limit) != nil else { throw noView }
+      guard converge(over: span, limit: Self.limit) != nil else { throw noView }
       // Within this time, all updates about the joins have spread.
       world.run(for: period * 20)
     }
@@ -96,7 +114,8 @@ final class SimulatedCluster: Cluster {
 
   func beginMeasuring() {
     world.beginMeasuring()
-    unmeasured = world.traffic
+    unmeasured = (world.now, world.nodes.map(\.traffic))
+    if plan.goal == .news { logCauses() } else { world.causes = nil }
     if plan.isRecorded { world.beginRecording() }
   }
 
@@ -179,7 +198,7 @@ final class SimulatedCluster: Cluster {
 
   func timeToOneView(lasting calm: Duration, limit: Duration) -> Duration? {
     let start = world.now
-    viewsAwaitedSince = start
+    awaitViews()
     while world.run(until: \.isOneView, limit: max(.zero, limit - (world.now - start))) != nil {
       let since = world.now
       if world.run(until: { !$0.isOneView }, limit: calm) == nil { return since - start }
@@ -224,10 +243,17 @@ final class SimulatedCluster: Cluster {
     }
   }
 
-  /// The share of all bytes since `beginMeasuring` that went from one region to another.
-  var crossRegionShare: Double {
-    let traffic = world.traffic.since(unmeasured)
-    return Double(traffic.crossRegionBytes) / Double(max(1, traffic.bytes))
+  /// Figures of the traffic since `beginMeasuring`.
+  var traffic: Samples {
+    let sent = world.nodes.enumerated().map { place, node in
+      node.traffic.since(place < unmeasured.byProcess.count ? unmeasured.byProcess[place] : Traffic())
+    }
+    let (all, seconds) = (sent.reduce(Traffic(), +), (world.now - unmeasured.time) / .seconds(1))
+    var samples = Samples()
+    samples.add(.crossRegionShare, Double(all.crossRegionBytes) / Double(max(1, all.bytes)))
+    samples.add(.meanTraffic, Double(all.bytes) / Double(plan.nodes) / max(1e-6, seconds))
+    samples.add(.busiestBytes, Double(sent.map(\.bytes).max() ?? 0))
+    return samples
   }
 }
 #endif

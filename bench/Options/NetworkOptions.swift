@@ -7,7 +7,7 @@ import ShoalSimulator
 struct NetworkOptions: ParsableArguments, Sendable {
   @Option(
     parsing: .unconditional,
-    help: "Packet loss, 0 to 0.9, as in 0.02 for 2 %. Lost TCP segments are retransmitted.")
+    help: "Packet loss, as in 2% or 0.02; at most 90%. Lost TCP segments are retransmitted.", transform: Quantity.share)
   var loss = 0.0
 
   @Option(help: "even: datagrams are lost independently; bursts: ten in a row on average between two nodes.")
@@ -33,7 +33,7 @@ struct NetworkOptions: ParsableArguments, Sendable {
   @OptionGroup var regions: RegionOptions
 
   func validate() throws {
-    try check("--loss", loss, in: 0...0.9)
+    try check("--loss", loss, in: 0...0.9, " (90%)")
     if lossPattern == .bursts, (loss * 100).rounded() / 100 != loss {
       throw ValidationError("--loss must be whole percent with --loss-pattern bursts, but is \(loss)")
     }

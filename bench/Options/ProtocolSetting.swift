@@ -31,6 +31,19 @@ package struct ProtocolSetting: Sendable {
     apply = try entry.read(parts[1])
   }
 
+  /// The end of a sentence that says why a setting has not changed a result.
+  static func reasonForNoEffect(of name: String) -> String {
+    switch name {
+    case "gossip.fanout", "gossip.interval", "gossip.retransmitMultiplier":
+      "updates travel along broadcast trees; random gossip takes over only under load, or with --preset classic"
+    case "detection.probeTimeout": "the timeout of a ping follows the measured round trip"
+    case "detection.toleratedPause": "it applies only when a paused process is silent for longer"
+    case "coordination.leaseTime", "coordination.voterTimeout": "it applies only when a member of a quorum fails"
+    case _ where name.hasPrefix("messaging."): "no scenario sends messages of an application"
+    default: "no member waits for it in this scenario, and none reaches a limit that it sets"
+    }
+  }
+
   private static func entry<Value: SettingValue>(
     _ name: String, _ path: any WritableKeyPath<CoreConfiguration, Value> & Sendable
   ) -> Entry {

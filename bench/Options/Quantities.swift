@@ -1,6 +1,7 @@
 #if Tools
 import ArgumentParser
 import ShoalCharts
+import ShoalOptions
 
 /// Reads numbers with units from a command line.
 enum Quantity {
@@ -11,6 +12,22 @@ enum Quantity {
       throw ValidationError("write a time of up to three years with its unit, as in 300us, 40ms, 1.5s, 2min or 1h")
     }
     return .nanoseconds(Int64((seconds * 1e9).rounded()))
+  }
+
+  /// Reads seconds, as in `10`, `10s` or `2min`.
+  static func seconds(_ text: String) throws -> Double { try DurationAndSizeParser.seconds(text) }
+
+  static func wholeSeconds(_ text: String) throws -> Int {
+    guard let seconds = Int(exactly: try seconds(text)) else { throw ValidationError("write whole seconds, as in 10s") }
+    return seconds
+  }
+
+  /// Reads a share, as in `2%` or `0.02`.
+  static func share(_ text: String) throws -> Double {
+    guard let share = Double(text) ?? value(of: text, units: ["%": 1]).map({ $0 / 100 }) else {
+      throw ValidationError("write a share, as in 2% or 0.02")
+    }
+    return share
   }
 
   /// Reads a bandwidth, as in `10Mbit`, and returns bytes per second.

@@ -25,7 +25,9 @@ struct RegionOptions: ParsableArguments, Sendable {
     })
   var regionLatency: [Duration]?
 
-  @Option(parsing: .unconditional, help: "Packet loss between regions, 0 to 0.9, on top of --loss.")
+  @Option(
+    parsing: .unconditional, help: "Packet loss between regions, as in 1%, on top of --loss.", transform: Quantity.share
+  )
   var regionLoss = 0.0
 
   @Option(parsing: .unconditional, help: "Number of zones in each region. They are 0.5 ms apart, one way.")

@@ -30,7 +30,7 @@ struct RunOptions: ParsableArguments, Sendable {
   @Option(
     name: .customLong("set"),
     help: ArgumentHelp(
-      "A setting of MeshConfiguration, as in detection.toleratedFreeze=4s or gossip.fanout=2,3,5. May be repeated.",
+      "A setting of MeshConfiguration, as in detection.toleratedFreeze=4s or detection.probeInterval=1s,2s. May be repeated.",
       valueName: "name=value"), transform: ProtocolSetting.init)
   var settings: [ProtocolSetting] = []
 

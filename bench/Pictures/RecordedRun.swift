@@ -17,18 +17,31 @@ struct RecordedRun: Sendable {
   private static let slowestShown = 5
 
   /// - Returns: nil for a world without a recording.
-  init?(_ world: World, viewsAwaitedSince: Duration) {
-    guard let recording = world.recording else { return nil }
+  init?(_ world: World, viewsAwaitedSince: Duration, aliases: [String: String] = [:]) {
+    guard var recording = world.recording else { return nil }
+    recording.rename(aliases)
     self.recording = recording
     seed = world.seed
     length = (world.now - recording.since) / .seconds(1)
     viewsAwaited = max(0, (viewsAwaitedSince - recording.since) / .seconds(1))
-    running = Set(world.admitted)
+    running = Set(world.admitted.map { aliases[$0] ?? $0 })
   }
 
   var pictures: InteractiveChartData {
     InteractiveChartData(
-      tree: NewsTree(recording)?.picture, matrix: BeliefMatrix.picture(of: recording, length: length), traffic: traffic)
+      tree: NewsTree(recording)?.picture, matrix: beliefs.matrix(length: length), traffic: traffic)
+  }
+
+  private var beliefs: BeliefRecording {
+    let changes = recording.changes.map { time, change -> (Double, BeliefRecording.Change) in
+      switch change {
+      case .started(let process): (time, .started(process))
+      case .ended(let process): (time, .ended(process))
+      case .believes(let observer, let subject, let belief):
+        (time, .believes(observer, of: subject, BeliefRecording.Belief(rawValue: belief.rawValue) ?? .unknown))
+      }
+    }
+    return BeliefRecording(names: recording.names, founders: recording.founders, changes: changes)
   }
 
   /// Adds the pictures of this run to a page, and the members that were slowest in it.

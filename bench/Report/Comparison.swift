@@ -85,6 +85,12 @@ struct Comparison {
     }
   }
 
+  /// Whether every run has the same value of a metric in all reports.
+  func areEqual(in metric: Metric) -> Bool {
+    let entries = entries(metric.name)
+    return entries.count > 1 && entries[0].median != nil && entries.allSatisfy { $0.byRun == entries[0].byRun }
+  }
+
   /// Says in one sentence how the reports differ in one metric.
   func finding(about metric: Metric) -> String {
     let entries = entries(metric.name).sorted { $0.median ?? .infinity < $1.median ?? .infinity }
@@ -94,7 +100,7 @@ struct Comparison {
       return "No variant has a median of \(metric.name) within the scenario's time limit."
     }
     guard entries.count > 1 else { return "The median of \(metric.name) is \(lowest.medianText) (\(lowest.name))." }
-    if entries.allSatisfy({ $0.byRun == lowest.byRun }) {
+    if areEqual(in: metric) {
       return "The variants make no difference to \(metric.name): its median is \(lowest.medianText) in each."
     }
     let verdict =

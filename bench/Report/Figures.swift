@@ -63,6 +63,11 @@ package struct Samples: Sendable {
   /// When each member came to know what the scenario waits for.
   private(set) var curves: [ConvergenceCurve] = []
 
+  /// Where the time of the first curve went; empty if that is not known.
+  var phases: [Phase] = []
+  /// The names of the members that the metric `deaths` counts.
+  var dead: [String] = []
+
   mutating func add(_ curve: ConvergenceCurve) { curves.append(curve) }
 
   /// Adds how an update has spread among `members` members: its curve, and the times to 50, 99 and 100 %.

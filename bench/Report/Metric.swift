@@ -81,6 +81,15 @@ package struct Metric: Sendable, Hashable {
   /// Share of the members under a fault that no other member declared dead.
   package static let survived = Metric("survived", "1")
 
+  /// Members that most other members held dead at one time, rightly or not.
+  package static let deaths = Metric("deaths", "1")
+  /// How often most members turned to another coordinator.
+  package static let failovers = Metric("failovers", "1")
+  /// Bytes that the busiest member has sent from a scenario's event to its end.
+  static let busiestBytes = Metric("busiest_bytes", "B")
+  /// Bytes that a member has sent in a second from a scenario's event to its end, on average.
+  static let meanTraffic = Metric("mean_traffic", "B/s")
+
   /// CPU time of all real members while they were measured, user and system.
   package static let cpuSeconds = Metric("cpu_seconds", "s")
   package static let cpuSecondsPerNodeSecond = Metric("cpu_seconds_per_node_second", "1")

@@ -25,6 +25,8 @@ package struct Report: Codable, Sendable {
   /// For each metric, the median of each run; nil in a run where the awaited event did not happen. Only scenarios have
   /// these values.
   package private(set) var byRun: [String: [Double?]]?
+  /// Where the time of the median run went. Only simulated scenarios have phases.
+  package var phases: [Phase]?
   /// The figures as the command has printed them, if it lays them out itself.
   package var markdown: String?
   /// The names of the metrics, in the order in which a table lists them.
@@ -32,7 +34,7 @@ package struct Report: Codable, Sendable {
 
   private enum CodingKeys: String, CodingKey {
     case scenario, command, transport, nodes, seed, runs, preset, machine, version, date, valid, failed, metrics,
-      markdown
+      phases, markdown
     case byRun = "by_run"
   }
 

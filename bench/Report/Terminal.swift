@@ -51,6 +51,7 @@ enum Terminal {
     do { try data.write(to: URL(fileURLWithPath: path)) } catch {
       throw StepFailure("'\(path)' could not be written: \(error.localizedDescription)")
     }
+    note("Wrote \(path)")
   }
 }
 #endif

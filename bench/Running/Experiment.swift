@@ -9,7 +9,7 @@ import Synchronization
 
 /// A scenario with its options, ready to run.
 package struct Experiment: Sendable {
-  let scenario: any BenchScenario
+  private(set) var scenario: any BenchScenario
   /// The words behind `shoal-bench` on a command line.
   let words: [String]
   /// The name of the experiment's line in a chart.
@@ -25,7 +25,7 @@ package struct Experiment: Sendable {
   ///
   /// - Throws: an error for the user when the words are wrong.
   init(words: [String]) throws {
-    guard let scenario = try ShoalBench.parseAsRoot(words) as? any BenchScenario else {
+    guard let scenario = try ShoalBench.parseAsRoot(RunFile.withOptionsOfFile(words)) as? any BenchScenario else {
       throw ValidationError("'\(words.joined(separator: " "))' runs no scenario")
     }
     self.init(scenario, words: words)
@@ -41,6 +41,30 @@ package struct Experiment: Sendable {
     var scenario = scenario
     scenario.options = scenario.options.classic
     return Experiment(scenario, words: words)
+  }
+
+  /// This experiment with the suspicion timeout of classic SWIM.
+  var patient: Experiment {
+    get throws {
+      let (timeout, pause) = (try classic.suspicionTimeout, try scenario.options.configuration.detection.toleratedPause)
+      var patient = self
+      patient.name = "Shoal with classic's timeout"
+      patient.scenario.options.settings += try [("toleratedFreeze", timeout), ("toleratedPause", max(timeout, pause))]
+        .map {
+          try ProtocolSetting("detection.\($0)=\(Int($1 / .milliseconds(1)))ms")
+        }
+      return patient
+    }
+  }
+
+  /// The shortest time from the suspicion of a silent member to its death.
+  var suspicionTimeout: Duration {
+    get throws {
+      let configuration = try scenario.options.configuration
+      guard !configuration.features.contains(.shortWindow) else { return configuration.detection.toleratedFreeze }
+      let interval = Nanoseconds(configuration.detection.probeInterval)
+      return .nanoseconds(SuspicionWindow.minimum(multiplier: 4, members: scenario.nodes, interval: interval))
+    }
   }
 
   /// What is measured, in words: members, network, settings and runs.
@@ -66,7 +90,8 @@ package struct Experiment: Sendable {
     scenario.configure(&configuration)
     let plan = ClusterPlan(
       nodes: scenario.nodes, configuration: configuration, conditions: options.network.conditions,
-      fault: options.network.bursts, isRecorded: isRecording, hasIdentities: options.identities)
+      fault: options.network.bursts, isRecorded: isRecording, hasIdentities: options.identities,
+      goal: scenario is Steady ? nil : scenario.question.goal)
     let progress = Progress(label: label, runs: scenario.runs)
     let (runs, slowest) =
       try options.transport == .simulated ? simulate(plan, progress) : (playReal(plan, progress), nil)
@@ -74,13 +99,14 @@ package struct Experiment: Sendable {
     // Stalls do not make a run of `converge` invalid: forming a cluster is one burst of work, and a busy machine is
     // part of what is measured.
     let guarded = scenario is Converge ? nil : samples.figures(of: .guardedShare).max
-    let report = Report(
+    var report = Report(
       type(of: scenario).name, command: words.withoutFiles.joined(separator: " "), transport: options.transport,
       nodes: scenario.nodes, seed: options.seed, runs: scenario.runs, preset: try options.base.preset,
       figures: scenario.metrics.map { ($0, samples.figures(of: $0)) },
       isValid: guarded ?? 0 <= RealCluster.guardedLimit,
       samplesByRun: runs)
-    return Outcome(experiment: self, report: report, curves: runs.map(\.curves), slowest: slowest)
+    report.phases = runs.phases.first.flatMap { $0.phases.isEmpty ? nil : $0.phases }
+    return Outcome(experiment: self, report: report, runs: runs, slowest: slowest)
   }
 
   private func playReal(_ plan: ClusterPlan, _ progress: Progress) throws -> [Samples] {
@@ -135,10 +161,12 @@ package struct Experiment: Sendable {
         cluster.world.onProgress = { progress.advance(run: run, to: Self.share(done: $0, plan, length: length)) }
         let result = Result {
           var samples = try scenario.measure(in: cluster)
-          samples.add(.crossRegionShare, cluster.crossRegionShare)
+          samples.append(cluster.traffic)
+          samples.phases = samples.curves.first?.value(percent: 100).map(cluster.phases) ?? []
           return samples
         }
-        let recorded = RecordedRun(cluster.world, viewsAwaitedSince: cluster.viewsAwaitedSince)
+        let recorded = RecordedRun(
+          cluster.world, viewsAwaitedSince: cluster.viewsAwaitedSince, aliases: cluster.aliases)
         board.withLock { board in
           switch result {
           case .success(let samples):

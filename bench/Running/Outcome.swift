@@ -5,10 +5,21 @@ import ShoalCharts
 struct Outcome {
   let experiment: Experiment
   let report: Report
-  /// The curves of each run, in the order of the seeds. A run has several when it follows several updates or crashes.
-  let curves: [[ConvergenceCurve]]
+  /// What each run has measured, in the order of the seeds.
+  let runs: [Samples]
   /// The details of the slowest run; nil when none were recorded.
   let slowest: RecordedRun?
+
+  /// The curves of each run. A run has several when it follows several updates or crashes.
+  var curves: [[ConvergenceCurve]] { runs.map(\.curves) }
+
+  /// A number of runs in words, as in `3 of 10 runs`.
+  func share(_ count: Int) -> String { "\(count) of \(ChartTextFormatter.count(runs.count, "run"))" }
+
+  /// A figure of a metric over all runs, also if the report leaves the metric out.
+  func median(_ metric: Metric) -> String {
+    ChartTextFormatter.figure(runs.reduce(into: Samples()) { $0.append($1) }.figures(of: metric).p50, unit: metric.unit)
+  }
 
   var line: ChartLine { ChartLine(experiment.name, curves: Array(curves.joined())) }
 
@@ -47,6 +58,18 @@ struct Outcome {
         }
       }
     }
+  }
+}
+
+extension [Samples] {
+  /// The phases of the median and of the worst of these runs. With several events in a run, they explain the first.
+  var phases: [(title: String, phases: [Phase])] {
+    let sorted = sorted {
+      $0.curves.first?.value(percent: 100) ?? .infinity < $1.curves.first?.value(percent: 100) ?? .infinity
+    }
+    let event = contains { $0.curves.count > 1 } ? ", first event" : ""
+    guard count > 1 else { return map { ("this run\(event)", $0.phases) } }
+    return [("median run\(event)", sorted[(count - 1) / 2].phases), ("worst run\(event)", sorted[count - 1].phases)]
   }
 }
 #endif

@@ -49,25 +49,39 @@ struct Study {
     let comparison = Comparison(outcomes.map { ($0.experiment.name, $0.report) })
     let rows = isSweep ? comparison.rows : outcomes[0].report.rows
     let finding = isSweep ? comparison.finding(about: scenario.question.metric) : scenario.finding(in: outcomes[0])
-    var remarks = failures + outcomes.flatMap(\.report.remarks) + comparison.remarks
+    var remarks = failures + outcomes.flatMap(\.report.remarks) + comparison.remarks + idleSettings(comparison)
+    remarks += (scenario as? RunFile)?.remarks(on: isSweep ? outcomes : []) ?? []
     let table =
       isSweep ? ChartTextFormatter.table(rows, leftAligned: [1, rows[0].count - 1]) : outcomes[0].report.table
-    show(([chart.text, table] + [(remarks + [finding]).joined(separator: "\n")]).joined(separator: "\n\n"))
+    let paths =
+      isSweep
+      ? outcomes.enumerated().map { ("median of \(Chart.letter(ofLine: $0))", $1.runs.phases[0].phases) }
+      : outcomes[0].runs.phases
+    show(([chart.text, table] + [Phase.table(of: paths)].compactMap(\.self)).joined(separator: "\n\n") + "\n")
 
+    var compared = outcomes
     if wantsClassic {
       do {
-        let classic = try experiments[0].classic.play(label: "classic SWIM, for comparison: ")
-        chart.lines.append(classic.line)
-        remarks.insert("Classic SWIM, for comparison. \(scenario.finding(in: classic))", at: 0)
+        compared.append(try experiments[0].classic.play(label: "classic SWIM, for comparison: "))
+        chart.lines.append(compared[1].line)
+        remarks.insert("Classic SWIM, for comparison. \(scenario.finding(in: compared[1]))", at: 0)
+        if paths[0].phases.contains(where: { $0.setting == "detection.toleratedFreeze" }) {
+          compared.append(try experiments[0].patient.play(label: "with the timeout of classic SWIM: "))
+        }
       } catch let failure as StepFailure { remarks.append("Classic SWIM has no curve here. \(failure)") }
     }
+    let terms = try Self.terms(of: compared)
+    if let terms { show(ChartTextFormatter.table(terms) + "\n") }
+    show((remarks + [finding]).joined(separator: "\n"))
     try files.write(
       page: {
         var page = HTMLReportPage(
           title: title, setting: setting, findings: [finding] + remarks, chart: chart,
           command: words.withoutFiles.shellCommand)
         page.figures = HTMLReportPage.Table("Figures", rows: rows)
+        page.waterfalls = paths.map(Phase.waterfall)
         outcomes[0].slowest?.illustrate(&page, scenario.question, runs: scenario.runs)
+        if let terms { page.details.insert(HTMLReportPage.Table("Timeouts and traffic", rows: terms), at: 0) }
         if outcomes[0].curves[0].count > 1 {
           page.runNote += " The tree follows the first of several events in the run."
         }
@@ -79,6 +93,30 @@ struct Study {
       })
     try output.conclude(outcomes.map(\.report), asList: isSweep, metrics: scenario.metrics)
     if !failures.isEmpty { throw ExitCode(1) }
+  }
+
+  /// The timeouts and the traffic behind a comparison with classic SWIM; nil for other results.
+  private static func terms(of outcomes: [Outcome]) throws -> [[String]]? {
+    guard Set(outcomes.map { $0.report.preset == PresetName.classic.rawValue }).count == 2,
+      outcomes.allSatisfy({ $0.runs[0].has(.meanTraffic) })
+    else { return nil }
+    let metric = outcomes[0].experiment.scenario.question.metric
+    return [["median", metric.name, "suspicion timeout", "traffic of a member", "busiest member sent"]]
+      + (try outcomes.map {
+        [$0.experiment.name, $0.median(metric), Quantity.text(try $0.experiment.suspicionTimeout)]
+          + [$0.median(.meanTraffic), $0.median(.busiestBytes)]
+      })
+  }
+
+  /// Says why settings have no effect: those that no scenario uses, and those whose values all give one result.
+  private func idleSettings(_ comparison: Comparison) -> [String] {
+    let given = Set(experiments.flatMap { $0.scenario.options.settings.map(\.text) })
+    let values = Dictionary(grouping: given) { String($0.prefix { $0 != "=" }) }
+    let metric = scenario.question.metric
+    let areEqual = comparison.areEqual(in: metric)
+    return values.keys.sorted().filter { $0.hasPrefix("messaging.") || areEqual && values[$0]?.count != 1 }.map {
+      "\($0) does not change \(metric.name) here, because \(ProtocolSetting.reasonForNoEffect(of: $0))."
+    }
   }
 
   /// Whether a picture is asked for that shows classic SWIM beside the only experiment.

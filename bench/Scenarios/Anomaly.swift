@@ -35,10 +35,10 @@ struct Anomaly: SimulatedScenario {
   @Option(help: "blocked: timers run, input and output wait; pause: as by SIGSTOP; freeze: as a virtual machine.")
   var kind = Kind.blocked
 
-  @Option(help: "Length of each stall, in seconds.")
+  @Option(help: "Length of each stall, in seconds.", transform: Quantity.seconds)
   var duration = 8.192
 
-  @Option(help: "Seconds between stalls; 0 to stall only once.")
+  @Option(help: "Seconds between stalls; 0 to stall only once.", transform: Quantity.seconds)
   var interval = 0.064
 
   private static let span = Duration.seconds(120)
@@ -68,6 +68,7 @@ struct Anomaly: SimulatedScenario {
     let anomalies = names.isEmpty ? [] : anomalies(of: .named(names), from: began)
     world.schedule(anomalies)
     world.run(for: .seconds(30) + cluster.drawDuration(below: .seconds(30)))
+    cluster.logCauses()
     cluster.crash(victim, .mute)
     let healthy = cluster.plan.nodes - blocked - 1
     func verdicts(_ world: World) -> [Duration] {

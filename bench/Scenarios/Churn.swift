@@ -22,7 +22,7 @@ struct Churn: BenchScenario {
 
   @OptionGroup var options: RunOptions
 
-  @Option(help: "For how many seconds members come and go.")
+  @Option(help: "For how many seconds members come and go.", transform: Quantity.wholeSeconds)
   var duration = 60
 
   private static let interval = 2

@@ -17,7 +17,9 @@ struct Converge: BenchScenario {
 
   @OptionGroup var options: RunOptions
 
-  @Option(help: "Start the nodes evenly over this many seconds, as a deployment does. 0: all at once.")
+  @Option(
+    help: "Start the nodes evenly over this many seconds, as a deployment does. 0: all at once.",
+    transform: Quantity.wholeSeconds)
   var over = 0
 
   func checkOptions() throws { try check("--over", over, in: 0...86_400, " seconds") }

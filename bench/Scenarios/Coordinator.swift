@@ -32,7 +32,8 @@ struct Coordinator: BenchScenario {
 
   @Option(
     parsing: .unconditional,
-    help: "With --quorum: length of the coordinator's lease in seconds, 0.2 to 60. Default: 2.")
+    help: "With --quorum: length of the coordinator's lease in seconds, 0.2 to 60. Default: 2.",
+    transform: Quantity.seconds)
   var lease: Double?
 
   /// If a second coordinator appears by mistake, it does so within this time.

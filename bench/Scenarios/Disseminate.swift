@@ -21,7 +21,8 @@ struct Disseminate: BenchScenario {
   @Option(help: "Updates per second, each from a random member; 0 for a single update.")
   var rate = 0
 
-  @Option(help: "Seconds for which traffic is measured and, with --rate, updates are sent.")
+  @Option(
+    help: "Seconds for which traffic is measured and, with --rate, updates are sent.", transform: Quantity.wholeSeconds)
   var duration = 5
 
   func checkOptions() throws {

@@ -13,7 +13,7 @@ struct Outage: SimulatedScenario {
 
   @OptionGroup var options: RunOptions
 
-  @Option(help: "For how many seconds nothing gets through.")
+  @Option(help: "For how many seconds nothing gets through.", transform: Quantity.seconds)
   var duration = 12.0
 
   @Option(help: ArgumentHelp("Cut only the uplink of this region, as in region-1.", valueName: "region"))

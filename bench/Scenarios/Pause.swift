@@ -11,7 +11,7 @@ struct Pause: BenchScenario {
 
   @OptionGroup var options: RunOptions
 
-  @Option(help: "Length of the stall, in seconds.")
+  @Option(help: "Length of the stall, in seconds.", transform: Quantity.seconds)
   var duration = 5.0
 
   @Option(
@@ -24,6 +24,12 @@ struct Pause: BenchScenario {
     .view(
       "One member\(kind == .process ? "'s process pauses" : "'s machine freezes") for \(ChartTextFormatter.plain(duration)) s",
       since: "the pause's end", length: duration + 90)
+  }
+
+  func finding(in outcome: Outcome) -> String {
+    let deaths = outcome.runs.count { $0.figures(of: .survived).max == 0 }
+    return "The paused member was declared dead in \(outcome.share(deaths)). "
+      + outcome.convergenceSentence.replacing("no healthy member", with: "no other member")
   }
 
   func measure(in cluster: any Cluster) throws -> Samples {

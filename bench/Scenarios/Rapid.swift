@@ -29,7 +29,7 @@ struct Rapid: SimulatedScenario {
     help: "crash: all at once; flap: receive nothing for 20 s of every 40 s; loss: lose 80 % of sent packets.")
   var trouble = Trouble.crash
 
-  @Option(help: "Duration of the fault, in seconds.")
+  @Option(help: "Duration of the fault, in seconds.", transform: Quantity.wholeSeconds)
   var duration = 900
 
   func checkOptions() throws { try check("--duration", duration, in: 1...86_400, " seconds") }

@@ -12,7 +12,7 @@ struct Split: BenchScenario {
 
   @OptionGroup var options: RunOptions
 
-  @Option(help: "Duration of the network partition, in seconds.")
+  @Option(help: "Duration of the network partition, in seconds.", transform: Quantity.wholeSeconds)
   var duration = 60
 
   func checkOptions() throws { try check("--duration", duration, in: 1...86_400, " seconds") }

@@ -17,7 +17,7 @@ struct Steady: BenchScenario {
 
   @OptionGroup var options: RunOptions
 
-  @Option(help: "For how many seconds traffic is measured.")
+  @Option(help: "For how many seconds traffic is measured.", transform: Quantity.wholeSeconds)
   var duration = 20
 
   func checkOptions() throws { try check("--duration", duration, in: 1...86_400, " seconds") }

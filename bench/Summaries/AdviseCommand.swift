@@ -41,18 +41,28 @@ struct AdviseCommand: ParsableCommand {
     let preset: PresetName
     let toleratedFreeze: Duration
 
-    private var isPreset: Bool { toleratedFreeze == preset.configuration.detection.toleratedFreeze }
-    /// A pause of the process must be tolerated at least as long as a freeze of the machine.
-    private var raisesPause: Bool { toleratedFreeze > preset.configuration.detection.toleratedPause }
-    private var seconds: String { ChartTextFormatter.plain(toleratedFreeze / .seconds(1)) }
-    private var names: [String] { isPreset ? [] : ["toleratedFreeze"] + (raisesPause ? ["toleratedPause"] : []) }
+    private var detection: FailureDetectionConfiguration { preset.configuration.detection }
+    /// A pause is tolerated at least as long as a freeze, and as by default.
+    private var toleratedPause: Duration {
+      max(toleratedFreeze, detection.toleratedPause, CoreConfiguration.lan.detection.toleratedPause)
+    }
+    private static func seconds(_ time: Duration) -> String { ChartTextFormatter.plain(time / .seconds(1)) }
+    /// The tolerances that differ from the preset's, each with its name in Swift and in an agent's file.
+    private var changes: [(name: String, option: String, seconds: String)] {
+      [
+        ("toleratedFreeze", "tolerated-freeze", toleratedFreeze, detection.toleratedFreeze),
+        ("toleratedPause", "tolerated-pause", toleratedPause, detection.toleratedPause),
+      ].filter { $0.2 != $0.3 }.map { ($0.0, $0.1, Self.seconds($0.2)) }
+    }
 
-    var name: String { "preset \(preset), tolerated freeze \(seconds) s" }
-    var words: [String] { ["--preset", preset.rawValue] + names.flatMap { ["--set", "detection.\($0)=\(seconds)s"] } }
-    var yaml: [String] { ["preset: \(preset)"] + (isPreset ? [] : ["tolerated-freeze: \(seconds)"]) }
+    var name: String { "preset \(preset), tolerated freeze \(Self.seconds(toleratedFreeze)) s" }
+    var words: [String] {
+      ["--preset", preset.rawValue] + changes.flatMap { ["--set", "detection.\($0.name)=\($0.seconds)s"] }
+    }
+    var yaml: [String] { ["preset: \(preset)"] + changes.map { "\($0.option): \($0.seconds)" } }
     var swift: [String] {
       ["var configuration = MeshConfiguration(name: name, key: key, seeds: seeds, preset: .\(preset))"]
-        + names.map { "configuration.detection.\($0) = .seconds(\(seconds))" }
+        + changes.map { "configuration.detection.\($0.name) = .seconds(\($0.seconds))" }
     }
   }
 
@@ -76,8 +86,10 @@ struct AdviseCommand: ParsableCommand {
       (.wan, max(presets[1].1, longestFreeze * 2)),
     ]
     // The preset for one machine would take most answers of a slow network for lost.
+    let conditions = network.conditions
     let isNear =
-      (network.conditions.latency + network.conditions.jitter) * 4 < CoreConfiguration.local.detection.probeTimeout
+      conditions.topology?.regionLatencies == nil
+      && (conditions.latency + conditions.jitter) * 4 < CoreConfiguration.local.detection.probeTimeout
     let all = (fitted + presets).filter { $0.0 != .local || isNear }.map {
       Candidate(preset: $0, toleratedFreeze: min(.seconds(60), max(.milliseconds(100), $1)))
     }
@@ -138,6 +150,11 @@ struct AdviseCommand: ParsableCommand {
           + "--set detection.toleratedPause=60s, with your options for the network.")
     }
     let isDefault = best.candidate.yaml == ["preset: lan"]
+    if best.traffic > Double(traffic) {
+      file.say(
+        "No safe setting stays within --traffic \(traffic). The one with the least traffic needs "
+          + "\(ChartTextFormatter.figure(best.traffic, unit: "B/s")).")
+    }
     file.say(
       "Recommended: \(best.candidate.name)\(isDefault ? ", which is the default" : ""). All members know of a crash after "
         + "\(ChartTextFormatter.figure(best.detection, unit: "s")), and no healthy member was declared dead.")

@@ -53,9 +53,11 @@ struct BuildCommand: ParsableCommand {
     samples.add(Metric("wall_time", "s"), time)
     samples.add(.cpuSeconds, used)
     let steps = log.split(separator: "── Times\n").dropFirst().last.map { "\n\n```\n\($0)```" } ?? ""
+    let cpu = "\(ChartTextFormatter.grouped(Int(used))) s of CPU time"
     let text =
-      "`\(job.command)`\(job == .baseline ? " of release 0.4.0" : "") takes \(Int(time) / 60) min \(Int(time) % 60) s "
-      + "in a clean clone, and \(ChartTextFormatter.grouped(Int(used))) s of CPU time.\(steps)"
+      job == .baseline
+      ? "`\(job.command)` of release 0.4.0 takes \(cpu) in a clean clone."
+      : "`\(job.command)` takes \(Int(time) / 60) min \(Int(time) % 60) s in a clean clone, and \(cpu).\(steps)"
     try file.finish(Report("build \(job.rawValue)", transport: .loopback, nodes: 0, samples: samples, markdown: text))
   }
 

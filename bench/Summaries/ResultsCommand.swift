@@ -135,7 +135,9 @@ struct ResultsCommand: ParsableCommand {
         "crash-\(crash)", "One of 100 real members \(event)", "detect --crash \(crash) --runs 40 --transport loopback")
     }
     + [(100, " --runs 5 --beside serf"), (300, " --runs 3")].map { nodes, options in
-      SeriesEntry("fleet-\(nodes)", "Agents start and idle", "agents --nodes \(nodes) --victims 0 --idle 15\(options)")
+      SeriesEntry(
+        "fleet-\(nodes)", "Agents start and idle",
+        "agents --nodes \(nodes) --victims 0 --idle 15 --agent .build/shoal-standalone\(options)")
     }
     + [(100, 90), (3, 2)].map { nodes, victims in
       SeriesEntry(

@@ -5,9 +5,11 @@ import ShoalCore
 extension EngineDriver {
   func report(_ events: [MembershipEngineEvent], _ notices: [OperatorWarning], addressQuery: Endpoint?) {
     reportGaps(after: events, notices)
+    observations.note(events, of: engine)
     var changed: [NodeID] = []
     if engine.suspectsRevision != suspectsRevision {
       suspectsRevision = engine.suspectsRevision
+      observations.noteSuspects(of: engine)
       changed = responsiveness.noteSuspects(engine.suspects)
     }
     publish(events)

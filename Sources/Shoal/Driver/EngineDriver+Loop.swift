@@ -29,6 +29,7 @@ extension EngineDriver: TransportReceiver {
 /// A member's part in the work of its loop.
 extension EngineDriver: NodeLoopDelegate {
   func willStep(at now: CurrentClockReadings) {
+    observations.noteStep(at: now.monotonic, deadline: loop.deadline, of: engine)
     if let lag = loop.deadline.map(now.monotonic.since), lag > StallGuard.tolerance,
       lag > Nanoseconds(configuration.detection.probeInterval)
     {

@@ -34,6 +34,8 @@ final class EngineDriver: @unchecked Sendable {
   var rejectionChecks = TokenBucket(perSecond: 10, burst: 10)
   /// Figures about suspicions and timers, for monitoring.
   var times = SuspicionAndTimerStats()
+  /// What this member has seen lately, for `shoal incident`.
+  var observations = ObservationLog()
   /// The revision of the engine's list of suspects from which `responsiveness` was last updated.
   var suspectsRevision: UInt64 = 0
 

@@ -109,6 +109,7 @@ extension Mesh {
     case .marker(let number, let origin): return PeerQuestion.encoded(sighting(ofMarker: number, from: origin))
     case .roundTrips(let groups): return PeerQuestion.encoded(await roundTrips(to: groups))
     case .identities: return PeerQuestion.encoded(await identityObstacles())
+    case .observations(let seconds): return await observations(within: seconds).flatMap { PeerQuestion.encoded($0) }
     case .history: return driver.publisher.read { $0.history }?() ?? []
     case .drain(let seconds):
       return await outcome { () throws(MeshError) in

@@ -17,6 +17,7 @@ package import ShoalCore
 ///                                       member ── writeBack ─▶ each member that has set entries aside
 /// operator ── GET /v1/identities ────▶ member ── identities ▶ each other member
 /// operator ── GET /v1/health, /safe ─▶ member ── partitions ▶ a member with placement, when the first has none
+/// operator ── GET /v1/incident ──────▶ member ── observations ▶ each other member
 /// a member that has just started ───────────── history ──▶ another member
 /// ```
 package enum PeerQuestion: Codable {
@@ -31,6 +32,7 @@ package enum PeerQuestion: Codable {
   case writeBack
   case identities
   case partitions
+  case observations(seconds: Double)
 }
 
 /// The outcome of an operation that an operator has requested, and that another member was to carry out.

@@ -2,7 +2,7 @@
 package import Foundation
 package import Shoal
 
-/// The requests by which operators back up, repair and debug a cluster. Agents know them since release 0.4.
+/// The requests by which operators back up, repair and debug a cluster. Agents of old releases do not know them.
 extension AdminClient {
   /// Passes the bytes of a backup to `body` as they arrive.
   package func backup(_ body: (Data) throws -> Void) async throws {
@@ -46,14 +46,21 @@ extension AdminClient {
     return try await report(topics == nil ? "GET" : "POST", "/v1/log" + (query.isEmpty ? "" : "?\(query)"))
   }
 
+  package func incident(since seconds: Double) async throws(AdminError) -> IncidentReport {
+    do { return try await ask("GET", "/v1/incident?since=\(seconds)", for: IncidentReport.self) } catch {
+      throw explained(error, release: "0.5")
+    }
+  }
+
   private func report<Report: Decodable>(_ method: String, _ path: String) async throws(AdminError) -> Report {
     do { return try await ask(method, path, for: Report.self) } catch { throw explained(error) }
   }
 
   /// Explains the answer of an agent that does not know a route.
-  private func explained(_ error: AdminError) -> AdminError {
+  private func explained(_ error: AdminError, release: String = "0.4") -> AdminError {
     guard error.code == .unknownMember else { return error }
-    return AdminError(.refused, "The agent at \(address) runs a release before 0.4; upgrade it, or ask another agent.")
+    return AdminError(
+      .refused, "The agent at \(address) runs a release before \(release); upgrade it, or ask another agent.")
   }
 }
 #endif

@@ -17,6 +17,11 @@ struct MemberDetailRoutes: Sendable {
       try mesh.requireJoined()
       return try AdminRoutes.answer(ClusterMemberStatsReport(members: await details()))
     }
+    router.get("v1/incident") { request, _ in
+      let since = try QueryParameters(of: request, texts: ["since"]).seconds("since", in: 1...Mesh.longestObservation)
+      try mesh.requireJoined()
+      return try AdminRoutes.answer(await IncidentReport(mesh, seconds: (since ?? .seconds(3_600)) / .seconds(1)))
+    }
     router.get("v1/rtt") { request, _ in
       try QueryParameters(of: request)
       try mesh.requireJoined()

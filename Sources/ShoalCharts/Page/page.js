@@ -1,4 +1,4 @@
-// Draws the interactive pictures of a page. Pictures.swift describes their data.
+// Draws the interactive pictures of a page. InteractiveChartData.swift describes their data.
 'use strict';
 
 const { tree, matrix, traffic } = JSON.parse(document.getElementById('data').textContent);
@@ -149,7 +149,7 @@ function drawTraffic({ interval, kinds, rates }) {
 // The states of a cell, in the order of their numbers: what the legend says, and the colour.
 const states = [
   ['unknown', 'unknown'], ['alive', 'alive'], ['suspect', 'amber'], ['dead', 'red'], ['left', 'pink'],
-  ['alive, with the update', 'blue'], ['the observer is not running', 'stopped'],
+  ['alive, with the update', 'blue'], ['the observer is not running', 'stopped'], ['no record from the observer', 'grid'],
 ];
 
 // Returns the cells of each frame.

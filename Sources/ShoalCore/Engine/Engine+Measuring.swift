@@ -35,3 +35,26 @@ extension Engine {
     if context.members.find(sender) != nil { detector.answered(sender, in: &context) }
   }
 }
+
+/// Facts that explain a delay or an incident.
+extension Engine {
+  /// The number of timers that this member has set so far.
+  package var timersSet: UInt64 { context.timers.nextOrder }
+
+  /// The timer that fires next, with the number of timers that were set before it. `isAboutPause` marks the suspicion
+  /// of a member whose machine accepts connections.
+  package var nextTimer: (kind: TimerKind, order: UInt64, isAboutPause: Bool)? {
+    guard let timer = context.timers.first else { return nil }
+    let slot = MemberSlotIndex(Int32(truncatingIfNeeded: timer.key))
+    let isAboutPause =
+      timer.kind == .suspicion && context.members.isOccupied(slot)
+      && detector.suspicions[context.members.id(slot)]?.evidence.paths.contains(.stalled) == true
+    return (timer.kind, timer.order, isAboutPause)
+  }
+
+  /// The number of periodic probes in which a ping or its ack was lost, and a later ping was answered.
+  package var lostPings: UInt64 { detector.loss.lostPings }
+
+  /// The smoothed round trip to the members of this member's region; 0 before the first one is measured.
+  package var roundTrip: Nanoseconds { context.roundTrip(to: nil).smoothed }
+}

@@ -183,6 +183,7 @@ extension FailureDetector {
       if way == .datagram, probe.region == nil { loss.noteDirectAnswer(from: sender) }
       if probe.purpose == .periodic, probe.steps == 0 { loss.noteFirstPing(isAnswered: true) }
       if attempt > 0 { context.noteLoss(to: probe.region) }
+      if attempt > 0, probe.purpose == .periodic { loss.lostPings += 1 }
       if attempt == 0 {
         context.sample(roundTrip: context.now.since(probe.startedAt), to: probe.region)
       } else if attempt == probe.lastAttempt {

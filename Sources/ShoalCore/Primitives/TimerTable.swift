@@ -8,7 +8,7 @@ package struct TimerTable<Kind: BitwiseCopyable & Equatable> {
     package var deadline: Instant
     /// Number of this timer, in the order in which timers were set. Of timers with equal deadlines, the lowest fires
     /// first, so that runs are reproducible.
-    var order: UInt64
+    package var order: UInt64
     package var kind: Kind
     /// Whether the timer was postponed. That happens only once, so that it also fires on a member that is always late.
     var isPostponed = false
@@ -16,7 +16,7 @@ package struct TimerTable<Kind: BitwiseCopyable & Equatable> {
   }
 
   private var heap: [Timer] = []
-  private var nextOrder: UInt64 = 0
+  private(set) var nextOrder: UInt64 = 0
   /// The number of timers that the latest `replace` has kept.
   private var keptCount = 0
 
@@ -111,7 +111,7 @@ package struct TimerTable<Kind: BitwiseCopyable & Equatable> {
 }
 
 /// What a member has to do when a timer of this kind fires.
-enum TimerKind: UInt8, BitwiseCopyable {
+package enum TimerKind: UInt8, BitwiseCopyable, Sendable {
   case probe
   case probeStep
   case pendingPing

@@ -102,6 +102,9 @@ package struct SimulationRecording: Sendable {
     lastLearned = learned
   }
 
+  /// Shows processes under other names.
+  package mutating func rename(_ aliases: [String: String]) { names = names.map { aliases[$0] ?? $0 } }
+
   private func seconds(_ time: Instant) -> Double { Double(time.since(start)) / 1e9 }
 
   /// Follows an update, unless another update is followed already.

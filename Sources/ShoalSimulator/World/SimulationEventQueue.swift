@@ -4,7 +4,7 @@ import ShoalCore
 /// which they were added.
 struct SimulationEventQueue {
   private var heap: [ScheduledEvent] = []
-  private var nextOrder: UInt64 = 0
+  private(set) var nextOrder: UInt64 = 0
 
   var count: Int { heap.count }
 
@@ -16,14 +16,14 @@ struct SimulationEventQueue {
   }
 
   /// Takes the earliest event, if it is due by `limit`. O(log n).
-  mutating func popFirst(dueBy limit: Instant) -> (instant: Instant, event: SimulatedEvent)? {
+  mutating func popFirst(dueBy limit: Instant) -> (instant: Instant, event: SimulatedEvent, order: UInt64)? {
     guard let first = heap.first, first.instant <= limit else { return nil }
     let last = heap.removeLast()
     if !heap.isEmpty {
       heap[0] = last
       siftDown()
     }
-    return (first.instant, first.event)
+    return (first.instant, first.event, first.order)
   }
 
   private mutating func siftUp(_ start: Int) {

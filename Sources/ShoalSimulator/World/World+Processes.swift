@@ -80,6 +80,7 @@ extension World {
       node.core.settle(now: now, into: &outbox)
       carryOut(node)
     } while node.state == .running && node.core.hasWork
+    causes?.noteTimers(of: node)
     faults.publicationsRerouted += Int(node.core.broadcaster.counters.rerouted - node.reroutedSeen)
     node.reroutedSeen = node.core.broadcaster.counters.rerouted
     guard node.state == .running || node.state == .paused else { return }
@@ -89,6 +90,7 @@ extension World {
   }
 
   private func carryOut(_ node: SimulatedNode) {
+    causes?.note(outbox.transmits.lazy.map(\.receiver), of: node)
     for transmit in outbox.transmits { send(transmit, from: node) }
     for action in outbox.streamActions { carryOut(action, of: node) }
     if let memory = outbox.memory { keep(memory, of: node) }

@@ -80,6 +80,8 @@ public final class World {
   package var measurement: SimulationMeasurements?
   /// The details for pictures; nil until `beginRecording`.
   package internal(set) var recording: SimulationRecording?
+  /// Records which step has led to which; nil unless a benchmark asks for it.
+  package var causes: CausalLog?
   /// Called now and then while time passes, to show progress. It must not change the world.
   package var onProgress: ((World) -> Void)?
 
@@ -237,11 +239,13 @@ public final class World {
 
   /// Handles the next event if it is due; false when there is none.
   private func step(dueBy limit: Instant) -> Bool {
-    guard let (instant, event) = queue.popFirst(dueBy: limit) else { return false }
+    guard let (instant, event, order) = queue.popFirst(dueBy: limit) else { return false }
     clock = instant
     // Checkpoints do not count, so that runs with and without checkers handle equal numbers of events.
     if case .checkpoint = event {} else { eventsHandled += 1 }
+    causes?.begin(event, order: order, in: self)
     handle(event)
+    causes?.end(in: self)
     if eventsHandled % 4_096 == 0 { onProgress?(self) }
     if !unobserved.isEmpty || !unhandled.isEmpty || !unreported.isEmpty { tellObserver() }
     return true

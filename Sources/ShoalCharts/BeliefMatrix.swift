@@ -1,17 +1,40 @@
-#if Tools
-import ShoalCharts
-import ShoalSimulator
+/// What processes have believed of each other over time. Processes appear by their index in `names`.
+package struct BeliefRecording {
+  package enum Belief: UInt8 { case unknown, alive, suspect, dead, left, updated }
+
+  package enum Change {
+    case started(Int32)
+    case ended(Int32)
+    case believes(Int32, of: Int32, Belief)
+  }
+
+  let names: [String]
+  /// The processes that run at the beginning, when each holds all others alive.
+  let founders: [Int32]
+  /// The processes whose beliefs are not known.
+  let unrecorded: Set<Int32>
+  let changes: [(time: Double, change: Change)]
+
+  /// - Parameter changes: sorted by their times, which are seconds.
+  package init(names: [String], founders: [Int32], unrecorded: Set<Int32> = [], changes: [(Double, Change)]) {
+    (self.names, self.founders, self.unrecorded, self.changes) = (names, founders, unrecorded, changes)
+  }
+
+  package func matrix(length: Double) -> InteractiveChartData.Matrix { BeliefMatrix.picture(of: self, length: length) }
+}
 
 /// Replays a recording, and keeps what each member believes of each other one. A member keeps its row and its column
 /// when its process restarts.
-struct BeliefMatrix {
+private struct BeliefMatrix {
   /// Largest cluster whose members get a row each. Larger clusters are shown in about `groups` groups.
   private static let singleLimit = 200
   private static let groups = 100
   /// Number of frames at equal distances in time, and of further frames at equal distances in the list of changes.
   private static let (evenFrames, busyFrames) = (60, 140)
-  /// The state of all cells in the row of a member that does not run. Other states are values of `SimulationRecording.Belief`.
+  /// The state of all cells in the row of a member that does not run. Other states are values of `BeliefRecording.Belief`.
   private static let stopped: UInt8 = 6
+  /// The state of all cells in the row of a process whose beliefs are not known.
+  private static let unrecorded: UInt8 = 7
   private static let stateCount = 8
 
   private let size: Int
@@ -20,6 +43,7 @@ struct BeliefMatrix {
   private let group: [Int]
   private let labels: [String]
   private let groupSize: Int
+  private let unrecorded: Set<Int32>
   private var cells: [UInt8]
   /// The process that each cell is about, since a belief about a newer process replaces that about an older one.
   private var processes: [Int32]
@@ -32,7 +56,7 @@ struct BeliefMatrix {
   /// The cells of the picture in its last frame.
   private var shown: [UInt8]
 
-  static func picture(of recording: SimulationRecording, length: Double) -> InteractiveChartData.Matrix {
+  static func picture(of recording: BeliefRecording, length: Double) -> InteractiveChartData.Matrix {
     let changes = recording.changes
     let busy = changes.isEmpty ? [] : (1...busyFrames).map { changes[($0 * changes.count - 1) / busyFrames].time }
     let times = Set((0...evenFrames).map { length * Double($0) / Double(evenFrames) } + busy).sorted()
@@ -49,7 +73,7 @@ struct BeliefMatrix {
     return InteractiveChartData.Matrix(labels: matrix.labels, groupSize: matrix.groupSize, frames: frames, first: first)
   }
 
-  private init(_ recording: SimulationRecording) {
+  private init(_ recording: BeliefRecording) {
     let sides = Self.sides(of: recording)
     let names = sides.flatMap(\.self)
     let places = Dictionary(uniqueKeysWithValues: names.enumerated().map { ($1, $0) })
@@ -59,7 +83,7 @@ struct BeliefMatrix {
     let groups = sides.flatMap { side in
       stride(from: 0, to: side.count, by: groupSize).map { side[$0...].prefix(groupSize) }
     }
-    self.groupSize = groupSize
+    (self.groupSize, unrecorded) = (groupSize, recording.unrecorded)
     group = groups.enumerated().flatMap { place, names in names.map { _ in place } }
     labels = groups.map { "\($0[$0.startIndex])\($0.count > 1 ? " and \($0.count - 1) more" : "")" }
     running = Array(repeating: -1, count: size)
@@ -71,8 +95,10 @@ struct BeliefMatrix {
     shown = Array(repeating: 0, count: groups.count * groups.count)
     for row in 0..<size {
       for column in 0..<size {
-        if running[row] >= 0 {
-          cells[row * size + column] = (running[column] >= 0 ? SimulationRecording.Belief.alive : .unknown).rawValue
+        if unrecorded.contains(running[row]) {
+          cells[row * size + column] = Self.unrecorded
+        } else if running[row] >= 0 {
+          cells[row * size + column] = (running[column] >= 0 ? BeliefRecording.Belief.alive : .unknown).rawValue
         }
         counts[countIndex(row, column)] += 1
       }
@@ -81,7 +107,7 @@ struct BeliefMatrix {
 
   /// The names of all members in two parts: those that the first member never held dead, and the others. So each side
   /// of a network partition is one block of the picture.
-  private static func sides(of recording: SimulationRecording) -> [[String]] {
+  private static func sides(of recording: BeliefRecording) -> [[String]] {
     var (dead, seen) = (Set<String>(), Set<String>())
     for case .believes(0, let subject, .dead) in recording.changes.lazy.map(\.change) {
       dead.insert(recording.names[Int(subject)])
@@ -92,7 +118,7 @@ struct BeliefMatrix {
 
   // MARK: Changes
 
-  private mutating func apply(_ change: SimulationRecording.Change) {
+  private mutating func apply(_ change: BeliefRecording.Change) {
     switch change {
     case .started(let process): replace(member[Int(process)], by: process)
     case .ended(let process): if running[member[Int(process)]] == process { replace(member[Int(process)], by: -1) }
@@ -111,8 +137,9 @@ struct BeliefMatrix {
     for row in 0..<size { mistakes[row] -= mistake(row, member) }
     running[member] = process
     for row in 0..<size { mistakes[row] += mistake(row, member) }
+    let blank = unrecorded.contains(process) ? Self.unrecorded : BeliefRecording.Belief.unknown.rawValue
     for column in 0..<size {
-      set(member, column, to: process < 0 ? Self.stopped : SimulationRecording.Belief.unknown.rawValue)
+      set(member, column, to: process < 0 ? Self.stopped : blank)
       processes[member * size + column] = -1
     }
     mistakes[member] = running.count { $0 >= 0 }
@@ -121,7 +148,7 @@ struct BeliefMatrix {
   /// 1 if a cell is wrong about whether its member runs, and 0 if it is right.
   private func mistake(_ row: Int, _ column: Int) -> Int {
     let isHeldLiving =
-      switch SimulationRecording.Belief(rawValue: cells[row * size + column]) {
+      switch BeliefRecording.Belief(rawValue: cells[row * size + column]) {
       case .alive, .suspect, .updated: true
       case .unknown, .dead, .left, nil: false
       }
@@ -148,7 +175,7 @@ struct BeliefMatrix {
       changes.append((place - last) * 32 + Int(value))
       (shown[place], last) = (value, place)
     }
-    let rows = (0..<size).filter { running[$0] >= 0 }
+    let rows = (0..<size).filter { running[$0] >= 0 && !unrecorded.contains(running[$0]) }
     let correct = Double(rows.count { mistakes[$0] == 0 }) / Double(max(1, rows.count))
     return InteractiveChartData.Matrix.Frame(time: time, correct: correct, changes: changes)
   }
@@ -156,7 +183,7 @@ struct BeliefMatrix {
   /// The state that a pair of groups shows, with its share of their cells. It is the most frequent state besides alive,
   /// so that a single death shows.
   private func value(at place: Int) -> UInt8 {
-    let (start, alive) = (place * Self.stateCount, Int(SimulationRecording.Belief.alive.rawValue))
+    let (start, alive) = (place * Self.stateCount, Int(BeliefRecording.Belief.alive.rawValue))
     var (state, most, all) = (alive, Int32(0), Int32(0))
     for candidate in 0..<Self.stateCount {
       all += counts[start + candidate]
@@ -165,4 +192,3 @@ struct BeliefMatrix {
     return UInt8(state * 4 + (state == alive ? 3 : Int(most * 3 / all)))
   }
 }
-#endif

@@ -1,0 +1,116 @@
+package import ShoalCore
+
+/// Records for each step of a simulation which earlier step has caused it, by sending a packet or setting a timer.
+///
+/// Followed backwards from the step in which the last member learned something, the causes give the critical path: a
+/// chain of waits without gaps or overlaps. A log never changes the run.
+package final class CausalLog {
+  /// What a step has waited for since its cause.
+  package enum Wait: Equatable, Sendable {
+    case timer(TimerKind)
+    /// The suspicion of a member whose machine accepts connections.
+    case suspicionOfPause
+    /// A member's turn to ping a member that it holds dead.
+    case pingOfDead
+    case network
+    /// TCP's wait before it repeats a request to connect.
+    case redial
+    case disk
+    /// A fault or an action that the scenario has scheduled.
+    case scenario
+  }
+
+  private struct Step {
+    let time: Duration
+    /// Index of the causing step; negative for a command, or a step before the log began.
+    let cause: Int32
+    var wait: Wait
+  }
+
+  /// The steps that have caused some numbered things: events of the world, or timers of one process.
+  private struct Causes {
+    /// The number of the first thing that came after the log began.
+    var first: UInt64 = 0
+    var steps: [Int32] = []
+
+    subscript(order: UInt64) -> Int32 { order >= first && order - first < steps.count ? steps[Int(order - first)] : -1 }
+
+    mutating func fill(upTo count: UInt64, with step: Int32) {
+      while first + UInt64(steps.count) < count { steps.append(step) }
+    }
+  }
+
+  /// Maximum number of steps, which take about 150 MB. Later steps have no path.
+  private static let limit = 4_000_000
+
+  private let origin: Duration
+  private var steps: [Step] = []
+  private var events: Causes
+  private var timers: [Causes]
+  /// Index of the running step; negative between steps.
+  private var current: Int32 = -1
+  private var isFull: Bool { steps.count >= Self.limit }
+
+  /// Begins a log at the present moment of a world.
+  package init(_ world: World) {
+    origin = world.now
+    events = Causes(first: world.queue.nextOrder)
+    timers = world.nodes.map { Causes(first: $0.engine.timersSet) }
+  }
+
+  /// The waits that have led to the last step before the log was `total` old. They add up to `total`, earliest first.
+  /// Nil when the log was full by then.
+  package func path(over total: Duration) -> [(wait: Wait, length: Duration)]? {
+    let end = origin + total
+    if isFull, steps[steps.count - 1].time <= end { return nil }
+    var path: [(wait: Wait, length: Duration)] = []
+    var (index, time) = (steps.lastIndex { $0.time <= end } ?? -1, end)
+    while index >= 0 {
+      let step = steps[index]
+      let start = step.cause < 0 ? origin : steps[Int(step.cause)].time
+      // A member takes its turn at pinging the dead in one of several probe periods.
+      let isTurn = step.wait == .timer(.probe) && path.last?.wait == .pingOfDead
+      path.append((isTurn ? .pingOfDead : step.wait, time - start))
+      (index, time) = (Int(step.cause), start)
+    }
+    return (path + [(.scenario, time - origin)]).filter { $0.length > .zero }.reversed()
+  }
+
+  // MARK: Reports from the simulated world
+
+  func begin(_ event: SimulatedEvent, order: UInt64, in world: World) {
+    guard !isFull else { return }
+    events.fill(upTo: world.queue.nextOrder, with: -1)
+    var (cause, wait) = (events[order], Wait.scenario)
+    switch event {
+    case .wake(let process):
+      guard let timer = world.nodes[Int(process)].engine.nextTimer, process < timers.count else { break }
+      (cause, wait) = (timers[Int(process)][timer.order], timer.isAboutPause ? .suspicionOfPause : .timer(timer.kind))
+    case .packet, .dialArrives, .dialConnected, .segment, .linkEnds, .resolved: wait = .network
+    case .dialAttempt, .patienceEnds: wait = .redial
+    case .memoryKept, .stateWritten: wait = .disk
+    case .messagesDue, .faultBegins, .faultEnds, .forgeryDue, .keysRetire, .action, .checkpoint: break
+    }
+    current = Int32(steps.count)
+    steps.append(Step(time: world.now, cause: cause, wait: wait))
+  }
+
+  func end(in world: World) {
+    if current >= 0 { events.fill(upTo: world.queue.nextOrder, with: current) }
+    current = -1
+  }
+
+  func noteTimers(of node: SimulatedNode) {
+    guard !isFull else { return }
+    while timers.count <= node.index { timers.append(Causes()) }
+    timers[Int(node.index)].fill(upTo: node.engine.timersSet, with: current)
+  }
+
+  /// Notes the receivers of the datagrams that a process sends in the running step.
+  func note(_ receivers: some Sequence<NodeID>, of node: SimulatedNode) {
+    guard current >= 0, steps[Int(current)].wait == .timer(.probe),
+      receivers.contains(where: { node.engine.member($0)?.status == .dead })
+    else { return }
+    steps[Int(current)].wait = .pingOfDead
+  }
+}

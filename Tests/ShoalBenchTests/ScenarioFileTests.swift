@@ -1,0 +1,86 @@
+import Foundation
+import Programs
+import ShoalBench
+import Testing
+
+/// `shoal-bench run`, as a user starts it.
+@Suite struct ScenarioFileTests {
+  private func run(_ text: String, _ options: String = "", as encoding: String.Encoding = .utf8) async throws
+    -> FinishedProgram
+  {
+    try await withFolder { folder in
+      try text.write(toFile: "\(folder)/a.txt", atomically: true, encoding: encoding)
+      return try await FinishedProgram.run(
+        [BuiltPrograms.path(of: "shoal-bench"), "run", "\(folder)/a.txt", "--runs", "3"]
+          + options.split(separator: " ").map(String.init))
+    }
+  }
+
+  @Test(
+    "each fault has its consequences",
+    arguments: [
+      ("at 1s crash 25%", 3, 0), ("at 1s kill coordinator\nat 9s kill coordinator", 2, 2), ("at 1s leave 4", 0, 0),
+      ("at 1s kill node-3\nat 9s start node-3\nat 20s kill node-0", 2, 1), ("at 1s pause node-0 for 8s", 0, 0),
+      ("at 1s pause node-0 for 12s", 1, 1), ("at 1s freeze node-4, node-5 for 5s", 2, 0),
+      ("zones 3\nat 1s cut zone-1 for 20s", 4, 0), ("at 1s lose 10% for 20s", 0, 0),
+      ("at 1s lose 100% node-2 for 20s", 1, 0), ("at 1s restart all every 5s", 0, nil),
+      ("voters node-0 node-1 node-2\nat 1s kill node-0 node-1", 2, 0),
+    ] as [(String, Int, Int?)])
+  func faults(lines: String, deaths: Int, failovers: Int?) async throws {
+    let expected = "--expect deaths.p50==\(deaths) --expect failovers.p50\(failovers.map { "==\($0)" } ?? ">1")"
+    let result = try await run("members 12\n\(lines)", "\(expected) --expect time_to_one_view.max<40")
+    #expect(result.status == 0, "\(result.text)\(result.errors)")
+  }
+
+  @Test("a sweep overrides the file, and says for each variant who died")
+  func sweep() async throws {
+    let file =
+      "reconstruction\nmembers \"db \\\"1\\\"\" b c d e\nset detection.toleratedFreeze=1s\nat 5s freeze coordinator for 4s"
+    let text = try await run(file, "--set detection.toleratedFreeze=2s,5s").text
+    #expect(
+      text.contains("=2s: Most members declared db \"1\" dead in 3 of 3 runs. There was a failover in 3 of 3 runs."))
+    #expect(text.contains("=5s: Most members declared no member dead. There was no failover."))
+    #expect(text.contains("This is a reconstruction") && !text.contains("=1s"))
+  }
+
+  @Test("the phases of a pause name its setting, and grow with it")
+  func phases() async throws {
+    let output = try await run(
+      "members 8\nat 1s pause node-3\nat 2s kill node-4", "--set detection.probeInterval=1s,4s --json -")
+    for report in try JSONDecoder().decode([Report].self, from: Data(output.text.utf8)) {
+      #expect(abs((report.phases?.total ?? 0) - (try #require(report.figures(.timeToOneView).p50))) < 1e-6)
+    }
+    let text = try await run("members 8\nat 1s pause node-3", "--set detection.toleratedPause=10s,20s").text
+    #expect(text.contains(/suspicion of a paused process +(9|10)\.\d+ s +(19|20)\.\d+ s +detection.toleratedPause/))
+  }
+
+  @Test("a file of another editor gives the same result", arguments: [String.Encoding.utf8, .utf16])
+  func editors(encoding: String.Encoding) async throws {
+    let plain = try await run("members 9\nloss 2%\nat 10s crash 30%\n").text.split(separator: "\n").dropFirst()
+    let text = "# Ünï\r\n\r\nMembers: 9\r\n\tloss = 2 %\r\nAt 10 s\u{A0}Crash 30 % # later"
+    let saved = try await run(encoding == .utf8 ? "\u{FEFF}\(text)" : text, as: encoding)
+    #expect(plain.count > 10 && saved.text.split(separator: "\n").dropFirst() == plain, "\(saved.errors)")
+  }
+
+  @Test(
+    "a mistake is reported with its line",
+    arguments: [
+      "at 10 crash 3", "at 1,5s crash 3", "at 1s explode 3", "at 1s crash", "at 1s crash node-99", "at 1s crash 130%",
+      "at 1s crash 0", "at 1s crash 3 for 2s", "at 1s pause 3 for", "at 1s cut zone-1", "at 1s lose lots",
+      "at 1s kill \"a",
+      "at 7000h kill 1", "at 190h kill all every 9h", "members 5001", "members 1,000", "members a a", "loss 0,5",
+      "loss 95%",
+      "latency 40", "set gossip.fanuot=2", "set detection.toleratedFreeze=20s", "voters x", "sleep 3", "jitter 2ms",
+      "at 1s kill \u{1B}[2J",
+    ])
+  func mistakes(line: String) async throws {
+    let result = try await run("jitter 1ms\n\n\(line)\nat 1s kill 1\npreset lan", "--nodes 8")
+    #expect(result.status == 64 && result.errors.contains("a.txt, line 3: "), "\(result.errors)")
+  }
+
+  @Test("a file that is too long or empty is refused")
+  func sizes() async throws {
+    #expect(try await run(String(repeating: "# …\n", count: 200_000)).errors.contains("more than 1048576 bytes"))
+    #expect(try await run("members 5").errors.contains("has no fault"))
+  }
+}

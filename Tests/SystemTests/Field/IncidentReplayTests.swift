@@ -1,0 +1,130 @@
+import Foundation
+import Programs
+import ShoalAdmin
+import Testing
+
+extension OutageFieldTests {
+  /// `shoal incident` among seven agents, and `shoal-bench run` with what it writes.
+  @Suite struct IncidentReplayTests {
+    private static let names = ["n1", "n2", "n3", "n4", "n5", "n6", "n7"]
+    /// The agent on the machine n7 has markup in its name.
+    private static let marked = "<b>\"n7\"</script>"
+
+    private func start(_ network: FieldNetwork, _ options: [String] = []) async throws {
+      for (number, name) in Self.names.enumerated() {
+        try network.addMachine(name, "10.77.0.\(number + 1)")
+        let own = (number == 0 ? [] : ["--seed", FieldNetwork.seed]) + (name == "n7" ? ["--name", Self.marked] : [])
+        try network.startAgent(on: name, options + own, preset: "lan")
+        try await network.until("\(name) is a member") { network.living(at: name) == number + 1 }
+      }
+    }
+
+    private func freeze(_ name: String, seconds: Int, in network: FieldNetwork) async throws {
+      try network.on(name, "nft 'table inet wall { chain in { type filter hook input priority 0; policy drop; }; }'")
+      network.signal(name, SIGSTOP)
+      try await network.pass(seconds: seconds)
+      try network.on(name, "nft delete table inet wall")
+      network.signal(name, SIGCONT)
+    }
+
+    /// Plays a fault, waits until `count` members agree, and asks n5 about that time.
+    private func incident(_ network: FieldNetwork, leaving count: Int, _ fault: () async throws -> Void) async throws
+      -> IncidentReport
+    {
+      try await network.pass(seconds: 3)
+      let start = ContinuousClock.now
+      try await fault()
+      try await network.until("the members agree again") {
+        try Self.names.suffix(count).allSatisfy { network.living(at: $0) == count }
+          && network.shoal("n5", "coordinator").isSuccess
+      }
+      try await network.pass(seconds: 2)
+      let since = "\((ContinuousClock.now - start) / .seconds(1) + 1)"
+      let answer = try network.shoal(
+        "n5", "incident", "--since", since, "--json", "--scenario", "\(network.folder)/incident.txt", "--html",
+        "\(network.folder)/incident.html")
+      try #require(answer.isSuccess, "\(answer.text)")
+      return try ReportCoding.decode(IncidentReport.self, from: Data(answer.text.replacing(/Wrote .*/, with: "").utf8))
+    }
+
+    private func replay(_ network: FieldNetwork, _ options: String...) async throws -> String {
+      let result = try await FinishedProgram.run(
+        [BuiltPrograms.path(of: "shoal-bench"), "run", "\(network.folder)/incident.txt", "--runs", "5"] + options)
+      try #require(result.isSuccess && result.text.contains("This is a reconstruction"), "\(result.errors)")
+      return result.text
+    }
+
+    private func check(
+      _ report: IncidentReport, is kind: IncidentCause.Kind, of members: [String], hasFailover: Bool,
+      in network: FieldNetwork
+    ) async throws {
+      // A busy machine may add short pauses of its own.
+      let causes = report.causes.filter { $0.kind != .pause || ($0.end ?? .infinity) - $0.start > 3 }
+      #expect(causes.map(\.kind) == [kind] && causes.first?.members == members, "\(report.causes)")
+      #expect(report.deaths.sorted() == members && report.failovers.isEmpty != hasFailover)
+      let failover = hasFailover ? "a failover in 5 of 5 runs" : "no failover"
+      let text = try await replay(network, "--html", "\(network.folder)/replay.html")
+      #expect(
+        text.contains(
+          "\nMost members declared \(members.joined(separator: ", ")) dead in 5 of 5 runs. There was \(failover)."))
+    }
+
+    private func coordinator(_ network: FieldNetwork) throws -> String {
+      try #require(try network.shoal("n5", "coordinator").text.firstMatch(of: /n\d/).map { String($0.0) })
+    }
+
+    @Test("a kill, a pause, a freeze and a partition are named, and their replays have the same deaths and failovers")
+    func causes() async throws {
+      try await FieldNetwork.run { network in
+        try await start(network)
+        let kill = try await incident(network, leaving: 6) { network.signal("n1", SIGKILL) }
+        try await check(kill, is: .crash, of: ["n1"], hasFailover: true, in: network)
+        #expect(
+          try network.shoal("n5", "incident").text.contains(
+            /crash: n1\n.*refused connections[\s\S]*Dead, and not asked: n1/))
+
+        let paused = try coordinator(network)
+        let pause = try await incident(network, leaving: 6) {
+          network.signal(paused, SIGSTOP)
+          try await network.pass(seconds: 12)
+          network.signal(paused, SIGCONT)
+        }
+        try await check(pause, is: .pause, of: [paused], hasFailover: true, in: network)
+
+        let frozen = try coordinator(network)
+        let freeze = try await incident(network, leaving: 6) { try await self.freeze(frozen, seconds: 4, in: network) }
+        try await check(freeze, is: .freeze, of: [frozen], hasFailover: true, in: network)
+        let prediction = try await replay(network, "--set", "detection.toleratedFreeze=2s,5s")
+        #expect(prediction.contains("=5s: Most members declared no member dead. There was no failover."))
+
+        let partition = try await incident(network, leaving: 6) {
+          try network.separate(["n6", "n7"])
+          try await network.pass(seconds: 10)
+          try network.reunite(["n6", "n7"])
+        }
+        try await check(partition, is: .partition, of: [Self.marked, "n6"], hasFailover: false, in: network)
+        #expect(
+          network.succeeds("curl -s '127.0.0.1:7947/v1/incident?since=600' | jq -e '.causes | length >= 4'", on: "n5"))
+
+        let browser = try await Browser.start(on: "n5", in: network)
+        for page in ["incident", "replay"] {
+          try browser.open("file://\(network.folder)/\(page).html")
+          try await browser.until("document.querySelector('.waterfall i') && !document.querySelector('#matrix').hidden")
+          try await browser.until("main", says: "n7\\\"</script>")
+          #expect(
+            try browser.consoleErrors() == [] && browser.run("return !document.querySelector('p b, td b')") as Bool)
+        }
+      }
+    }
+
+    @Test("as the replay predicts, agents with a tolerated freeze of 5 s have no failover")
+    func prediction() async throws {
+      try await FieldNetwork.run { network in
+        try await start(network, ["--tolerated-freeze", "5"])
+        let report = try await incident(network, leaving: 7) { try await freeze("n1", seconds: 4, in: network) }
+        #expect(report.causes.contains { $0.kind == .freeze } && report.deaths == [] && report.failovers == [])
+        #expect(try await replay(network).hasSuffix("no member dead. There was no failover.\n"))
+      }
+    }
+  }
+}
