@@ -12,7 +12,7 @@ import Testing
     "the phases add up to the scenario's time, and raising the setting of a phase lengthens it",
     arguments: [
       ("converge", Metric.timeToOneView, "--latency", "5ms"), ("converge --loss 1%", .timeToOneView, "--loss", "10%"),
-      ("disseminate", .t100, "--latency", "5ms"), ("disseminate --preset classic", .t100, "gossip.interval", "1s"),
+      ("disseminate", .t100, "--latency", "5ms"), ("disseminate --preset classic --set detection.probeInterval=1min", .t100, "gossip.interval", "1s"),
       ("metadata --bandwidth 10Mbit", .t100, "--bandwidth", "1Mbit"), ("leave", .leftEverywhere, "--latency", "5ms"),
       ("detect", .deadEverywhere, "detection.probeInterval", "4s"),
       ("detect", .deadEverywhere, "detection.toleratedFreeze", "4s"),
@@ -22,7 +22,7 @@ import Testing
       ("churn --duration 2s", .deadEverywhere, "detection.toleratedFreeze", "4s"),
       ("pause --duration 30s", .timeToOneView, "--latency", "20ms"),
       ("isolate", .timeToOneView, "detection.returnProof", "40s"),
-      ("outage --duration 40s", .timeToOneView, "detection.returnProof", "40s"),
+      ("outage --duration 40s", .timeToOneView, "--latency", "20ms"),
       ("anomaly", .deadEverywhere, "detection.toleratedFreeze", "4s"),
       ("rapid --duration 10s", .removed, "detection.toleratedFreeze", "4s"),
     ])

@@ -21,7 +21,7 @@ import Testing
     arguments: [
       ("at 1s crash 25%", 3, 0), ("at 1s kill coordinator\nat 9s kill coordinator", 2, 2), ("at 1s leave 4", 0, 0),
       ("at 1s kill node-3\nat 9s start node-3\nat 20s kill node-0", 2, 1), ("at 1s pause node-0 for 8s", 0, 0),
-      ("at 1s pause node-0 for 12s", 1, 1), ("at 1s freeze node-4, node-5 for 5s", 2, 0),
+      ("at 1s pause node-0 for 12s", 1, 2), ("at 1s freeze node-4, node-5 for 5s", 2, 0),
       ("zones 3\nat 1s cut zone-1 for 20s", 4, 0), ("at 1s lose 10% for 20s", 0, 0),
       ("at 1s lose 100% node-2 for 20s", 1, 0), ("at 1s restart all every 5s", 0, nil),
       ("voters node-0 node-1 node-2\nat 1s kill node-0 node-1", 2, 0),

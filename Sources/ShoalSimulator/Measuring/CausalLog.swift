@@ -47,6 +47,8 @@ package final class CausalLog {
   private var steps: [Step] = []
   private var events: Causes
   private var timers: [Causes]
+  /// For each process, the last step in which it has learned something about the cluster.
+  private var lastLearned: [Int32: Int32] = [:]
   /// Index of the running step; negative between steps.
   private var current: Int32 = -1
   private var isFull: Bool { steps.count >= Self.limit }
@@ -84,8 +86,7 @@ package final class CausalLog {
     var (cause, wait) = (events[order], Wait.scenario)
     switch event {
     case .wake(let process):
-      guard let timer = world.nodes[Int(process)].engine.nextTimer, process < timers.count else { break }
-      (cause, wait) = (timers[Int(process)][timer.order], timer.isAboutPause ? .suspicionOfPause : .timer(timer.kind))
+      if let timer = timer(of: world.nodes[Int(process)]) { (cause, wait) = timer }
     case .packet, .dialArrives, .dialConnected, .segment, .linkEnds, .resolved: wait = .network
     case .dialAttempt, .patienceEnds: wait = .redial
     case .memoryKept, .stateWritten: wait = .disk
@@ -94,6 +95,19 @@ package final class CausalLog {
     current = Int32(steps.count)
     steps.append(Step(time: world.now, cause: cause, wait: wait))
   }
+
+  /// The cause of a process's next timer, and what the process waits for.
+  private func timer(of node: SimulatedNode) -> (cause: Int32, wait: Wait)? {
+    guard let timer = node.engine.nextTimer, node.index < timers.count else { return nil }
+    let setter = timers[Int(node.index)][timer.order]
+    if node.engine.isProvingLinks { return (setter, .timer(.comeback)) }
+    // A periodic timer sets itself again, but passes on what its member has learned since then.
+    let isPeriodic = timer.kind == .gossip || (timer.kind == .probe || timer.kind == .compare) && setter >= 0
+    let cause = isPeriodic ? max(setter, lastLearned[node.index] ?? -1) : setter
+    return (cause, timer.isAboutPause ? .suspicionOfPause : .timer(timer.kind))
+  }
+
+  func noteEvent(at node: SimulatedNode) { lastLearned[node.index] = current }
 
   func end(in world: World) {
     if current >= 0 { events.fill(upTo: world.queue.nextOrder, with: current) }
