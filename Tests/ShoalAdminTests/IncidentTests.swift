@@ -94,6 +94,20 @@ import Testing
     #expect((7...13).map { "lose \($0)%" }.contains(report.causes[0].fault))
   }
 
+  @Test("each process of a crash loop has its start and its end")
+  func crashLoop() async throws {
+    let report = try await incident(seed: 1) { cluster in
+      for wait in [0, 5] {
+        await cluster.crash(4)
+        try await cluster.run(for: .seconds(wait))
+        _ = try await cluster.restart(4)
+        try await cluster.run(for: .seconds(10))
+      }
+      await cluster.leave(4)
+    }
+    #expect(report.causes.map(\.kind) == [.crash, .restart, .crash, .restart, .leave], "\(report.causes)")
+  }
+
   @Test("a member that is still paused is listed as not answering")
   func unanswered() async throws {
     try await TestCluster.run(members: 4) { cluster in

@@ -9,15 +9,18 @@ import Testing
   }
 
   @Test(
-    "the phases add up to the scenario's time, and raising the setting of a phase lengthens it",
+    "the phases add up to the scenario's time, and a slower setting lengthens its phase",
     arguments: [
       ("converge", Metric.timeToOneView, "--latency", "5ms"), ("converge --loss 1%", .timeToOneView, "--loss", "10%"),
-      ("disseminate", .t100, "--latency", "5ms"), ("disseminate --preset classic --set detection.probeInterval=1min", .t100, "gossip.interval", "1s"),
+      ("disseminate", .t100, "--latency", "5ms"),
+      ("disseminate --preset classic --set detection.probeInterval=1min", .t100, "gossip.interval", "1s"),
       ("metadata --bandwidth 10Mbit", .t100, "--bandwidth", "1Mbit"), ("leave", .leftEverywhere, "--latency", "5ms"),
       ("detect", .deadEverywhere, "detection.probeInterval", "4s"),
       ("detect", .deadEverywhere, "detection.toleratedFreeze", "4s"),
       ("coordinator", .timeToOneCoordinator, "coordination.settleTime", "3s"),
       ("coordinator --crash killed --quorum 3", .timeToOneCoordinator, "coordination.leaseTime", "6s"),
+      ("coordinator --quorum 3", .timeToOneCoordinator, "coordination.settleTime", "1s"),
+      ("detect --preset classic", .deadEverywhere, "detection.probeInterval", "3s"),
       ("split --duration 20s", .timeToOneView, "--latency", "20ms"),
       ("churn --duration 2s", .deadEverywhere, "detection.toleratedFreeze", "4s"),
       ("pause --duration 30s", .timeToOneView, "--latency", "20ms"),

@@ -19,7 +19,8 @@ import Testing
   @Test(
     "each fault has its consequences",
     arguments: [
-      ("at 1s crash 25%", 3, 0), ("at 1s kill coordinator\nat 9s kill coordinator", 2, 2), ("at 1s leave 4", 0, 0),
+      ("at 1s crash node-7 node-8", 2, 0), ("at 1s kill coordinator\nat 9s kill coordinator", 2, 2),
+      ("at 1s leave node-4", 0, 0),
       ("at 1s kill node-3\nat 9s start node-3\nat 20s kill node-0", 2, 1), ("at 1s pause node-0 for 8s", 0, 0),
       ("at 1s pause node-0 for 12s", 1, 2), ("at 1s freeze node-4, node-5 for 5s", 2, 0),
       ("zones 3\nat 1s cut zone-1 for 20s", 4, 0), ("at 1s lose 10% for 20s", 0, 0),
@@ -38,9 +39,23 @@ import Testing
       "reconstruction\nmembers \"db \\\"1\\\"\" b c d e\nset detection.toleratedFreeze=1s\nat 5s freeze coordinator for 4s"
     let text = try await run(file, "--set detection.toleratedFreeze=2s,5s").text
     #expect(
-      text.contains("=2s: Most members declared db \"1\" dead in 3 of 3 runs. There was a failover in 3 of 3 runs."))
-    #expect(text.contains("=5s: Most members declared no member dead. There was no failover."))
-    #expect(text.contains("This is a reconstruction") && !text.contains("=1s"))
+      text.contains("=2s: A majority declared db \"1\" dead in 3 of 3 runs. There was a failover in 3 of 3 runs."))
+    #expect(text.contains("=5s: No member was declared dead by a majority. There was no failover."))
+    #expect(text.contains("This is a reconstruction") && !text.contains("=1s") && !text.contains("does not change"))
+  }
+
+  @Test(
+    "the closing sentences are true",
+    arguments: [
+      ("members 4\nat 1s crash 75%", "--runs 20", "There was a failover in"),
+      ("members 50\nat 1s crash 30%", "", "15 of the 50 members dead"),
+      ("members 6\nat 1s cut all", "", "only 0 % of the members have the converged view"),
+      ("members 6\nat 1s crash coordinator\nat 2s crash coordinator", "", "Line 3 had no effect"),
+      ("members a,1b,2c\nset detection.toleratedFreeze=1s\nat 1s freeze 1b for 4s", "--preset wan", "No member was"),
+    ])
+  func sentences(file: String, options: String, sentence: String) async throws {
+    let result = try await run(file, options)
+    #expect(result.text.contains(sentence), "\(result.text)\(result.errors)")
   }
 
   @Test("the phases of a pause name its setting, and grow with it")

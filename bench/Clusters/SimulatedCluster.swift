@@ -126,7 +126,11 @@ final class SimulatedCluster: Cluster {
   func pick(_ count: Int) -> [String] { pick(count, besides: []) }
 
   func pick(_ count: Int, besides excluded: Set<String>) -> [String] {
-    var candidates = world.admitted.filter { $0 != "node-0" && !excluded.contains($0) }
+    pick(count, among: world.admitted.filter { $0 != "node-0" && !excluded.contains($0) })
+  }
+
+  func pick(_ count: Int, among candidates: [String]) -> [String] {
+    var candidates = candidates
     random.shuffle(&candidates)
     return Array(candidates.prefix(count))
   }

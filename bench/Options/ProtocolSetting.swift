@@ -40,7 +40,7 @@ package struct ProtocolSetting: Sendable {
     case "detection.toleratedPause": "it applies only when a paused process is silent for longer"
     case "coordination.leaseTime", "coordination.voterTimeout": "it applies only when a member of a quorum fails"
     case _ where name.hasPrefix("messaging."): "no scenario sends messages of an application"
-    default: "no member waits for it in this scenario, and none reaches a limit that it sets"
+    default: "none of the phases above waits for it"
     }
   }
 

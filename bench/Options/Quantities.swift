@@ -7,7 +7,7 @@ import ShoalOptions
 enum Quantity {
   /// Reads a span of time, as in `40ms`, `1.5s` or `2min`. Only zero needs no unit.
   static func duration(_ text: String) throws -> Duration {
-    let units = ["us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1, "min": 60, "h": 3_600]
+    let units = ["us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1, "min": 60, "h": 3_600, "d": 86_400]
     guard let seconds = text == "0" ? 0 : value(of: text, units: units), seconds <= 1e8 else {
       throw ValidationError("write a time of up to three years with its unit, as in 300us, 40ms, 1.5s, 2min or 1h")
     }

@@ -90,21 +90,24 @@ struct ScenarioFile: Sendable {
     guard !line.unicodeScalars.contains(where: { $0.properties.generalCategory == .control && $0 != "\t" }) else {
       throw ValidationError("the line has a control character")
     }
-    var words: [Word] = []
-    let pattern = /"((?:[^"\\]|\\.)*)"|[“”]([^“”]*)[“”]|(#.*)|[^\s,"#](?:[^\s,"]|,(?=[0-9]))*|"/.matchingSemantics(
+    guard !["#", nil].contains(line.first { !$0.isWhitespace }) else { return [] }
+    var (words, rest) = ([Word](), line)
+    let pattern = /"((?:[^"\\]|\\.)*)"|[“”]([^“”]*)[“”]|(#.*)|(?:[0-9],(?=[0-9])|[^\s,"])+|"/.matchingSemantics(
       .unicodeScalar)
-    for match in line.matches(of: pattern) where match.3 == nil {
+    for _ in 0..<2 * memberLimit {
+      guard let match = rest.firstMatch(of: pattern), match.3 == nil else { return words }
+      rest = rest[match.range.upperBound...]
       if let name = match.1 ?? match.2 {
         words.append((String(name.replacing(/\\(.)/) { $0.1 }), true))
       } else if match.0 == "\"" {
         throw ValidationError("a quote is not closed")
-      } else if ["%", "us", "ms", "s", "min", "h"].contains(match.0), words.last?.text.last?.isNumber == true {
+      } else if ["%", "us", "ms", "s", "min", "h", "d"].contains(match.0), words.last?.text.last?.isNumber == true {
         words[words.count - 1].text += match.0
       } else {
         words.append((String(match.0), false))
       }
     }
-    return words
+    throw ValidationError("the line has too many words; a file has at most \(memberLimit) members")
   }
 
   private mutating func add(_ words: [Word], line: Int) throws {

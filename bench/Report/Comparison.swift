@@ -103,6 +103,9 @@ struct Comparison {
     if areEqual(in: metric) {
       return "The variants make no difference to \(metric.name): its median is \(lowest.medianText) in each."
     }
+    guard lowest.medianText != highest.medianText else {
+      return "The median of \(metric.name) is \(lowest.medianText) in each variant."
+    }
     let verdict =
       switch highest.difference(from: lowest) {
       case .real?: ""

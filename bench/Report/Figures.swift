@@ -67,6 +67,8 @@ package struct Samples: Sendable {
   var phases: [Phase] = []
   /// The names of the members that the metric `deaths` counts.
   var dead: [String] = []
+  /// The lines of a scenario's file whose faults have found no member.
+  var idleLines: [Int] = []
 
   mutating func add(_ curve: ConvergenceCurve) { curves.append(curve) }
 

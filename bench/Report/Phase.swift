@@ -34,6 +34,13 @@ package struct Phase: Codable, Sendable, Equatable {
       network.latency + network.jitter
       + (network.topology.map { $0.regionLatencies?.upperBound ?? $0.zoneLatency } ?? .zero)
     for (wait, length) in withWholeSuspicions(path) {
+      // With a quorum, the same timer first waits for a stable list, and then for the lease.
+      let isSettling =
+        plan.configuration.coordination.quorum == .none || length == plan.configuration.coordination.settleTime
+      if wait == .timer(.coordination), isSettling {
+        add(Phase("the next coordinator waits for a stable list", "coordination.settleTime"), length)
+        continue
+      }
       add(Phase(wait, in: plan), wait == .network ? min(length, longestTrip) : length)
       if wait == .network { add(Phase(.redial, in: plan), length - longestTrip) }
     }
@@ -70,7 +77,7 @@ package struct Phase: Codable, Sendable, Equatable {
           ? Phase("packets wait for a busy link or a retransmission", "--bandwidth")
           : Phase(loss == nil ? "packets wait for a stalled or cut-off member" : "TCP retransmits lost packets", loss)
       case .disk: Phase("a vote is written to disk")
-      case .scenario: Phase("the scenario's faults go on")
+      case .scenario: Phase("a step of the scenario, such as a restart")
       case .pingOfDead, .timer(.heal): Phase("until a dead member is pinged again")
       case .suspicionOfPause: Phase("suspicion of a paused process", "detection.toleratedPause")
       case .timer(.suspicion):
@@ -92,9 +99,7 @@ package struct Phase: Codable, Sendable, Equatable {
       case .timer(.redirect), .timer(.redial), .timer(.joiner), .timer(.check):
         Phase("a step of a join is repeated", loss)
       case .timer(.coordination):
-        plan.configuration.coordination.quorum == .none
-          ? Phase("the next coordinator waits for a stable list", "coordination.settleTime")
-          : Phase("the old lease runs out", "coordination.leaseTime")
+        Phase("the old lease runs out", "coordination.leaseTime")
       }
   }
 

@@ -50,7 +50,7 @@ struct Study {
     let rows = isSweep ? comparison.rows : outcomes[0].report.rows
     let finding = isSweep ? comparison.finding(about: scenario.question.metric) : scenario.finding(in: outcomes[0])
     var remarks = failures + outcomes.flatMap(\.report.remarks) + comparison.remarks + idleSettings(comparison)
-    remarks += (scenario as? RunFile)?.remarks(on: isSweep ? outcomes : []) ?? []
+    remarks += (scenario as? RunFile)?.remarks(on: outcomes) ?? []
     let table =
       isSweep ? ChartTextFormatter.table(rows, leftAligned: [1, rows[0].count - 1]) : outcomes[0].report.table
     let paths =
@@ -67,6 +67,11 @@ struct Study {
         remarks.insert("Classic SWIM, for comparison. \(scenario.finding(in: compared[1]))", at: 0)
         if paths[0].phases.contains(where: { $0.setting == "detection.toleratedFreeze" }) {
           compared.append(try experiments[0].patient.play(label: "with the timeout of classic SWIM: "))
+          let (timeout, time) = (
+            try compared[1].experiment.suspicionTimeout, compared[2].median(scenario.question.metric)
+          )
+          remarks.insert(
+            "With the suspicion timeout of classic SWIM, \(Quantity.text(timeout)), Shoal's median is \(time).", at: 1)
         }
       } catch let failure as StepFailure { remarks.append("Classic SWIM has no curve here. \(failure)") }
     }
@@ -113,7 +118,7 @@ struct Study {
     let given = Set(experiments.flatMap { $0.scenario.options.settings.map(\.text) })
     let values = Dictionary(grouping: given) { String($0.prefix { $0 != "=" }) }
     let metric = scenario.question.metric
-    let areEqual = comparison.areEqual(in: metric)
+    let areEqual = scenario.metrics.allSatisfy(comparison.areEqual)
     return values.keys.sorted().filter { $0.hasPrefix("messaging.") || areEqual && values[$0]?.count != 1 }.map {
       "\($0) does not change \(metric.name) here, because \(ProtocolSetting.reasonForNoEffect(of: $0))."
     }

@@ -38,8 +38,11 @@ struct RunFile: SimulatedScenario {
   static func withOptionsOfFile(_ words: [String]) throws -> [String] {
     guard words.first == name, words.count > 1, !words.contains("--help"), !words.contains("-h") else { return words }
     guard !words[1].hasPrefix("-") else { throw ValidationError("name the file first: shoal-bench run FILE [OPTIONS]") }
+    let given = words.dropFirst(2)
+    let hasOwnSettings = given.contains { $0.hasPrefix("--config") || $0.hasPrefix("--preset") }
     let options = try ScenarioFile.read(words[1]).options.filter { option in
-      option.name != "set" || !words.dropFirst(2).contains { $0.contains("\(option.value.prefix { $0 != "=" })=") }
+      guard !hasOwnSettings else { return option.name != "set" && option.name != "preset" }
+      return option.name != "set" || !given.contains { $0.contains("\(option.value.prefix { $0 != "=" })=") }
     }
     return words.prefix(2) + options.flatMap { ["--\($0.name)", $0.value] } + words.dropFirst(2)
   }
@@ -66,17 +69,21 @@ struct RunFile: SimulatedScenario {
   private var length: Duration { file.steps.compactMap { try? end(of: $0) }.max() ?? .zero }
 
   var question: Question {
-    .view("The faults of \(file.path)", since: "the last fault", length: length / .seconds(1) + 20)
+    .view("The faults of \(file.path)", since: "the end of the faults", length: length / .seconds(1) + 20)
   }
 
   // MARK: Results
 
   func finding(in outcome: Outcome) -> String { "\(outcome.convergenceSentence)\n\(consequences(in: outcome))" }
 
-  /// A line for each variant of a sweep, and the warning that a replay needs.
-  func remarks(on variants: [Outcome]) -> [String] {
+  /// A line for each variant of a sweep, and warnings.
+  func remarks(on outcomes: [Outcome]) -> [String] {
     let warning = "This is a reconstruction: its faults and their times are estimated from what members saw."
-    return (file.isReconstruction ? [warning] : []) + variants.map { "\($0.experiment.name): \(consequences(in: $0))" }
+    let idle = Set(outcomes.flatMap(\.runs).flatMap(\.idleLines)).sorted().map {
+      "Line \($0) had no effect in at least one run, because it found no member to hit."
+    }
+    return idle + (file.isReconstruction ? [warning] : [])
+      + (outcomes.count > 1 ? outcomes.map { "\($0.experiment.name): \(consequences(in: $0))" } : [])
   }
 
   private func consequences(in outcome: Outcome) -> String {
@@ -86,10 +93,9 @@ struct RunFile: SimulatedScenario {
     }
     let deaths =
       byCount.values.joined().count > 10
-      ? "\(outcome.median(.deaths)) of the members dead in the median run"
-      : lists.isEmpty ? "no member dead" : lists.joined(separator: "; ")
+      ? "\(outcome.median(.deaths)) of the \(nodes) members dead in the median run" : lists.joined(separator: "; ")
     let failovers = outcome.runs.count { $0.figures(of: .failovers).max ?? 0 > 0 }
-    return "Most members declared \(deaths). "
+    return (lists.isEmpty ? "No member was declared dead by a majority. " : "A majority declared \(deaths). ")
       + (failovers == 0 ? "There was no failover." : "There was a failover in \(outcome.share(failovers)).")
   }
 
@@ -143,8 +149,7 @@ struct RunFile: SimulatedScenario {
     case .coordinator: return cluster.world.coordinators
     case .names(let names): return try members(named: names, line: step.line)
     case .share, .count:
-      let candidates = step.verb == .start ? all.filter { !cluster.world.runs($0) } : cluster.pick(nodes) + ["node-0"]
-      return Array(candidates.prefix(try count(of: step)))
+      return cluster.pick(try count(of: step), among: all.filter { cluster.world.canHit($0, by: step.verb) })
     }
   }
 
@@ -168,9 +173,11 @@ struct RunFile: SimulatedScenario {
       }
     }
     let start = world.now
+    var samples = Samples()
     for step in file.steps.sorted(by: { $0.time < $1.time }) {
       world.run(to: start + step.time)
       let names = try targets(of: step, in: cluster)
+      if !names.contains(where: { world.canHit($0, by: step.verb) }) { samples.idleLines.append(step.line) }
       for (place, group) in (step.interval == nil ? [names] : names.map { [$0] }).enumerated() {
         guard let interval = step.interval, place > 0 else {
           world.apply(step, to: group)
@@ -181,9 +188,10 @@ struct RunFile: SimulatedScenario {
     }
     world.run(to: start + length)
     // A member that was about to be declared dead at the end is declared dead within this time.
-    let calm = settings.detection.toleratedPause + .seconds(5)
-    var samples = Samples()
-    samples.add(.timeToOneView, cluster.timeToOneView(lasting: calm, limit: SimulatedCluster.limit))
+    let detection = settings.detection
+    let calm = max(detection.toleratedPause, detection.isolationPatience, detection.crossRegionTimeout) + .seconds(10)
+    let time = cluster.timeToOneView(lasting: calm, limit: SimulatedCluster.limit)
+    samples.add(.timeToOneView, world.admittedCount == 0 ? nil : time)
     samples.add(cluster.viewCurve)
     samples.add(.deaths, tally.deaths.count)
     samples.add(.failovers, tally.failovers.count)
@@ -195,6 +203,10 @@ struct RunFile: SimulatedScenario {
 extension World {
   fileprivate func runs(_ name: String) -> Bool { [.running, .paused].contains(node(named: name)?.state) }
 
+  fileprivate func canHit(_ name: String, by verb: ScenarioFile.Verb) -> Bool {
+    verb == .start ? !runs(name) || node(named: name)?.engine.phase == .leaving : verb == .restart || runs(name)
+  }
+
   fileprivate func apply(_ step: ScenarioFile.Step, to names: [String]) {
     func hold(_ fault: Fault) {
       if let id = begin(fault), let length = step.length { after(length) { $0.end(id) } }
@@ -204,7 +216,7 @@ extension World {
     case .kill: for name in names { crash(name, .process) }
     case .leave: for name in names { leave(name) }
     case .start:
-      for name in names where !runs(name) || node(named: name)?.engine.phase == .leaving { startWhenStopped(name) }
+      for name in names where canHit(name, by: .start) { startWhenStopped(name) }
     case .restart: for name in names { if leave(name) { startWhenStopped(name) } else { restart(name, .fresh) } }
     case .pause: hold(.pause(.named(names)))
     case .freeze: hold(.freeze(.named(names)))

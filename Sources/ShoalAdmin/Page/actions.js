@@ -119,7 +119,7 @@ function askForToken(isWanted) {
   setText($('entry-text'), isWanted ? 'This agent shows its cluster only with a token.'
     : 'A token lets you act from this page. Without one you can read.');
   $('entry-text').append(' Tokens are in the file that the agent\'s setting admin-token-file names. '
-    + 'This tab keeps yours until you close it.');
+    + 'This browser tab keeps your token until you close it.');
   setText($('entry').querySelector('.error'), sessionStorage.getItem('token') && isWanted
     ? 'The agent rejected your token.' : '');
   $('forget').hidden = !sessionStorage.getItem('token');

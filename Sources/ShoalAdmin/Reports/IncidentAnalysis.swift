@@ -32,11 +32,12 @@ struct IncidentAnalysis {
   /// The absences without a cause yet, earliest first.
   private var absences: [Absence]
 
-  init(_ histories: [ObservationHistory], probeInterval: Double) {
+  /// - Parameter living: the living members, each with the time since which it has been alive.
+  init(_ histories: [ObservationHistory], living: [(member: Member, since: Double)], probeInterval: Double) {
     (self.histories, self.probeInterval) = (histories, probeInterval)
     absences = histories.flatMap(Self.absences).sorted { $0.start < $1.start }
     for history in histories { explainStalls(of: history) }
-    explainEndedProcesses()
+    explainEndedProcesses(living: living)
     let unknown = explainPartitions()
     explainLoss()
     causes += unknown.filter { cause in
@@ -115,42 +116,67 @@ struct IncidentAnalysis {
   }
 
   /// Explains the absences of processes that have not reported: they have ended, or do not answer now.
-  private mutating func explainEndedProcesses() {
-    var ended: Set<NodeID> = []
-    for (_, seen) in observations(.left) {
-      guard let id = seen.id, let name = seen.name, ended.insert(id).inserted else { continue }
-      _ = take { $0.id == id && $0.end.isInfinite }
-      add(.leave, [name], seen.time, as: "leave", "it left gracefully, or was evicted")
+  private mutating func explainEndedProcesses(living: [(member: Member, since: Double)]) {
+    let mentions = histories.flatMap(\.observations).sorted { $0.time < $1.time }
+    var (known, processes) = (Set(living.map(\.member.id)), [String: [(id: NodeID, time: Double)]]())
+    for seen in mentions {
+      guard let id = seen.id, let name = seen.name, known.insert(id).inserted else { continue }
+      processes[name, default: []].append((id, seen.time))
     }
+    for (member, since) in living { processes[member.name, default: []].append((member.id, since)) }
     // What an isolated member misses says nothing about the others.
-    let isolated = Set(observations(.isolated).map(\.observer))
-    let isAlone = histories.count == 1 && !isolated.isEmpty
-    for absence in absences where !isAlone && !histories.contains(where: { $0.id == absence.id }) {
-      guard absence.end.isInfinite || absence.paths.contains(.stalled) else { continue }
-      let missed = take {
-        $0.id == absence.id && $0.start < absence.end && $0.end > absence.start && $0.start >= absence.start
-      }
-      guard !missed.isEmpty else { continue }
-      let (paths, start) = (Evidence.Paths(missed.map(\.paths)), onset(absence.start))
-      let (names, witnesses) = ([absence.name], Self.witnesses(of: missed))
-      if paths.contains(.refused) {
-        add(.crash, names, start, as: "kill", "\(witnesses) missed it, and its machine refused connections")
-      } else if paths.contains(.stalled) {
-        add(.pause, names, start, absence.end, as: "pause", "\(witnesses) missed it, but its machine answered")
-      } else if histories.contains(where: { $0.name == absence.name }) {
-        add(.crash, names, start, as: "crash", "\(witnesses) missed it, and a new process has its name")
-      } else {
-        add(
-          .unknown, names, start, as: "crash",
-          "\(witnesses) missed it, and its machine is still silent: it is down, frozen or cut off")
+    guard histories.count > 1 || observations(.isolated).isEmpty else { return }
+    for (name, line) in processes.sorted(by: { $0.key < $1.key }) {
+      for (place, process) in line.enumerated() where !histories.contains(where: { $0.id == process.id }) {
+        explainPauses(of: process.id, name)
+        let next = line.dropFirst(place + 1).first
+        let own = mentions.filter { $0.id == process.id }
+        guard let ended = explainEnd(of: process.id, name, seen: own, hasSuccessor: next != nil), let next else {
+          continue
+        }
+        // A process that has ended, too, is known only from its end. It is taken to have started halfway.
+        let isLiving = living.contains { $0.member.id == next.id }
+        let started =
+          histories.first { $0.id == next.id }?.started ?? own.first { $0.kind == .replaced }?.time
+          ?? (isLiving ? next.time : (ended + next.time) / 2)
+        causes[causes.count - 1].start = min(ended, max(0, started - 0.1))
+        add(.restart, [name], started, as: "start", "a new process has its name")
       }
     }
-    for history in histories where history.started > 0 {
-      // A new process that comes before its predecessor is missed must follow that in a replay.
-      guard let place = causes.lastIndex(where: { $0.members == [history.name] && $0.end == nil }) else { continue }
-      causes[place].start = min(causes[place].start, max(0, history.started - 0.1))
-      add(.restart, [history.name], history.started, as: "start", "a new process started")
+  }
+
+  /// Explains the absences of a process without a record during which its machine has answered.
+  private mutating func explainPauses(of id: NodeID, _ name: String) {
+    while let first = absences.first(where: { $0.id == id && $0.paths.contains(.stalled) && $0.end.isFinite }) {
+      let missed = take { $0.id == id && $0.start <= first.end && $0.end >= first.start }
+      add(
+        .pause, [name], onset(first.start), first.end, as: "pause",
+        "\(Self.witnesses(of: missed)) missed it, but its machine answered")
     }
+  }
+
+  /// Adds the cause for which a process has not answered again, and returns its time; nil if the process has answered.
+  private mutating func explainEnd(of id: NodeID, _ name: String, seen: [MemberObservation], hasSuccessor: Bool)
+    -> Double?
+  {
+    let missed = take { $0.id == id && $0.end.isInfinite }
+    if let leave = seen.first(where: { $0.kind == .left }) {
+      add(.leave, [name], leave.time, as: "leave", "it left gracefully, or was evicted")
+      return leave.time
+    }
+    guard let start = missed.first.map({ onset($0.start) }) else { return nil }
+    let (paths, witnesses) = (Evidence.Paths(missed.map(\.paths)), Self.witnesses(of: missed))
+    if paths.contains(.refused) {
+      add(.crash, [name], start, as: "kill", "\(witnesses) missed it, and its machine refused connections")
+    } else if paths.contains(.stalled), !hasSuccessor {
+      add(.pause, [name], start, as: "pause", "\(witnesses) missed it, but its machine answered")
+    } else if hasSuccessor {
+      add(.crash, [name], start, as: "crash", "it was replaced without a graceful leave")
+    } else {
+      let evidence = "\(witnesses) missed it, and its machine is still silent: it is down, frozen or cut off"
+      add(.unknown, [name], start, as: "crash", evidence)
+    }
+    return start
   }
 
   // MARK: The network

@@ -1,5 +1,4 @@
 #if Tools
-import Foundation
 package import Shoal
 import ShoalCore
 
@@ -32,12 +31,17 @@ package struct IncidentReport: Codable, Sendable, Hashable {
 
   /// Asks the members about the last `seconds`.
   package init(_ mesh: Mesh, seconds: Double) async {
-    start = UInt64(max(0, Date().timeIntervalSince1970 - seconds) * 1_000)
-    self.seconds = seconds
+    let start = UInt64(max(0, Double(mesh.facts.clock) - seconds * 1_000))
+    (self.start, self.seconds) = (start, seconds)
     let (configuration, living) = (mesh.configuration.settings, mesh.members)
     let answers = await mesh.collectObservations(within: seconds).sorted { $0.member.name < $1.member.name }
     histories = answers.compactMap(\.history)
-    causes = IncidentAnalysis(histories, probeInterval: configuration.detection.probeInterval / .seconds(1)).causes
+    let since = mesh.readEngine { engine in living.map { engine.explanation($0.id)?.statusSince ?? 0 } }
+    causes =
+      IncidentAnalysis(
+        histories, living: zip(living, since).map { ($0, $1 > start ? Double($1 - start) / 1_000 : 0) },
+        probeInterval: configuration.detection.probeInterval / .seconds(1)
+      ).causes
     settings = zip(Self.settings(of: configuration), Self.settings(of: .lan)).filter(!=).map(\.0)
     if case .voters(let names) = configuration.coordination.quorum { voters = names.sorted() }
     if Set(living.map(\.region)).count > 1 { notReplayed.append("the regions") }

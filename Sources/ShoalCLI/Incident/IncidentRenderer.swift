@@ -38,7 +38,7 @@ struct IncidentRenderer {
 
   private var outcome: String {
     (report.deaths.isEmpty
-      ? "Most members declared no member dead. " : "Most members declared \(Self.list(report.deaths)) dead. ")
+      ? "No member was declared dead by a majority. " : "A majority declared \(Self.list(report.deaths)) dead. ")
       + (report.failovers.isEmpty
         ? "There was no failover."
         : "\(ChartTextFormatter.count(report.failovers.count, "failover")), to \(Self.list(report.failovers)).")
@@ -50,9 +50,10 @@ struct IncidentRenderer {
       (.noAnswer, "Did not answer"), (.dead, "Dead, and not asked"),
       (.olderRelease, "No record, as in releases before 0.5"),
     ]
-    let short = report.histories.filter { $0.completeFrom > 0 }
-    let forgotten = short.map(\.completeFrom).max().map {
-      "Records before \(clock($0)) are incomplete at: \(Self.list(short.map(\.name)))."
+    let short = report.histories.filter { max($0.completeFrom, $0.started) > 0 }
+    let forgotten = short.map { max($0.completeFrom, $0.started) }.max().map {
+      "Records before \(clock($0)) are incomplete, because these members started later or saw too much: "
+        + "\(Self.list(short.map(\.name)))."
     }
     return reasons.compactMap { reason, words in
       let names = report.missing.filter { $0.reason == reason }.map { TerminalTextSanitizer.line($0.name) }
@@ -71,7 +72,7 @@ struct IncidentRenderer {
       let seen = Dictionary(grouping: history.observations, by: \.kind)
       let stall = seen[.stalled]?.compactMap(\.seconds).max()
       let counts = [
-        seen[.suspected]?.count, seen[.died]?.count, seen[.coordinator]?.count,
+        seen[.suspected]?.count, seen[.died]?.count, seen[.coordinator]?.count { $0.name != nil },
         seen[.lostPings]?.compactMap(\.count).reduce(0, +),
       ].map { $0 ?? 0 }
       let trips = [history.roundTrip, (history.observations.map(\.roundTrip) + [history.roundTrip]).max() ?? 0]
@@ -82,7 +83,7 @@ struct IncidentRenderer {
         + trips.map { $0 > 0 ? ChartTextFormatter.figure($0, unit: "s") : "-" }
       return (weight: (stall ?? 0, counts[0]), cells: cells)
     }
-    return [["member", "suspicions", "deaths", "terms", "lost pings", "longest stall", "round trip", "highest"]]
+    return [["member", "suspicions", "deaths", "terms", "lost pings", "longest stall", "round trip", "at most"]]
       + rows.sorted { $0.weight > $1.weight }.map(\.cells)
   }
 
@@ -126,45 +127,47 @@ struct IncidentRenderer {
   /// The beliefs of the members that have reported. Members do not record joins, so a process counts as known to all
   /// from its start.
   private var beliefs: BeliefRecording {
-    let timeline = report.timeline
-    var (names, places) = ([String](), [NodeID: Int32]())
-    let reporting = Set(report.histories.map(\.id))
-    // Former processes come first, because a later index replaces an earlier one of the same name.
-    let former = timeline.compactMap { _, seen in
-      seen.id.flatMap { reporting.contains($0) ? nil : ($0, seen.name ?? "") }
+    enum Moment { case end, start, seen(MemberObservation) }
+    let restarted = Set(report.causes.filter { $0.kind == .restart }.flatMap(\.members))
+    let newcomers = report.histories.filter { $0.started > max(0, origin) && !restarted.contains($0.name) }
+    var moments: [(time: Double, name: String, what: Moment)] = newcomers.map { ($0.started, $0.name, .start) }
+    for cause in report.causes where ["kill", "crash", "leave", "start"].contains(cause.fault) {
+      moments += cause.members.map { (cause.start, $0, cause.kind == .restart ? .start : .end) }
     }
-    for (id, name) in former + report.histories.map({ ($0.id, $0.name) }) where places[id] == nil {
-      places[id] = Int32(names.count)
-      names.append(TerminalTextSanitizer.line(name))
-    }
-    let unrecorded = Set(former.compactMap { places[$0.0] })
-    let late = report.histories.filter { $0.started > max(0, origin) }
+    moments += report.timeline.map { ($0.observation.time, $0.observer.name, .seen($0.observation)) }
+    let subjects = report.histories.flatMap(\.observations).compactMap(\.name)
+    var names = Set(report.histories.map(\.name) + subjects).subtracting(newcomers.map(\.name)).sorted()
+    let founders = names.indices.map { Int32($0) }
+    // The latest process of each name, the running ones, and the process that each ID stands for.
+    var (latest, running, places) = (
+      Dictionary(uniqueKeysWithValues: zip(names, founders)), founders, [NodeID: Int32]()
+    )
     var changes: [(Double, BeliefRecording.Change)] = []
-    for cause in report.causes where [.crash, .leave].contains(cause.kind) || cause.fault == "crash" {
-      let ended = Set(former.filter { cause.members.contains($0.1) }.compactMap { places[$0.0] })
-      changes += ended.sorted().map { (cause.start, .ended($0)) }
-    }
-    for history in late {
-      guard let new = places[history.id] else { continue }
-      changes.append((history.started, .started(new)))
-      for other in report.histories where other.started <= history.started {
-        guard let old = places[other.id] else { continue }
-        changes += [
-          (history.started, .believes(old, of: new, .alive)), (history.started, .believes(new, of: old, .alive)),
-        ]
-      }
-    }
     let beliefs: [MemberObservation.Kind: BeliefRecording.Belief] = [
-      .suspected: .suspect, .cleared: .alive, .died: .dead, .left: .left, .replaced: .left,
+      .suspected: .suspect, .cleared: .alive, .died: .dead, .left: .left,
     ]
-    for (observer, seen) in timeline {
-      guard let row = places[observer.id], let column = seen.id.flatMap({ places[$0] }), let belief = beliefs[seen.kind]
-      else { continue }
-      changes.append((seen.time, .believes(row, of: column, belief)))
+    for (time, name, what) in moments.sorted(by: { $0.time < $1.time }) {
+      var found: [BeliefRecording.Change] = []
+      switch what {
+      case .end:
+        running.removeAll { $0 == latest[name] }
+        found = latest[name].map { [.ended($0)] } ?? []
+      case .start:
+        let new = Int32(names.count)
+        (latest[name], names, running) = (new, names + [name], running + [new])
+        found = [.started(new)] + running.flatMap { [.believes($0, of: new, .alive), .believes(new, of: $0, .alive)] }
+      case .seen(let seen):
+        guard let id = seen.id, let belief = beliefs[seen.kind], let row = latest[name],
+          let column = places[id] ?? latest[seen.name ?? ""]
+        else { continue }
+        (places[id], found) = (column, [.believes(row, of: column, belief)])
+      }
+      changes += found.map { (max(0, time - origin), $0) }
     }
+    let unrecorded = Set(names.indices.map { Int32($0) }).subtracting(report.histories.compactMap { latest[$0.name] })
     return BeliefRecording(
-      names: names, founders: Set(places.values).subtracting(late.compactMap { places[$0.id] }).sorted(),
-      unrecorded: unrecorded, changes: changes.map { (max(0, $0 - origin), $1) }.sorted { $0.0 < $1.0 })
+      names: names.map { TerminalTextSanitizer.line($0) }, founders: founders, unrecorded: unrecorded,
+      changes: changes.filter { if case .believes(let row, _, _) = $0.1 { !unrecorded.contains(row) } else { true } })
   }
 
   // MARK: Scenario

@@ -27,6 +27,12 @@ enum StandardOutput {
     }
   }
 
+  /// Ends the program silently if standard output is a pipe that its reader has closed.
+  static func exitIfClosed() {
+    var output = pollfd(fd: STDOUT_FILENO, events: Int16(POLLOUT), revents: 0)
+    if unsafe poll(&output, 1, 0) > 0, output.revents & Int16(POLLERR | POLLHUP) != 0 { exit(closedPipeStatus) }
+  }
+
   private static func isClosedPipe(_ error: any Error) -> Bool {
     let cause = (error as NSError).userInfo[NSUnderlyingErrorKey] as? NSError ?? error as NSError
     return cause.domain == NSPOSIXErrorDomain && cause.code == Int(EPIPE)

@@ -10,7 +10,7 @@ struct WatchCommand: AsyncParsableCommand {
     abstract: "Run a command with the current members as JSON, now and after each change.",
     discussion: """
       The command reads {"members": [...]} from its standard input, with the fields of "shoal members --json". Without \
-      --status, these are the alive and suspect members. The command is       started without a shell. A burst of changes leads to one run, and runs never overlap. A run that fails is \
+      --status, these are the alive and suspect members. The command is started without a shell. A burst of changes leads to one run, and runs never overlap. A run that fails is \
       repeated after 1 s, and then at growing intervals of up to a minute. While the agent is down, nothing runs; \
       the watch reconnects by itself. SIGINT or SIGTERM ends the watch and a running command.
 
@@ -107,6 +107,7 @@ struct WatchCommand: AsyncParsableCommand {
         continue
       }
       try Task.checkCancellation()
+      StandardOutput.exitIfClosed()
       StandardError.say("\(command[0]) \(failure); retrying in \(retryPause.components.seconds) s.")
       let retryAt = ContinuousClock.now + retryPause
       (last, retryPause) = ((state, retryAt), min(retryPause * 2, Self.longestRetryPause))

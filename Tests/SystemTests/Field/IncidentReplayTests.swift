@@ -66,7 +66,7 @@ extension OutageFieldTests {
       let text = try await replay(network, "--html", "\(network.folder)/replay.html")
       #expect(
         text.contains(
-          "\nMost members declared \(members.joined(separator: ", ")) dead in 5 of 5 runs. There was \(failover)."))
+          "\nA majority declared \(members.joined(separator: ", ")) dead in 5 of 5 runs. There was \(failover)."))
     }
 
     private func coordinator(_ network: FieldNetwork) throws -> String {
@@ -83,6 +83,9 @@ extension OutageFieldTests {
           try network.shoal("n5", "incident").text.contains(
             /crash: n1\n.*refused connections[\s\S]*Dead, and not asked: n1/))
 
+        #expect(
+          try network.shoal("n5", "incident").text.contains("are incomplete, because these members started later"))
+
         let paused = try coordinator(network)
         let pause = try await incident(network, leaving: 6) {
           network.signal(paused, SIGSTOP)
@@ -95,7 +98,7 @@ extension OutageFieldTests {
         let freeze = try await incident(network, leaving: 6) { try await self.freeze(frozen, seconds: 4, in: network) }
         try await check(freeze, is: .freeze, of: [frozen], hasFailover: true, in: network)
         let prediction = try await replay(network, "--set", "detection.toleratedFreeze=2s,5s")
-        #expect(prediction.contains("=5s: Most members declared no member dead. There was no failover."))
+        #expect(prediction.contains("=5s: No member was declared dead by a majority. There was no failover."))
 
         let partition = try await incident(network, leaving: 6) {
           try network.separate(["n6", "n7"])
@@ -123,7 +126,7 @@ extension OutageFieldTests {
         try await start(network, ["--tolerated-freeze", "5"])
         let report = try await incident(network, leaving: 7) { try await freeze("n1", seconds: 4, in: network) }
         #expect(report.causes.contains { $0.kind == .freeze } && report.deaths == [] && report.failovers == [])
-        #expect(try await replay(network).hasSuffix("no member dead. There was no failover.\n"))
+        #expect(try await replay(network).hasSuffix("by a majority. There was no failover.\n"))
       }
     }
   }

@@ -1,5 +1,7 @@
 import Foundation
 import Programs
+import ShoalAdmin
+import ShoalCore
 import Testing
 
 extension FieldTests {
@@ -78,6 +80,42 @@ extension FieldTests {
         try browser.open("http://127.0.0.1:8081/")
         #expect(try ask("DELETE", "stores/carts/entries/k") == "blocked")
         #expect(try network.shoal("n1", "get", "carts", "k", "--token-file", file).isSuccess)
+      }
+    }
+
+    @Test("a watch follows its agent through a pause and a graceful leave; gauges, voters and SIGHUP are as documented")
+    func habits() async throws {
+      try await FieldNetwork.run { network in
+        try await network.startCluster(["n1", "n2"], ["--expected-size", "2"])
+        try await run(
+          """
+          soon() { until eval "$1"; do sleep 0.1; done; }
+          start() { nohup shoal agent --name n3 --preset local --insecure --expected-size 2 --seed \(FieldNetwork.seed) \\
+            --bind 10.77.0.1:8946 --admin 127.0.0.1:8947 --tag run=$1 2> n3.log & agent=$!; }
+          start 1
+          shoal watch --admin 127.0.0.1:8947 -- jq -r '.members[] | select(.name == "n3") | .tags.run' > runs 2> watch.log &
+          soon 'grep -q 1 runs'
+          kill -HUP $agent; soon 'grep -q -i "settings\\|reload" n3.log'; kill -0 $agent
+          kill -STOP $agent; soon 'grep -q Retrying watch.log'; kill -CONT $agent; soon 'grep -q Connected watch.log'
+          kill $agent; wait $agent; start 2; soon 'grep -q 2 runs'
+          soon '[ $(shoal members | grep -c "^.\\{0,4\\}n[12].*voter") = 2 ]'
+          curl -s 127.0.0.1:7947/v1/details > /dev/null
+          soon 'curl -s 127.0.0.1:7947/metrics > gauges; grep -q "^shoal_cpu_cores 0\\.[0-9]*[1-9]\\|^shoal_cpu_cores .*e-" gauges'
+          grep '^shoal_open_calls 0' gauges; grep '^shoal_open_sessions [12]' gauges
+          { shoal watch -- cat || echo $? > status; } | true; grep 141 status
+          """, on: "n1", in: network)
+      }
+    }
+
+    @Test("with --suspicion phi, a silent machine is declared dead long before a tolerated freeze of a minute")
+    func phi() async throws {
+      try await FieldNetwork.run { network in
+        try await network.startCluster(["n1", "n2", "n3"], ["--suspicion", "phi", "--tolerated-freeze", "60"])
+        try network.separate(["n3"])
+        try await network.until("n3 is dead") { try network.shoal("n1", "why", "n3").text.contains("dead") }
+        let answer = try network.shoal("n1", "why", "n3", "--json")
+        let record = try ReportCoding.decode(MemberStatusExplanation.self, from: Data(answer.text.utf8)).records[0]
+        #expect(record.member.status == .dead && record.suspicionMilliseconds ?? 0 < 30_000)
       }
     }
 
