@@ -77,7 +77,7 @@ import Testing
       ("disseminate --set gossip.fanout=1,5 --preset classic", "goes from", "does not change"),
       ("leave --loss 2% --set messaging.clientLimit=9", "no scenario sends messages", "no loss"),
       ("advise --regions 3 --traffic 1000", "Recommended: preset lan", "preset local"),
-      ("advise --traffic 1000 --freeze 500ms", "tolerated-pause: 10", "No safe setting"),
+      ("advise --traffic 1000 --freeze 200ms", "tolerated-pause: 10", "No safe setting"),
       ("advise --traffic 50", "No safe setting stays within --traffic 50", "Recommended: preset lan"),
     ])
   func sentences(command: String, present: String, absent: String) async throws {

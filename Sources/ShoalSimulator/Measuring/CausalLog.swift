@@ -25,6 +25,8 @@ package final class CausalLog {
     /// Index of the causing step; negative for a command, or a step before the log began.
     let cause: Int32
     var wait: Wait
+    /// Index of the last step in which the acting process had learned something; negative for none.
+    var learned: Int32 = -1
   }
 
   /// The steps that have caused some numbered things: events of the world, or timers of one process.
@@ -67,13 +69,24 @@ package final class CausalLog {
     if isFull, steps[steps.count - 1].time <= end { return nil }
     var path: [(wait: Wait, length: Duration)] = []
     var (index, time) = (steps.lastIndex { $0.time <= end } ?? -1, end)
+    // The latest step in which a process that has handled the packets after `index` had learned something.
+    var answered: Int32 = -1
     while index >= 0 {
       let step = steps[index]
-      let start = step.cause < 0 ? origin : steps[Int(step.cause)].time
+      // A periodic probe fetches what its target has learned, unless the path begins with that probe.
+      let isFetching = step.wait == .timer(.probe) && step.cause >= 0 && answered < index
+      let cause = isFetching ? max(step.cause, answered) : step.cause
+      if step.wait == .network {
+        answered = max(answered, step.learned < index ? step.learned : -1)
+      } else if !isFetching {
+        answered = -1
+      }
+      if answered >= cause { answered = -1 }
+      let start = cause < 0 ? origin : steps[Int(cause)].time
       // A member takes its turn at pinging the dead in one of several probe periods.
       let isTurn = step.wait == .timer(.probe) && path.last?.wait == .pingOfDead
       path.append((isTurn ? .pingOfDead : step.wait, time - start))
-      (index, time) = (Int(step.cause), start)
+      (index, time) = (Int(cause), start)
     }
     return (path + [(.scenario, time - origin)]).filter { $0.length > .zero }.reversed()
   }
@@ -116,6 +129,7 @@ package final class CausalLog {
 
   func noteTimers(of node: SimulatedNode) {
     guard !isFull else { return }
+    if current >= 0 { steps[Int(current)].learned = lastLearned[node.index] ?? -1 }
     while timers.count <= node.index { timers.append(Causes()) }
     timers[Int(node.index)].fill(upTo: node.engine.timersSet, with: current)
   }

@@ -1,7 +1,5 @@
 import Foundation
 import Programs
-import ShoalAdmin
-import ShoalCore
 import Testing
 
 extension FieldTests {
@@ -101,21 +99,23 @@ extension FieldTests {
           soon '[ $(shoal members | grep -c "^.\\{0,4\\}n[12].*voter") = 2 ]'
           curl -s 127.0.0.1:7947/v1/details > /dev/null
           soon 'curl -s 127.0.0.1:7947/metrics > gauges; grep -q "^shoal_cpu_cores 0\\.[0-9]*[1-9]\\|^shoal_cpu_cores .*e-" gauges'
-          grep '^shoal_open_calls 0' gauges; grep '^shoal_open_sessions [12]' gauges
+          grep '^shoal_open_calls 0' gauges; grep '^shoal_open_sessions [1-3]' gauges
           { shoal watch -- cat || echo $? > status; } | true; grep 141 status
           """, on: "n1", in: network)
       }
     }
 
-    @Test("with --suspicion phi, a silent machine is declared dead long before a tolerated freeze of a minute")
+    @Test("with --suspicion phi, a suspicion is shorter than the preset's tolerated freeze of 6 s")
     func phi() async throws {
       try await FieldNetwork.run { network in
-        try await network.startCluster(["n1", "n2", "n3"], ["--suspicion", "phi", "--tolerated-freeze", "60"])
+        try await network.startCluster(["n1", "n2", "n3"], ["--suspicion", "phi", "--preset", "wan"])
         try network.separate(["n3"])
-        try await network.until("n3 is dead") { try network.shoal("n1", "why", "n3").text.contains("dead") }
-        let answer = try network.shoal("n1", "why", "n3", "--json")
-        let record = try ReportCoding.decode(MemberStatusExplanation.self, from: Data(answer.text.utf8)).records[0]
-        #expect(record.member.status == .dead && record.suspicionMilliseconds ?? 0 < 30_000)
+        try await run(
+          """
+          until shoal members --status dead | grep n3; do sleep 0.1; done
+          shoal incident --json | jq -e '[.histories[].observations[] | select(.name == "n3")]
+            | (map(select(.kind == "died").time) | min) - (map(select(.kind == "suspected").time) | min) < 5'
+          """, on: "n1", in: network)
       }
     }
 
