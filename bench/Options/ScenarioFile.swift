@@ -22,7 +22,7 @@ struct ScenarioFile: Sendable {
     let time: Duration
     let verb: Verb
     var targets = Targets.all
-    /// How long the fault lasts; nil for one that never ends, or takes a moment.
+    /// How long the fault lasts; nil if it never ends, or takes a moment.
     var length: Duration?
     /// The time from one member to the next; nil for all at once.
     var interval: Duration?
