@@ -49,9 +49,11 @@ final class RunningChildProcess: Sendable {
         // A signal that was ignored from the beginning, as by `nohup`, is ignored by the command as well.
         let caught = Self.interruptions + [SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU]
         CaughtSignals.handle(caught.filter { !CaughtSignals.isIgnored($0) }) { self.received($0) }
-        let group = try ProcessSpawner.command(ofLast: command.count, variable: variable)
+        let (group, killer) = try ProcessGroupWatchdog.killing { () throws(ProcessSpawner.Failure) in
+          try ProcessSpawner.command(ofLast: command.count, variable: variable)
+        }
         if let jobControl, jobControl.isForCommand { jobControl.give(to: group) }
-        state = State(group: group, killer: .killing(group), listener: jobControl == nil ? nil : .listening(in: group))
+        state = State(group: group, killer: killer, listener: jobControl == nil ? nil : .listening(in: group))
       }
     } catch {
       throw CommandFailure(

@@ -7,11 +7,25 @@ struct ProcessGroupWatchdog {
   /// Both ends of the watcher's input. The reading end stays open here, so that writing never raises SIGPIPE.
   private let ends: [Int32]
 
-  /// Starts a watcher that kills a group when this program dies, which closes the watcher's input.
+  /// Starts a command, and a watcher that kills its group when this program dies, which closes the watcher's input.
   ///
-  /// The watcher has a group of its own, so it outlives a SIGKILL to this program's group.
-  static func killing(_ group: pid_t) -> ProcessGroupWatchdog? {
-    ProcessGroupWatchdog("trap '' HUP INT QUIT TERM; read line || kill -s KILL -- -\(group)", group: 0)
+  /// The watcher starts first, so that the command is unwatched only until one line is written. The watcher has a group
+  /// of its own, so it outlives a SIGKILL to this program's group.
+  static func killing(
+    _ start: () throws(ProcessSpawner.Failure) -> pid_t
+  ) throws(ProcessSpawner.Failure) -> (group: pid_t, watchdog: ProcessGroupWatchdog?) {
+    let watchdog = ProcessGroupWatchdog(
+      "trap '' HUP INT QUIT TERM; read group && [ -n \"$group\" ] && { read line || kill -s KILL -- -$group; }",
+      group: 0)
+    do {
+      let group = try start()
+      let line = "\(group)\n"
+      if let watchdog { _ = unsafe write(watchdog.ends[1], line, line.utf8.count) }
+      return (group, watchdog)
+    } catch {
+      watchdog?.dismiss()
+      throw error
+    }
   }
 
   /// Starts a watcher inside a group that may get the terminal. The terminal then signals only that group, and the

@@ -18,15 +18,17 @@ enum PipedCommand {
     let open = ((try? FileManager.default.contentsOfDirectory(atPath: "/dev/fd")) ?? []).compactMap { Int32($0) }
     for descriptor in open + ends where descriptor > STDERR_FILENO { _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC) }
     let process: pid_t
+    let watchdog: ProcessGroupWatchdog?
     do {
       defer { close(ends[0]) }
-      process = try ProcessSpawner.command(ofLast: count, variable: nil, input: ends[0])
+      // If this program is killed, the command must not run on beside that of the next watch.
+      (process, watchdog) = try ProcessGroupWatchdog.killing { () throws(ProcessSpawner.Failure) in
+        try ProcessSpawner.command(ofLast: count, variable: nil, input: ends[0])
+      }
     } catch {
       close(ends[1])
       throw error
     }
-    // If this program is killed, the command must not run on beside that of the next watch.
-    let watchdog = ProcessGroupWatchdog.killing(process)
     defer { watchdog?.dismiss() }
     return await withTaskCancellationHandler { [end = ends[1]] in
       await withCheckedContinuation { continuation in
