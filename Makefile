@@ -177,7 +177,11 @@ bench: shoal-bench ## Run a benchmark tour of a few minutes, or your own command
 	$(if $(filter tour message results,$(or $(ARGS),tour)),$(BUILD) --product shoal-bench-tls)
 	.build/release/shoal-bench $(or $(ARGS),tour)
 
-bench-full: build standalone ## Measure all of bench/RESULTS.md, about four hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
+.build/rivals/workload-0.4.0: bench/Support/CallWorkload/CallWorkload.swift
+	@scripts/install
+	@$(FAST_MALLOC) .ci/build-workload 70d7164a $@ $(RELEASE)
+
+bench-full: .build/rivals/workload-0.4.0 build standalone ## Measure all of bench/RESULTS.md, about four hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
 	@[ -x .build/rivals/memberlist ] && [ -x .build/rivals/store-load ] || $(MAKE) rivals ONLY=go
 	.build/release/shoal-bench results $(ARGS)
 

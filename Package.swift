@@ -201,10 +201,13 @@ package.targets += [
     ] + nio + logging + arguments,
     path: "bench", exclude: ["results", "rivals", "Support", "RESULTS.md"], resources: [.embedInCode("goals.json")],
     swiftSettings: settings),
-  program("ShoalBenchTLS", nio, products("NIOTLS", of: "swift-nio"), tls, path: "bench/rivals/tls"),
+  program(
+    "ShoalBenchTLS", ["AllocationCounter"], nio, products("NIOTLS", of: "swift-nio"), tls, path: "bench/rivals/tls"),
   .target(name: "AllocationCounter", path: "bench/Support/AllocationCounter"),
   library("EngineWorkload", ["ShoalCore"], in: "bench/Support"),
   library("PlayedFaults", ["Shoal", "ShoalCore"], nioCore, in: "bench/Support"),
+  program(
+    "CallWorkload", ["AllocationCounter", "Shoal"], nio, logging, path: "bench/Support/CallWorkload"),
   library("Programs", in: "bench/Support"),
 ]
 

@@ -36,7 +36,8 @@ package struct ShoalBench: ParsableCommand {
       CommandGroup(
         name: "Single nodes",
         subcommands: [
-          MicroCommand.self, ScaleCommand.self, MessageCommand.self, PlacementCommand.self, StoreCommand.self,
+          MicroCommand.self, ScaleCommand.self, MessageCommand.self, BudgetCommand.self, PlacementCommand.self,
+          StoreCommand.self,
           ActorCommand.self, AgentsCommand.self,
         ]),
       CommandGroup(name: "Checks", subcommands: [SimCommand.self, CampaignCommand.self]),

@@ -15,6 +15,28 @@ import Testing
     #expect(InstructionCounter.collected(in: "valgrind: no such program") == nil)
   }
 
+  @Test("a profile counts each instruction once, in the layer of its function")
+  func profile() {
+    let text = """
+      events: Ir sysCount sysTime
+      ob=/bin/program
+      fn=$s9ShoalCore9MessengerV4send5Shoal
+      0 70
+      cob=/lib/libc.so.6
+      cfn=write
+      calls=2 0
+      0 30 2 1
+      0 5
+      fn=malloc
+      0 1000
+      ob=/lib/libc.so.6
+      fn=write
+      26 30 2 1
+      """
+    let profile = CallgrindProfile(text, program: "/bin/program")
+    #expect(profile.instructions == [.core: 75, .library: 30] && profile.systemCalls == 2)
+  }
+
   @Test("every operation does what it is measured for, each time", arguments: MicroOperation.all.map(\.name))
   func operations(name: String) throws {
     let operation = try #require(try MicroOperation.all.first { $0.name == name }?.make())

@@ -39,6 +39,66 @@ import Testing
     #expect(table.value(at: 2) == 2)
   }
 
+  /// The first byte that a read has found; nil while it has no answer.
+  private func found(_ call: UInt64, in table: StoreTable) -> UInt8? {
+    if case .found(let entry) = table.outcome(of: call) { entry?.value?.first ?? 0 } else { nil }
+  }
+
+  @Test("reads and failed conditions by majority wait for no third copy, after its lease has ended too")
+  func reads() {
+    var table = three()
+    cutOff(2, in: &table)
+    let change = table.call(Self.change(2), at: 0)
+    table.run(for: .seconds(2))
+    #expect(table.isDone(change))
+    let (usual, quick) = (table.call(.get, at: 1), table.call(.getByMajority, at: 1))
+    let (absent, failed) = (
+      table.call(.getByMajority, on: "box/no", at: 0), table.call(Self.change(3, if: .isAbsent), at: 1)
+    )
+    table.run(for: .milliseconds(60))
+    #expect([usual, quick, absent].map { found($0, in: table) } == [nil, 2, 0])
+    #expect(table.outcome(of: failed) == .notApplied(.conditionFailed))
+  }
+
+  @Test("a former owner answers no read by majority, although the third copy has just renewed its lease")
+  func staleOwner() {
+    var table = three()
+    cutOff(2, in: &table)
+    table.run(for: .seconds(2))
+    let first = table.call(.getByMajority, at: 0)
+    #expect(table.run(for: .milliseconds(60)) { found(first, in: $0) == 1 } != nil)
+    table.loses = { _, sender, receiver in (sender == 0) != (receiver == 0) }
+    table.place([2, 1], on: [1, 2])
+    let change = table.set(5, at: 2)
+    #expect(table.run(for: .milliseconds(800)) { $0.isDone(change) } != nil)
+    table.loses = { _, _, _ in false }
+    let stale = table.call(.getByMajority, at: 0)
+    table.run(for: .seconds(3))
+    #expect(found(stale, in: table) == nil)
+  }
+
+  @Test("a read by majority shows no change that the owner alone has")
+  func unconfirmedChange() {
+    var table = three()
+    table.loses = { message, _, _ in if case .patch = message { true } else { false } }
+    _ = table.call(Self.change(2), at: 0)
+    let read = table.call(.getByMajority, at: 0)
+    table.run(for: .milliseconds(500))
+    #expect(found(read, in: table) == nil)
+  }
+
+  @Test("changes that the owner acknowledges alone reach the copies within a few milliseconds")
+  func gathered() {
+    var table = three()
+    table.run(for: .milliseconds(100))
+    let calls = (2...4).map { table.call(.set([$0], life: nil, traits: .isAnsweredAtOnce, condition: .always), at: 0) }
+    #expect(calls.allSatisfy(table.isDone))
+    table.run(for: .milliseconds(4))
+    table.end(0)
+    table.place([1, 2])
+    #expect(table.value(at: 1) == 4)
+  }
+
   @Test(
     "a change outlives its owner although the next owner lacked it, and a repeated call does not make it again",
     arguments: [true, false])

@@ -256,6 +256,7 @@ struct StoreTable {
     case .update(var update):
       update.isAnsweredByMajority = false
       return .update(update)
+    case .getByMajority: return .get
     case .get, .getNearest, .list, .compare, .merge, .raise: return operation
     }
   }

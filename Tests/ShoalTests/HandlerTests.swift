@@ -116,6 +116,38 @@ struct HandlerTests {
     #expect(error?.mayHaveArrived == false)
   }
 
+  @Test("messages of a burst keep their order, names, correlations and bytes, also when the handler keeps them")
+  func burst() async throws {
+    try await withCluster(3) { cluster throws in
+      let received = Mutex<[NodeID: [ReceivedMessage]]>([:])
+      for (member, name) in cluster.members.flatMap({ [($0, "a"), ($0, "b")] }) {
+        member.handlers.onMessage(named: name) { [id = member.id] message in
+          #expect(ReceivedMessage.currentCorrelation == message.correlation)
+          received.withLock { $0[id, default: []].append(message) }
+        }
+      }
+      var sent: [NodeID: [(bytes: [UInt8], options: SendOptions)]] = [:]
+      for number in 0..<3_000 {
+        var options = number % 701 == 0 ? SendOptions.acknowledged : SendOptions()
+        options.name = number / 170 % 2 == 0 ? "a" : "b"
+        options.correlation = CorrelationID(high: 7, low: UInt64(number))
+        let size = number % 211 == 0 ? 1_025 : number / 50 % 3 * 512
+        let (bytes, receiver) = ([UInt8](repeating: UInt8(number % 256), count: size), cluster[number / 400 % 3].id)
+        try await cluster[0].send(bytes, to: receiver, options: options)
+        sent[receiver, default: []].append((bytes, options))
+      }
+      try await cluster.wait { received.withLock { $0.values.joined().count } == 3_000 }
+      for (receiver, expected) in sent {
+        let messages = received.withLock { $0[receiver] ?? [] }
+        #expect(
+          messages.elementsEqual(expected) {
+            $0.bytes == $1.bytes && $0.name == $1.options.name && $0.correlation == $1.options.correlation
+          })
+      }
+      #expect(received.withLock { Set($0.values.joined().map(\.id)).count } == 3_000)
+    }
+  }
+
   @Test("a quick handler answers requests, fails, and is replaced, as any other")
   func quick() async throws {
     try await withCluster(2) { cluster throws in

@@ -25,6 +25,27 @@ import Testing
     }
   }
 
+  @Test("a call with the default timeout outlasts the failover of a paused coordinator", arguments: [false, true])
+  func pausedCoordinator(isClient: Bool) async throws {
+    try await withStores(3, copies: 3) {
+      $0.settings = .lan
+      $0.coordination.quorum = .expectedSize(3)
+    } test: { cluster in
+      let coordinator = try #require(cluster.members.first { $0.isCoordinator })
+      let key = try #require((0..<100).map(String.init).first(where: coordinator.placement.isOwner))
+      var store = cluster.members(except: coordinator.id)[0].store("things")
+      while isClient {
+        let client = try await cluster.connectClient()
+        store = client.store("things")
+        if client.home?.id != coordinator.id { break }
+      }
+      try await store.set(key, [1])
+      cluster.pause(coordinator)
+      try await store.set(key, [2])
+      #expect(try await store.get(key)?.value == [2])
+    }
+  }
+
   @Test("a change that a majority confirms does not wait for a member that hangs, and outlives its owner")
   func majority() async throws {
     try await withStores(3, copies: 3) {
@@ -40,6 +61,8 @@ import Testing
       cluster.pause(others[0])
       async let slow = (things.set("b", 1), cluster.clock.now)
       try await quick.set("a", 2)
+      #expect(try await quick.get("a")?.value == 2)
+      try await quick.update("a") { $0 }
       let changed = cluster.clock.now
       #expect(try await slow.1 > changed + .seconds(1))
       cluster.resume(others[0])

@@ -36,6 +36,11 @@ enum MessageRival: String, ExpressibleByArgument, CaseIterable {
     return values
   }
 
+  /// The command with which the TLS baseline repeats one call, as `CallWorkload` does.
+  static func workload(_ name: String, count: Int) -> [String] {
+    [Self.tls.program.path, name, "\(count)", certificate, key]
+  }
+
   /// A certificate for this comparison alone, which never leaves the machine.
   private static let certificate = """
     -----BEGIN CERTIFICATE-----

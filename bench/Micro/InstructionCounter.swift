@@ -15,18 +15,20 @@ package final class InstructionCounter {
   private let valgrind: String
   private let folder: URL
 
-  private var program: String { folder.appendingPathComponent("shoal-bench").path }
+  private var program: String { folder.appendingPathComponent("program").path }
 
   /// Throws when valgrind or strip is missing, and says how to install it.
-  init() throws {
+  ///
+  /// - Parameter path: the program to run.
+  init(of path: String = Children.ownPath) throws {
     valgrind = try Self.find("valgrind", package: "valgrind")
     let strip = try Self.find("strip", package: "binutils")
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-bench-\(UUID().uuidString)")
     self.folder = folder
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    let child = try Children.run(strip, ["--strip-debug", "-o", program, Children.ownPath])
+    let child = try Children.run(strip, ["--strip-debug", "-o", program, path])
     guard child.ending == .success else {
-      throw StepFailure("strip made no copy of \(Children.ownPath): \(child.errors)")
+      throw StepFailure("strip made no copy of \(path): \(child.errors)")
     }
   }
 
@@ -36,7 +38,7 @@ package final class InstructionCounter {
     let places = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map { "\($0)/\(program)" }
     guard let found = places.first(where: { FileManager.default.isExecutableFile(atPath: $0) }) else {
       throw StepFailure(
-        "--instructions needs \(program), and it is not installed: apt-get install \(package) (Debian, Ubuntu).")
+        "Counting instructions needs \(program), and it is not installed: apt-get install \(package) (Debian, Ubuntu).")
     }
     return found
   }
@@ -58,6 +60,20 @@ package final class InstructionCounter {
       throw StepFailure("valgrind counted nothing for \(operation): \(child.errors)")
     }
     return total
+  }
+
+  /// Runs the program, and returns the profile of what it does between its first two calls of `getppid`.
+  func profile(_ arguments: [String], label: String) throws -> CallgrindProfile {
+    let file = folder.appendingPathComponent("profile").path
+    let options = [
+      "--tool=callgrind", "--callgrind-out-file=\(file)", "--dump-before=getppid", "--collect-systime=yes",
+      "--compress-strings=no", "--compress-pos=no", "--fair-sched=yes",
+    ]
+    let child = try Children.run(valgrind, options + [program] + arguments, label: "\(label): under valgrind")
+    guard child.ending == .success, let data = FileManager.default.contents(atPath: "\(file).2") else {
+      throw StepFailure("valgrind counted nothing for \(label): \(child.errors)")
+    }
+    return CallgrindProfile(String(decoding: data, as: UTF8.self), program: program)
   }
 
   /// Reads the number from a line such as `==123== Collected : 456`.

@@ -44,7 +44,7 @@ struct StoreMeasurement: Sendable {
   ) async throws -> [Duration] {
     try await withThrowingTaskGroup(of: [Duration].self) { group in
       for task in 0..<inFlight {
-        group.addTask {
+        group.addTask(executorPreference: (subject as? ShoalSubject)?.mesh.executor) {
           let client = try await subject.client()
           let end = ContinuousClock.now + .seconds(seconds)
           var times: [Duration] = []

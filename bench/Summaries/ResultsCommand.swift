@@ -110,6 +110,8 @@ struct ResultsCommand: ParsableCommand {
     ] + crashes + [
       SeriesEntry("message", "Messages beside SwiftNIO with TLS", "message --rounds 7"),
       SeriesEntry(
+        "budget", "What a message, a request and a write cost", "budget --before .build/rivals/workload-0.4.0"),
+      SeriesEntry(
         "store", "Stores beside other systems",
         "store --rounds 3 --seconds 5 --beside owner --beside disk --beside raft --beside redis --beside etcd --beside nats"
       ),

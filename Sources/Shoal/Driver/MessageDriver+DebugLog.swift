@@ -28,6 +28,10 @@ extension MessageDriver {
   }
 
   private func log(_ message: Message, _ verb: String, from sender: NodeID, peer: NodeID, topic: Topic?) {
+    guard !message.isBatch else {
+      for one in message.unpacked { log(one, verb, from: sender, peer: peer, topic: topic) }
+      return
+    }
     let kind = topic.map { $0 == .everybody ? "broadcast" : "publication" }
     let requester = sender == nodeID ? peer : nodeID
     let isAnswer = message.kind == .reply || message.kind == .failure

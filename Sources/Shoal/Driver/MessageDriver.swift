@@ -183,20 +183,20 @@ final class MessageDriver: @unchecked Sendable {
     for event in messages {
       switch event {
       case .received(let message, let origin): sort(message, origin, &arrivals, &commands)
-      case .finished(let number, let bytes, let peer, let outcome):
+      case .finished(let number, let cost, let peer, let outcome):
         finished.append(
           EventLoopMessageBridge.Finished(
-            number: number, peer: peer, cost: ChunkLimits.cost(of: bytes),
+            number: number, peer: peer, cost: cost,
             error: MessageError(outcome, peer: peer, refusal: refusals[peer])))
-      case .refused(let number, let bytes, let peer, let refusal):
+      case .refused(let number, let cost, let peer, let refusal):
         if refusal == .tooLong {
           reporter.complain(
             "a message is longer than messaging.messageLimit at its receiver; set the same limit at both ends",
-            ["receiver": "\(name(of: peer))", "bytes": "\(bytes)"])
+            ["receiver": "\(name(of: peer))", "bytes": "\(ChunkLimits.bytes(costing: cost))"])
         }
         finished.append(
           EventLoopMessageBridge.Finished(
-            number: number, peer: peer, cost: ChunkLimits.cost(of: bytes), error: MessageError(refusal, peer: peer)))
+            number: number, peer: peer, cost: cost, error: MessageError(refusal, peer: peer)))
       case .broken(let peer, let generation, let end):
         reporter.logger.debug(
           "message session closed",
@@ -298,7 +298,7 @@ final class MessageDriver: @unchecked Sendable {
       receiver.cancel(message.request, from: origin.peer)
     case .publication, .spreadReport, .seriesQuery, .seriesStart, .order, .latest, .component: return
     }
-    release(ChunkLimits.cost(of: message.payload.count), from: origin, by: &commands)
+    release(message.cost, from: origin, by: &commands)
   }
 
   /// Answers an internal request at once, even when handlers are busy. If the outbox is full, there is no answer, and

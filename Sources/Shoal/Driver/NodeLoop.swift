@@ -214,12 +214,14 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   /// Dials, writes to and closes connections, as the engine asks. Returns those that were written to.
   private func performStreamActions(for owner: any NodeLoopDelegate) -> [StreamID] {
     var written: [StreamID] = []
+    // A method of the outbox would copy all of it for each frame.
+    let bytes = outbox.bytes
     for action in outbox.streamActions {
       switch action {
       case .dial(let id, let endpoint, let expected): connections.dial(id, endpoint, expected: expected)
       case .write(let id, let range):
         if written.last != id { written.append(id) }
-        outbox.withBytes(range) { connections.write($0, to: id) }
+        connections.write(bytes.rawSpan.extracting(range), to: id)
       case .close(let id): connections.close(id)
       case .resolve(let id, let host, let port): owner.resolve(id, host: host, port: port)
       }

@@ -140,6 +140,14 @@ public final class Mesh: MessageSender {
     try await outlet.deliver(message)
   }
 
+  /// Sends bytes as `MessageSender.send(_:to:options:)` does. Small messages in a burst cost less this way.
+  public func send(
+    _ bytes: [UInt8], to receiver: NodeID, options: SendOptions = SendOptions()
+  ) async throws(MessageError) {
+    guard !outlet.packs(bytes, to: receiver, options: options) else { return }
+    _ = try await outlet.deliver(OutgoingMessage(bytes, to: receiver, options: options))
+  }
+
   /// Sends bytes without reporting whether they arrive. Never waits.
   ///
   /// - Throws: `MessageError`, with code `.outboxFull` when the outbox is full. Nothing was sent then.

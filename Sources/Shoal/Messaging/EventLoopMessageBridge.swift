@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// Accepting a message takes one lock, and no switch of threads. The event loop wakes up once for all messages that
 /// gather meanwhile. The gate also enforces the limits of the outbox: a message counts from its acceptance until its
-/// outcome.
+/// outcome. Small one-way messages that follow a message to their peer are packed into batches.
 final class EventLoopMessageBridge: Sendable {
   typealias Reply = Result<[UInt8], MessageError>
 
@@ -51,6 +51,21 @@ final class EventLoopMessageBridge: Sendable {
     var requests: [UInt64: PendingRequest] = [:]
     var publications: [UInt64: PendingPublication] = [:]
     var unhandled: UInt64 = 0
+    /// Packs the messages that follow the latest submission, which goes to `route`.
+    var packer = MessagePacker()
+    var route = (peer: NodeID.unknown, lane: MessageLane.messages)
+
+    /// Submits the packed messages.
+    mutating func finishBatch() {
+      guard let batch = packer.take() else { return }
+      intake.submissions.append(Submission(message: batch, peer: route.peer, lane: route.lane, isPressing: false))
+    }
+
+    mutating func takeIntake() -> Intake {
+      finishBatch()
+      packer.follow(nil)
+      return exchange(&intake, with: Intake())
+    }
   }
 
   let runtime: any ClockTaskDiskProvider
@@ -81,6 +96,25 @@ final class EventLoopMessageBridge: Sendable {
   ///   accepted.
   func submit(_ draft: Draft, handled: Handled = Handled()) throws(MessageError) {
     if let error = enqueue(draft, accepted: { if !handled.isEmpty { $0.intake.handled.add(handled) } }) { throw error }
+  }
+
+  /// Accepts a small one-way message if it can join the batch behind the latest submission. That submission has passed
+  /// all checks a moment ago, and has woken the event loop.
+  func pack(_ payload: [UInt8], to peer: NodeID, lane: MessageLane, name: String, correlation: CorrelationID?) -> Bool {
+    let cost = payload.count + ChunkLimits.overhead
+    return state.withLock { state in
+      guard state.route == (peer, lane), state.packer.accepts(name: name, bytes: payload.count),
+        state.waitingInAll + cost <= outboxLimitInAll, let place = state.waiting.index(forKey: peer),
+        state.waiting.values[place] + cost <= outboxLimit
+      else { return false }
+      state.waiting.values[place] += cost
+      state.waitingInAll += cost
+      if state.packer.isFull { state.finishBatch() }
+      let correlation = correlation ?? CorrelationID(high: state.random.next(), low: state.random.next())
+      state.packer.append(payload, number: state.nextNumber, correlation: correlation)
+      state.nextNumber += 2
+      return true
+    }
   }
 
   /// Submits a message, and waits until the peer has acknowledged it or will never get it.
@@ -254,6 +288,10 @@ final class EventLoopMessageBridge: Sendable {
         timeoutMilliseconds: timeout.map { UInt32(clamping: Nanoseconds($0) / 1_000_000) } ?? 0, name: draft.name,
         context: draft.context, payload: draft.payload)
       if number == nil { state.nextNumber += 2 }
+      state.finishBatch()
+      // A traced message has its number before it is accepted, and so has a message whose outcome is awaited.
+      state.packer.follow(number == nil && draft.topic == nil ? message : nil)
+      state.route = (draft.peer, draft.lane)
       state.intake.submissions.append(
         Submission(
           message: message, peer: draft.peer, lane: draft.lane, isPressing: draft.isPressing, deadline: deadline,
@@ -302,8 +340,7 @@ final class EventLoopMessageBridge: Sendable {
   func takeIntake() -> Intake {
     state.withLock { state in
       state.isScheduled = false
-      defer { state.intake = Intake() }
-      return state.intake
+      return state.takeIntake()
     }
   }
 
@@ -320,8 +357,7 @@ final class EventLoopMessageBridge: Sendable {
   /// longer wait stay for the next intake.
   func takeHeldIntake() -> Intake {
     let (intake, wakes) = state.withLock { state in
-      var intake = Intake()
-      swap(&intake, &state.intake)
+      var intake = state.takeIntake()
       swap(&intake.abandoned, &state.intake.abandoned)
       state.isScheduled = !state.intake.abandoned.isEmpty
       return (intake, state.isScheduled)
@@ -435,7 +471,7 @@ final class EventLoopMessageBridge: Sendable {
         state.publications = [:]
         state.waiters = []
         state.flushers = [:]
-        state.intake = Intake()
+        _ = state.takeIntake()
       }
       return (
         state.receipts.valuesInOrder, state.requests.valuesInOrder, state.publications.valuesInOrder, state.waiters,

@@ -170,6 +170,8 @@ final class MessageReceiver: Sendable {
   /// Bytes of messages that a flow (an ordered queue) handles before it reports them as handled. The report lets their
   /// senders send more.
   private static let reportBytes = 65_536
+  /// Time for which an inline handler may run. A longer run is logged.
+  private static let inlineLimit = Nanoseconds.milliseconds(50)
 
   init(
     nodeID: NodeID, handlers: HandlerRegistry, gate: EventLoopMessageBridge, tracing: MessageTracing, logger: Logger,
@@ -240,6 +242,8 @@ final class MessageReceiver: Sendable {
   private func answerAtOnce(_ item: Item) -> Bool {
     guard let handler = handlers.requestHandler(item.message.name)?.quick, !tracing.isActive else { return false }
     let message = ReceivedMessage(item.message, from: item.origin.peer, at: node)
+    let start = gate.runtime.monotonic
+    defer { noteInlineHandler(of: message, took: gate.runtime.monotonic.since(start)) }
     let (kind, bytes) = ReceivedMessage.$currentCorrelation.withValue(message.correlation) {
       do { return (MessageKind.reply, try handler(message)) } catch { return (.failure, failure(message, error).bytes) }
     }
@@ -252,6 +256,16 @@ final class MessageReceiver: Sendable {
       }
     }
     return true
+  }
+
+  /// Names an inline handler that has blocked the event loop, once a minute for each name.
+  private func noteInlineHandler(of message: ReceivedMessage, took time: Nanoseconds) {
+    guard time > Self.inlineLimit else { return }
+    let now = gate.runtime.monotonic
+    guard state.withLock({ $0.complaints.admit("inline \(message.name)", at: now) }) != nil else { return }
+    logger.warning(
+      "an inline handler has blocked the event loop; register it with onRequest instead",
+      metadata: ["name": "\(message.name)", "milliseconds": "\(time / .milliseconds(1))"])
   }
 
   /// Whether the current task handles a message that this member has sent to itself.
@@ -363,9 +377,8 @@ final class MessageReceiver: Sendable {
         case .message(let item) where item.message.kind == .request: answer(item)
         case .message(let item):
           await handle(item, at: node, isTraced: isTraced, latest: &latest)
-          let cost = ChunkLimits.cost(of: item.message.payload.count)
-          handled.add(cost, from: item.origin)
-          bytes += cost
+          handled.add(item.message.cost, from: item.origin)
+          bytes += item.message.cost
         case .published(let published):
           await handle(published, at: node)
           handled.add(published.cost, from: published.origin)
@@ -404,34 +417,6 @@ final class MessageReceiver: Sendable {
       return state.takeWaiters()
     }
     for waiter in waiters { waiter.resume() }
-  }
-
-  @inline(__always)
-  private func handle(
-    _ item: Item, at node: (any MessageHandlerNode)?, isTraced: Bool, latest: inout HandlerRegistry.LatestHandler
-  ) async {
-    let message = ReceivedMessage(item.message, from: item.origin.peer, at: node)
-    guard let handler = handlers.sendHandler(message.name, latest: &latest) else {
-      noteUnhandled(message, "no handler for a message")
-      return
-    }
-    do {
-      guard isTraced else {
-        return try await ReceivedMessage.$currentCorrelation.withValue(message.correlation) {
-          try await handler.handle(message)
-        }
-      }
-      try await handleTraced(message, under: item.message.context, by: handler)
-    } catch { noteUnhandled(message, "could not decode the message as the handler's type", "\(error)") }
-  }
-
-  @inline(never)
-  private func handleTraced(
-    _ message: ReceivedMessage, under context: MessageTraceContext, by handler: MessageHandlers.SendHandler
-  ) async throws {
-    try await tracing.handling(message, under: context) {
-      try await ReceivedMessage.$currentCorrelation.withValue(message.correlation) { try await handler.handle(message) }
-    }
   }
 
   /// Logs a message that no handler could take, once a minute for each name.

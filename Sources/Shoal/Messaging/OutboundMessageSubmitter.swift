@@ -21,8 +21,17 @@ struct OutboundMessageSubmitter: Sendable {
   }
 
   private func acceptsAtOnce(_ message: OutgoingMessage) -> Bool {
-    guard message.timeout == nil, message.options.completion == .accepted, !tracing.isActive else { return false }
-    return (try? gate.submit(draft(message))) != nil
+    guard message.timeout == nil, message.options.completion == .accepted else { return false }
+    return packs(message.bytes, to: message.receiver, options: message.options)
+      || !tracing.isActive && (try? gate.submit(draft(message))) != nil
+  }
+
+  /// Accepts a small one-way message if it can join a batch.
+  func packs(_ bytes: [UInt8], to receiver: NodeID, options: borrowing SendOptions) -> Bool {
+    guard bytes.count <= Message.batchedLimit, options.completion == .accepted else { return false }
+    return gate.pack(
+      bytes, to: receiver, lane: options.lane, name: options.name.map { firstRelease.name($0, at: receiver) } ?? "",
+      correlation: options.correlation ?? ReceivedMessage.currentCorrelation)
   }
 
   @inline(never)
@@ -77,6 +86,7 @@ struct OutboundMessageSubmitter: Sendable {
 
   /// Submits a message without waiting for its outcome.
   func sendOneWay(_ message: OutgoingMessage) throws(MessageError) {
+    guard !packs(message.bytes, to: message.receiver, options: message.options) else { return }
     var draft = try draft(message)
     let span = begin(&draft)
     defer { span?.end() }

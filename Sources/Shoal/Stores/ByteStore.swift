@@ -37,9 +37,10 @@ extension StoredValue<[UInt8]> {
 public struct ByteStore: Sendable {
   /// The store's name. Entries of other stores are not visible.
   public let name: String
-  /// Timeout of each call, including everything that the call waits for. Default 10 s. A listing gets this time for
-  /// each request to an owner, so that it can read a store of any size.
-  public var timeout: Duration = .seconds(10)
+  /// Timeout of each call, including everything that the call waits for. Default 14 s, which outlasts the failover
+  /// of a paused coordinator. A listing gets this time for each request to an owner, so that it can read a store of any
+  /// size.
+  public var timeout: Duration = .seconds(14)
   /// Whether entries that are set through this `ByteStore` may be evicted when their owner needs room, beginning with
   /// entries that have not been used recently. Default false: a full owner refuses new entries.
   public var isEvictable = false
@@ -55,8 +56,8 @@ public struct ByteStore: Sendable {
 
   /// The replicas that must acknowledge (confirm) a write before it returns to its caller.
   ///
-  /// This setting does not affect reads: they wait until all replicas have the value that they return. So do writes
-  /// whose condition fails, and `Store.update` with a closure, which begins with a read.
+  /// With `.majority`, reads and writes whose condition fails also wait for a majority only. Otherwise they wait until
+  /// all replicas have the value that they have seen.
   #if hasAttribute(nonexhaustive)
   @nonexhaustive(warn)
   #endif
@@ -64,15 +65,15 @@ public struct ByteStore: Sendable {
     /// All replicas (copies). The write survives as long as one of them lives. When one of them dies or hangs, writes
     /// wait for about three seconds.
     case allCopies
-    /// More than half of the replicas, such as two of three. One slow or dead member delays only writes to the keys
-    /// that it owns, and the first `.majority` write in each partition.
+    /// More than half of the replicas, such as two of three. One slow or dead member delays only calls for the keys
+    /// that it owns, and the first `.majority` call in each partition.
     ///
     /// The write survives the loss of one of three replicas. With a quorum, a partition whose owner and one more
     /// replica are away waits for one of them. With two replicas, the default of `placement.copies`, this is the same
     /// as `allCopies`.
     case majority
-    /// The member that owns the key. The write is lost if this member dies right afterwards. An `EntryUpdate` waits for
-    /// all replicas in this case, too.
+    /// The member that owns the key. It gathers writes for up to 2 ms before it sends them to the other replicas. The
+    /// write is lost if this member dies right afterwards. An `EntryUpdate` waits for all replicas in this case, too.
     case owner
   }
 
@@ -94,6 +95,9 @@ public struct ByteStore: Sendable {
   /// Options of the entries that are set through this `ByteStore`.
   var traits: EntryFlags { isEvictable ? .isEvictable : [] }
 
+  /// The operation that reads an entry at its owner.
+  var read: StoreOperation { confirmation == .majority ? .getByMajority : .get }
+
   /// Longest value, in bytes: 1 MiB. Longer values are refused.
   public static let valueLimit = 1 << 20
   /// Longest key, in bytes. Longer keys are refused.
@@ -106,7 +110,7 @@ public struct ByteStore: Sendable {
 
   /// The value under a key, from the chosen replica; nil when there is none. With `.nearest` it may be stale.
   public func get(_ key: String, from source: ReadSource) async throws(StoreError) -> StoredValue<[UInt8]>? {
-    guard case .found(let entry) = try await call(source == .owner ? .get : .getNearest, on: key) else { return nil }
+    guard case .found(let entry) = try await call(source == .owner ? read : .getNearest, on: key) else { return nil }
     return entry.flatMap { $0.value == nil ? nil : StoredValue($0) }
   }
 

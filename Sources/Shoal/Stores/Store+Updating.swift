@@ -68,7 +68,7 @@ extension Store {
     _ update: Update, on key: String, until end: MeshClock.Instant
   ) async throws(StoreError) -> Update.Answer? where Update.Value == Value {
     let begun = bytes.clock.now
-    guard case .found(let entry) = try await bytes(until: end).call(.get, on: key) else { return nil }
+    guard case .found(let entry) = try await bytes(until: end).call(bytes.read, on: key) else { return nil }
     let former = UndecodedStoreEntry(value: entry?.value, timeLeft: entry?.end)
     var next = former
     let answer: Update.Answer

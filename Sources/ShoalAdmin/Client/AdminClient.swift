@@ -233,8 +233,11 @@ package struct AdminClient: Sendable {
   /// Returns the value of an entry.
   ///
   /// - Throws: `.unknownMember` when the entry does not exist; `.refused` when the store cannot tell whether it exists.
-  package func entry(_ key: String, of store: String, fromNearest: Bool = false) async throws(AdminError) -> [UInt8] {
-    [UInt8](try await ask("GET", Self.path(key, of: store) + (fromNearest ? "?from=nearest" : "")).body)
+  package func entry(_ key: String, of store: String, fromNearest: Bool = false, confirmation: WriteAckLevelName = .all)
+    async throws(AdminError) -> [UInt8]
+  {
+    let query = fromNearest ? "?from=nearest" : Self.query(life: nil, confirmation: confirmation)
+    return [UInt8](try await ask("GET", Self.path(key, of: store) + query).body)
   }
 
   /// Sets the value of an entry.
@@ -253,7 +256,7 @@ package struct AdminClient: Sendable {
     _ = try await ask("DELETE", Self.path(key, of: store) + Self.query(life: nil, confirmation: confirmation))
   }
 
-  /// The query of a change. The default confirmation is left out, since agents of version 0.2 refuse the parameter.
+  /// The query of a call for an entry. The default confirmation is left out, since agents of version 0.2 refuse the parameter.
   private static func query(life: Double?, confirmation: WriteAckLevelName) -> String {
     var parameters = life.map { ["ttl=\($0)"] } ?? []
     if confirmation != .all { parameters.append("confirmation=\(confirmation.rawValue)") }

@@ -98,7 +98,7 @@ struct QueryParameters {
     }
   }
 
-  /// The parameter `confirmation`, which says when a change of an entry returns; `all` when it is missing.
+  /// The parameter `confirmation`, which says when a call for an entry returns; `all` when it is missing.
   var confirmation: WriteAckLevelName {
     get throws {
       guard let text = text("confirmation") else { return .all }

@@ -32,11 +32,12 @@ struct StoreRoutes: Sendable {
     }
     let path: RouterPath = "v1/stores/:store/entries/:key"
     router.get(path) { request, context in
-      let text = try QueryParameters(of: request, texts: ["from"]).text("from") ?? "owner"
+      let parameters = try QueryParameters(of: request, texts: ["from", "confirmation"])
+      let text = parameters.text("from") ?? "owner"
       guard let source = ByteStore.ReadSource(rawValue: text) else {
         throw AdminFailure(.invalid, "from is \(text.debugDescription), but must be owner or nearest.")
       }
-      let (store, key) = try place(in: context)
+      let (store, key) = try place(in: context, confirmedBy: parameters.confirmation)
       guard let entry = try await carryOut({ () throws(StoreError) in try await store.get(key, from: source) }) else {
         throw AdminFailure(.notFound, "\(store.name) has no entry \"\(key)\".")
       }

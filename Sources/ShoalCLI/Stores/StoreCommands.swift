@@ -92,9 +92,19 @@ struct GetCommand: AsyncParsableCommand {
   @Flag(help: "Read from the nearest replica instead of the owner. The value may be stale.")
   var nearest = false
 
+  @Option(
+    help: ArgumentHelp(
+      "With majority, the read waits only for a majority of the replicas, and still sees every acknowledged write.",
+      valueName: "members"))
+  var confirmation = WriteAckLevelName.all
+
+  func validate() throws {
+    if nearest, confirmation != .all { throw ValidationError("--nearest asks one replica; leave out --confirmation.") }
+  }
+
   func run() async throws {
     let value = try await agent.ask("for an entry", timeout: .seconds(15)) { client in
-      try await client.entry(entry.key, of: entry.store, fromNearest: nearest)
+      try await client.entry(entry.key, of: entry.store, fromNearest: nearest, confirmation: confirmation)
     }
     try StandardOutput.write(Data(value))
   }

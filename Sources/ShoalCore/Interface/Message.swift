@@ -11,6 +11,10 @@
 package final class Message: Sendable {
   package let head: MessageHead
   package let payload: [UInt8]
+  /// The places of the messages in a batch; empty for a single message.
+  let marks: [Mark]
+  /// Bytes that the message or batch counts against memory limits.
+  package let cost: Int
 
   package static let nameLimit = 255
   /// The name of requests that a node answers by itself, with an empty reply, so that the sender measures the round
@@ -35,9 +39,11 @@ package final class Message: Sendable {
   /// Whether receivers can read a message's name.
   package static func isValid(name: String) -> Bool { WireTextValidator.isValid(name, limit: nameLimit) }
 
-  init(_ head: MessageHead, payload: [UInt8]) {
+  init(_ head: MessageHead, payload: [UInt8], marks: [Mark] = []) {
     self.head = head
     self.payload = payload
+    self.marks = marks
+    cost = marks.last.map { Int($0.cost) } ?? ChunkLimits.cost(of: payload.count)
   }
 
   package convenience init(

@@ -44,6 +44,9 @@ package enum ChunkLimits {
   /// Bytes that a message with `bytes` bytes of payload counts against memory limits.
   package static func cost(of bytes: Int) -> Int { bytes + count(of: bytes) * overhead }
 
+  /// The payload of a message whose `cost(of:)` is known, in bytes.
+  package static func bytes(costing cost: Int) -> Int { cost - (cost + largestCost - 1) / largestCost * overhead }
+
   /// Number of bytes that chunk `position` of a message of `total` bytes holds.
   package static func length(of position: Int, total: Int) -> Int {
     min(bytes, total - position * bytes)

@@ -1,15 +1,16 @@
 /// Event about messages between processes, or about the sessions that carry them. Events are reported in order.
 package enum MessengerEvent: Sendable, Equatable {
-  /// A message has arrived whole, in order, and for the first time. Call `consumed` when the application is done with
-  /// it.
+  /// A message or a batch has arrived whole, in order, and for the first time. Call `consumed` when the application is
+  /// done with it.
   case received(Message, from: Origin)
-  /// The outcome of a message that this node accepted for sending is known.
-  case finished(number: UInt64, payloadBytes: Int, to: NodeID, MessageOutcome)
+  /// The outcome of a message that this node accepted for sending is known. A batch that was delivered has one
+  /// event, with the number of its first message. `cost` is `Message.cost`.
+  case finished(number: UInt64, cost: Int, to: NodeID, MessageOutcome)
   /// The session with a peer has ended. Before and after this event, the peer's messages arrive in order and without
   /// gaps. Between the last one before it and the first one after it, messages may be missing.
   case broken(NodeID, generation: UInt64, SessionEnd)
   /// This node did not accept a message for sending, or the peer has dropped it as too long. No other event about the message follows.
-  case refused(number: UInt64, payloadBytes: Int, to: NodeID, SendRefusal)
+  case refused(number: UInt64, cost: Int, to: NodeID, SendRefusal)
   /// A connection was closed because of a fault. Regular closes have no event.
   case closed(StreamID, ChannelFault)
   /// A client has connected that had no session here.

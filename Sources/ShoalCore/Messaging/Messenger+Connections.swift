@@ -173,6 +173,7 @@ extension Messenger {
       let position = isPeerBehind ? ChannelHello.Position(expected: 0, window: hello[lane].window) : hello[lane]
       let before = sessions[slot]?.sending[lane].cost ?? 0
       try sessions[slot]?.sending[lane].resume(at: position) { message in
+        if message.kind == .component { componentCost -= message.cost }
         session.peerLimit.acknowledged(message, by: session.peer, counters: &counters, into: &outbox)
       }
       laneCosts[lane] -= before - (sessions[slot]?.sending[lane].cost ?? 0)
@@ -180,7 +181,7 @@ extension Messenger {
     sessions[slot]?.isEstablished = true
     sessions[slot]?.owesGreeting = false
     // The message lane whose turn it was begins a full turn on the new connection.
-    sessions[slot]?.isMidTurn = false
+    sessions[slot]?.turn.isUnfinished = false
   }
 
   private mutating func sayHello(_ slot: Int, isAnswer: Bool, into outbox: inout NodeIOOutbox) {

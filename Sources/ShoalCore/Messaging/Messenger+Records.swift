@@ -82,6 +82,13 @@ extension Messenger {
           if record.isPressing { session.receiving[record.lane].isPressing = true }
           session.connection?.lastUsed = now
           settle(session, slot, record.lane, taken, bytes: length, now: now, into: &outbox)
+          if case .whole(let message, _) = taken, !reader.isAtEnd, message.mayLeadBatch,
+            let batch = session.receiving[record.lane].takeFollowers(
+              of: message, lane: record.lane, in: frame.extracting(last: reader.remaining))
+          {
+            _ = try reader.readSpan(batch.payload.count)
+            settle(session, slot, record.lane, .whole(batch, assembled: 0), bytes: 0, now: now, into: &outbox)
+          }
         }
       }
     } catch let error as ChannelFault {
@@ -104,10 +111,10 @@ extension Messenger {
     case .dropped: break
     case .whole(let message, let assembled):
       session.attempts = 0
-      let length = message.payload.count
+      let length = message.isBatch ? message.cost - message.count * ChunkLimits.overhead : message.payload.count
       if assembled > 0 { assembly.release(assembled, slot: slot, lane: lane) }
-      session.receiving[lane].hold(ChunkLimits.cost(of: length))
-      counters.messagesReceived += 1
+      session.receiving[lane].hold(message.cost)
+      counters.messagesReceived += UInt64(message.count)
       counters.payloadBytesReceived += UInt64(length)
       hand(over: message, session, lane: lane, into: &outbox)
     }
@@ -140,6 +147,7 @@ extension Messenger {
     session.peerLimit.learn(nil, of: session.peer, counters: &counters, into: &outbox)
     let before = session.sending[lane].cost
     let isProgress = try session.sending[lane].acknowledge(expected, window: window) { message in
+      if message.kind == .component { componentCost -= message.cost }
       session.peerLimit.acknowledged(message, by: session.peer, counters: &counters, into: &outbox)
     }
     if isProgress { session.attempts = 0 }
@@ -154,7 +162,7 @@ extension Messenger {
     while let connection = session.connection, connection.isOpen, connection.isWritable {
       let start = outbox.bytes.count
       writeControl(session, slot, connection, into: &outbox)
-      let hasData = fill(session, frameStart: start, into: &outbox)
+      let hasData = session.sending.fill(&outbox.bytes, frameStart: start, turn: &session.turn)
       if hasData {
         session.connection?.lastUsed = now
         // Adds pending acknowledgements to the frame if there is room.
@@ -167,7 +175,7 @@ extension Messenger {
       outbox.hasMessageFrames = true
       outbox.streamActions.append(.write(connection.stream, start..<outbox.bytes.count))
       // If the frame is not full, nothing more may be sent now.
-      guard hasData, session.isMidTurn else { return }
+      guard hasData, session.turn.isUnfinished else { return }
       budget -= outbox.bytes.count - start
       guard budget > 0 else {
         // Writing pauses until the connection is reported to take more data.
@@ -230,48 +238,6 @@ extension Messenger {
     }
     session.connection?.acknowledgesNow = false
     session.connection?.acknowledgeBy = nil
-  }
-
-  /// Fills a frame with messages of all lanes by deficit round robin (Shreedhar and Varghese 1995), until it is full or
-  /// nothing more may be sent.
-  private func fill(_ session: PeerMessageSession, frameStart: Int, into outbox: inout NodeIOOutbox) -> Bool {
-    var isAnyWritten = false
-    var idleLanes = 0
-    var isFull = false
-    while idleLanes < MessageLane.allCases.count, !isFull {
-      let isWritten = spend(session, frameStart: frameStart, isFull: &isFull, into: &outbox)
-      isAnyWritten = isAnyWritten || isWritten
-      idleLanes = isWritten ? 0 : idleLanes + 1
-      // If the frame is full, this lane continues its turn in the next frame.
-      session.isMidTurn = isFull
-      if !isFull { session.turn = session.turn.next }
-    }
-    return isAnyWritten
-  }
-
-  /// Sends chunks of the lane whose turn it is, within its byte allowance (`deficit`).
-  private func spend(
-    _ session: PeerMessageSession, frameStart: Int, isFull: inout Bool, into outbox: inout NodeIOOutbox
-  ) -> Bool {
-    let lane = session.turn
-    var isWritten = false
-    guard session.sending[lane].nextCost != nil else {
-      session.sending[lane].deficit = 0
-      return false
-    }
-    if !session.isMidTurn { session.sending[lane].deficit += MessagingSettings.quantum }
-    while let cost = session.sending[lane].nextCost, cost <= session.sending[lane].deficit {
-      // Checks whether the next chunk fits in the frame. `cost` covers a short head, and `byteLimit` also a long name
-      // and a trace context.
-      guard outbox.bytes.count - frameStart + cost + MessageHead.byteLimit <= MessagingSettings.frameBytes else {
-        isFull = true
-        return isWritten
-      }
-      session.sending[lane].writeNext(into: &outbox.bytes)
-      session.sending[lane].deficit -= cost
-      isWritten = true
-    }
-    return isWritten
   }
 
   // MARK: Telling peers how much more they may send

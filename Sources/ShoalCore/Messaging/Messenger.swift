@@ -50,6 +50,8 @@ package struct Messenger: ~Copyable {
   private var generationFloor: UInt64 = 0
   /// Bytes of all messages that peers have yet to acknowledge, for each message lane, including overhead.
   var laneCosts = PerMessageLaneValues { _ in 0 }
+  /// The part of `laneCosts` that the messages of components take.
+  var componentCost = 0
   var openConnections = 0
   var assembly: ReassemblyMemoryBudget
   private(set) var isStopped = false
@@ -96,14 +98,16 @@ package struct Messenger: ~Copyable {
   package mutating func send(
     _ message: Message, to peer: NodeID, lane: MessageLane, isPressing: Bool = false
   ) throws(SendRefusal) {
-    guard !isStopped else { throw refused(.stopped) }
-    guard message.payload.count <= settings.limit(of: message.kind) else { throw refused(.tooLong) }
+    guard !isStopped else { throw refused(message, .stopped) }
+    guard message.isBatch || message.payload.count <= settings.limit(of: message.kind) else {
+      throw refused(message, .tooLong)
+    }
     let slot = place(of: peer)
-    guard let session = sessions[slot], !session.isGone else { throw refused(.notMember) }
-    let cost = ChunkLimits.cost(of: message.payload.count)
-    guard hasRoom(for: cost, in: lane, of: session) else { throw refused(.full) }
-    counters.messagesAccepted += 1
-    laneCosts[lane] += cost
+    guard let session = sessions[slot], !session.isGone else { throw refused(message, .notMember) }
+    guard hasRoom(for: message, in: lane, of: session) else { throw refused(message, .full) }
+    counters.messagesAccepted += UInt64(message.count)
+    laneCosts[lane] += message.cost
+    if message.kind == .component { componentCost += message.cost }
     session.sending[lane].append(message, isPressing: isPressing)
     switch message.kind {
     case .request: session.awaitedReplies.insert(message.number)
@@ -114,10 +118,15 @@ package struct Messenger: ~Copyable {
     mark(slot)
   }
 
-  private func hasRoom(for cost: Int, in lane: MessageLane, of session: PeerMessageSession) -> Bool {
-    let waiting: (forPeer: Int, inAll: Int)
+  private func hasRoom(for message: Message, in lane: MessageLane, of session: PeerMessageSession) -> Bool {
+    let cost = message.cost
+    var waiting: (forPeer: Int, inAll: Int)
     switch lane {
-    case .messages, .bulk: waiting = (session.outboxCost, laneCosts[.messages] + laneCosts[.bulk])
+    case .messages, .bulk:
+      waiting = (session.outboxCost, laneCosts[.messages] + laneCosts[.bulk])
+      guard message.kind != .component else { break }
+      // The application was told that its message is accepted, by a count that leaves out the messages of components.
+      waiting = (waiting.forPeer - session.sending[.messages].componentCost, waiting.inAll - componentCost)
     case .broadcasts: waiting = (session.sending[.broadcasts].cost, laneCosts[.broadcasts])
     // Replies need no limit here, because the requests, publications and questions that cause them are limited.
     case .replies: return true
@@ -138,8 +147,8 @@ package struct Messenger: ~Copyable {
     offerRoom(slot, lane: origin.lane)
   }
 
-  private mutating func refused(_ refusal: SendRefusal) -> SendRefusal {
-    counters.messagesRefused += 1
+  private mutating func refused(_ message: Message, _ refusal: SendRefusal) -> SendRefusal {
+    counters.messagesRefused += UInt64(message.count)
     return refusal
   }
 
@@ -300,14 +309,15 @@ package struct Messenger: ~Copyable {
   /// - Parameter reason: nil when nothing was under way, so that no event is needed.
   mutating func end(_ slot: Int, _ reason: SessionEnd?, now: Instant, into outbox: inout NodeIOOutbox) {
     guard let session = sessions[slot] else { return }
-    for message in session.peerLimit.takeUndecided() {
+    for message in session.peerLimit.takeUndecided().flatMap(\.unpacked) {
       Self.finish(message, to: session.peer, .unknown, counters: &counters, into: &outbox)
     }
     for lane in MessageLane.allCases {
       laneCosts[lane] -= session.sending[lane].cost
+      componentCost -= session.sending[lane].componentCost
       sessions[slot]?.sending[lane].endAll { [peer = session.peer] message, outcome in
-        Self.finish(
-          message, to: peer, session.hasPeerStopped ? .notDelivered : outcome, counters: &counters, into: &outbox)
+        let outcome = outcome == .unknown && session.hasPeerStopped ? .notDelivered : outcome
+        Self.finish(message, to: peer, outcome, counters: &counters, into: &outbox)
       }
       assembly.release(session.receiving[lane].assembling, slot: slot, lane: lane)
     }
@@ -336,12 +346,11 @@ package struct Messenger: ~Copyable {
     into outbox: inout NodeIOOutbox
   ) {
     switch outcome {
-    case .delivered: counters.messagesDelivered += 1
+    case .delivered: counters.messagesDelivered += UInt64(message.count)
     case .notDelivered: counters.messagesNotDelivered += 1
     case .unknown: counters.messagesUnknown += 1
     }
-    outbox.messages.append(
-      .finished(number: message.number, payloadBytes: message.payload.count, to: peer, outcome))
+    outbox.messages.append(.finished(number: message.number, cost: message.cost, to: peer, outcome))
   }
 }
 

@@ -34,9 +34,7 @@ final class PeerMessageSession {
 
   var sending = PerMessageLaneValues { SendLane($0) }
   var receiving = PerMessageLaneValues { _ in ReceiveLane() }
-  /// Message lane (one of several flows of messages) whose turn it is to send.
-  var turn = MessageLane.messages
-  var isMidTurn = false
+  var turn = LaneTurn()
 
   var connection: Connection?
   /// Whether this node is dialling the peer.

@@ -20,12 +20,13 @@ struct PeerMessageSizeLimit {
   ) {
     let (length, limit) = (message.payload.count, bytes ?? MessagingConfiguration.lowestMessageLimit)
     let isTooLong =
-      length > limit && length > MessagingSettings.limit(of: message.kind, messageLimit: limit)
+      length > limit && !message.isBatch
+      && length > MessagingSettings.limit(of: message.kind, messageLimit: limit)
       && [.send, .publication, .component].contains(message.kind)
     if bytes == nil, isTooLong || isAwaited { return undecided.append(message) }
     guard isTooLong else { return Messenger.finish(message, to: peer, .delivered, counters: &counters, into: &outbox) }
     counters.messagesNotDelivered += 1
-    outbox.messages.append(.refused(number: message.number, payloadBytes: length, to: peer, .tooLong))
+    outbox.messages.append(.refused(number: message.number, cost: message.cost, to: peer, .tooLong))
   }
 
   /// Takes the peer's limit, and reports the outcomes that have waited for it.

@@ -109,6 +109,14 @@ struct ReceiveLane {
     return .whole(Message(whole.head, payload: whole.payload), assembled: whole.isDropped ? 0 : total - chunk.byteCount)
   }
 
+  /// Takes the records that continue a message which has just arrived, as one batch; nil when there are none.
+  mutating func takeFollowers(of message: Message, lane: MessageLane, in records: RawSpan) -> Message? {
+    let tag = MessageConnectionRecord.firstChunk.tag(lane: lane)
+    guard let batch = message.followers(in: records, tag: tag, from: expected, credit: credit) else { return nil }
+    charge(cost: batch.cost, upTo: expected + UInt64(batch.count))
+    return batch
+  }
+
   /// Counts the bytes of a message that was handed to the application, until `release` frees their space.
   mutating func hold(_ cost: Int) { held += cost }
 
@@ -122,9 +130,13 @@ struct ReceiveLane {
   private mutating func charge(_ bytes: Int, at sequence: UInt64) throws(ChannelFault) {
     let cost = bytes + ChunkLimits.overhead
     guard cost <= credit else { throw .overWindow }
+    charge(cost: cost, upTo: sequence + 1)
+  }
+
+  private mutating func charge(cost: Int, upTo sequence: UInt64) {
     credit -= cost
     offered = max(0, offered - cost)
     unacknowledged += cost
-    expected = sequence + 1
+    expected = sequence
   }
 }

@@ -1,5 +1,5 @@
 /// Sending side of one message lane: every message that the peer has not acknowledged, cut into chunks with sequence
-/// numbers from 0.
+/// numbers from 0. Each message of a batch is one chunk.
 ///
 /// ```
 /// 0 ─────────── acked ──────────── next ────────────────── written ────────────── end
@@ -11,11 +11,15 @@ struct SendLane {
     let first: UInt64
     let isPressing: Bool
 
-    var chunks: UInt64 { UInt64(ChunkLimits.count(of: message.payload.count)) }
+    var chunks: UInt64 { UInt64(message.isBatch ? message.count : ChunkLimits.count(of: message.payload.count)) }
     var end: UInt64 { first + chunks }
 
-    func chunkCost(_ sequence: UInt64) -> Int {
-      ChunkLimits.length(of: Int(sequence - first), total: message.payload.count) + ChunkLimits.overhead
+    func cost(from start: UInt64, to stop: UInt64) -> Int {
+      let places = Int(start - first)..<Int(stop - first)
+      guard !message.isBatch else { return message.cost(of: places) }
+      let bytes =
+        min(message.payload.count, places.upperBound * ChunkLimits.bytes) - places.lowerBound * ChunkLimits.bytes
+      return bytes + places.count * ChunkLimits.overhead
     }
   }
 
@@ -35,6 +39,8 @@ struct SendLane {
   var flightLimit = Int.max
   /// Bytes of all messages in this lane that the peer has not acknowledged, including overhead.
   private(set) var cost = 0
+  /// The part of `cost` that the messages of components take.
+  private(set) var componentCost = 0
   /// Bytes that this lane may still send before it is another lane's turn.
   var deficit = 0
 
@@ -51,7 +57,8 @@ struct SendLane {
   mutating func append(_ message: Message, isPressing: Bool) {
     let entry = Entry(message: message, first: end, isPressing: isPressing)
     end = entry.end
-    cost += ChunkLimits.cost(of: message.payload.count)
+    cost += message.cost
+    if message.kind == .component { componentCost += message.cost }
     queue.append(entry)
   }
 
@@ -61,12 +68,42 @@ struct SendLane {
   /// it.
   var nextCost: Int? {
     guard next < end, let entry = queue[cursor] else { return nil }
-    let cost = entry.chunkCost(next)
+    let cost = entry.cost(from: next, to: next + 1)
     return inFlight + cost <= min(window, flightLimit) ? cost : nil
   }
 
-  mutating func writeNext(into bytes: inout [UInt8]) {
+  /// Writes the next chunk. Of a batch, it writes further messages while the window, the lane's `deficit` and `limit` allow.
+  ///
+  /// - Parameter limit: the length that `bytes` and the cost of a chunk may have together.
+  mutating func writeNext(into bytes: inout [UInt8], upTo limit: Int) {
     guard let entry = queue[cursor] else { return }
+    let start = next
+    if entry.message.isBatch { writeBatch(entry, into: &bytes, upTo: limit) } else { writeChunk(entry, into: &bytes) }
+    let cost = entry.cost(from: start, to: next)
+    inFlight += cost
+    deficit -= cost
+    written = max(written, next)
+    if next == entry.end { cursor += 1 }
+  }
+
+  private mutating func writeBatch(_ entry: Entry, into bytes: inout [UInt8], upTo limit: Int) {
+    let (marks, payload) = (entry.message.marks, entry.message.payload)
+    var (place, sequence) = (Int(next - entry.first), next)
+    var spent = entry.message.cost(of: 0..<place)
+    let allowed = spent + min(deficit, min(window, flightLimit) - inFlight)
+    let tag = MessageConnectionRecord.firstChunk.tag(lane: lane)
+    while place < marks.count, marks[place].cost <= allowed, bytes.count + Int(marks[place].cost) - spent <= limit {
+      let mark = marks[place]
+      (place, spent) = (place + 1, Int(mark.cost))
+      bytes.write(entry.isPressing && place == marks.count ? tag | MessageConnectionRecord.pressingBit : tag)
+      bytes.writeVarint(sequence)
+      bytes.write(payload.rawSpan.extracting(Int(mark.start)..<Int(mark.end)))
+      sequence += 1
+    }
+    next = sequence
+  }
+
+  private mutating func writeChunk(_ entry: Entry, into bytes: inout [UInt8]) {
     let position = Int(next - entry.first)
     let payload = entry.message.payload
     let total = payload.count
@@ -82,10 +119,7 @@ struct SendLane {
     }
     bytes.writeVarint(UInt64(length))
     bytes.write(payload.rawSpan.extracting(start..<start + length))
-    inFlight += length + ChunkLimits.overhead
     next += 1
-    written = max(written, next)
-    if isLast { cursor += 1 }
   }
 
   // MARK: Acknowledgements, and the end of the session
@@ -99,8 +133,9 @@ struct SendLane {
     guard sequence >= acked else { throw .contradiction }
     let isProgress = sequence > acked
     while acked < sequence, let entry = queue.first {
-      inFlight -= entry.chunkCost(acked)
-      acked += 1
+      let stop = min(sequence, entry.end)
+      inFlight -= entry.cost(from: acked, to: stop)
+      acked = stop
       if acked == entry.end { finish(finished) }
     }
     window = Int(clamping: newWindow)
@@ -109,7 +144,8 @@ struct SendLane {
 
   private mutating func finish(_ finished: (Message) -> Void) {
     guard let entry = queue.popFirst() else { return }
-    cost -= ChunkLimits.cost(of: entry.message.payload.count)
+    cost -= entry.message.cost
+    if entry.message.kind == .component { componentCost -= entry.message.cost }
     cursor -= 1
     finished(entry.message)
   }
@@ -134,7 +170,12 @@ struct SendLane {
 
   /// Empties the lane when its session ends, and reports for each message whether it may have arrived.
   mutating func endAll(_ ended: (Message, MessageOutcome) -> Void) {
-    while let entry = queue.popFirst() { ended(entry.message, entry.end <= written ? .unknown : .notDelivered) }
+    while let entry = queue.popFirst() {
+      for (place, message) in entry.message.unpacked.enumerated() {
+        let end = entry.message.isBatch ? entry.first + UInt64(place + 1) : entry.end
+        ended(message, end <= acked ? .delivered : end <= written ? .unknown : .notDelivered)
+      }
+    }
     self = SendLane(lane)
   }
 }

@@ -17,6 +17,27 @@ struct ComponentHost {
     /// Whether messages may be sent, because the state before them is on disk.
     var hasSendable: Bool { context.messages.contains { $0.after <= context.writtenVersion } }
 
+    /// The places of the messages that may be sent.
+    ///
+    /// - Parameter isByReceiver: whether the messages to each receiver follow each other. Receivers then have the order
+    ///   of their first messages.
+    func sendable(isByReceiver: Bool) -> [Int] {
+      let (messages, written) = (context.messages, context.writtenVersion)
+      let places = messages.indices.filter { messages[$0].after <= written }
+      guard isByReceiver, places.count > 2 else { return places }
+      var (groups, numbers) = ([[Int]](), [NodeID: Int]())
+      for place in places {
+        if let number = numbers[messages[place].receiver] {
+          groups[number].append(place)
+        } else {
+          numbers[messages[place].receiver] = groups.count
+          groups.append([place])
+          groups[groups.count - 1].reserveCapacity(min(64, places.count))
+        }
+      }
+      return groups.flatMap { $0 }
+    }
+
     mutating func call(
       now: Instant, isCoordinating: Bool, _ body: (inout any Component, inout ComponentContext) -> Void
     ) {
@@ -30,6 +51,7 @@ struct ComponentHost {
   private var residents: [Resident]
   /// The names of the residents, in their order. Searching the residents would copy each of them.
   private var names: [String] = []
+  private var packer = MessagePacker()
   private let identity: NodeID
   private let keepsStates: Bool
   /// The place of the election strategy among the residents, with its latest input and output.
@@ -103,8 +125,13 @@ struct ComponentHost {
   /// Passes a message to the component that it names. Without that component, the message is dropped.
   mutating func received(_ message: Message, from sender: NodeID, now: Instant) {
     guard let index = names.firstIndex(of: message.name) else { return }
-    residents[index].call(now: now, isCoordinating: isCoordinating) {
-      $0.receive(message.payload, from: sender, in: &$1)
+    residents[index].call(now: now, isCoordinating: isCoordinating) { component, context in
+      guard message.isBatch else { return component.receive(message.payload, from: sender, in: &context) }
+      var payload: [UInt8] = []
+      for place in 0..<message.count {
+        _ = message.read(place, into: &payload)
+        component.receive(payload, from: sender, in: &context)
+      }
     }
   }
 
@@ -168,18 +195,31 @@ struct ComponentHost {
     return requests
   }
 
-  /// Removes and returns the messages that components may send now, in order.
+  /// Removes and returns the messages that components may send now, in order for each receiver. A `RecordPersisting`
+  /// needs no outcome for each message, so its small messages to one receiver form batches.
   mutating func takeMessages() -> [(message: Message, receiver: NodeID, awaitsOutcome: Bool)] {
     var taken: [(Message, NodeID, Bool)] = []
     for index in residents.indices where !residents[index].context.messages.isEmpty {
-      let written = residents[index].context.writtenVersion
-      taken.reserveCapacity(taken.count + residents[index].context.messages.count)
-      for (number, payload, receiver, after) in residents[index].context.messages where after <= written {
-        let message = Message(
-          .component, number: number, correlation: CorrelationID(high: identity.high, low: number),
-          name: residents[index].name, payload: payload)
-        taken.append((message, receiver, !residents[index].keepsRecords))
+      let (name, written, packs) = (
+        names[index], residents[index].context.writtenVersion, residents[index].keepsRecords
+      )
+      var latest: NodeID?
+      func finishBatch() { if let latest, let batch = packer.take() { taken.append((batch, latest, false)) } }
+      for place in residents[index].sendable(isByReceiver: packs) {
+        let (number, payload, receiver, _) = residents[index].context.messages[place]
+        let correlation = CorrelationID(high: identity.high, low: number)
+        if packs, receiver == latest, packer.accepts(name: name, bytes: payload.count) {
+          if packer.isFull { finishBatch() }
+          packer.append(payload, number: number, correlation: correlation)
+          continue
+        }
+        finishBatch()
+        let message = Message(.component, number: number, correlation: correlation, name: name, payload: payload)
+        taken.append((message, receiver, !packs))
+        packer.follow(message)
+        latest = receiver
       }
+      finishBatch()
       residents[index].context.messages.removeAll { $0.after <= written }
     }
     return taken

@@ -87,8 +87,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
         guard engine.canSend(to: peer) else { throw .notMember }
         try messenger.send(message, to: peer, lane: lane, isPressing: isPressing)
       } catch {
-        outbox.messages.append(
-          .refused(number: message.number, payloadBytes: message.payload.count, to: peer, error))
+        outbox.messages.append(.refused(number: message.number, cost: message.cost, to: peer, error))
       }
     case .publish(let message, let topic):
       let instant = noteTerm(at: now)
@@ -215,10 +214,10 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
         if engine.takesBroadcasts(from: origin.peer) {
           components.received(message, from: origin.peer, now: instant)
         }
-        messenger.consumed(cost: ChunkLimits.cost(of: message.payload.count), from: origin)
+        messenger.consumed(cost: message.cost, from: origin)
       case .received(let message, let origin) where !engine.takesBroadcasts(from: origin.peer):
         broadcaster.ownCounters.ofUnknownPublishers += 1
-        messenger.consumed(cost: ChunkLimits.cost(of: message.payload.count), from: origin)
+        messenger.consumed(cost: message.cost, from: origin)
       case .received(let message, let origin):
         broadcaster.received(
           message, from: origin, isMember: { engine.knows($0) }, now: instant, into: &broadcasts)

@@ -689,6 +689,9 @@ nonisolated struct Shoal_V1_GetEntryRequest: Sendable {
 
   var key: String = String()
 
+  /// With CONFIRMATION_MAJORITY, the read waits only for a majority of the replicas.
+  var confirmation: Shoal_V1_Confirmation = .unspecified
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2577,7 +2580,7 @@ nonisolated extension Shoal_V1_Entry: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension Shoal_V1_GetEntryRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".GetEntryRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}store\0\u{1}key\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}store\0\u{1}key\0\u{1}confirmation\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2587,6 +2590,7 @@ nonisolated extension Shoal_V1_GetEntryRequest: SwiftProtobuf.Message, SwiftProt
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.store) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.confirmation) }()
       default: break
       }
     }
@@ -2599,12 +2603,16 @@ nonisolated extension Shoal_V1_GetEntryRequest: SwiftProtobuf.Message, SwiftProt
     if !self.key.isEmpty {
       try visitor.visitSingularStringField(value: self.key, fieldNumber: 2)
     }
+    if self.confirmation != .unspecified {
+      try visitor.visitSingularEnumField(value: self.confirmation, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: Shoal_V1_GetEntryRequest, rhs: Shoal_V1_GetEntryRequest) -> Bool {
     if lhs.store != rhs.store {return false}
     if lhs.key != rhs.key {return false}
+    if lhs.confirmation != rhs.confirmation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -11,7 +11,8 @@ extension ShoalGRPCService {
   ) async throws -> ServerResponse<Calls.GetEntry.Output> {
     let key = request.message.key
     var answer = Calls.GetEntry.Output()
-    if let entry = try await store(request.message.store, for: request.metadata).get(key) {
+    let store = try store(request.message.store, confirmedBy: request.message.confirmation, for: request.metadata)
+    if let entry = try await store.get(key) {
       answer.entry = Shoal_V1_Entry(key, entry)
     }
     return ServerResponse(message: answer)

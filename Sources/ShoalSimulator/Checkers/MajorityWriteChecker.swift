@@ -4,7 +4,7 @@ import Synchronization
 
 /// Checks changes that stores answer when a majority of the copies has them, or the owner alone.
 ///
-/// Each later read must find such a change, unless the partition map has reported a loss since the change began. A
+/// Each later read must find such a change, or a change that a read has found, unless the partition map has reported a loss since the change began. A
 /// change that the owner alone has answered may also be lost with that owner. A change that was refused must never be
 /// found.
 final class MajorityWriteChecker: Sendable {
@@ -106,7 +106,12 @@ final class MajorityWriteChecker: Sendable {
           state.findings.append(
             "\(call.key) had version \(entry?.version ?? 0) after \(known.version), which was confirmed")
         }
-        if let entry { state.note(StoreChecker.number(entry.value), of: call.key) }
+        guard let entry else { break }
+        state.note(StoreChecker.number(entry.value), of: call.key)
+        guard call.key != Self.keys.last, state.latest[call.key].map({ $0.version < entry.version }) ?? true else {
+          break
+        }
+        state.latest[call.key] = Change(version: entry.version, begun: call.begun, losses: call.losses)
       case (let value?, .done(let version)):
         state.note(value, of: call.key)
         guard state.latest[call.key].map({ $0.version < version }) ?? true else { break }
@@ -157,7 +162,7 @@ extension World {
       var value = [UInt8](repeating: 0, count: random.below(8) == 0 ? 70_000 : 0)
       value.write(token)
       let operation: StoreOperation =
-        isRead ? .get : .set(value, life: nil, traits: traits, condition: condition)
+        isRead ? token % 4 == 0 ? .get : .getByMajority : .set(value, life: nil, traits: traits, condition: condition)
       withComponent(PlacementComponent.self, at: name) { component, context in
         component.begin(operation, on: EntryKey(key), timeout: .seconds(5), token: token, in: &context)
       }

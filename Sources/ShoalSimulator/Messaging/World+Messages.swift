@@ -100,6 +100,8 @@ extension World {
 
   private func take(_ event: MessengerEvent, at node: SimulatedNode) {
     switch event {
+    case .received(let batch, let origin) where batch.isBatch:
+      for message in batch.unpacked { take(.received(message, from: origin), at: node) }
     case .received(let message, let origin):
       faults.messagesReceived += 1
       trace.add(UInt64(node.index))

@@ -41,7 +41,7 @@ package struct ProxiedStoreRequest: Sendable {
       let isValid = traits.isSubset(of: [.wakesOwner, .isEvictable, .isAnsweredAtOnce, .isAnsweredByMajority])
       guard hasPartition == 0, isValid, value?.count ?? 0 <= 1 << 20 else { return nil }
     case .update: guard hasPartition == 0 else { return nil }
-    case .get, .getNearest, .list: break
+    case .get, .getNearest, .getByMajority, .list: break
     case .compare, .merge, .raise: return nil
     }
     self.init(

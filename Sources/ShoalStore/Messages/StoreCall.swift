@@ -47,7 +47,7 @@ package struct StoreCall {
     let start = bytes.count
     defer { if isRepeated { bytes[start] |= Self.repeatedFlag } }
     switch operation {
-    case .get, .getNearest: bytes.write(Kind.get.rawValue)
+    case .get, .getNearest, .getByMajority: bytes.write(Kind.get.rawValue)
     case .set(let value, let life, let traits, let condition):
       bytes.write((value == nil ? Kind.remove : .set).rawValue)
       if let value { bytes.writeBlock(value) }

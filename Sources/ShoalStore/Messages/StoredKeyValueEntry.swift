@@ -44,6 +44,8 @@ package enum StoreOperation: Sendable, Hashable {
   case get
   /// Reads an entry at any complete replica, without making sure that it is the latest.
   case getNearest
+  /// Reads an entry at its owner, which waits only for a majority of the copies.
+  case getByMajority
   /// Sets a value; nil removes it.
   case set([UInt8]?, life: Duration?, traits: EntryFlags = [], condition: StoreCondition)
   /// Runs a registered function of the application on the entry, at its owner.
@@ -62,21 +64,22 @@ package enum StoreOperation: Sendable, Hashable {
 
   package var isChange: Bool {
     switch self {
-    case .get, .getNearest, .list, .compare: false
+    case .get, .getNearest, .getByMajority, .list, .compare: false
     case .set, .update, .merge, .raise: true
     }
   }
 
-  /// Whether the owner may confirm this change when a majority of the copies has it, and not only when all have it.
+  /// Whether the owner may answer when a majority of the copies has confirmed, and not only when all have.
   var isAnsweredByMajority: Bool {
     switch self {
     case .set(_, _, let traits, _): traits.contains(.isAnsweredByMajority)
     case .update(let update): update.isAnsweredByMajority
+    case .getByMajority: true
     case .get, .getNearest, .list, .compare, .merge, .raise: false
     }
   }
 
-  /// This change, confirmed when a majority of the copies has it. Other operations stay as they are.
+  /// This change or read, answered when a majority of the copies has confirmed. Other operations stay as they are.
   var answeredByMajority: StoreOperation {
     switch self {
     case .set(let value, let life, let traits, let condition):
@@ -84,14 +87,15 @@ package enum StoreOperation: Sendable, Hashable {
     case .update(var update):
       update.isAnsweredByMajority = true
       return .update(update)
-    case .get, .getNearest, .list, .compare, .merge, .raise: return self
+    case .get: return .getByMajority
+    case .getNearest, .getByMajority, .list, .compare, .merge, .raise: return self
     }
   }
 
   /// Whether this is an application's call for a single entry.
   var isOfOneEntry: Bool {
     switch self {
-    case .get, .getNearest, .set, .update: true
+    case .get, .getNearest, .getByMajority, .set, .update: true
     case .list, .compare, .merge, .raise: false
     }
   }

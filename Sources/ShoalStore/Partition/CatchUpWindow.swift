@@ -28,6 +28,7 @@ struct CatchUpWindow {
 
   /// Removes the parts of a partition that a member has confirmed or ignored.
   mutating func end(_ partition: Int, at receiver: NodeID) {
+    guard !parts.isEmpty else { return }
     parts.removeAll { $0.partition == partition && $0.receiver == receiver }
   }
 

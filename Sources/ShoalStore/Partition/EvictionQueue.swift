@@ -18,7 +18,7 @@ struct EvictionQueue {
   mutating func noteUse(of key: EntryKey) { states[key]?.isUsed = true }
 
   mutating func remove(_ key: EntryKey) {
-    guard states.removeValue(forKey: key) != nil else { return }
+    guard !states.isEmpty, states.removeValue(forKey: key) != nil else { return }
     clean()
   }
 

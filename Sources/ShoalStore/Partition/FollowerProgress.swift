@@ -26,12 +26,14 @@ struct FollowerProgress {
   /// The version that all copies have, as far as the follower was told.
   private(set) var toldSettled: UInt64 = 0
   /// Patches (messages with changed entries) that the follower has not confirmed.
-  private var sent: [(number: UInt64, version: UInt64?, at: Duration)] = []
+  private var sent: [(number: UInt64, version: UInt64?, round: UInt64, at: Duration)] = []
   /// Number of the message with the latest part of the entries that the follower lacked; nil once the follower has
   /// confirmed it.
   private var lastPart: UInt64?
   /// The follower has every change up to this version; nil before it has all entries.
   private(set) var have: UInt64?
+  /// The latest of the owner's rounds of reads from which the follower has confirmed a patch while it had all entries.
+  private(set) var confirmedRound: UInt64 = 0
   /// Until when the follower accepts no other owner of the partition.
   private(set) var leaseEnd = Duration.zero
   /// Whether the follower would ask the other copies for changes that it lacks, if it became the owner. Members of
@@ -118,12 +120,12 @@ struct FollowerProgress {
   /// changes.
   mutating func patch(
     of partition: Int, _ replica: PartitionReplica, entries: [(key: EntryKey, entry: StoredKeyValueEntry?)],
-    notes: [DeduplicatedCallResult], at now: Duration
+    notes: [DeduplicatedCallResult], round: UInt64 = 0, at now: Duration
   ) -> ReplicationBatch? {
     guard let session else { return nil }
     number += 1
     toldSettled = replica.settled
-    sent.append((number, isWhole ? replica.last : nil, now))
+    sent.append((number, isWhole ? replica.last : nil, isWhole ? round : 0, now))
     // The first patch of a session has the history, so that the follower can tell what it is about to lose.
     let lineage = number == 1 || isWhole && announcedEpoch != replica.lineage.ownerEpoch ? replica.lineage : nil
     if isWhole, let lineage { announcedEpoch = lineage.ownerEpoch }
@@ -143,6 +145,7 @@ struct FollowerProgress {
     let latest = sent[count - 1]
     sent.removeFirst(count)
     if let version = latest.version { have = max(have ?? 0, version) }
+    confirmedRound = max(confirmedRound, latest.round)
     leaseEnd = max(leaseEnd, latest.at + Self.lease)
     if let lastPart, lastPart <= number { self.lastPart = nil }
   }

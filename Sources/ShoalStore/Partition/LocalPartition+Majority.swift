@@ -15,8 +15,16 @@ extension LocalPartition {
     let own = min(replica.last, records.writtenVersion)
     let lag = replica.unsettled
     let isFarBehind = lag.count > Self.lagLimit || lag.bytes > Self.lagByteLimit
-    let version = isFarBehind ? nil : allowedLag(in: context).flatMap { owner?.majorityVersion(own: own, lag: $0) }
+    let allowed = isFarBehind ? nil : allowedLag(in: context)
+    let version = allowed.flatMap { owner?.majorityVersion(own: own, lag: $0) }
+    // A lease proves nothing unless every copy has granted it: the next owner may be the copy that has not. So a read
+    // waits as a change would, until enough copies have accepted a message that was sent after the read began.
+    let round =
+      owner?.holdsLease(at: context.now) == true ? .max : owner?.confirmedRound(lag: version == nil ? 0 : allowed ?? 0)
     while let next = owner?.majorityAnswers.first, next.after <= max(version ?? 0, replica.settled) {
+      guard next.round <= round ?? 0 else {
+        return send([], [], to: { $0.isInSync && !$0.isAwaited && $0.confirmedRound < next.round }, in: &context)
+      }
       owner?.popMajorityAnswer(settled: replica.settled)
       context.answer(next.call.number, of: next.call.caller, next.outcome, next.verdict)
     }
@@ -30,8 +38,8 @@ extension LocalPartition {
   }
 
   /// What this owner has to tell the coordinator, so that the partition's `WriteQuorumReplicaSet` follows its holders; nil for
-  /// nothing.
-  func majorityState(in context: borrowing StoreContext) -> ReplicaReport.State? {
+  /// nothing. The method changes nothing; `mutating` spares a copy of the partition.
+  mutating func majorityState(in context: borrowing StoreContext) -> ReplicaReport.State? {
     guard context.hasQuorum, owner != nil else { return nil }
     let place = context.map.partitions[number]
     guard owner?.comparison == nil else { return hasHeardEnough(in: context) ? nil : .waits }

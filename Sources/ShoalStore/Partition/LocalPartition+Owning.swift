@@ -26,7 +26,10 @@ extension LocalPartition {
     }
     let id = StoreCallID(caller: caller, number: call.number)
     let isForMajority = call.operation.isAnsweredByMajority
-    if isForMajority { replica.beginMajorityAnswers() }
+    if isForMajority {
+      replica.beginMajorityAnswers()
+      owner?.noteMajorityCall()
+    }
     if let note = replica.results[id] {
       return answer(
         id, note.outcome, .ofAll, after: note.version, isReading: false, isForMajority: isForMajority, in: &context)
@@ -35,11 +38,11 @@ extension LocalPartition {
       return answer(id, .notApplied(.forgotten), verdict, after: 0, isReading: false, in: &context)
     }
     switch call.operation {
-    case .get, .getNearest:
+    case .get, .getNearest, .getByMajority:
       let entry = living(call.key, at: context.now)
       if entry?.traits.contains(.isEvictable) == true { context.evictables.noteUse(of: call.key) }
       let outcome = StoreOutcome.found(entry?.leaving(at: context.now))
-      answer(id, outcome, verdict, after: observed(call.key, in: context), isReading: true, in: &context)
+      answerRead(call, with: outcome, for: id, in: &context)
     case .set(let value, let life, let traits, let condition):
       set(call, to: value, life: life, traits: traits, condition, for: id, in: &context)
     case .raise(let floor):
@@ -64,7 +67,7 @@ extension LocalPartition {
   /// Whether a call reads an entry that all complete replicas have. An owner without a second holder answers only such
   /// calls: it cannot begin its term, since an absent replica may go on without this member.
   private func isSettledRead(_ call: StoreCall) -> Bool {
-    call.operation == .get && owner?.isFrozen == true && owner?.comparison == nil
+    [.get, .getByMajority].contains(call.operation) && owner?.isFrozen == true && owner?.comparison == nil
       && replica.entries[call.key]?.version ?? 0 <= replica.settled
   }
 
@@ -74,8 +77,7 @@ extension LocalPartition {
   ) {
     let verdict = StoreAnswerAttemptScope(sending: call.sending)
     guard condition.holds(for: living(call.key, at: context.now)) else {
-      let after = observed(call.key, in: context)
-      return answer(id, .notApplied(.conditionFailed), verdict, after: after, isReading: true, in: &context)
+      return answerRead(call, with: .notApplied(.conditionFailed), for: id, in: &context)
     }
     if let refusal = refusal(of: value, for: call.key, in: &context) {
       return answer(id, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
@@ -83,7 +85,9 @@ extension LocalPartition {
     let note = DeduplicatedCallResult(call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context))
     let isAnsweredAtOnce = traits.contains(.isAnsweredAtOnce)
     let kept = traits.subtracting([.isAnsweredAtOnce, .isAnsweredByMajority])
+    context.isGathering = isAnsweredAtOnce
     change(call.key, to: value, life: life, traits: kept, for: [note], in: &context)
+    context.isGathering = false
     let after = isAnsweredAtOnce ? 0 : note.version
     answer(
       id, note.outcome, .ofAll, after: after, isReading: false,
@@ -207,6 +211,17 @@ extension LocalPartition {
     return isSettled ? 0 : replica.last
   }
 
+  /// Answers a call that has seen the present state of its entry, and has changed nothing.
+  private mutating func answerRead(
+    _ call: StoreCall, with outcome: StoreOutcome, for id: StoreCallID, in context: inout StoreContext
+  ) {
+    let isForMajority = call.operation.isAnsweredByMajority
+    let version = isForMajority ? replica.entries[call.key]?.version ?? 0 : observed(call.key, in: context)
+    answer(
+      id, outcome, StoreAnswerAttemptScope(sending: call.sending), after: version, isReading: true,
+      isForMajority: isForMajority, in: &context)
+  }
+
   /// Answers a call once all copies have the changes that the answer depends on.
   ///
   /// - Parameter isForMajority: whether a majority of the copies is enough.
@@ -222,6 +237,7 @@ extension LocalPartition {
     let answer = PartitionOwnerState.WaitingAnswer(
       call: id, outcome: outcome, verdict: verdict, after: version, isReading: isReading, begun: context.now)
     owner?.wait(with: answer, forMajority: isForMajority)
+    context.sendGathered()
     settle(in: &context)
   }
 
@@ -307,14 +323,12 @@ extension LocalPartition {
     send([], [], to: { $0.isInSync && $0.leaseEnd <= now && !$0.isRenewing(at: now) }, in: &context)
   }
 
-  private mutating func send(
+  mutating func send(
     _ entries: [(key: EntryKey, entry: StoredKeyValueEntry?)], _ notes: [DeduplicatedCallResult],
     to isMeant: (FollowerProgress) -> Bool = { _ in true },
     in context: inout StoreContext
   ) {
-    let patches = owner?.patches(
-      of: number, replica, entries: entries, notes: notes, at: context.now, to: isMeant)
-    for (id, patch) in patches ?? [] { context.send(.patch(patch), to: id) }
+    owner?.sendPatches(of: number, replica, entries: entries, notes: notes, to: isMeant, in: &context)
   }
 
   /// Asks the other members that have or get a copy which changes they have.

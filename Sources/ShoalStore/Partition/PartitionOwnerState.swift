@@ -19,8 +19,10 @@ struct PartitionOwnerState {
   private(set) var isServing = false
   /// Whether no change may be acknowledged or shown, since the partition has no second holder.
   private(set) var isFrozen = false
-  /// Whether a caller has asked this owner to acknowledge a change by majority.
+  /// Whether a caller has asked this owner to answer by majority.
   private(set) var hasMajorityCalls = false
+  /// Counts the reads that have waited for a majority. Each patch belongs to the round in which it was made.
+  private var round: UInt64 = 0
   /// Version of the latest change that was acknowledged although some copies lacked it.
   private(set) var lastByMajority: UInt64 = 0
   /// Answers that wait until all copies in sync have a change, in the order of their calls.
@@ -49,6 +51,8 @@ struct PartitionOwnerState {
     let isReading: Bool
     /// When the answer began to wait. The change was made before.
     let begun: Duration
+    /// For a read by majority: the first round whose patches were made after the read began. 0 for other answers.
+    var round: UInt64 = 0
   }
 
   // MARK: Answers to callers
@@ -90,9 +94,16 @@ struct PartitionOwnerState {
   var nextAnswer: WaitingAnswer? { answered < answers.count ? answers[answered] : nil }
 
   mutating func wait(with answer: WaitingAnswer, forMajority isForMajority: Bool) {
-    hasMajorityCalls = hasMajorityCalls || isForMajority
-    if isForMajority { majorityAnswers.append(answer) } else { answers.append(answer) }
+    guard isForMajority else { return answers.append(answer) }
+    var answer = answer
+    if answer.isReading {
+      round += 1
+      answer.round = round
+    }
+    majorityAnswers.append(answer)
   }
+
+  mutating func noteMajorityCall() { hasMajorityCalls = true }
 
   mutating func popAnswer() {
     answered += 1
@@ -115,6 +126,13 @@ struct PartitionOwnerState {
     let versions = (others.filter(\.isHolder).map { $0.have ?? 0 } + [own]).sorted()
     // A member that still makes its copy must have every acknowledged change: the next owner may hear from it alone.
     return others.filter { !$0.isHolder }.reduce(versions[min(lag, versions.count - 1)]) { min($0, $1.have ?? 0) }
+  }
+
+  /// The latest round of which all copies in sync have confirmed a patch, except for `lag` holders.
+  func confirmedRound(lag: Int) -> UInt64 {
+    let others = followers.filter(\.isInSync)
+    let rounds = (others.filter(\.isHolder).map(\.confirmedRound) + [round]).sorted()
+    return others.filter { !$0.isHolder }.reduce(rounds[min(lag, rounds.count - 1)]) { min($0, $1.confirmedRound) }
   }
 
   /// - Parameter settled: all copies have every change up to this version.
@@ -207,18 +225,16 @@ struct PartitionOwnerState {
     return found
   }
 
-  /// Makes a patch, a message with changed entries, for each follower that `isMeant` selects.
-  mutating func patches(
-    of partition: Int, _ replica: PartitionReplica, entries: [(key: EntryKey, entry: StoredKeyValueEntry?)],
-    notes: [DeduplicatedCallResult],
-    at now: Duration, to isMeant: (FollowerProgress) -> Bool
-  ) -> [(receiver: NodeID, patch: ReplicationBatch)] {
-    var patches: [(receiver: NodeID, patch: ReplicationBatch)] = []
+  /// Sends a patch, a message with changed entries, to each follower that `isMeant` selects.
+  mutating func sendPatches(
+    of partition: Int, _ replica: borrowing PartitionReplica, entries: [(key: EntryKey, entry: StoredKeyValueEntry?)],
+    notes: [DeduplicatedCallResult], to isMeant: (FollowerProgress) -> Bool, in context: inout StoreContext
+  ) {
     for place in followers.indices where isMeant(followers[place]) {
-      let patch = followers[place].patch(of: partition, replica, entries: entries, notes: notes, at: now)
-      if let patch { patches.append((followers[place].id, patch)) }
+      let patch = followers[place].patch(
+        of: partition, replica, entries: entries, notes: notes, round: round, at: context.now)
+      if let patch { context.send(.patch(patch), to: followers[place].id) }
     }
-    return patches
   }
 
   /// Sends the next message with missing entries to each follower that has confirmed the message before, as far as
@@ -227,7 +243,8 @@ struct PartitionOwnerState {
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isHolder) = (followers[place].id, followers[place].isHolder)
       context.parts.end(partition, at: id)
-      guard !followers[place].lacksEntries || context.hasRoomForPart(to: id, isForHolder: isHolder),
+      guard !followers[place].isWhole,
+        !followers[place].lacksEntries || context.hasRoomForPart(to: id, isForHolder: isHolder),
         let patch = followers[place].nextPart(of: partition, replica, at: context.now)
       else { continue }
       let size = patch.entries.reduce(0) { $0 + $1.key.count + ($1.entry?.value?.count ?? 0) }

@@ -21,6 +21,9 @@ struct StoreContext {
   var hotKeys = HotKeyWatch()
   var echoes = ChannelBarriers()
   var parts = CatchUpWindow()
+  private(set) var gathered = GatheredPatches()
+  /// Whether the patches that are sent now may wait, because no caller waits for them.
+  var isGathering = false
   /// Work that a partition leaves to `KeyValueStoreEngine`.
   var requests = DeferredPartitionWork()
   private var lastSession: UInt64 = 0
@@ -66,17 +69,27 @@ struct StoreContext {
 
   /// Sends a message to another member. A message that reports what this member has waits until that is on its disk.
   /// Answers and patches are sent at once: answers have waited already, and copies write changes at the same time as
-  /// their owner.
+  /// their owner. Only answers and receipts overtake the patches that are gathered.
   mutating func send(_ message: StoreMessage, to member: NodeID) {
     switch message {
+    case .answer: node.sendAhead(message.bytes, to: member)
+    case .have: node.send(message.bytes, to: member)
     case .patch(var patch) where !patch.origins.isEmpty && map.disks[member] == nil:
       // A member without a disk in the map runs Shoal 0.3.
       patch.origins = []
-      node.sendAhead(StoreMessage.patch(patch).bytes, to: member)
-    case .answer, .patch: node.sendAhead(message.bytes, to: member)
-    default: node.send(message.bytes, to: member)
+      send(.patch(patch), to: member)
+    case .patch:
+      let bytes = message.bytes
+      guard !isGathering else { return gathered.append(bytes, for: member, in: &node) }
+      sendGathered()
+      node.sendAhead(bytes, to: member)
+    case .call, .open, .state, .release, .report, .permit, .question, .vote, .unread:
+      sendGathered()
+      node.send(message.bytes, to: member)
     }
   }
+
+  mutating func sendGathered() { gathered.send(in: &node) }
 
   /// Whether a member has handled all messages that were sent to it up to a time, so that they may be repeated.
   mutating func hasHandled(_ member: NodeID, allSentBy time: Duration) -> Bool {

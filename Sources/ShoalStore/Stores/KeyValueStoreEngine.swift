@@ -47,7 +47,10 @@ package struct KeyValueStoreEngine {
   // MARK: State of the stores
 
   /// When `advance` has something to do; nil while nothing waits.
-  package var nextDeadline: Duration? { context.nextDeadline }
+  package var nextDeadline: Duration? {
+    guard let due = context.gathered.deadline else { return context.nextDeadline }
+    return min(due, context.nextDeadline ?? due)
+  }
 
   /// Whether this member has all entries of a partition that it copies from another member. Without a source, it uses
   /// the entries on its own disk.
@@ -275,8 +278,11 @@ package struct KeyValueStoreEngine {
   /// Tells the coordinator about this member's disk and about the partitions that it owns, when the report is due or
   /// has updates.
   private mutating func reportReplicas(to coordinator: NodeID, isDue: Bool) {
-    let items = partitions.indices.compactMap { number in
-      partitions[number].majorityState(in: context).map { ReplicaReport.Item(partition: number, state: $0) }
+    var items: [ReplicaReport.Item] = []
+    for number in partitions.indices {
+      if let state = partitions[number].majorityState(in: context) {
+        items.append(.init(partition: number, state: state))
+      }
     }
     let report = ReplicaReport(disk: disk, map: context.map.version, items: items)
     guard isDue || !items.isEmpty && report != replicaReport else { return }
@@ -307,7 +313,8 @@ package struct KeyValueStoreEngine {
     defer { exchange(&node) }
     self.permitsItself = permitsItself
     noteWritten()
-    guard let due = nextDeadline, context.now >= due else { return }
+    if let due = context.gathered.deadline, context.now >= due { context.sendGathered() }
+    guard let due = context.nextDeadline, context.now >= due else { return }
     context.endDeadline()
     if context.now >= reportedAt + .seconds(1) { context.observer?.noteUsage(context.byteCount) }
     followClock()

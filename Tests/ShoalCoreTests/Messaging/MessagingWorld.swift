@@ -106,6 +106,29 @@ final class MessagingWorld {
     return refusal
   }
 
+  /// Sends one-way messages of these sizes as one batch. Returns the refusal, or nil if the batch was accepted.
+  @discardableResult
+  func send(from sender: MessagingNode, to receiver: MessagingNode, batch sizes: [Int], name: String = "")
+    -> SendRefusal?
+  {
+    var packer = MessagePacker()
+    packer.follow(Message(.send, number: 0, correlation: CorrelationID(high: 0, low: 0), name: name, payload: []))
+    let messages = sizes.map { sender.draft(bytes: $0, random: &random) }.map {
+      Message(.send, number: $0.number, correlation: $0.correlation, name: name, payload: $0.payload)
+    }
+    for message in messages { packer.append(message.payload, number: message.number, correlation: message.correlation) }
+    guard let batch = packer.take() else { return nil }
+    var refusal: SendRefusal?
+    act(sender) { messenger, _, _ in
+      do throws(SendRefusal) {
+        try messenger.send(batch, to: receiver.id, lane: .messages)
+        for message in messages { ledger.sent(message, from: sender.id, to: receiver.id, lane: .messages) }
+        sender.batches[batch.number] = (batch.cost, messages.map(\.number))
+      } catch { refusal = error }
+    }
+    return refusal
+  }
+
   /// Makes one call into a messenger and carries out what it wants.
   func act(_ node: MessagingNode, _ body: (inout Messenger, Instant, inout NodeIOOutbox) -> Void) {
     guard node.isAlive else { return }
@@ -142,13 +165,17 @@ final class MessagingWorld {
 
   private func handle(_ event: MessengerEvent, at node: MessagingNode) {
     switch event {
+    case .received(let batch, let origin) where batch.isBatch:
+      node.batchesReceived += 1
+      for message in batch.unpacked { handle(.received(message, from: origin), at: node) }
     case .received(let message, let origin):
       node.held += message.payload.count
       node.mostHeld = max(node.mostHeld, node.held)
       ledger.received(message, from: origin, at: node.id)
       consume(message.payload.count, from: origin, at: node)
-    case .finished(let number, _, let peer, let outcome):
-      ledger.finished(number, from: node.id, to: peer, outcome)
+    case .finished(let number, let cost, let peer, let outcome):
+      let numbers = node.batches[number].flatMap { $0.cost == cost ? $0.numbers : nil } ?? [number]
+      for number in numbers { ledger.finished(number, from: node.id, to: peer, outcome) }
     case .broken(let peer, let generation, _): ledger.broken(peer, generation: generation, at: node.id)
     case .closed(_, let fault): crossedDials += fault == .duplicate ? 1 : 0
     case .refused: node.refusals += 1
@@ -362,6 +389,10 @@ final class MessagingNode {
   func isSilent(_ other: MessagingNode) -> Bool { silent.contains(other.id) }
 
   /// A message with random bytes.
+  /// The batches that this node has sent, by the numbers of their first messages.
+  var batches: [UInt64: (cost: Int, numbers: [UInt64])] = [:]
+  var batchesReceived = 0
+
   func draft(bytes: Int, random: inout PRNG) -> Message {
     defer { nextNumber += 1 }
     var payload: [UInt8] = []

@@ -1,6 +1,7 @@
 import Logging
 import Shoal
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Handlers of members on real sockets.
@@ -24,6 +25,25 @@ import Testing
     register(in: &mesh.handlers)
     await #expect(throws: MessageError.self) { try await mesh.request(Other.Quote(), to: mesh.id) as Int }
     await mesh.shutdown()
+  }
+
+  @Test("an inline handler that blocks the event loop is named in the log, once")
+  func blocking() async throws {
+    let lines = LogLines()
+    var configuration = MeshHarness.configuration("a", key: try MeshHarness.key())
+    configuration.logger = lines.logger
+    configuration.handlers.onInlineRequest(named: "report") { message in
+      let end = ContinuousClock.now + .milliseconds(80)
+      while ContinuousClock.now < end {}
+      return message.bytes
+    }
+    let mesh = try await Mesh.start(configuration)
+    var options = SendOptions()
+    options.name = "report"
+    for _ in 0..<2 { #expect(try await mesh.request([1], to: mesh.id, options: options) == [1]) }
+    #expect(await waits { lines.count(with: "has blocked the event loop", "report") > 0 })
+    await mesh.shutdown()
+    #expect(lines.count(with: "has blocked the event loop") == 1)
   }
 
   private enum Local {

@@ -34,11 +34,11 @@ struct TLSExchange {
 
   /// One side echoes, and the other one always has `inFlight` messages under way. Returns the seconds that each round
   /// trip took.
-  func requests(inFlight: Int, bytes: Int, until end: UInt64) throws -> [Double] {
+  func requests(inFlight: Int, bytes: Int, until end: UInt64, limit: Int = .max) throws -> [Double] {
     let times = group.next().makePromise(of: [Double].self)
     var result: [Double] = []
     try exchange(
-      { Reader(tally: nil) }, { Asker(bytes: bytes, inFlight: inFlight, until: end, times) }
+      { Reader(tally: nil) }, { Asker(bytes: bytes, inFlight: inFlight, until: end, limit: limit, times) }
     ) { result = try times.futureResult.wait() }
     return result
   }
@@ -158,15 +158,18 @@ private final class Asker: ChannelInboundHandler {
   private var requests = Batch()
   private let inFlight: Int
   private let end: UInt64
+  /// Number of messages after which no further one is sent.
+  private let limit: Int
   private let promise: EventLoopPromise<[Double]>
   /// When each message was sent. Answers come back in the same order.
   private var starts: [UInt64] = []
   private var times: [Double] = []
 
-  init(bytes: Int, inFlight: Int, until end: UInt64, _ promise: EventLoopPromise<[Double]>) {
+  init(bytes: Int, inFlight: Int, until end: UInt64, limit: Int, _ promise: EventLoopPromise<[Double]>) {
     message = ByteBuffer(repeating: 7, count: bytes)
     self.inFlight = inFlight
     self.end = end
+    self.limit = limit
     self.promise = promise
   }
 
@@ -183,7 +186,7 @@ private final class Asker: ChannelInboundHandler {
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     times.append(Double(now - starts[times.count]) / 1e9)
-    if now < end { ask() }
+    if now < end, starts.count < limit { ask() }
     if times.count == starts.count { promise.succeed(times) }
   }
 

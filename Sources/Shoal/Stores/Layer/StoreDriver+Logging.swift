@@ -105,7 +105,7 @@ extension StoreDriver {
 extension StoreOperation {
   fileprivate var title: String {
     switch self {
-    case .get, .getNearest: "get"
+    case .get, .getNearest, .getByMajority: "get"
     case .set(let value, _, _, _): value == nil ? "remove" : "set"
     case .update(let update): "update \(update.name)"
     case .list(_, let waits): waits ? "watch" : "list"

@@ -1,4 +1,4 @@
-"""Changes over gRPC, curl and the command line while agents are paused. GRPCFieldTests.swift starts a, b and c."""
+"""Changes and reads over gRPC, curl and the command line while agents are paused. GRPCFieldTests.swift starts a, b and c."""
 import itertools
 import json
 import os
@@ -48,6 +48,17 @@ def change(key, name):
     assert [process.wait() for process in processes] == [0] * 4
 
 
+def read(key, name):
+    """Sets an entry, and reads it by each way in."""
+    entry = {"store": "s", "key": key, "confirmation": "CONFIRMATION_" + name.upper()}
+    a.SetEntry(pb.SetEntryRequest(**entry, value=b"2"), metadata=TOKEN)
+    assert a.GetEntry(pb.GetEntryRequest(**entry), metadata=TOKEN).entry.value == b"2"
+    url = f"http://{ADMIN}/v1/stores/s/entries/{key}?confirmation={name}"
+    options = ["--admin", ADMIN, "--token-file", TOKEN_FILE, "--confirmation", name]
+    for command in ["curl", "-sSf", "-H", "Authorization: " + BEARER, url], [PROGRAM, "get", "s", key] + options:
+        assert subprocess.run(command, check=True, capture_output=True).stdout == b"2"
+
+
 def all_wait(calls, processes):
     """Whether no change has returned yet. Ends the processes."""
     waiting = not any(call.done() for call in calls) and all(process.poll() is None for process in processes)
@@ -68,4 +79,6 @@ for paused, slow, quick in ("C", None, "majority"), ("B", "majority", "owner"):
     # The second round gives the slow changes time to return, if they did not wait.
     for _ in range(2):
         change(key, quick)
+    if quick == "majority":
+        read(key, quick)
     assert all_wait(*others), f"changes with the confirmation {slow or 'all'} have not taken longer than with {quick}"
