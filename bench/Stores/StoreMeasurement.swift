@@ -2,6 +2,7 @@
 import Foundation
 import NIOCore
 import Programs
+import Shoal
 
 /// Measures one store, such as Shoal or etcd. The names of its metrics begin with that of the system.
 struct StoreMeasurement: Sendable {

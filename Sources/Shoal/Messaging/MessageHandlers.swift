@@ -242,7 +242,7 @@ public struct MessageHandlers: Sendable {
     check(name)
     if let other = types.updateValue(ObjectIdentifier(type), forKey: name), other != ObjectIdentifier(type) {
       problems.append(
-        "two types of messages have the name \"\(name)\"; give one of them another, by NamedMessage or by the parameter named"
+        "two types of messages have the name \"\(name)\"; rename one with NamedMessage, or pass `named:` to its handler"
       )
     }
     return name

@@ -93,7 +93,7 @@ public struct ByteStore: Sendable {
   }
 
   /// Options of the entries that are set through this `ByteStore`.
-  var traits: EntryFlags { isEvictable ? .isEvictable : [] }
+  var traits: EntryFlags { isEvictable ? .isEvictable : .ordinary }
 
   /// The operation that reads an entry at its owner.
   var read: StoreOperation { confirmation == .majority ? .getByMajority : .get }
@@ -140,7 +140,7 @@ public struct ByteStore: Sendable {
   private func change(
     _ key: String, to value: [UInt8]?, for life: Duration?, traits: EntryFlags, if condition: StoreCondition
   ) async throws(StoreError) -> UInt64 {
-    let traits = traits.union(confirmation.traits)
+    let traits = EntryFlags(rawValue: traits.rawValue | confirmation.traits.rawValue)
     let outcome = try await call(.set(value, life: life, traits: traits, condition: condition), on: key)
     guard case .done(let version) = outcome else {
       throw StoreError(.unknown, "the reply for \(key) cannot be decoded")
@@ -183,7 +183,7 @@ extension ByteStore.Confirmation {
   /// Options of a write that is acknowledged in this way.
   var traits: EntryFlags {
     switch self {
-    case .allCopies: []
+    case .allCopies: .ordinary
     case .majority: .isAnsweredByMajority
     case .owner: .isAnsweredAtOnce
     }

@@ -87,7 +87,9 @@ extension Message {
           let number = try reader.readVarint()
           let correlation = CorrelationID(high: try reader.readUInt64(), low: try reader.readUInt64())
           let text = try reader.readSpan(try reader.readLength())
-          guard unsafe text.withUnsafeBytes({ unsafe $0.count == name.count && $0.elementsEqual(name) }) else { return }
+          guard unsafe text.withUnsafeBytes({ unsafe $0.hasSameBytes(as: UnsafeRawBufferPointer(name)) }) else {
+            return
+          }
           let (total, length) = (try reader.readVarint(), try reader.readLength())
           cost += length + ChunkLimits.overhead
           guard total == length, length <= Self.batchedLimit, cost <= credit else { return }

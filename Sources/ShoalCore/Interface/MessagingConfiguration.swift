@@ -8,7 +8,8 @@ public struct MessagingConfiguration: Sendable, Hashable {
   /// Highest value of `messageLimit`, in bytes. A peer that announces a longer message is disconnected.
   static let highestMessageLimit = 256 << 20
   /// Bytes that may wait for one peer until it acknowledges them. Default 8 MiB, 64 KiB to 1 GiB. Beyond it, senders
-  /// wait or fail, as they choose. A message longer than this is accepted only while no other message waits.
+  /// wait or fail, as they choose. A message longer than this is accepted only while no other message waits. Stores
+  /// and components take no room from the application, so both together can queue twice this size.
   public var outboxLimit = 8 << 20
   /// Bytes that may wait for all peers together until they are acknowledged. Default 64 MiB, not below `outboxLimit`.
   public var outboxLimitInAll = 64 << 20

@@ -54,20 +54,21 @@ package struct ByteReader: ~Escapable {
   /// Reads a LEB128 integer of at most ten bytes. Only the shortest form is valid, so that each value has one encoding.
   @_lifetime(self: copy self)
   package mutating func readVarint() throws(WireError) -> UInt64 {
-    var value: UInt64 = 0
-    var shift: UInt64 = 0
-    while true {
-      let byte = try readUInt8()
-      let bits = UInt64(byte & 0x7F)
-      if shift == 63, bits > 1 { throw .malformed }
-      value |= bits << shift
-      if byte & 0x80 == 0 {
-        if byte == 0, shift > 0 { throw .malformed }
+    var (value, shift, place): (UInt64, UInt64, Int) = (0, 0, offset)
+    defer { offset = place }
+    while place < end {
+      // Safe: `place` is below `end`, which is the length of the span.
+      let byte = unsafe bytes.unsafeLoad(fromUncheckedByteOffset: place, as: UInt8.self)
+      place &+= 1
+      value |= UInt64(byte & 0x7F) &<< shift
+      if byte < 0x80 {
+        if shift > 0, byte == 0 || shift == 63 && byte > 1 { throw .malformed }
         return value
       }
-      shift += 7
+      shift &+= 7
       if shift > 63 { throw .malformed }
     }
+    throw .truncated
   }
 
   /// Reads a length, and throws if fewer bytes remain.
@@ -157,6 +158,24 @@ extension RawSpan {
   fileprivate func unsafeLoad(at position: Int) -> UInt8 {
     // Safe: `unsafeLoad` checks the bounds, and every bit pattern is a UInt8.
     unsafe unsafeLoad(fromByteOffset: position, as: UInt8.self)
+  }
+}
+
+extension UnsafeRawBufferPointer {
+  /// Compares eight bytes at a time, which `elementsEqual` does not.
+  package func hasSameBytes(as other: UnsafeRawBufferPointer) -> Bool {
+    guard count >= 8, count == other.count else { return unsafe elementsEqual(other) }
+    var place = 0
+    while true {
+      // Safe: both buffers have `count` bytes. The last word overlaps the word before it.
+      let start = Swift.min(place, count - 8)
+      guard
+        unsafe loadUnaligned(fromByteOffset: start, as: UInt64.self)
+          == other.loadUnaligned(fromByteOffset: start, as: UInt64.self)
+      else { return false }
+      place += 8
+      if place >= count { return true }
+    }
   }
 }
 

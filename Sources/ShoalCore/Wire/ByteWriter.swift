@@ -15,17 +15,24 @@ extension [UInt8] {
 
   /// Appends an integer as LEB128: seven bits a byte, least significant first.
   package mutating func writeVarint(_ value: UInt64) {
-    var rest = value
-    while rest >= 0x80 {
-      append(UInt8(truncatingIfNeeded: rest) | 0x80)
-      rest >>= 7
+    guard value >= 0x80 else { return append(UInt8(truncatingIfNeeded: value)) }
+    // Safe: ten bytes hold every value, and only the written ones are read. One append costs less than one for each byte.
+    unsafe withUnsafeTemporaryAllocation(byteCount: 10, alignment: 1) { buffer in
+      var (rest, count) = (value, 0)
+      while rest >= 0x80 {
+        unsafe buffer[count] = UInt8(truncatingIfNeeded: rest) | 0x80
+        (rest, count) = (rest >> 7, count + 1)
+      }
+      unsafe buffer[count] = UInt8(truncatingIfNeeded: rest)
+      unsafe append(contentsOf: UnsafeRawBufferPointer(rebasing: buffer[...count]))
     }
-    append(UInt8(truncatingIfNeeded: rest))
   }
 
   package mutating func writeString(_ text: String) {
     writeVarint(UInt64(text.utf8.count))
-    if !text.isEmpty { append(contentsOf: text.utf8) }
+    var text = text
+    // Safe: the bytes are only read, and only within the closure.
+    if !text.isEmpty { text.withUTF8 { unsafe append(contentsOf: UnsafeRawBufferPointer($0)) } }
   }
 
   package mutating func write(_ span: RawSpan) {

@@ -1,3 +1,5 @@
+import ShoalCore
+
 /// The name of an entry across all stores of a cluster: `STORE/KEY`.
 ///
 /// Two keys are equal when their UTF-8 bytes are equal. Placement, disks and programs in other languages compare keys
@@ -21,6 +23,18 @@ package struct EntryKey: Sendable {
   /// Length in UTF-8 bytes, with the store's name.
   var count: Int { text.utf8.count }
 
+  /// The `KeyHash` of the key without the store's name; nil unless all of the text is ASCII.
+  var hashOfASCIIName: UInt64? {
+    var text = text
+    // Safe: the bytes are only read, and only within the closure.
+    return text.withUTF8 { bytes in
+      guard unsafe bytes.reduce(0, |) < 0x80, let slash = unsafe bytes.firstIndex(of: Self.separator) else {
+        return nil
+      }
+      return unsafe KeyHash.hash(of: bytes[(slash + 1)...])
+    }
+  }
+
   func hasPrefix(_ prefix: EntryKey) -> Bool { text.utf8.starts(with: prefix.text.utf8) }
 }
 
@@ -29,8 +43,11 @@ extension EntryKey: Hashable, Comparable {
   // several times.
 
   package static func == (left: EntryKey, right: EntryKey) -> Bool {
+    guard left.count == right.count else { return false }
     let isEqual = unsafe left.text.utf8.withContiguousStorageIfAvailable { one in
-      unsafe right.text.utf8.withContiguousStorageIfAvailable { unsafe one.count == $0.count && one.elementsEqual($0) }
+      unsafe right.text.utf8.withContiguousStorageIfAvailable {
+        unsafe UnsafeRawBufferPointer(one).hasSameBytes(as: UnsafeRawBufferPointer($0))
+      }
     }
     return (isEqual ?? nil) ?? left.text.utf8.elementsEqual(right.text.utf8)
   }

@@ -167,10 +167,7 @@ public struct PlacementMap: Sendable, Hashable {
 
   /// The partition of a store's entry, whose key begins with the store's name and a slash.
   func partition(ofEntry key: EntryKey) -> Int {
-    let bytes = key.text.utf8
-    if homes.groups.isEmpty, bytes.allSatisfy({ $0 < 0x80 }), let slash = bytes.firstIndex(of: UInt8(ascii: "/")) {
-      return Int(KeyHash.hash(of: bytes[slash...].dropFirst()) % UInt64(max(1, sharedCount)))
-    }
+    if homes.groups.isEmpty, let hash = key.hashOfASCIIName { return Int(hash % UInt64(max(1, sharedCount))) }
     // Beyond ASCII, the slash is searched among characters, not bytes. With an accent after it, the slash is part of another
     // character and is not found, so the whole text is hashed. A change here would put existing entries into other
     // partitions.

@@ -26,6 +26,8 @@ package struct EntryFlags: OptionSet, Sendable, Hashable {
 
   package init(rawValue: UInt8) { self.rawValue = rawValue }
 
+  /// No options. In other modules, the literal `[]` costs a generic call.
+  package static let ordinary: EntryFlags = []
   /// The entry stays after its expiry time, and its owner then notifies the application.
   package static let wakesOwner = EntryFlags(rawValue: 1)
   /// The entry may be removed to make room for others.

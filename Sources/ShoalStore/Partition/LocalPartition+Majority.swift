@@ -23,7 +23,7 @@ extension LocalPartition {
       owner?.holdsLease(at: context.now) == true ? .max : owner?.confirmedRound(lag: version == nil ? 0 : allowed ?? 0)
     while let next = owner?.majorityAnswers.first, next.after <= max(version ?? 0, replica.settled) {
       guard next.round <= round ?? 0 else {
-        return send([], [], to: { $0.isInSync && !$0.isAwaited && $0.confirmedRound < next.round }, in: &context)
+        return send([], [], to: { $0.isWhole && !$0.isAwaited && $0.confirmedRound < next.round }, in: &context)
       }
       owner?.popMajorityAnswer(settled: replica.settled)
       context.answer(next.call.number, of: next.call.caller, next.outcome, next.verdict)

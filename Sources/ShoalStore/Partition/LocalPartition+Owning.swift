@@ -84,7 +84,7 @@ extension LocalPartition {
     }
     let note = DeduplicatedCallResult(call: id, answeredBelow: call.answeredBelow, version: nextVersion(in: context))
     let isAnsweredAtOnce = traits.contains(.isAnsweredAtOnce)
-    let kept = traits.subtracting([.isAnsweredAtOnce, .isAnsweredByMajority])
+    let kept = traits.subtracting(.isAnsweredAtOnce).subtracting(.isAnsweredByMajority)
     context.isGathering = isAnsweredAtOnce
     change(call.key, to: value, life: life, traits: kept, for: [note], in: &context)
     context.isGathering = false

@@ -11,8 +11,13 @@ struct PendingStoreCallTable {
 
   subscript(number: UInt64) -> OutgoingStoreCall? {
     get { calls[number] }
-    set { if calls[number] != nil { calls[number] = newValue } }
+    set {
+      guard let place = calls.index(forKey: number) else { return }
+      if let newValue { calls.values[place] = newValue } else { calls.remove(at: place) }
+    }
   }
+
+  mutating func remove(_ number: UInt64) -> OutgoingStoreCall? { calls.removeValue(forKey: number) }
 
   mutating func append(_ call: OutgoingStoreCall) -> UInt64 {
     calls[next] = call

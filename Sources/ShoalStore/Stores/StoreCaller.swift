@@ -128,7 +128,8 @@ struct StoreCaller {
   ) -> StoreCall? {
     guard var call = calls[number] else { return nil }
     let isMisplaced = call.token != nil && homes.unmetRegion(of: call.key.store, in: map) != nil
-    let owner = isMisplaced ? nil : Self.owner(of: call, in: map)
+    let partition = Self.partition(of: call, in: map)
+    let owner = isMisplaced ? nil : call.member ?? map.partitions[partition].owner
     if call.asked != nil { call.isDoubtful = true } else if !call.isDoubtful { call.sentAt = context.now }
     (call.asked, call.askedAt) = (owner, context.now)
     var patience = owner == nil ? StoreSettings.pause : Self.patience
@@ -140,7 +141,7 @@ struct StoreCaller {
     guard let owner else { return nil }
     let message = StoreCall(
       number: number, answeredBelow: calls.findOldestChange(), map: map.version,
-      partition: Self.partition(of: call, in: map), key: call.key, operation: call.operation,
+      partition: partition, key: call.key, operation: call.operation,
       isRepeated: call.isDoubtful, sending: call.sendings, needsOwner: call.token != nil && call.key == "")
     guard owner != nodeID else { return message }
     context.send(StoreMessage.call(message).bytes, to: owner)
@@ -148,8 +149,7 @@ struct StoreCaller {
   }
 
   private mutating func end(_ number: UInt64, _ outcome: StoreOutcome) {
-    guard let call = calls[number] else { return }
-    calls[number] = nil
+    guard let call = calls.remove(number) else { return }
     if let token = call.token { observer?.finished(token, outcome) } else { endedMerges.append((call, outcome)) }
   }
 

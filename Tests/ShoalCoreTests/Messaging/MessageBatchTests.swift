@@ -44,6 +44,8 @@ import Testing
       #expect(world.send(from: sender, to: receiver, bytes: 40_000) == nil)
       sender.kind = .send
       #expect((0..<3).map { _ in world.send(from: sender, to: receiver, bytes: 30_000) } == [nil, nil, .full])
+      sender.kind = .component
+      #expect(world.send(from: sender, to: receiver, bytes: 1) == .full)
       world.run(for: .seconds(5))
     }
   }

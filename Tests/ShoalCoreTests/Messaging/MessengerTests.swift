@@ -91,7 +91,8 @@ import Testing
       $0.outboxLimit = 256 << 10
       $0.receiveLimit = 128 << 10
     }
-    world.applicationsRead = false
+    // The messages of components have a limit of their own; see `MessageBatchTests`.
+    (world.applicationsRead, sender.kind) = (false, .send)
     var accepted = 0
     var refusals: Set<SendRefusal> = []
     for _ in 0..<2_000 {
