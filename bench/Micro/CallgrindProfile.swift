@@ -58,7 +58,8 @@ package struct CallgrindProfile {
     guard !["malloc", "calloc", "realloc", "free", "memalign", "posix_memalign"].contains(function) else { return nil }
     // A mangled name begins with its module. A specialisation from the standard library names the module of its types.
     let modules: [(String, Layer)] = [
-      ("13ShoalSecurity", .encryption), ("BoringSSL", .encryption), ("ShoalBenchTLS", .nio), ("10ShoalStore", .stores),
+      ("13ShoalSecurity", .encryption), ("CNIOBoringSSL", .encryption), ("ShoalBenchTLS", .nio),
+      ("10ShoalStore", .stores),
       ("9ShoalCore", .core), ("5Shoal", .driver), ("NIO", .nio), ("Workload", .driver),
     ]
     let found = modules.compactMap { name, layer in function.range(of: name).map { ($0.lowerBound, layer) } }

@@ -113,7 +113,7 @@ struct ResultsCommand: ParsableCommand {
         "budget", "What a message, a request and a write cost", "budget --before .build/rivals/workload-0.4.0"),
       SeriesEntry(
         "store", "Stores beside other systems",
-        "store --rounds 3 --seconds 5 --beside owner --beside disk --beside raft --beside redis --beside etcd --beside nats"
+        "store --rounds 3 --seconds 3 --beside owner --beside disk --beside raft --beside redis --beside etcd --beside nats"
       ),
       SeriesEntry("topic", "Durable topics", "store --topic --rounds 5 --seconds 5 --bytes 10000"),
       SeriesEntry("backup", "Backup and restore", "store --backup 20000 --backup 200000"),

@@ -62,6 +62,11 @@ package struct ResultsPage {
     """,
     "memberlist-1000": "A system that has not converged after two minutes shows as never.",
     "store": "Each figure about a fault is from a single run.",
+    "budget": """
+    Each figure covers all members: two for messages and requests, and four for writes, of which 64 are in flight. \
+    Valgrind counts instructions and system calls. It runs one thread at a time, so its batches differ from those of the \
+    other figures. The layer C library includes `malloc`, `memcpy`, and BoringSSL's functions without a prefix.
+    """,
     "message": """
     Both sides encrypt, and keep messages in order on one connection. Shoal also acknowledges messages, sends them again \
     after a reconnect, and calls a handler for each. The baseline does none of this: it writes and reads in batches, \

@@ -37,7 +37,12 @@ struct StoreRoutes: Sendable {
       guard let source = ByteStore.ReadSource(rawValue: text) else {
         throw AdminFailure(.invalid, "from is \(text.debugDescription), but must be owner or nearest.")
       }
-      let (store, key) = try place(in: context, confirmedBy: parameters.confirmation)
+      let confirmation = try parameters.confirmation
+      guard confirmation == .all || confirmation == .majority && source == .owner else {
+        throw AdminFailure(
+          .invalid, "A read cannot have confirmation=owner, or a majority with from=nearest; leave it out.")
+      }
+      let (store, key) = try place(in: context, confirmedBy: confirmation)
       guard let entry = try await carryOut({ () throws(StoreError) in try await store.get(key, from: source) }) else {
         throw AdminFailure(.notFound, "\(store.name) has no entry \"\(key)\".")
       }

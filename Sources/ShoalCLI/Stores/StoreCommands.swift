@@ -94,11 +94,12 @@ struct GetCommand: AsyncParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "With majority, the read waits only for a majority of the replicas, and still sees every acknowledged write.",
+      "With majority, the read waits only for a majority of the replicas, and still sees every acknowledged write. The key's partition then needs its owner or a majority to stay available. owner is only for writes.",
       valueName: "members"))
   var confirmation = WriteAckLevelName.all
 
   func validate() throws {
+    if confirmation == .owner { throw ValidationError("--confirmation owner is only for writes; leave it out.") }
     if nearest, confirmation != .all { throw ValidationError("--nearest asks one replica; leave out --confirmation.") }
   }
 

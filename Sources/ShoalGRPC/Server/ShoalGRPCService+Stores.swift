@@ -11,6 +11,9 @@ extension ShoalGRPCService {
   ) async throws -> ServerResponse<Calls.GetEntry.Output> {
     let key = request.message.key
     var answer = Calls.GetEntry.Output()
+    guard request.message.confirmation != .owner else {
+      throw RPCError(code: .invalidArgument, message: "A read cannot have CONFIRMATION_OWNER; leave it out.")
+    }
     let store = try store(request.message.store, confirmedBy: request.message.confirmation, for: request.metadata)
     if let entry = try await store.get(key) {
       answer.entry = Shoal_V1_Entry(key, entry)

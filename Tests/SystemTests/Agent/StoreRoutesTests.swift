@@ -30,6 +30,9 @@ struct StoreRoutesTests {
       #expect(try await ask("PUT", path, agent, body: "three", ("If-Match", tag)).status == 412)
       #expect(try await ask("PUT", path + "?ttl=soon", agent, body: "three").status == 400)
       #expect(try await ask("PUT", path + "?confirmation=most", agent, body: "three").status == 400)
+      for (query, status) in [("majority", 200), ("owner", 400), ("majority&from=nearest", 400)] {
+        #expect(try await ask("GET", "\(path)?confirmation=\(query)", agent).status == status)
+      }
       let outsider = AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
       for path in [path, "/\(path)", "/v1//stores/sessions/entries/user%3A7/"] {
         #expect(try await outsider.perform("GET", path, headers: [], body: Data()).status == 401, "\(path)")

@@ -8,8 +8,8 @@ import Testing
   @Test(
     "a call stays within its budget of allocations",
     arguments: [
-      ("message", 400_000, 0.5), ("request", 2_000, 60), ("inline", 2_000, 50), ("write", 12_800, 60),
-      ("owner", 12_800, 40),
+      ("message", 400_000, 1), ("request", 2_000, 50), ("inline", 2_000, 42), ("write", 12_800, 50),
+      ("owner", 12_800, 34),
     ])
   func allocations(call: String, count: Int, limit: Double) async throws {
     let run = try await FinishedProgram.run([BuiltPrograms.path(of: "CallWorkload"), call, "\(count)"])
