@@ -46,6 +46,23 @@ import Testing
     }
   }
 
+  @Test(
+    "a write that its owner has just acknowledged alone outlives a graceful leave", arguments: [2, 3], [false, true])
+  func gatheredWrites(count: Int, hasQuorum: Bool) async throws {
+    try await withStores(count + (hasQuorum ? 1 : 0)) {
+      if hasQuorum { $0.coordination.quorum = .expectedSize(3) }
+    } test: { cluster in
+      let (owner, reader) = (cluster[1], cluster[0])
+      let keys = (0..<100).map(String.init).filter(owner.placement.isOwner)
+      var store = owner.store("things")
+      store.confirmation = .owner
+      try #require(!keys.isEmpty)
+      for key in keys { try await store.set(key, [1]) }
+      await cluster.leave(owner)
+      for key in keys { #expect(try await reader.store("things").get(key)?.value == [1]) }
+    }
+  }
+
   @Test("a change that a majority confirms does not wait for a member that hangs, and outlives its owner")
   func majority() async throws {
     try await withStores(3, copies: 3) {

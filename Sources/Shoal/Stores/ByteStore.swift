@@ -56,8 +56,8 @@ public struct ByteStore: Sendable {
 
   /// The replicas that must acknowledge (confirm) a write before it returns to its caller.
   ///
-  /// With `.majority`, reads and writes whose condition fails also wait for a majority only. Otherwise they wait until
-  /// all replicas have the value that they have seen.
+  /// With `.majority`, a read also waits only for a majority, and so does a write whose condition fails. Otherwise both
+  /// wait until all replicas have the value that they have seen.
   #if hasAttribute(nonexhaustive)
   @nonexhaustive(warn)
   #endif

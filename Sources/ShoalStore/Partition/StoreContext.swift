@@ -68,7 +68,7 @@ struct StoreContext {
   // MARK: Methods that partitions call
 
   /// Sends a message to another member. A message that reports what this member has waits until that is on its disk.
-  /// Answers and patches are sent at once: answers have waited already, and copies write changes at the same time as
+  /// Answers and patches do not wait for it: answers have waited already, and copies write changes at the same time as
   /// their owner. Only answers and receipts overtake the patches that are gathered.
   mutating func send(_ message: StoreMessage, to member: NodeID) {
     switch message {
