@@ -22,13 +22,13 @@ public protocol ActorLifecycle: DistributedActor where ActorSystem == MeshActorS
   /// Runs after the actor's `Persisted` values are loaded, and before its first call. Default: nothing.
   ///
   /// When it throws, calls fail with `.cannotStart` for a second, and `onDeactivate` does not run. Calls wait for this
-  /// hook, so a call that leads back to its actor fails after 10 s.
+  /// hook, so a call that leads back to its actor fails after 14 s.
   func onActivate() async throws
 
   /// Runs after the last call and timer callback of this instance have ended. Default: nothing.
   ///
   /// The next instance waits for this hook, so it can still update `Persisted` values, unless the reason is
-  /// `.outdated`. A call that leads back to its actor fails after 10 s. The hook does not run when the process is
+  /// `.outdated`. A call that leads back to its actor fails after 14 s. The hook does not run when the process is
   /// killed. Errors are logged.
   func onDeactivate(_ reason: DeactivationReason) async throws
 }

@@ -22,7 +22,7 @@ enum ActorTypeNameAliases {
 
     /// Finds the type's methods among those of the program. That takes time, so it is done when they are first needed.
     mutating func load(_ type: any Any.Type) {
-      let path = String(reflecting: type).prefix { $0 != "<" }.split(separator: ".").filter { !$0.hasPrefix("(") }
+      let path = ActorTypeNameAliases.path(of: type)
       let own = all.filter { $0.method.path == path }
       // Private types in two files can have one path. Their methods cannot be told apart.
       guard Set(own.map(\.method.owner)).count == 1 else { return }
@@ -51,12 +51,20 @@ enum ActorTypeNameAliases {
     }
   }
 
+  /// The names of a type's module, of its enclosing types, and of the type itself.
+  private static func path(of type: any Any.Type) -> [Substring] {
+    String(reflecting: type).prefix { $0 != "<" }.split(separator: ".").filter { !$0.hasPrefix("(") }
+  }
+
   private static func translate(_ name: String, of type: any Any.Type, by methods: inout Methods) -> String? {
     if let beginning = methods.beginning, name.hasPrefix(beginning) { return name }
     if let own = methods.translations[name] { return own }
     if methods.names.isEmpty { methods.load(type) }
-    // Without the list, the methods of private and generic types cannot be checked.
-    if methods.names.isEmpty ? methods.beginning == nil : methods.names.contains(name) { return name }
+    if methods.names.contains(name) { return name }
+    // Without the list, only the names of the module and the type show whose method a private or generic type is asked for.
+    if methods.names.isEmpty, methods.beginning == nil {
+      return MethodName(name).map { $0.path == path(of: type) } == false ? nil : name
+    }
     guard let matches = MethodName(name).flatMap({ methods.bySignature[$0.signature] }), matches.count == 1 else {
       return nil
     }

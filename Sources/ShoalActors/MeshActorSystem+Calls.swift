@@ -9,7 +9,7 @@ extension MeshActorSystem {
   /// try await actors.withCalls(timeout: .seconds(1)) { try await cart.add(item) }
   /// ```
   /// - Parameters:
-  ///   - timeout: how long each call may take, including retries. Default 10 s. The limit also applies to methods that
+  ///   - timeout: how long each call may take, including retries. Default 14 s. The limit also applies to methods that
   ///     run in the caller's own process, for which calls outside of `body` wait without a limit.
   ///   - mayRunTwice: whether calls are retried even when the method may have run. Default false.
   public func withCalls<Result>(

@@ -42,8 +42,9 @@ public final class MeshActorSystem: DistributedActorSystem {
 
   /// Longest key of an actor, in bytes. It is the limit of stores, which keep the actor's state under its key.
   public static let keyLimit: Int = ByteStore.keyLimit
-  /// The timeout of a call, including automatic retries: 10 s. `withCalls` sets another timeout.
-  public static let defaultTimeout: Duration = .seconds(10)
+  /// The timeout of a call, including automatic retries: 14 s, which outlasts the failover of a paused coordinator.
+  /// `withCalls` sets another timeout.
+  public static let defaultTimeout: Duration = .seconds(14)
 
   /// The NodeID of the process in which this actor system runs.
   let id: NodeID

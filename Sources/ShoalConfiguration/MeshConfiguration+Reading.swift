@@ -15,8 +15,8 @@ extension MeshConfiguration {
   /// ```
   /// A setting that is missing has the agent's default. Settings that only an agent has, such as `admin`, are ignored.
   /// The cluster's key comes from the file that `key-file` names, or else from `key`. If both are missing, the program
-  /// must set the key before the member starts. An empty value counts as unset, even if a later provider has a value.
-  /// YAML's `null` and `~` are refused, as an agent refuses them.
+  /// must set the key before the member starts. An empty value counts as unset, even if a later provider has a value;
+  /// the member logs a warning then. YAML's `null` and `~` are refused, as an agent refuses them.
   ///
   /// - Parameters:
   ///   - reader: the settings, from any providers.
@@ -35,6 +35,7 @@ extension MeshConfiguration {
       let keys = member.keyFile.map { .file($0) } ?? key.map { KeySource.text($0, from: "the setting \"key\"") }
       self = try member.configuration(keys: keys, logger: Logger(label: "shoal"))
       ignoredTags = reader.mappedTags.filter { self.tags[$0] == nil }
+      hiddenSettings = options.map(\.name).filter(reader.isHidden)
     } catch {
       let message = (error as? MeshError)?.message ?? MemberOptions.message(for: error)
       // The messages are made for command lines, and name options as `--seed`. Here the dashes are removed.
@@ -70,9 +71,9 @@ extension AgentOption {
 }
 
 extension ConfigReader {
-  /// The names in the mapping `tag`, sorted. A reader cannot list its keys, but the providers of files and of values in
-  /// memory list theirs in their debug descriptions. Each name found there is confirmed by reading it.
-  fileprivate var mappedTags: [String] {
+  /// A reader cannot list its keys, but the providers of files and of values in memory list theirs in their debug
+  /// descriptions, as in `seed=10.0.0.5, tag.role=db`.
+  private var providerDescriptions: [String] {
     func descriptions(in value: Any, depth: Int) -> [String] {
       if let provider = value as? any ConfigProvider & CustomDebugStringConvertible {
         return [provider.debugDescription]
@@ -80,7 +81,20 @@ extension ConfigReader {
       return depth == 0
         ? [] : Mirror(reflecting: value).children.flatMap { descriptions(in: $0.value, depth: depth - 1) }
     }
-    let names = descriptions(in: self, depth: 8).flatMap { $0.matches(of: /[ .]tag\.([^=]+)=/).map { String($0.1) } }
+    return descriptions(in: self, depth: 8)
+  }
+
+  /// Whether a setting is empty, although a later provider has a value for it.
+  fileprivate func isHidden(_ name: String) -> Bool {
+    guard (try? text(forKey: ConfigKey([name]))) == "" else { return false }
+    return providerDescriptions.contains { text in
+      text.matches(of: /([^=, ]+)=[^,\]]/).contains { $0.1.split(separator: ".").contains(name[...]) }
+    }
+  }
+
+  /// The names in the mapping `tag`, sorted. Each name found in `providerDescriptions` is confirmed by reading it.
+  fileprivate var mappedTags: [String] {
+    let names = providerDescriptions.flatMap { $0.matches(of: /[ .]tag\.([^=]+)=/).map { String($0.1) } }
     return Set(names).filter { (try? text(forKey: ConfigKey(["tag", $0]))) != nil }.sorted()
   }
 

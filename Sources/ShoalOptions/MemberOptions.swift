@@ -24,7 +24,8 @@ package struct MemberOptions: ParsableArguments {
       valueName: "host:port"))
   package var advertise: String?
 
-  @Option(help: "Either sockets (UDP and TCP) or tcp (for networks without UDP). Must match on all members.")
+  @Option(
+    help: "Either sockets (UDP and TCP) or tcp (for networks without UDP). Members with either value work together.")
   package var transport = TransportOption.sockets
 
   @Option(

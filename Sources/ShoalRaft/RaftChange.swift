@@ -9,7 +9,7 @@ public struct RaftChange: Sendable, Hashable {
   /// Gives a running member a vote, once it has caught up with the log.
   public static func addVoter(_ name: String) -> RaftChange { RaftChange(kind: .addVoter, name: name) }
 
-  /// Takes a member's vote away. If the member still runs, it becomes a learner.
+  /// Takes a member's vote away. If the member still runs, it becomes a learner. A name without a vote is logged.
   public static func removeVoter(_ name: String) -> RaftChange { RaftChange(kind: .removeVoter, name: name) }
 
   /// Makes a running voter the leader.

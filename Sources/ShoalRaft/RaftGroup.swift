@@ -95,6 +95,10 @@ public struct RaftGroup<Machine: RaftStateMachine>: PluginComponent {
     guard change.kind == .removeVoter || context.member(named: change.name) != nil else {
       throw RaftError(.refused, "no living member is named \"\(change.name)\"; start it first")
     }
+    // The call must succeed, because a repeated removal looks the same as a mistyped name.
+    if change.kind == .removeVoter, !consensus.log.list.names.contains(change.name) {
+      context.warn("removeVoter names no known voter, and may have no effect; check the name \"\(change.name)\"")
+    }
     return try begin(.change(change), timeout: timeout, in: context)
   }
 
@@ -201,7 +205,8 @@ public struct RaftGroup<Machine: RaftStateMachine>: PluginComponent {
         continue
       }
       for call in calls.complete(key) {
-        let expired = "the session has expired or gone on to a later command; read the state, and open a new session"
+        let expired =
+          "the session has expired, or has already applied a newer command ID; read the state, and open a new session"
         end(
           call, output.map { .success($0) } ?? .failure(RaftError(.sessionExpired, expired, mayBeApplied: true)),
           in: &context)

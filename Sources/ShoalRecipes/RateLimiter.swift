@@ -61,8 +61,8 @@ public struct RateLimiter: Sendable {
   ///   - mesh: a member of a cluster with stores.
   ///   - limit: the capacity of each key's bucket, and the number of uses that refill in a span.
   ///   - span: time in which an empty bucket becomes full again.
-  ///   - timeout: how long `allows` and `take` may take. Default 10 s.
-  public init(_ name: String, on mesh: Mesh, limit: Int, per span: Duration, timeout: Duration = .seconds(10)) {
+  ///   - timeout: how long `allows` and `take` may take. Default 14 s, which outlasts a failover.
+  public init(_ name: String, on mesh: Mesh, limit: Int, per span: Duration, timeout: Duration = .seconds(14)) {
     self.init(name, on: mesh, limit: limit, per: span, algorithm: .tokenBucket, timeout: timeout)
   }
 
@@ -75,10 +75,10 @@ public struct RateLimiter: Sendable {
   ///   - limit: uses of each key in a span: on average for a token bucket, at most for a sliding window.
   ///   - span: the time to which the limit applies.
   ///   - algorithm: how uses are counted.
-  ///   - timeout: how long `allows` and `take` may take. Default 10 s.
+  ///   - timeout: how long `allows` and `take` may take. Default 14 s, which outlasts a failover.
   public init(
     _ name: String, on mesh: Mesh, limit: Int, per span: Duration, algorithm: Algorithm,
-    timeout: Duration = .seconds(10)
+    timeout: Duration = .seconds(14)
   ) {
     self.name = name
     self.algorithm = algorithm

@@ -23,7 +23,7 @@ distributed actor Cart {
 }
 // docs: end
 
-/// The code that docs/ACTORS.md shows, compiled and run as it stands there.
+/// The code that docs/guides/ACTORS.md shows, compiled and run as it stands there.
 @Suite("Actor example", .timeLimit(.minutes(20)))
 struct ActorExampleTests {
   // docs: begin

@@ -70,6 +70,25 @@ import Testing
     distributed func confirmed() async throws -> Int { try await balance.update { $0 } }
   }
 
+  @Test("a call with the default timeout outlasts the failover of a paused coordinator")
+  func pausedCoordinator() async throws {
+    try await TestCluster.run(members: 3) {
+      $0.placement?.copies = 3
+      $0.coordination.quorum = .expectedSize(3)
+    } test: { cluster in
+      let systems = try cluster.members.map { try MeshActorSystem($0) }
+      for system in systems { system.host(Account.self) { _, actors in Account(actorSystem: actors) } }
+      try await cluster.waitUntilAllOwnKeys()
+      let paused = try #require(cluster.members.firstIndex { $0.isCoordinator })
+      let account = try systems[(paused + 1) % 3].actor(Account.self, try cluster.key(at: (paused + 2) % 3))
+      #expect(try await account.confirmed() == 0)
+      cluster.pause(paused)
+      let start = cluster.clock.now
+      #expect(try await account.confirmed() == 0)
+      #expect(cluster.clock.now - start > .seconds(10))
+    }
+  }
+
   @Test("a method that confirms its state first does not answer with an outdated one")
   func confirmation() async throws {
     try await withActors(2) { system in

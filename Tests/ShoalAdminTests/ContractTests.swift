@@ -7,7 +7,7 @@ struct ContractTests {
   func calls() throws {
     let contract = try ProjectFile.text("Sources/ShoalGRPC/shoal/v1/shoal.proto")
     let calls = contract.matches(of: /(?m)^  rpc (\w+)\(/).map { String($0.1) }
-    let rows = try ProjectFile.text("docs/GRPC.md").split(separator: "\n").filter { $0.hasPrefix("| `") }
+    let rows = try ProjectFile.text("docs/reference/GRPC.md").split(separator: "\n").filter { $0.hasPrefix("| `") }
     let listed = rows.flatMap { row in
       row.split(separator: "|")[0].matches(of: /`([A-Z][a-z]\w*)`/).map { String($0.1) }
     }

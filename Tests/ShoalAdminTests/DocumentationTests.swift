@@ -12,6 +12,12 @@ struct DocumentationTests {
     try String(contentsOf: root.appendingPathComponent(path), encoding: .utf8)
   }
 
+  /// The paths of the manual's pages, within `docs`.
+  private static func pages() throws -> [String] {
+    try FileManager.default.subpathsOfDirectory(atPath: root.appendingPathComponent("docs").path)
+      .filter { $0.hasSuffix(".md") }
+  }
+
   /// The parts of a source file between the comments `docs: begin` and `docs: end`, without their indentation.
   private static func examples(in path: String) throws -> [String] {
     var examples: [[Substring]] = []
@@ -32,22 +38,22 @@ struct DocumentationTests {
   @Test(
     "the code in the documentation is what the tests and the examples run",
     arguments: [
-      ("docs/EMBEDDING.md", "Tests/SystemTests/Library/EmbeddingExampleTests.swift"),
-      ("docs/EMBEDDING.md", "Tests/SystemTests/Library/MessageExampleTests.swift"),
-      ("docs/EMBEDDING.md", "Tests/ShoalTests/ByteCodableTests.swift"),
-      ("docs/EMBEDDING.md", "Tests/SystemTests/Library/ClientExampleTests.swift"),
-      ("docs/EMBEDDING.md", "Tests/ShoalTests/UnitTestExampleTests.swift"),
-      ("docs/EMBEDDING.md", "Tests/ShoalTests/EventTests.swift"),
-      ("docs/TESTING.md", "Tests/ShoalTestingTests/DeployTests.swift"),
-      ("docs/CONFIGURATION.md", "Tests/ShoalAdminTests/MemberSettingsTests.swift"),
-      ("docs/CRDTS.md", "Tests/ShoalCRDTTests/ReplicationTests.swift"),
-      ("docs/RAFT.md", "Tests/ShoalRaftTests/RaftTests.swift"),
-      ("docs/EXTENDING.md", "Tests/ShoalRaftTests/ElectionTests.swift"),
-      ("docs/EXTENDING.md", "Tests/ShoalRaftTests/SuspicionPolicyTests.swift"),
-      ("docs/ACTORS.md", "Tests/ShoalActorsTests/ActorExampleTests.swift"),
-      ("docs/ACTORS.md", "Tests/SystemTests/Library/ActorServiceExampleTests.swift"),
-      ("docs/TESTING.md", "Tests/ShoalTestingTests/TestingExampleTests.swift"),
-      ("docs/ROLLING_RESTARTS.md", "Examples/Orders/Orders.swift"),
+      ("docs/tutorials/EMBEDDING.md", "Tests/SystemTests/Library/EmbeddingExampleTests.swift"),
+      ("docs/tutorials/EMBEDDING.md", "Tests/SystemTests/Library/MessageExampleTests.swift"),
+      ("docs/guides/MESSAGES.md", "Tests/ShoalTests/ByteCodableTests.swift"),
+      ("docs/guides/MESSAGES.md", "Tests/SystemTests/Library/ClientExampleTests.swift"),
+      ("docs/guides/TESTING.md", "Tests/ShoalTests/UnitTestExampleTests.swift"),
+      ("docs/tutorials/EMBEDDING.md", "Tests/ShoalTests/EventTests.swift"),
+      ("docs/guides/TESTING.md", "Tests/ShoalTestingTests/DeployTests.swift"),
+      ("docs/reference/CONFIGURATION.md", "Tests/ShoalAdminTests/MemberSettingsTests.swift"),
+      ("docs/guides/CRDTS.md", "Tests/ShoalCRDTTests/ReplicationTests.swift"),
+      ("docs/guides/RAFT.md", "Tests/ShoalRaftTests/RaftTests.swift"),
+      ("docs/guides/EXTENDING.md", "Tests/ShoalRaftTests/ElectionTests.swift"),
+      ("docs/guides/EXTENDING.md", "Tests/ShoalRaftTests/SuspicionPolicyTests.swift"),
+      ("docs/guides/ACTORS.md", "Tests/ShoalActorsTests/ActorExampleTests.swift"),
+      ("docs/guides/ACTORS.md", "Tests/SystemTests/Library/ActorServiceExampleTests.swift"),
+      ("docs/guides/TESTING.md", "Tests/ShoalTestingTests/TestingExampleTests.swift"),
+      ("docs/tutorials/EMBEDDING.md", "Examples/Orders/Orders.swift"),
     ])
   func examples(page: String, source: String) throws {
     let examples = try Self.examples(in: source)
@@ -61,7 +67,8 @@ struct DocumentationTests {
     for example in examples { #expect(page.contains("```swift\n\(example)\n```")) }
   }
 
-  @Test("the first program for a newcomer is the smallest example", arguments: ["README.md", "docs/EMBEDDING.md"])
+  @Test(
+    "the first program for a newcomer is the smallest example", arguments: ["README.md", "docs/tutorials/EMBEDDING.md"])
   func smallest(page: String) throws {
     let source = try Self.text("Examples/Hello/main.swift")
     let code = source[(try #require(source.range(of: "import "))).lowerBound...]
@@ -70,7 +77,7 @@ struct DocumentationTests {
 
   @Test("Swift understands the package that EMBEDDING.md shows")
   func manifest() async throws {
-    let blocks = try Self.text("docs/EMBEDDING.md").matches(of: /```swift\n([\s\S]*?)```/).map(\.1)
+    let blocks = try Self.text("docs/tutorials/EMBEDDING.md").matches(of: /```swift\n([\s\S]*?)```/).map(\.1)
     let manifest = try #require(blocks.first { $0.hasPrefix("// swift-tools-version") })
     try await withFolder { folder in
       try String(manifest).write(toFile: "\(folder)/Package.swift", atomically: true, encoding: .utf8)
@@ -83,10 +90,7 @@ struct DocumentationTests {
 
   @Test("every link in the documentation leads to a file, and to a heading where it names one")
   func links() throws {
-    let pages = try FileManager.default.contentsOfDirectory(atPath: Self.root.appendingPathComponent("docs").path)
-    for page in ["README.md", "CHANGELOG.md", "bench/RESULTS.md"]
-      + pages.filter({ $0.hasSuffix(".md") }).map({ "docs/\($0)" })
-    {
+    for page in try ["README.md", "CHANGELOG.md", "bench/RESULTS.md"] + Self.pages().map({ "docs/\($0)" }) {
       for match in try Self.text(page).matches(of: /\]\(([^)#: ]*)(?:#([^)]+))?\)/) {
         let here = Self.root.appendingPathComponent(page)
         let target = match.1.isEmpty ? here : here.deletingLastPathComponent().appendingPathComponent(String(match.1))
@@ -103,9 +107,32 @@ struct DocumentationTests {
     }
   }
 
+  @Test("the index leads to every page")
+  func index() throws {
+    let index = try Self.text("docs/README.md")
+    #expect(try Self.pages().filter { !index.contains("](\($0))") } == ["README.md"])
+  }
+
+  @Test(
+    "the pages about membership, the coordinator and messages need no knowledge of stores",
+    arguments: ["tutorials/EMBEDDING", "guides/COORDINATION", "guides/MESSAGES"])
+  func membershipAlone(page: String) throws {
+    let words = /(?i)\b(stores?|placement|replicas?|actors?|CRDTs?)\b/.wordBoundaryKind(.simple)
+    #expect(try Self.text("docs/\(page).md").matches(of: words).map(\.0) == [])
+  }
+
+  @Test("only the page about upgrades speaks of earlier releases")
+  func earlierReleases() throws {
+    for page in try Self.pages() where !page.hasSuffix("UPGRADING.md") {
+      let remarks = try Self.text("docs/\(page)").matches(
+        of: /(?:[Rr]elease|Shoal|of|runs?|before) 0\.[1-4](?![.\d]| m?s)/)
+      #expect(remarks.map(\.0) == [], "\(page)")
+    }
+  }
+
   @Test("every warning and every error in the log has a line in the documentation")
   func warnings() throws {
-    let page = try Self.text("docs/TROUBLESHOOTING.md").replacing(/```[\s\S]*?```/, with: "")
+    let page = try Self.text("docs/operations/TROUBLESHOOTING.md").replacing(/```[\s\S]*?```/, with: "")
     let phrases = page.matches(of: /`([^`]+)`/).flatMap { match in
       match.1.split(separator: "…").map { $0.trimmingCharacters(in: .whitespaces) }
     }.filter { $0.count > 10 }

@@ -98,6 +98,24 @@ import Testing
     }
   }
 
+  @Test("a member warns of settings in its file that empty variables hide")
+  func hiddenSettings() async throws {
+    let hidden = try await withFolder { folder in
+      let file = folder + "/agent.yaml"
+      try Data("seed: [10.0.0.5]\ncluster: orders\nadvertise: ''\npreset: wan\n".utf8).write(
+        to: URL(fileURLWithPath: file))
+      return try await settings(
+        from: EnvironmentVariablesProvider(environmentVariables: [
+          "SHOAL_FILE_PATH": file, "SHOAL_SEED": "", "SHOAL_CLUSTER": " ", "SHOAL_NAME": "", "SHOAL_PRESET": "lan",
+        ])
+      ).hiddenSettings
+    }
+    try await TestCluster.run(members: 1, configure: { $0.hiddenSettings = hidden }) { cluster in
+      #expect(cluster.timeline.contains { $0.contains("empty variables hide") && $0.contains("seed, cluster") })
+    }
+    #expect(hidden == ["seed", "cluster"])
+  }
+
   @Test("YAML's null is no value", arguments: ["name: null", "name: ~", "tag: {role: null}", "voter: [a, ~]"])
   func null(text: String) async throws {
     let error = await #expect(throws: MeshError.self) { try await read(text, as: YAMLSnapshot.self) }

@@ -40,7 +40,7 @@ struct SettingsReferenceTests {
     // Deprecated ones have no effect, and the others are not for applications.
     let hidden = [
       "suspicionMultiplier", "suspicionMaxTimeoutMultiplier", "isOnDisk", "isStandalone", "offersCompression",
-      "storedPolicy",
+      "storedPolicy", "majorityIdleTime",
     ]
     return parts.reduce(into: [:]) { settings, part in
       for child in Mirror(reflecting: part.1).children where !hidden.contains(child.label ?? "") {
@@ -51,7 +51,7 @@ struct SettingsReferenceTests {
 
   @Test("CONFIGURATION.md has every setting of a node with its default, and those that differ between presets")
   func settings() throws {
-    let page = try Self.page("CONFIGURATION")
+    let page = try Self.page("reference/CONFIGURATION")
     let rows = Dictionary(
       page.matches(of: /(?m)^\| `(\w+\.\w+)` \| ([^|]*?) \| ([^|]*?) \| ([^|]*?) \|/).map {
         ($0.1, [$0.2, $0.3, $0.4])

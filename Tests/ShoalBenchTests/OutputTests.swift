@@ -169,7 +169,8 @@ import Testing
   @Test("--config takes every option of an agent in a file of another editor, and names a mistyped one")
   func agentFile() async throws {
     try await withFolder { folder in
-      let page = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../docs/CONFIGURATION.md").standardized
+      let page = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../docs/reference/CONFIGURATION.md")
+        .standardized
         .path
       let used = ["preset": "wan", "tolerated-freeze": "3", "voter": "[a, b, c]", "lease": "1"]
       let unset = ["config", "expected-size", "tolerated-pause", "policy"]

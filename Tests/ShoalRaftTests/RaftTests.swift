@@ -198,6 +198,15 @@ extension TestCluster {
     }
   }
 
+  @Test("the removal of a name without a vote succeeds, and is logged")
+  func mistypedRemoval() async throws {
+    try await withJournal { cluster in
+      for name in ["node2", "node-2"] { try await cluster.journal(1).perform(.removeVoter(name)) }
+      let warnings = cluster.timeline.filter { $0.contains("removeVoter names no known voter") }
+      #expect(warnings.count == 1 && warnings.allSatisfy { $0.contains("node2") })
+    }
+  }
+
   @Test("impossible calls are refused, and change nothing")
   func refusals() async throws {
     try await withJournal(members: 4) { cluster in

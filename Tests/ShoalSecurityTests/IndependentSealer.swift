@@ -2,7 +2,7 @@ import CSodium
 import ShoalCore
 import ShoalSecurity
 
-/// Seals datagrams as docs/SECURITY.md describes them, with libsodium alone. It checks the layout, and makes datagrams that a correct member never
+/// Seals datagrams as docs/internals/PROTOCOL.md describes them, with libsodium alone. It checks the layout, and makes datagrams that a correct member never
 /// sends.
 struct IndependentSealer {
   var version: UInt8 = 1

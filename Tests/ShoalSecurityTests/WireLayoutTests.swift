@@ -3,7 +3,7 @@ import ShoalSecurity
 import TestSupport
 import Testing
 
-/// Checks the layout in docs/SECURITY.md with a second implementation, which uses libsodium alone.
+/// Checks the layout in docs/internals/PROTOCOL.md with a second implementation, which uses libsodium alone.
 @Suite("Wire layout of sealed datagrams")
 struct WireLayoutTests {
   private func bob() throws -> Sealer {

@@ -51,6 +51,25 @@ import Testing
     for member in 0..<3 { table.restart(member) }
   }
 
+  @Test("an owner that has asked to end majority answers waits for all copies, although its map still allows them")
+  func afterIdleTime() {
+    var table = StoreTable(members: 3)
+    table.place([0, 1, 2])
+    #expect(isMade(Self.change(1), in: &table))
+    table.run(for: .seconds(602))
+    cutOff([2], in: &table)
+    #expect(!isMade(Self.change(2), in: &table))
+    // The coordinator removes the set, and adds it again after the next majority call.
+    cutOff([], in: &table)
+    for set in [[], [0, 1, 2]] {
+      table.place([0, 1, 2], majority: set)
+      table.run(for: .seconds(2))
+      #expect(isMade(Self.change(3), in: &table))
+    }
+    cutOff([2], in: &table)
+    #expect(isMade(Self.change(4), in: &table))
+  }
+
   @Test("changes outlive a loss of power while the next owner, which lacked them, takes them over")
   func powerLossDuringTakeover() {
     let keys = (0..<12).map { EntryKey("box/\($0)") }

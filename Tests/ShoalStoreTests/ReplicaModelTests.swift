@@ -2,7 +2,7 @@ import ReplicaModeling
 import TestSupport
 import Testing
 
-/// Every state of a small cluster keeps the promises of docs/STORES.md, and none of the rules can be left out.
+/// Every state of a small cluster keeps the promises of docs/guides/STORES.md, and none of the rules can be left out.
 struct ReplicaModelTests {
   private static let all = ReplicaModel.Limits(failures: 3)
   private static let reboot = ReplicaModel.Limits(isByMajority: true, failures: 1, leaves: 1)

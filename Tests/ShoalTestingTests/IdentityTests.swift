@@ -254,6 +254,23 @@ struct IdentityTests {
     }
   }
 
+  @Test("a client warns once in the last fifth of its certificate's validity, and not after a renewal")
+  func clientExpiry() async throws {
+    try await run(1) { cluster in
+      var warnings: Int { cluster.timeline.count { $0.contains("this client's certificate needs renewal") } }
+      // A certificate is valid from five minutes before its issue, so the last fifth of this one begins after 100 s.
+      for name in ["client", "renewed"] {
+        try issuer.issue(name, role: .client, at: cluster.elapsed, validFor: .seconds(200))
+        _ = try await issuer.connectClient(name, to: cluster)
+      }
+      try await cluster.run(for: .seconds(60))
+      #expect(warnings == 0)
+      try issuer.issue("renewed", role: .client, at: cluster.elapsed)
+      try await cluster.run(for: .seconds(130))
+      #expect(warnings == 1)
+    }
+  }
+
   @Test("the CA and all keys are replaced without a restart or a failed request, and a wrong file is not used")
   func replacement() async throws {
     try await run(4) { cluster in

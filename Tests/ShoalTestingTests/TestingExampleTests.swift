@@ -1,7 +1,7 @@
 public import ShoalTesting
 import Testing
 
-// The code that docs/TESTING.md shows.
+// The code that docs/guides/TESTING.md shows.
 
 // docs: begin
 public struct Order: Codable, Equatable, Sendable {

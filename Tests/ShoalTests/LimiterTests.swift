@@ -149,6 +149,22 @@ import Testing
     }
   }
 
+  @Test("a limiter with the default timeout outlasts the failover of a paused coordinator")
+  func pausedCoordinator() async throws {
+    try await withStores(3, copies: 3) {
+      $0.settings = .lan
+      $0.coordination.quorum = .expectedSize(3)
+    } test: { cluster throws in
+      let coordinator = try #require(cluster.members.first { $0.isCoordinator })
+      let limiter = RateLimiter("mail", on: cluster.members(except: coordinator.id)[0], limit: 2, per: .seconds(60))
+      #expect(try await limiter.allows())
+      cluster.pause(coordinator)
+      let start = cluster.clock.now
+      #expect(try await limiter.allows())
+      #expect(cluster.clock.now - start > .seconds(10))
+    }
+  }
+
   @Test("a slow read does not refill a budget that its caller changes", arguments: RateLimiter.Algorithm.allCases)
   func slowRead(algorithm: RateLimiter.Algorithm) async throws {
     try await withStores(2) {

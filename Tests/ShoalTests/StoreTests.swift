@@ -1,5 +1,7 @@
 import Shoal
+import ShoalStore
 import ShoalTesting
+import TestSupport
 import Testing
 
 /// Stores in virtual time, and on sockets where threads or a real disk matter.
@@ -22,6 +24,33 @@ import Testing
         #expect(entry?.value == Session(user: "\(number)"))
         #expect(entry?.timeLeft ?? .zero > .seconds(3_590))
       }
+    }
+  }
+
+  @Test(
+    "ten minutes after its last majority call, a key survives the loss of all replicas but one again",
+    .enabled(if: isOptimised))
+  func majorityEnds() async throws {
+    try await withStores(5, copies: 3) {
+      $0.settings = .lan
+      $0.placement?.partitions = 1
+      $0.coordination.quorum = .expectedSize(5)
+    } test: { cluster in
+      let holders = cluster[0].placement.map.partitions[0].holders
+      let survivor = try #require(cluster.members.first { $0.id == holders[2] })
+      var store = survivor.store("things")
+      store.confirmation = .majority
+      var hasRule: Bool { survivor.placement.map.partitions[0].majority != nil }
+      // The second round shows that the rule returns after it has ended.
+      for value: UInt8 in 1...2 {
+        try await store.set("key", [value])
+        try await cluster.run(for: .seconds(590))
+        #expect(hasRule)
+        try await cluster.run(for: .seconds(20))
+        #expect(!hasRule)
+      }
+      for member in cluster.members where holders.prefix(2).contains(member.id) { await cluster.powerOff(member) }
+      #expect(try await survivor.store("things").get("key")?.value == [2])
     }
   }
 

@@ -28,8 +28,8 @@ public struct MeshConfiguration: Sendable {
   public var identity: IdentityConfiguration?
   /// `HOST:PORT` to listen on, for both UDP and TCP. Default `0.0.0.0:7946`. Port 0 picks a free port.
   public var bind: String
-  /// The network that carries datagrams and streams. Default `.sockets`: UDP and TCP. `.tcp` needs no UDP. Give all
-  /// members the same transport.
+  /// The network that carries datagrams and streams. Default `.sockets`: UDP and TCP. `.tcp` needs no UDP. These two
+  /// work together; any other transport must be the same on all members.
   public var transport: any Transport = .sockets
   /// `HOST:PORT` at which other members reach this one. Default: the bound address. If that is unspecified, it is the
   /// address that the admitting member sees, and it follows changes of the machine's address. Port 0 stands for the
@@ -115,6 +115,8 @@ public struct MeshConfiguration: Sendable {
   package var registerCommand: String?
   /// Tags that a file has, but that were not read from it. The member logs them when it starts.
   package var ignoredTags: [String] = []
+  /// Settings that a file has, but that an empty variable has hidden. The member logs them when it starts.
+  package var hiddenSettings: [String] = []
   /// The member's clock, threads, random numbers and disk.
   package var runtime: any ClockTaskDiskProvider = SystemRuntime()
 

@@ -43,7 +43,7 @@ extension EngineDriver {
       if isFailing, !engine.isStandingAside {
         standAside(isFailing: true)
         if engine.isStandingAside {
-          logger.warning("leadership and keys move to other members until this member is healthy again")
+          logger.warning("draining this member until it is healthy again")
         }
       }
       // With `successesToReturn`, the health check reports the end of a failure only after these successes.

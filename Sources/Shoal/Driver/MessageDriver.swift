@@ -202,7 +202,11 @@ final class MessageDriver: @unchecked Sendable {
           "message session closed",
           metadata: ["peer": "\(name(of: peer))", "generation": "\(generation)", "why": "\(end)"])
         ended.append(peer)
+        let start = reporter.runtime.monotonic
         handlers.sessionHandler?(peer, end)
+        if reporter.runtime.monotonic.since(start) > MessageReceiver.inlineLimit {
+          reporter.complain("the onSessionEnd handler has blocked the event loop; move its work into a task")
+        }
       case .closed(let id, let fault):
         reporter.logger.debug(
           "closed a message connection", metadata: ["reason": "\(fault.counterName)", "stream": "\(id.raw)"])

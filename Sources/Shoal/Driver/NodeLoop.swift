@@ -108,7 +108,10 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   /// has its own task, since the application's loader may hang.
   private func watch(_ trust: NodeTrust) {
     let jobs: [@Sendable () -> Void] = [
-      { [self] in reporter.eventLoop.execute { self.connections.dismissUntrusted() } },
+      { [self] in
+        trust.remindOfExpiry()
+        reporter.eventLoop.execute { self.connections.dismissUntrusted() }
+      },
       { [self] in
         guard let loaded = trust.reload(), !Task.isCancelled else { return }
         reporter.eventLoop.execute { [self] in

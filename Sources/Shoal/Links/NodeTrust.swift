@@ -18,6 +18,8 @@ final class NodeTrust: Sendable {
     fileprivate(set) var refusal: (reason: String, at: Instant)?
     /// Why this process has stopped as banned.
     fileprivate(set) var ban: String?
+    /// When this client last logged that its certificate ends, in seconds since 1970.
+    fileprivate var remindedAt: UInt64 = 0
   }
 
   private let trust: Mutex<NodeTrustConfiguration>
@@ -116,6 +118,18 @@ final class NodeTrust: Sendable {
       }
       return nil
     }
+  }
+
+  /// Logs once an hour that a client's certificate is in the last fifth of its validity period. Members have health
+  /// reports for that.
+  func remindOfExpiry() {
+    let (validity, now) = (current.own.certificate.validity, reporter.runtime.now.wallSeconds)
+    guard holder.name == nil, now >= validity.upperBound - UInt64(validity.count / 5) else { return }
+    guard now >= notes.withLock({ $0.remindedAt }) + 3_600 else { return }
+    notes.withLock { $0.remindedAt = now }
+    reporter.logger.warning(
+      "this client's certificate needs renewal; members refuse it once it has expired",
+      metadata: ["expires": "\(UTCTime.text(validity.upperBound))"])
   }
 
   func renew(_ loaded: Loaded) {

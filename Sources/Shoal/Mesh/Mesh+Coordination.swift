@@ -1,6 +1,6 @@
 public import ShoalCore
 
-/// The coordinator, which members derive from their view without a vote. `docs/COORDINATION.md` lists the guarantees.
+/// The coordinator, which members derive from their view without a vote. `docs/guides/COORDINATION.md` lists the guarantees.
 extension Mesh {
   /// The coordinator (leader) that this member follows, with its term (`Reign`). Nil while this member knows of none,
   /// and after it has stopped.

@@ -3,7 +3,7 @@ import NIOCore
 import ServiceLifecycle
 import ShoalCore
 
-/// Work that only the coordinator may do, guarded by fencing tokens. `docs/COORDINATION.md` says what they guarantee.
+/// Work that only the coordinator may do, guarded by fencing tokens. `docs/guides/COORDINATION.md` says what they guarantee.
 /// With a quorum, no other member coordinates at the moment when a token is issued. Without a quorum, tokens only have
 /// an order.
 extension Mesh {

@@ -37,6 +37,11 @@ extension Mesh {
         "tags in the settings are ignored; name them in MeshConfiguration(reading:tags:), or write them as a list",
         metadata: ["tags": "\(ignored.joined(separator: ", "))"])
     }
+    if !configuration.hiddenSettings.isEmpty {
+      reporter.logger.warning(
+        "empty variables hide settings of the file, so their defaults apply; unset the variables",
+        metadata: ["settings": "\(configuration.hiddenSettings.joined(separator: ", "))"])
+    }
     let trust = try configuration.identity.map { identity throws(MeshError) in
       try NodeTrust(
         identity, of: .init(clusterID: configuration.clusterID, name: configuration.name),

@@ -171,7 +171,7 @@ final class MessageReceiver: Sendable {
   /// senders send more.
   private static let reportBytes = 65_536
   /// Time for which an inline handler may run. A longer run is logged.
-  private static let inlineLimit = Nanoseconds.milliseconds(50)
+  static let inlineLimit = Nanoseconds.milliseconds(50)
 
   init(
     nodeID: NodeID, handlers: HandlerRegistry, gate: EventLoopMessageBridge, tracing: MessageTracing, logger: Logger,

@@ -66,11 +66,11 @@ public struct ByteStore: Sendable {
     /// wait for about three seconds.
     case allCopies
     /// More than half of the replicas, such as two of three. One slow or dead member delays only calls for the keys
-    /// that it owns, and the first `.majority` call in each partition.
+    /// that it owns, and a partition's first `.majority` call in ten minutes.
     ///
     /// The write survives the loss of one of three replicas. With a quorum, a partition whose owner and one more
-    /// replica are away waits for one of them. With two replicas, the default of `placement.copies`, this is the same
-    /// as `allCopies`.
+    /// replica are away waits for one of them, if it has had a majority call in the last ten minutes. With two replicas,
+    /// the default of `placement.copies`, this is the same as `allCopies`.
     case majority
     /// The member that owns the key. It gathers writes for up to 2 ms before it sends them to the other replicas. The
     /// write is lost if this member dies right afterwards. An `EntryUpdate` waits for all replicas in this case, too.

@@ -76,6 +76,12 @@ package struct PlacementReport: Codable, Sendable, Hashable {
     self.homes = homes.isEmpty ? nil : homes
   }
 
+  /// `version` with a hash of the members' addresses, which can change while the map stays the same.
+  var versionWithAddresses: String {
+    let addresses = (nodes ?? []).map { "\($0.address ?? "") \($0.service ?? "")\n" }.joined()
+    return "\(version).\(Hexadecimal.digits(StableHash.hash(of: addresses)))"
+  }
+
   /// How many partitions a member owns, holds and is about to get.
   package func counts(of id: NodeID) -> (owned: Int, held: Int, coming: Int) {
     guard let place = members.firstIndex(of: id.description) else { return (0, 0, 0) }

@@ -26,6 +26,10 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
   private let state = Mutex(State())
   /// Whether the client speaks HTTP/1.0, which has no chunks.
   private let isOld = Atomic(false)
+  /// Requests that have arrived, and whose answers have not ended.
+  private let openRequests = Atomic(0)
+  /// Whether the latest request waits for `100 Continue`.
+  private let owesContinue = Atomic(false)
 
   /// Adds a handler to a new connection, behind the HTTP decoder.
   init(of channel: any Channel) throws {
@@ -69,16 +73,36 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
   /// Adds `Connection: close` to requests after which the client wants its connection closed. Clients can ask for that
   /// in other ways too, but the server looks only for this header.
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    guard case .head(var head) = unwrapInboundIn(data), !head.isKeepAlive || head.version == .http1_0 else {
-      return context.fireChannelRead(data)
-    }
+    guard case .head(var head) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
+    openRequests.add(1, ordering: .relaxed)
+    owesContinue.store(Self.awaitsContinue(head), ordering: .relaxed)
+    sendContinue(in: context)
+    guard !head.isKeepAlive || head.version == .http1_0 else { return context.fireChannelRead(data) }
     isOld.store(head.version == .http1_0, ordering: .relaxed)
     head.headers.replaceOrAdd(name: "Connection", value: "close")
     context.fireChannelRead(wrapInboundOut(.head(head)))
   }
 
+  /// Whether the client holds its body back until it gets `100 Continue`, as curl does for a second. A body that is too
+  /// long for any route is not asked for.
+  private static func awaitsContinue(_ head: HTTPRequestHead) -> Bool {
+    head.version == .http1_1 && head.headers.first(name: "Expect")?.lowercased() == "100-continue"
+      && head.headers.first(name: "Content-Length").flatMap { Int($0) } ?? 0 <= 2 << 20
+  }
+
+  /// Asks for the latest request's body, once the answers to all earlier requests have ended.
+  private func sendContinue(in context: ChannelHandlerContext) {
+    guard openRequests.load(ordering: .relaxed) == 1, owesContinue.exchange(false, ordering: .relaxed) else { return }
+    context.writeAndFlush(wrapOutboundOut(.head(HTTPResponseHead(version: .http1_1, status: .continue))), promise: nil)
+  }
+
   /// Sends an answer of unknown length to a client of HTTP/1.0 without chunks. It ends with the connection.
   func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+    if case .end = unwrapOutboundIn(data) {
+      context.write(data, promise: promise)
+      openRequests.subtract(1, ordering: .relaxed)
+      return sendContinue(in: context)
+    }
     guard isOld.load(ordering: .relaxed), case .head(var head) = unwrapOutboundIn(data),
       !head.headers.contains(name: "Content-Length")
     else { return context.write(data, promise: promise) }

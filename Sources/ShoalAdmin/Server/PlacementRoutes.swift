@@ -6,25 +6,29 @@ import Shoal
 struct PlacementRoutes: Sendable {
   let calls: ClientAPIService
 
+  /// Interval at which a long poll compares the addresses. Events would cost a comparison for each member's change.
+  private static let addressInterval = Duration.milliseconds(500)
+
   private var mesh: Mesh { calls.mesh }
 
   func add(to router: Router<BasicRequestContext>) {
     router.get("v1/placement") { request, _ in
-      let parameters = try QueryParameters(of: request, texts: ["after", "wait"])
+      let parameters = try QueryParameters(of: request, flags: ["addresses"], texts: ["after", "wait"])
       try calls.requirePlacement()
-      var map = mesh.placement.map
-      let isKnown = HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(map.version, weakly: true) ?? false
-      let known = parameters.text("after") ?? (isKnown ? map.version.description : nil)
+      let hasAddresses = parameters.flag("addresses")
+      let present = version(withAddresses: hasAddresses)
+      let isKnown = HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(present, weakly: true) ?? false
+      let known = parameters.text("after") ?? (isKnown ? present : nil)
       let wait = try parameters.seconds("wait", in: 0...ClientAPIService.longestWait) ?? .zero
-      if wait > .zero {
-        map = try await ClientConnection.whileOpen {
-          await newerMap(than: known, within: wait)
+      if wait > .zero, known == present {
+        try await ClientConnection.whileOpen {
+          await waitForChange(from: present, withAddresses: hasAddresses, within: wait)
         }
       }
-      let tag = "\"\(map.version)\""
-      guard map.version.description != known else { return Response(status: .notModified, headers: [.eTag: tag]) }
-      var response = try AdminRoutes.answer(PlacementReport(map, in: mesh))
-      response.headers[.eTag] = tag
+      let report = PlacementReport(mesh.placement.map, in: mesh)
+      let tag = hasAddresses ? report.versionWithAddresses : report.version
+      var response = tag == known ? Response(status: .notModified) : try AdminRoutes.answer(report)
+      response.headers[.eTag] = "\"\(tag)\""
       return response
     }
     router.get("v1/placement/:key") { request, context in
@@ -33,18 +37,22 @@ struct PlacementRoutes: Sendable {
     }
   }
 
-  /// The present placement map. If the client knows it already, waits for the next one.
-  private func newerMap(than known: String?, within wait: Duration) async -> PlacementMap {
-    let present = mesh.placement.map
-    guard present.version.description == known else { return present }
-    return await withTaskGroup(of: PlacementMap?.self) { group in
-      group.addTask { await mesh.placement.maps.first { $0.version.description != known } }
-      group.addTask {
-        try? await Task.sleep(for: wait)
-        return nil
+  private func version(withAddresses: Bool) -> String {
+    let map = mesh.placement.map
+    return withAddresses ? PlacementReport(map, in: mesh).versionWithAddresses : map.version.description
+  }
+
+  private func waitForChange(from known: String, withAddresses: Bool, within wait: Duration) async {
+    await withTaskGroup(of: Void.self) { group in
+      group.addTask { _ = await mesh.placement.maps.first { _ in version(withAddresses: withAddresses) != known } }
+      group.addTask { try? await Task.sleep(for: wait) }
+      if withAddresses {
+        group.addTask {
+          while version(withAddresses: true) == known, (try? await Task.sleep(for: Self.addressInterval)) != nil {}
+        }
       }
-      defer { group.cancelAll() }
-      return (await group.next() ?? nil) ?? present
+      await group.next()
+      group.cancelAll()
     }
   }
 }

@@ -29,7 +29,7 @@ extension AgentOption {
     SpellingSuggestion.nearest(to: name, among: all.map(\.name)).flatMap(named)
   }
 
-  /// All options as the table in `docs/CONFIGURATION.md`.
+  /// All options as the table in `docs/reference/CONFIGURATION.md`.
   static var table: String {
     let options = declared(by: AgentCommand.self)
     func shapes(_ options: [AgentOption]) -> Set<String> {

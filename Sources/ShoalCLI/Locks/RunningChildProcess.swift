@@ -6,9 +6,9 @@ import Synchronization
 /// A command that runs in the place of this program: with its streams, environment and terminal, and with the signals
 /// that this program gets.
 ///
-/// The command leads a process group, so that signals also reach the programs that it has started. After a signal to
-/// end, the command counts as running until its group is empty. After a normal exit, programs in the background are
-/// left alone. If this program is killed, a watcher kills the group.
+/// The command leads a process group, so that signals also reach the programs that it has started. A signal to end also
+/// reaches the other groups in its `ProcessTree`, and the command then counts as running until all are empty. After a
+/// normal exit, programs in the background are left alone. If this program is killed, a watcher kills the groups.
 final class RunningChildProcess: Sendable {
   private struct State {
     /// The command's process ID, which also names its group. Nil before the start, and after the end.
@@ -22,6 +22,9 @@ final class RunningChildProcess: Sendable {
     var killer: ProcessGroupWatchdog?
     /// Reports the terminal's signals.
     var listener: ProcessGroupWatchdog?
+
+    /// The further groups that the command's programs have made.
+    var otherGroups: Set<pid_t> { ProcessTree.descendantGroups.filter { $0 != group && $0 != killer?.processID } }
   }
 
   /// Signals that tell a command to end.
@@ -70,9 +73,11 @@ final class RunningChildProcess: Sendable {
       let isInterruption = number == SIGKILL || Self.interruptions.contains(number)
       if isInterruption { state.interruption = state.interruption ?? number }
       guard let group = state.group else { return }
-      kill(-group, number)
-      // A stopped process would not act on the signal.
-      if isInterruption { resume(group) }
+      for group in [group] + (isInterruption ? state.otherGroups : []) {
+        kill(-group, number)
+        // A stopped process would not act on the signal.
+        if isInterruption { resume(group) }
+      }
     }
   }
 
@@ -172,12 +177,16 @@ final class RunningChildProcess: Sendable {
       while case let child = unsafe waitpid(-group, &change, WNOHANG | WUNTRACED), child > 0 {
         if let number = Self.stop(in: change) { stopped(by: number, group: group, isLeader: true) }
       }
-      guard kill(-group, 0) == 0 || errno == EPERM else { return }
+      let others = state.withLock { $0.otherGroups }
+      for other in others { while unsafe waitpid(-other, &change, WNOHANG) > 0 {} }
+      let isRunning = kill(-group, 0) == 0 || errno == EPERM
+      // A program that has just lost its parent may be missing in one reading of the tree, so it is read again.
+      guard let left = isRunning ? group : others.min() ?? state.withLock({ $0.otherGroups.min() }) else { return }
       rounds += 1
       if rounds == 100 {
         state.withLock { $0.hasLeftovers = true }
         jobControl?.take(from: group)
-        StandardError.hint("The lock is kept until process group \(group) has ended; Ctrl-C kills it.")
+        StandardError.hint("The lock is kept until process group \(left) has ended; Ctrl-C kills it.")
       }
       usleep(20_000)
     }

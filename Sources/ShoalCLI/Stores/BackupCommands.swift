@@ -11,7 +11,8 @@ struct BackupCommand: AsyncParsableCommand {
     abstract: "Write all stores of a running cluster into one file.",
     discussion: """
       Writes go on meanwhile. The file has every write that was acknowledged before the command began. It gets its \
-      name, and replaces an older backup, only when it is complete. It is not encrypted. Needs the agent's access token.
+      name, and replaces an older backup, only when it is complete. It is not encrypted. Needs the agent's access token. \
+      Raft groups and CRDTs are not in stores, so the programs that have them must back them up.
 
         shoal backup monday.backup
         shoal backup - | gzip > monday.backup.gz

@@ -7,7 +7,7 @@ struct ProcessGroupWatchdog {
   /// Both ends of the watcher's input. The reading end stays open here, so that writing never raises SIGPIPE.
   private let ends: [Int32]
 
-  /// Starts a command, and a watcher that kills its group when this program dies, which closes the watcher's input.
+  /// Starts a command, and a watcher that kills its groups when this program dies, which closes the watcher's input.
   ///
   /// The watcher starts first, so that the command is unwatched only until one line is written. The watcher has a group
   /// of its own, so it outlives a SIGKILL to this program's group.
@@ -15,7 +15,11 @@ struct ProcessGroupWatchdog {
     _ start: () throws(ProcessSpawner.Failure) -> pid_t
   ) throws(ProcessSpawner.Failure) -> (group: pid_t, watchdog: ProcessGroupWatchdog?) {
     let watchdog = ProcessGroupWatchdog(
-      "trap '' HUP INT QUIT TERM; read group && [ -n \"$group\" ] && { read line || kill -s KILL -- -$group; }",
+      """
+      trap '' HUP INT QUIT TERM
+      \(ProcessTree.shellFunction)
+      read group && [ -n "$group" ] && { read line || kill -s KILL -- -$group $(groups $group); }
+      """,
       group: 0)
     do {
       let group = try start()

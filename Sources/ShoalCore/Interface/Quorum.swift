@@ -3,7 +3,7 @@
 ///
 /// Each voter has one vote (a `Seat`), which belongs to the member's name and survives restarts of its process. All
 /// voters count, whether they run or not, so the smaller side of a network partition never has a majority. See
-/// `docs/COORDINATION.md` for the guarantees.
+/// `docs/guides/COORDINATION.md` for the guarantees.
 #if hasAttribute(nonexhaustive)
 @nonexhaustive(warn)
 #endif

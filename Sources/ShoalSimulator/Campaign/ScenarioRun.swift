@@ -24,7 +24,9 @@ struct ScenarioRun {
     world.disksMove = scenario.placement?.isOnDisk ?? false
     world.notEligible = Set(scenario.notEligible)
     world.keepsOneOf = (0..<scenario.seedCount).map { "node-\($0)" }
-    if let placement = scenario.placement {
+    if var placement = scenario.placement {
+      // In a third of the scenarios, partitions give up majority answers between two calls, and take them up again.
+      if StableHash.combine(scenario.seed, 13) % 3 == 0 { placement.majorityIdleTime = .milliseconds(400) }
       world.components = [PlacementComponent(placement, observer: placements)]
     }
     let loss =

@@ -4,7 +4,7 @@ import ShoalStore
 /// Records the losses of entries that partition maps report, so that each can be checked against what has happened.
 ///
 /// The checkers of stores excuse a missing write only after such a report. A report is right only in the cases of
-/// "What holds" in docs/STORES.md; `World.isExplained` has them.
+/// "What holds" in docs/guides/STORES.md; `World.isExplained` has them.
 struct DataLossChecker {
   /// A partition that has restarted without some of its entries.
   struct Loss {

@@ -44,6 +44,9 @@ public struct PlacementConfiguration: Sendable, Hashable {
   package var isOnDisk = false
   /// Whether the member has no network, and so need not wait for members of an earlier cluster.
   package var isStandalone = false
+  /// Time without a majority call after which a partition is again available with any one replica. A shorter time would
+  /// make more majority calls wait for all replicas, and change the partition map more often.
+  package var majorityIdleTime: Duration = .seconds(600)
 
   /// Creates settings that suit most clusters.
   public init() {}

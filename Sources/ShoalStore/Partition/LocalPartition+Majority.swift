@@ -34,23 +34,25 @@ extension LocalPartition {
   private func allowedLag(in context: borrowing StoreContext) -> Int? {
     let place = context.map.partitions[number]
     guard context.hasQuorum else { return max(0, min(context.map.copies, place.holders.count) - 1) / 2 }
-    return place.allowsMajority(copies: context.map.copies) ? place.majority?.lag : nil
+    let isAllowed = place.allowsMajority(copies: context.map.copies) && owner?.majorityDemand != .ending
+    return isAllowed ? place.majority?.lag : nil
   }
 
-  /// What this owner has to tell the coordinator, so that the partition's `WriteQuorumReplicaSet` follows its holders; nil for
-  /// nothing. The method changes nothing; `mutating` spares a copy of the partition.
+  /// What this owner has to tell the coordinator, so that the partition's `WriteQuorumReplicaSet` follows its holders and
+  /// its `MajorityDemand`; nil for nothing.
   mutating func majorityState(in context: borrowing StoreContext) -> ReplicaReport.State? {
     guard context.hasQuorum, owner != nil else { return nil }
     let place = context.map.partitions[number]
     guard owner?.comparison == nil else { return hasHeardEnough(in: context) ? nil : .waits }
-    guard !place.allowsMajority(copies: context.map.copies) else { return nil }
+    owner?.advanceMajorityDemand(
+      isInMap: place.majority != nil, idleTime: context.settings.majorityIdleTime, at: context.now)
+    let demand = owner?.majorityDemand
+    guard demand == .ending || !place.allowsMajority(copies: context.map.copies) else { return nil }
     if owner?.isFrozen == true {
       return place.majority?.members.contains(context.nodeID) == true && records.isEmpty ? .inSync : nil
     }
     guard owner?.isServing == true, owner?.lastByMajority ?? 0 <= replica.settled else { return nil }
-    if place.majority != nil || owner?.hasMajorityCalls == true, min(context.map.copies, place.holders.count) > 2 {
-      return .wantsMajority
-    }
+    if case .present = demand, min(context.map.copies, place.holders.count) > 2 { return .wantsMajority }
     return place.majority == nil ? nil : .inSync
   }
 }

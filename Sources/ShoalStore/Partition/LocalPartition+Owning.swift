@@ -28,7 +28,7 @@ extension LocalPartition {
     let isForMajority = call.operation.isAnsweredByMajority
     if isForMajority {
       replica.beginMajorityAnswers()
-      owner?.noteMajorityCall()
+      owner?.noteMajorityCall(at: context.now)
     }
     if let note = replica.results[id] {
       return answer(

@@ -19,8 +19,7 @@ struct PartitionOwnerState {
   private(set) var isServing = false
   /// Whether no change may be acknowledged or shown, since the partition has no second holder.
   private(set) var isFrozen = false
-  /// Whether a caller has asked this owner to answer by majority.
-  private(set) var hasMajorityCalls = false
+  private(set) var majorityDemand = MajorityDemand.absent
   /// Counts the reads that have waited for a majority. Each patch belongs to the round in which it was made.
   private var round: UInt64 = 0
   /// Version of the latest change that was acknowledged although some copies lacked it.
@@ -103,7 +102,11 @@ struct PartitionOwnerState {
     majorityAnswers.append(answer)
   }
 
-  mutating func noteMajorityCall() { hasMajorityCalls = true }
+  mutating func noteMajorityCall(at now: Duration) { majorityDemand.noteCall(at: now) }
+
+  mutating func advanceMajorityDemand(isInMap: Bool, idleTime: Duration, at now: Duration) {
+    majorityDemand.advance(isInMap: isInMap, idleTime: idleTime, at: now)
+  }
 
   mutating func popAnswer() {
     answered += 1

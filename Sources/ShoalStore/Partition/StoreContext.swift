@@ -178,6 +178,7 @@ struct StoreSettings {
   let nodeID: NodeID
   let byteLimit: Int
   let isOnDisk: Bool
+  let majorityIdleTime: Duration
   let observer: (any StoreDelegate)?
 }
 

@@ -38,7 +38,7 @@ package struct KeyValueStoreEngine {
   ) {
     let settings = StoreSettings(
       nodeID: node.nodeID, byteLimit: configuration.storeMemoryLimit ?? 0, isOnDisk: configuration.isOnDisk,
-      observer: observer)
+      majorityIdleTime: configuration.majorityIdleTime, observer: observer)
     context = StoreContext(settings, map: map, node: node)
     caller = StoreCaller(at: node.nodeID, homes: StoreHomeRegions(configuration), observer: observer)
     partitions = map.partitions.indices.map { LocalPartition($0) }

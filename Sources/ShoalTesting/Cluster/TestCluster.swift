@@ -16,7 +16,7 @@ import Synchronization
 /// ```
 /// All tasks of a cluster share one thread, and time jumps when all of them wait. So the same random seed gives the
 /// same run, as long as the test and its service start tasks only by `task(_:)`, `task(on:_:)`, `async let` and task
-/// groups, and take their time from `mesh.clock`. `docs/TESTING.md` lists what falls outside of that.
+/// groups, and take their time from `mesh.clock`. `docs/guides/TESTING.md` lists what falls outside of that.
 public final class TestCluster: Sendable {
   /// The reason why a test cluster has failed its test.
   public struct Failure: Error, Sendable, CustomStringConvertible {

@@ -3,7 +3,7 @@ import ShoalSimulator
 import TestSupport
 import Testing
 
-// SIMULATOR: begin component
+// EXTENDING: begin component
 /// How many jobs each member works on, so that any member can pass new jobs to the one with the fewest.
 struct LoadBoard: Component {
   static let name = "load-board"
@@ -35,11 +35,11 @@ struct LoadBoard: Component {
     context.wake(after: .seconds(1))
   }
 }
-// SIMULATOR: end component
+// EXTENDING: end component
 
-/// The code that docs/SIMULATOR.md shows, compiled and run as it stands there.
+/// The code that docs/guides/EXTENDING.md shows, compiled and run as it stands there.
 @Suite(.enabled(if: isOptimised)) struct ComponentExampleTests {
-  // SIMULATOR: begin test
+  // EXTENDING: begin test
   @Test("all members find the idlest one, once the cluster has healed", arguments: 1...20)
   func idlestMember(seed: UInt64) {
     let world = World(seed: seed)
@@ -67,17 +67,17 @@ struct LoadBoard: Component {
     }
     #expect(world.violations.isEmpty)
   }
-  // SIMULATOR: end test
+  // EXTENDING: end test
 
   @Test("the example in the simulator's page is the one above", arguments: ["component", "test"])
   func page(part: String) throws {
     let source = try String(contentsOf: URL(fileURLWithPath: #filePath), encoding: .utf8).components(separatedBy: "\n")
-    let begin = try #require(source.firstIndex { $0.hasSuffix("// SIMULATOR: begin \(part)") })
-    let end = try #require(source.firstIndex { $0.hasSuffix("// SIMULATOR: end \(part)") })
+    let begin = try #require(source.firstIndex { $0.hasSuffix("// EXTENDING: begin \(part)") })
+    let end = try #require(source.firstIndex { $0.hasSuffix("// EXTENDING: end \(part)") })
     let indent = source[begin].prefix { $0 == " " }.count
     let example = source[(begin + 1)..<end].map { $0.dropFirst(min(indent, $0.count)) }.joined(separator: "\n")
     let root = (0..<4).reduce(URL(fileURLWithPath: #filePath)) { url, _ in url.deletingLastPathComponent() }
-    let page = try String(contentsOf: root.appendingPathComponent("docs/SIMULATOR.md"), encoding: .utf8)
+    let page = try String(contentsOf: root.appendingPathComponent("docs/guides/EXTENDING.md"), encoding: .utf8)
     #expect(!example.isEmpty)
     #expect(page.contains("```swift\n\(example)\n```"))
   }

@@ -251,7 +251,7 @@ import Testing
 
   @Test("the script in SHELLS.md, started on three machines at once, does what the page says")
   func documented() async throws {
-    let page = try ProjectFile.text("docs/SHELLS.md")
+    let page = try ProjectFile.text("docs/guides/SHELLS.md")
     let script = try #require(page.firstMatch(of: /```sh\n(#!\/bin\/sh\n[\s\S]*?)```/)).1
     try await LockMachine.run { machine in
       let file = machine.folder + "/nightly.sh"

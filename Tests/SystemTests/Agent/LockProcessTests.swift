@@ -6,11 +6,12 @@ import Testing
 
 /// How `shoal lock` treats the programs that its command starts, and the terminal.
 @Suite(.timeLimit(.minutes(5))) struct LockProcessTests {
-  @Test("after SIGTERM the lock is kept until the programs of the command have ended")
-  func slowChild() async throws {
+  /// - Parameter wrapper: `timeout` moves into a process group of its own.
+  @Test("after SIGTERM the lock is kept until the programs of the command have ended", arguments: ["", "timeout 200"])
+  func slowChild(wrapper: String) async throws {
     try await LockMachine.run { machine in
       let child = #"trap "echo told > $0/told" TERM; echo ready > $0/ready; \#(LockMachine.waiting(for: "go"))"#
-      let output = try await machine.shoal("lock deploy", "sh -c '\(child)' $0; echo never") { program, _ in
+      let output = try await machine.shoal("lock deploy", "\(wrapper) sh -c '\(child)' $0; echo never") { program, _ in
         try await machine.waits(for: "ready")
         program.send(SIGTERM)
         try await machine.waits(for: "told")
@@ -33,10 +34,12 @@ import Testing
     }
   }
 
-  @Test("when the process group of shoal lock is killed, the programs of the command end")
-  func killed() async throws {
+  @Test(
+    "when the process group of shoal lock is killed, the programs of the command end", arguments: ["", "timeout 200"])
+  func killed(wrapper: String) async throws {
     try await LockMachine.run { machine in
-      let script = "(trap '' TERM; \(LockMachine.waiting(for: "nothing"))) & echo $! > $0/child; wait"
+      let inner = #"trap "" TERM; echo $$ > $0/child; \#(LockMachine.waiting(for: "nothing"))"#
+      let script = "\(wrapper) sh -c '\(inner)' $0 & wait"
       let program = try StartedProgram(
         machine.command("lock deploy", script), environment: machine.environment, output: .null, errors: .inherited)
       try await machine.waits(for: "child")

@@ -1,6 +1,7 @@
 import Foundation
 import NIOCore
 import NIOPosix
+import Programs
 import Shoal
 import ShoalAdmin
 import Testing
@@ -32,6 +33,23 @@ struct PlacementRoutesTests {
       #expect(try UInt64(#require(report.hash), radix: 16).map { $0 % 256 } == 40)
       #expect(try await get("/v1/placement?wait=soon", agent.server).status == 400)
       await other.shutdown()
+    }
+  }
+
+  @Test("with addresses=true, the ETag and a long poll also follow the members' addresses")
+  func addresses() async throws {
+    try await AgentHarness.run(placement: .init()) { agent in
+      #expect(try await agent.waits { agent.mesh.placement.isComplete })
+      let path = "/v1/placement?addresses=true"
+      let tag = try await FinishedProgram.run([
+        "/usr/bin/env", "curl", "-so", "/dev/null", "-w", "%header{etag}", "http://\(agent.server.address)\(path)",
+      ]).text
+      #expect(try await get(path, agent.server, known: tag).status == 304)
+      async let next = get(path + "&wait=60", agent.server, known: tag)
+      try await agent.mesh.setTags(["service": "10.0.0.5:80"])
+      let report = try ReportCoding.decode(PlacementReport.self, from: try await next.body)
+      #expect(report.nodes?.map(\.service) == ["10.0.0.5:80"])
+      #expect(try await get(path, agent.server, known: tag).status == 200)
     }
   }
 

@@ -31,7 +31,7 @@ import Testing
     let given = Dictionary(
       text.matches(of: /# HELP (\S+) (.+)/).map { (String($0.1), String($0.2)) }, uniquingKeysWith: { $1 })
     var listed = Dictionary(
-      try Self.page("METRICS").matches(of: /\| `(shoal_\w+)(?:\{\w+\})?` \| (.+) \|/).map {
+      try Self.page("reference/METRICS").matches(of: /\| `(shoal_\w+)(?:\{\w+\})?` \| (.+) \|/).map {
         (String($0.1), String($0.2))
       },
       uniquingKeysWith: { $1 })
@@ -52,7 +52,7 @@ import Testing
     let answer = try await AgentHarness.run { agent in try await get("/v1/nothing", of: agent) }
     let sentence = try ReportCoding.decode(ErrorReport.self, from: answer).error
     let given = Set(sentence.matches(of: /(GET|PUT|POST|DELETE) (\/[^ ,]*)/).map { "\($0.1) \($0.2)" }.dropFirst())
-    let page = try Self.page("HTTP_API")
+    let page = try Self.page("reference/HTTP_API")
     let listed = Set(page.matches(of: /`(GET|PUT|POST|DELETE) (\/[^ `?]*)/).map { "\($0.1) \($0.2)" })
     #expect(given.count > 30)
     #expect(Set(given.map { $0.hasSuffix(".") ? String($0.dropLast()) : $0 }) == listed)
@@ -72,7 +72,7 @@ import Testing
 
   @Test("the answers that HTTP_API.md shows have the fields that an agent gives")
   func answers() async throws {
-    let examples = try Self.page("HTTP_API").matches(of: /```\nGET (\/\S+)\n(\{[\s\S]*?\})\n```/)
+    let examples = try Self.page("reference/HTTP_API").matches(of: /```\nGET (\/\S+)\n(\{[\s\S]*?\})\n```/)
     #expect(examples.count >= 3)
     try await AgentHarness.run { agent in
       #expect(try await agent.waits { agent.mesh.coordinator != nil })
@@ -89,13 +89,13 @@ import Testing
     let help = try await FinishedProgram.run([BuiltPrograms.shoal, "help"]).text
     let commands = help.matches(of: /(?m)^  ([a-z]+) (?: |\n)/).map { String($0.1) }
     #expect(commands.count > 20)
-    let page = try Self.page("AGENT")
+    let page = try Self.page("reference/AGENT")
     #expect(commands.filter { !page.contains("`shoal \($0)") } == [])
 
     let source = try ProjectFile.text("Sources/ShoalCLI/Support/CommandFailure.swift")
     let statuses = source.matches(of: /case \w+ = (\d+)/).map { String($0.1) }
     #expect(statuses.count > 5)
-    let table = try Self.page("TROUBLESHOOTING")
+    let table = try Self.page("operations/TROUBLESHOOTING")
     #expect(statuses.filter { !table.contains("\n| \($0) |") } == [])
   }
 }

@@ -279,7 +279,7 @@ import Testing
   func table() async throws {
     let table = try await FinishedProgram.run([BuiltPrograms.shoal, "config", "options"]).text
     #expect(table.contains("SHOAL_EXPECTED_SIZE"))
-    let text = try ProjectFile.text("docs/CONFIGURATION.md")
+    let text = try ProjectFile.text("docs/reference/CONFIGURATION.md")
     #expect(text.contains(table), "run: shoal config options")
   }
 }

@@ -79,6 +79,22 @@ struct StoreRoutesTests {
     }
   }
 
+  @Test("a client that waits for 100 Continue gets it, for each request of its connection")
+  func expectation() async throws {
+    var placement = PlacementConfiguration()
+    placement.storeMemoryLimit = 1 << 20
+    try await AgentHarness.run(placement: placement) { agent in
+      let script = #"""
+        curl -sS -D - -X PUT -d blue -H "Authorization: $1" -H "Expect: 100-continue" --expect100-timeout 20 "$0/{a,b}"
+        """#
+      let answers = try await FinishedProgram.run([
+        "/bin/sh", "-c", script, "http://\(agent.server.address)/v1/stores/box/entries", agent.token.bearer,
+      ])
+      #expect(answers.text.matches(of: /HTTP.1.1 (\d+)/).map(\.1) == ["100", "204", "100", "204"], "\(answers.errors)")
+      #expect(try await agent.mesh.store("box").get("b")?.value == Array("blue".utf8))
+    }
+  }
+
   @Test("a long list is whole and sorted, and its pages have the same entries")
   func pages() async throws {
     var placement = PlacementConfiguration()

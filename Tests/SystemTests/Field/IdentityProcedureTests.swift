@@ -127,10 +127,11 @@ extension DataFieldTests {
       try await OperatedCluster.run { cluster in
         let (network, state) = (cluster.network, "~/.local/state/shoal")
         func follow(_ heading: String) async throws {
-          try await cluster.follow(heading, in: "IDENTITIES", on: ["db-1"])
+          try await cluster.follow(heading, in: "operations/IDENTITIES", on: ["db-1"])
         }
         try await follow("Create identities")
-        let settings = try OperatedCluster.blocks("yaml", under: "Move a running cluster", in: "IDENTITIES").joined()
+        let settings = try OperatedCluster.blocks("yaml", under: "Move a running cluster", in: "operations/IDENTITIES")
+          .joined()
         for host in Self.hosts {
           try cluster.configure(host) { $0 + settings }
           try await cluster.shell(

@@ -9,7 +9,8 @@ extension DataFieldTests {
     func nginx() async throws {
       try await FieldNetwork.run { network in
         let folder = network.folder
-        let script = try OperatedCluster.blocks("sh", under: "Run a command when members change", in: "AGENT")[0]
+        let script = try OperatedCluster.blocks(
+          "sh", under: "Run a command when members change", in: "reference/AGENT")[0]
           .replacing("/etc/nginx/conf.d", with: folder).replacing("nginx -s", with: "nginx -c \(folder)/nginx.conf -s")
         try "\(script)\ncat \(folder)/web.conf >> \(folder)/runs".write(
           toFile: "\(folder)/update", atomically: true, encoding: .utf8)
@@ -58,7 +59,7 @@ extension DataFieldTests {
     func bucket() async throws {
       try await FieldNetwork.run { network in
         try network.addMachine("n1", "10.77.0.1")
-        try OperatedCluster.blocks("yaml", under: "Seeds in an S3 bucket", in: "FROM_SERF")[0]
+        try OperatedCluster.blocks("yaml", under: "Seeds in an S3 bucket", in: "guides/FROM_SERF")[0]
           .write(toFile: "\(network.folder)/agent.yaml", atomically: true, encoding: .utf8)
         try network.startScript("exec python \(FieldNetwork.project)/Tests/SystemTests/Field/s3.py", on: "n1", as: "s3")
         func isListed(_ port: Int) -> Bool {

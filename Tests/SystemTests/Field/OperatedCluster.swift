@@ -70,9 +70,11 @@ struct OperatedCluster {
         try network.on(host, "[ -e \(key) ] || \(BuiltPrograms.shoal) keygen --out \(key)")
         try network.on(host, "mkdir -p \(state) && cp \(key) \(state) && mkfifo \(network.folder)/\(host)/pipe")
         try network.startScript(supervisor, on: host, as: host)
-        try cluster.configure(host) { _ in try blocks("yaml", under: "Three machines", in: "OPERATIONS").joined() }
+        try cluster.configure(host) { _ in
+          try blocks("yaml", under: "Three machines", in: "operations/OPERATIONS").joined()
+        }
       }
-      try await cluster.follow("Three machines", in: "OPERATIONS", on: hosts)
+      try await cluster.follow("Three machines", in: "operations/OPERATIONS", on: hosts)
       try await cluster.awaitHealth(of: hosts)
       for key in keys { try await cluster.shell("shoal set box \(key) Grüße", on: ["db-1"]) }
       try await body(cluster)

@@ -21,8 +21,10 @@ extension FieldTests {
     func pick() async throws {
       try await FieldNetwork.run { network in
         try await network.startCluster(["n1", "n2", "n3", "n4"])
-        let proxy = try OperatedCluster.blocks("nginx", under: "Route requests through a proxy", in: "HTTP_API")
-          .joined()
+        let proxy = try OperatedCluster.blocks(
+          "nginx", under: "Route requests through a proxy", in: "reference/HTTP_API"
+        )
+        .joined()
         let services = (1...3).map { "server { listen 127.0.0.1:900\($0); return 200 'n\($0)\\n'; }" }
         try await startNginx(proxy + services.joined(), in: network)
         for number in 1...3 {

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 extension DataFieldTests {
-  /// The procedures of OPERATIONS.md and TROUBLESHOOTING.md, run from the text of these pages.
+  /// The procedures of OPERATIONS.md and RECOVERY.md, run from the text of these pages.
   ///
   /// `UpgradeTests` changes between two real releases, and `RecoveryTests` has the steps after a loss of entries.
   @Suite struct ProcedureTests {
@@ -13,7 +13,8 @@ extension DataFieldTests {
     @Test("every section with commands has a test here")
     func coverage() throws {
       let tests = try String(contentsOfFile: #filePath, encoding: .utf8)
-      let procedures = try ["OPERATIONS", "TROUBLESHOOTING"].flatMap { page in
+      let procedures = try ["operations/OPERATIONS", "operations/RECOVERY", "operations/TROUBLESHOOTING"].flatMap {
+        page in
         try OperatedCluster.sections(of: page).filter { $0.value.contains("```") }.keys
       }
       #expect(procedures.count > 5)
@@ -25,7 +26,7 @@ extension DataFieldTests {
     func upgrade() async throws {
       try await OperatedCluster.run { cluster in
         for host in Self.hosts { try cluster.configure(host) { $0 + "transport: tcp\n" } }
-        try await cluster.follow("Upgrade a cluster", in: "OPERATIONS", on: ["db-1"])
+        try await cluster.follow("Upgrade a cluster", in: "operations/OPERATIONS", on: ["db-1"])
         try await cluster.shell(#"grep -q shoal.deb installed; [ -z "$(ss -Hlun)" ]"#, on: Self.hosts)
         try await cluster.awaitHealth(of: Self.hosts)
         try await cluster.awaitEntries(at: "db-2")
@@ -38,7 +39,7 @@ extension DataFieldTests {
         try await cluster.stop(["db-3"])
         try await cluster.network.until("db-3 has left") { cluster.network.living(at: "db-1") == 2 }
         let id = "| grep -oE '\\b[0-9a-f]{8}\\b'"
-        let steps = try OperatedCluster.blocks("sh", under: "Rotate the key", in: "OPERATIONS").joined()
+        let steps = try OperatedCluster.blocks("sh", under: "Rotate the key", in: "operations/OPERATIONS").joined()
           .replacing("OLD-ID", with: "$old").replacing("NEW-ID", with: "$(shoal keys \(id) | grep -v $old | head -1)")
         try await cluster.shell("old=$(shoal keys \(id) | head -1)\n\(steps)", on: ["db-1"])
         let (key, newKey) = ("~/.local/state/shoal/cluster.key", "~/../db-1/new.key")
@@ -65,7 +66,7 @@ extension DataFieldTests {
         try await cluster.awaitHealth(of: ["db-1", "db-2"])
         try await cluster.shell("systemctl start shoal; shoal status | grep 'shoal detach'", on: ["db-3"])
         try await cluster.shell("shoal status | grep 'another cluster.*10.0.0.7'", on: ["db-1"])
-        try await cluster.follow("Move an agent to another cluster", in: "OPERATIONS", on: ["db-3"])
+        try await cluster.follow("Move an agent to another cluster", in: "operations/OPERATIONS", on: ["db-3"])
         try await cluster.shell(
           "cd .local/state/shoal; grep clusterUID state+detached-*/state; cat entries+detached-*/* | grep -aq Grüße; systemctl start shoal",
           on: ["db-3"])
@@ -80,7 +81,7 @@ extension DataFieldTests {
     @Test("a restored backup has every earlier write and no later one; damaged files and full stores are refused")
     func backup() async throws {
       try await OperatedCluster.run { cluster in
-        try await cluster.follow("Back up", in: "OPERATIONS", on: ["db-1"])
+        try await cluster.follow("Back up", in: "operations/RECOVERY", on: ["db-1"])
         try await cluster.shell(
           """
           [ "$(stat -c %a shoal.backup)" = 600 ]
@@ -95,7 +96,7 @@ extension DataFieldTests {
         try await cluster.stop(Self.hosts)
         try await cluster.shell("\(Self.wipe); systemctl start shoal", on: Self.hosts)
         try await cluster.awaitHealth(of: Self.hosts)
-        try await cluster.follow("Restore", in: "OPERATIONS", on: ["db-1"])
+        try await cluster.follow("Restore", in: "operations/RECOVERY", on: ["db-1"])
         try await cluster.awaitEntries(at: "db-2")
         #expect(try !cluster.network.shoal("db-2", "entries", "box").text.contains("later"))
 
@@ -130,7 +131,7 @@ extension DataFieldTests {
           try !network.shoal("db-3", "coordinator").text.contains("epoch")
         }
 
-        try await cluster.follow("Recover from a lost quorum", in: "TROUBLESHOOTING", on: ["db-3"])
+        try await cluster.follow("Recover from a lost quorum", in: "operations/RECOVERY", on: ["db-3"])
         try await cluster.awaitEntries(at: "db-3")
         if circumstances != "random names" {
           #expect(try network.shoal("db-3", "status").text.contains("Start more agents."))

@@ -23,7 +23,7 @@ distributed actor Cart {
 }
 // docs: end
 
-/// The code that docs/ACTORS.md shows, compiled and run as it stands there.
+/// The code that docs/guides/ACTORS.md shows, compiled and run as it stands there.
 @Suite(.timeLimit(.minutes(5)))
 struct ActorServiceExampleTests {
   @Test("the service of the documentation runs")

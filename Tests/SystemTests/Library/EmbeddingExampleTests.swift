@@ -1,7 +1,7 @@
 import Shoal
 import Testing
 
-/// The code that docs/EMBEDDING.md shows, compiled and run as it stands there.
+/// The code that docs/tutorials/EMBEDDING.md shows, compiled and run as it stands there.
 @Suite("Embedding example", .timeLimit(.minutes(5)))
 struct EmbeddingExampleTests {
   @Test("the example of the documentation runs")

@@ -46,6 +46,23 @@ import Testing
     #expect(lines.count(with: "has blocked the event loop") == 1)
   }
 
+  @Test("a session handler that blocks the event loop is named in the log")
+  func blockingSessionEnd() async throws {
+    let (lines, key) = (LogLines(), try MeshHarness.key())
+    var configuration = MeshHarness.configuration("a", key: key)
+    configuration.logger = lines.logger
+    configuration.handlers.onSessionEnd { _, _ in
+      let end = ContinuousClock.now + .milliseconds(80)
+      while ContinuousClock.now < end {}
+    }
+    let mesh = try await Mesh.start(configuration)
+    let client = try await MeshClient.connect(
+      to: ["\(mesh.endpoint)"], key: key, configuration: MeshClientConfiguration(clusterID: configuration.clusterID))
+    await client.close()
+    #expect(await waits { lines.count(with: "onSessionEnd handler has blocked") == 1 })
+    await mesh.shutdown()
+  }
+
   private enum Local {
     struct Quote: Codable, NamedMessage { static let messageName = "quote" }
   }

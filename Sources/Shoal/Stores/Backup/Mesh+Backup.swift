@@ -1,6 +1,6 @@
 import ShoalCore
 
-/// Backups of all stores, while the cluster runs. `docs/OPERATIONS.md` describes them.
+/// Backups of all stores, while the cluster runs. `docs/operations/RECOVERY.md` describes them.
 extension Mesh {
   /// Writes the entries of all stores into one file, without stopping writes.
   ///

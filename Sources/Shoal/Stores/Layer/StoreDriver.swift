@@ -139,7 +139,7 @@ extension StoreDriver: PlacementHostDelegate {
     guard let handler = member.handlers.updateHandler(update.name) else {
       complain(
         about: update, in: work,
-        "no handler for a store update on this member; the caller applies it instead")
+        "no handler for a store update on this member; callers fall back to compare-and-set")
       return nil
     }
     do {

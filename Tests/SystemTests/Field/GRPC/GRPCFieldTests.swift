@@ -106,7 +106,7 @@ import Testing
       if: FileManager.default.fileExists(atPath: "\(goLibraries)/src/google.golang.org/grpc"), "there is no gRPC for Go"
     ))
   func go() async throws {
-    let page = try ProjectFile.text("docs/GRPC.md")
+    let page = try ProjectFile.text("docs/reference/GRPC.md")
     let generate = try #require(page.firstMatch(of: /(?m)^protoc (--go_out.*)$/)).1
     var example = String(try #require(page.firstMatch(of: /```go\n([\s\S]*?)```/)).1)
     // Debian 12 has gRPC 1.33, which knows two functions of the example by their earlier names.
