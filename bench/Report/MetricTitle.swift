@@ -60,6 +60,14 @@ enum MetricTitle {
     ].map { ($0.0.name, $0.1) } + ScaleCommand.figures.map { ($0.metric.name, $0.title) } + [
       ("stalled_sender_bytes", "memory at the sender while a receiver stalls"),
       ("stalled_receiver_bytes", "memory at a stalled receiver"),
+      ("plain_call", "call of a plain Swift actor"),
+      ("local_call", "local call"),
+      ("added", "local call: time beyond a plain actor's"),
+      ("request", "plain request of 100 bytes"),
+      ("remote_call", "remote call with 100 bytes"),
+      ("remote_call_per_request", "remote call, as a multiple of a plain request"),
+      ("actor_bytes", "memory per idle actor"),
+      ("wake", "first call to a stopped actor"),
     ])
 
   /// The scenarios of `compare`, with which its metrics begin.

@@ -9,19 +9,20 @@ struct BuildCommand: ParsableCommand {
     commandName: "build",
     abstract: "Measure how long a build or a test run takes in a clean clone of the current commit.",
     discussion: """
-      Run it in the project's folder. agent is make agent, and baseline is make agent of release 0.4.0. ci is .ci/run, \
-      without a cached build of the last release.
+      Run it in the project's folder. agent and demo are targets of make, and baseline is make agent of release 0.4.0. \
+      ci is .ci/run, without a cached build of the last release.
       Example: shoal-bench build swift-test
       """)
 
   enum Job: String, CaseIterable, ExpressibleByArgument {
-    case baseline, agent
+    case baseline, agent, demo
     case swiftTest = "swift-test"
     case ci
 
     var command: String {
       switch self {
       case .baseline, .agent: "make agent"
+      case .demo: "make demo"
       case .swiftTest: "swift test"
       case .ci: ".ci/run"
       }

@@ -116,6 +116,7 @@ struct ResultsCommand: ParsableCommand {
         "store --rounds 3 --seconds 3 --beside owner --beside disk --beside raft --beside redis --beside etcd --beside nats"
       ),
       SeriesEntry("topic", "Durable topics", "store --topic --rounds 5 --seconds 5 --bytes 10000"),
+      SeriesEntry("actor", "Actors", "actor"),
       SeriesEntry("backup", "Backup and restore", "store --backup 20000 --backup 200000"),
       SeriesEntry("micro", "Microbenchmarks", "micro --instructions"),
       SeriesEntry("scale-10k", "One member among 10,000", "scale --members 10000"),
@@ -186,9 +187,7 @@ struct ResultsCommand: ParsableCommand {
   }
 
   private func writePage() throws {
-    try Terminal.write(
-      Data(try ResultsPage(folder: folder).text.utf8),
-      to: URL(fileURLWithPath: folder).deletingLastPathComponent().path + "/RESULTS.md")
+    try Terminal.write(Data(try ResultsPage(folder: folder).text.utf8), to: ResultsPage.path(beside: folder))
   }
 }
 #endif

@@ -2,11 +2,21 @@
 import Foundation
 import ShoalCharts
 
-/// RESULTS.md: every goal beside its result, and then the reports that a folder keeps.
+/// RESULTS.md: every goal beside its result, then the reports that a folder keeps, and last the notes of its authors.
 package struct ResultsPage {
   private var reports: [String: Report] = [:]
 
+  /// The end of the present page, which is written by hand.
+  private let notes: Substring
+
+  /// The path of the page for a folder of reports.
+  static func path(beside folder: String) -> String {
+    URL(fileURLWithPath: folder).deletingLastPathComponent().path + "/RESULTS.md"
+  }
+
   package init(folder: String) throws {
+    let page = (try? String(contentsOfFile: Self.path(beside: folder), encoding: .utf8)) ?? ""
+    notes = page.range(of: "\n## About these figures\n").map { page[$0.lowerBound...] } ?? ""
     for entry in SeriesEntry.results where FileManager.default.fileExists(atPath: "\(folder)/\(entry.name).json") {
       reports[entry.name] = try Report(path: "\(folder)/\(entry.name).json")
     }
@@ -20,19 +30,19 @@ package struct ResultsPage {
         # Results
 
         `make bench-full` measures these figures and writes this page from [goals.json](goals.json) and the reports in \
-        [results](results). [Benchmarks](../docs/BENCHMARKS.md) explains them.
+        [results](results). The [notes at its end](#about-these-figures) are written by hand, and explain the method.
 
         ## Missed goals
 
         \(missed.count) of \(verdicts.count) goals are not met. A goal that no benchmark measures yet counts as missed. \
-        [Benchmarks](../docs/BENCHMARKS.md#what-limits-the-figures) has what is known about the causes.
+        [What limits the figures](#what-limits-the-figures) has what is known about the causes.
 
         \(table(missed))
         ## Goals that are met
 
         The goals of `make goals` are under [Simulated clusters](#simulated-clusters).
 
-        \(table(met.filter { $0.goal.command == nil }))\(sections(simulated: verdicts.filter { $0.goal.command != nil }))
+        \(table(met.filter { $0.goal.command == nil }))\(sections(simulated: verdicts.filter { $0.goal.command != nil }))\(notes)
         """
     }
   }
