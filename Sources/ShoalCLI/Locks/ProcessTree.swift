@@ -5,12 +5,25 @@ import Foundation
 ///
 /// A program that has started a new session, as by `setsid`, is detached on purpose and does not count. The lists come
 /// from Linux's `/proc`, and are empty on other systems.
-enum ProcessTree {
-  /// The groups of this program's descendants, except its own.
-  static var descendantGroups: Set<pid_t> {
+struct ProcessTree {
+  /// The children that this program had before the command, as a script passes them on by `exec`, and their groups.
+  private let foreign: (children: [pid_t], groups: Set<pid_t>)
+
+  /// Create the tree before the command starts.
+  init() {
+    let children = Self.children(of: getpid())
+    foreign = (children, Self.groups(from: children))
+  }
+
+  /// The groups of all descendants that this program has got since, except its own.
+  var groups: Set<pid_t> {
+    Self.groups(from: Self.children(of: getpid()).filter { !foreign.children.contains($0) }).subtracting(foreign.groups)
+  }
+
+  private static func groups(from processes: [pid_t]) -> Set<pid_t> {
     // A /proc of another PID namespace has other numbers.
     guard (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self")) == "\(getpid())" else { return [] }
-    var (groups, open) = (Set<pid_t>(), children(of: getpid()))
+    var (groups, open) = (Set<pid_t>(), processes)
     while let process = open.popLast() {
       guard getsid(process) == getsid(0) else { continue }
       groups.insert(getpgid(process))

@@ -23,8 +23,17 @@ final class RunningChildProcess: Sendable {
     /// Reports the terminal's signals.
     var listener: ProcessGroupWatchdog?
 
-    /// The further groups that the command's programs have made.
-    var otherGroups: Set<pid_t> { ProcessTree.descendantGroups.filter { $0 != group && $0 != killer?.processID } }
+    /// Whether the command got SIGKILL. Groups that appear later get it too.
+    var isKilled = false
+    let tree = ProcessTree()
+
+    /// Finds the further groups that the command's programs have made, and tells the watcher of them.
+    func otherGroups() -> [pid_t] {
+      guard let group else { return [] }
+      let others = tree.groups.filter { $0 != group && $0 != killer?.processID }.sorted()
+      killer?.watch([group] + others)
+      return others
+    }
   }
 
   /// Signals that tell a command to end.
@@ -56,7 +65,8 @@ final class RunningChildProcess: Sendable {
           try ProcessSpawner.command(ofLast: command.count, variable: variable)
         }
         if let jobControl, jobControl.isForCommand { jobControl.give(to: group) }
-        state = State(group: group, killer: killer, listener: jobControl == nil ? nil : .listening(in: group))
+        (state.group, state.killer) = (group, killer)
+        state.listener = jobControl == nil ? nil : .listening(in: group)
       }
     } catch {
       throw CommandFailure(
@@ -73,7 +83,8 @@ final class RunningChildProcess: Sendable {
       let isInterruption = number == SIGKILL || Self.interruptions.contains(number)
       if isInterruption { state.interruption = state.interruption ?? number }
       guard let group = state.group else { return }
-      for group in [group] + (isInterruption ? state.otherGroups : []) {
+      state.isKilled = state.isKilled || number == SIGKILL
+      for group in [group] + (isInterruption ? state.otherGroups() : []) {
         kill(-group, number)
         // A stopped process would not act on the signal.
         if isInterruption { resume(group) }
@@ -83,7 +94,12 @@ final class RunningChildProcess: Sendable {
 
   /// Waits until the command has ended.
   func end() async -> LockedCommandOutcome {
-    await withCheckedContinuation { continuation in
+    // Once this program is killed, the watcher cannot find the groups of orphans, so it is told of them beforehand.
+    let watching = Task {
+      while (try? await Task.sleep(for: .milliseconds(250))) != nil { state.withLock { _ = $0.otherGroups() } }
+    }
+    defer { watching.cancel() }
+    return await withCheckedContinuation { continuation in
       Thread.detachNewThread { continuation.resume(returning: self.wait()) }
     }
   }
@@ -121,9 +137,11 @@ final class RunningChildProcess: Sendable {
     } else {
       guard isLeader, number == SIGTSTP || jobControl.foreground == group else { return }
     }
+    let others = state.withLock { $0.otherGroups() }
+    for other in others { kill(-other, SIGSTOP) }
     jobControl.suspend(with: group)
     state.withLock { $0.isSuspending = false }
-    resume(group)
+    for group in others + [group] { resume(group) }
   }
 
   private func resume(_ group: pid_t) { kill(-group, mayRun() ? SIGCONT : SIGKILL) }
@@ -177,11 +195,14 @@ final class RunningChildProcess: Sendable {
       while case let child = unsafe waitpid(-group, &change, WNOHANG | WUNTRACED), child > 0 {
         if let number = Self.stop(in: change) { stopped(by: number, group: group, isLeader: true) }
       }
-      let others = state.withLock { $0.otherGroups }
-      for other in others { while unsafe waitpid(-other, &change, WNOHANG) > 0 {} }
+      let (others, isKilled) = state.withLock { ($0.otherGroups(), $0.isKilled) }
+      for other in others {
+        if isKilled { kill(-other, SIGKILL) }
+        while unsafe waitpid(-other, &change, WNOHANG) > 0 {}
+      }
       let isRunning = kill(-group, 0) == 0 || errno == EPERM
       // A program that has just lost its parent may be missing in one reading of the tree, so it is read again.
-      guard let left = isRunning ? group : others.min() ?? state.withLock({ $0.otherGroups.min() }) else { return }
+      guard let left = isRunning ? group : others.first ?? state.withLock({ $0.otherGroups().first }) else { return }
       rounds += 1
       if rounds == 100 {
         state.withLock { $0.hasLeftovers = true }

@@ -18,18 +18,25 @@ struct ProcessGroupWatchdog {
       """
       trap '' HUP INT QUIT TERM
       \(ProcessTree.shellFunction)
-      read group && [ -n "$group" ] && { read line || kill -s KILL -- -$group $(groups $group); }
+      while read line; do [ -n "$line" ] || exit; known=$line; done
+      kill -s KILL -- $(for group in $known; do echo -$group; groups $group; done)
       """,
       group: 0)
     do {
       let group = try start()
-      let line = "\(group)\n"
-      if let watchdog { _ = unsafe write(watchdog.ends[1], line, line.utf8.count) }
+      watchdog?.watch([group])
       return (group, watchdog)
     } catch {
       watchdog?.dismiss()
       throw error
     }
+  }
+
+  /// Replaces the groups that the watcher kills. By itself, it finds only those of their leaders' descendants.
+  func watch(_ groups: [pid_t]) {
+    // A pipe takes a line of this length whole, or not at all.
+    let line = groups.prefix(60).map(String.init).joined(separator: " ") + "\n"
+    if !groups.isEmpty { _ = unsafe write(ends[1], line, line.utf8.count) }
   }
 
   /// Starts a watcher inside a group that may get the terminal. The terminal then signals only that group, and the
@@ -45,6 +52,7 @@ struct ProcessGroupWatchdog {
     var ends: [Int32] = [-1, -1]
     guard unsafe pipe(&ends) == 0 else { return nil }
     for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+    _ = fcntl(ends[1], F_SETFL, O_NONBLOCK)
     guard let processID = try? ProcessSpawner.script(script, group: group, input: ends[0]) else {
       for end in ends { close(end) }
       return nil

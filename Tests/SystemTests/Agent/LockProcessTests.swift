@@ -52,6 +52,40 @@ import Testing
     }
   }
 
+  @Test("after SIGTERM and then SIGKILL, a program in another group ends, although its parent has exited")
+  func orphan() async throws {
+    try await LockMachine.run { machine in
+      let inner = #"trap "echo told > $0/told" TERM; echo $$ > $0/child; \#(LockMachine.waiting(for: "nothing"))"#
+      let program = try StartedProgram(
+        machine.command("lock deploy", "echo $$ > $0/leader; timeout 200 sh -c '\(inner)' $0; :"),
+        environment: machine.environment, output: .null, errors: .null)
+      try await machine.waits(for: "child")
+      let (leader, child) = try (#require(machine.lines("leader").first), #require(machine.lines("child").first))
+      program.send(SIGTERM)
+      try await machine.waits(for: "told")
+      #expect(try await machine.agent.waits { processState(leader) == nil })
+      program.killGroup()
+      await program.end()
+      #expect(try await machine.agent.waits { [nil, "Z"].contains(processState(child)) })
+    }
+  }
+
+  @Test("a program that shoal lock has inherited from a script is neither signalled nor awaited")
+  func inherited() async throws {
+    try await LockMachine.run { machine in
+      let helper = #"echo > $0/helper; \#(LockMachine.waiting(for: "go")); echo alive > $0/alive"#
+      let script = #"timeout 200 sh -c '\#(helper)' $0 & \#(LockMachine.waiting(for: "helper")); exec "$@""#
+      let program = try StartedProgram(
+        ["/bin/sh", "-c", script, machine.folder] + machine.command("lock deploy", "echo ready > $0/ready; sleep 200"),
+        environment: machine.environment, output: .null, errors: .null)
+      try await machine.waits(for: "ready")
+      program.send(SIGTERM)
+      await program.end()
+      try machine.create("go")
+      try await machine.waits(for: "alive")
+    }
+  }
+
   // MARK: In a terminal
 
   /// Types a line into an interactive shell. The variable `JOB` has a script, and `D` the shared folder.
@@ -144,11 +178,11 @@ import Testing
     }
   }
 
-  @Test("Ctrl-Z stops the whole job, and fg continues it", arguments: ["", "| cat"])
-  func suspend(pipeline: String) async throws {
+  @Test("Ctrl-Z stops the whole job, and fg continues it", arguments: ["", "| cat"], ["", "timeout 200"])
+  func suspend(pipeline: String, wrapper: String) async throws {
     try await type(
       #"shoal lock deploy --lease 600 -- sh -c "$JOB" $D \#(pipeline)"#,
-      job: #"sleep 1000 & echo $! > $0/child; read word; kill $!; echo "command has $word""#
+      job: #"\#(wrapper) sleep 1000 & echo $! > $0/child; read word; kill $!; echo "command has $word""#
     ) { machine, terminal in
       try await machine.waits(for: "child")
       #expect(try await machine.shoal("lock other", "true").status == 0)

@@ -21,7 +21,10 @@ extension FieldTests {
     @Test(
       "the commands of a tutorial run, and say what the page says",
       arguments: [
-        ("JOINING", "shoal status | grep 'All 20 members'", [#"web-7 .*alive"#, #"web-19 .*dead"#, "refused"]),
+        (
+          "JOINING", "shoal status | grep 'All 20 members'",
+          [#"web-7 .*alive"#, #"web-19 .*dead"#, "refused", "member left"]
+        ),
         ("CONVERGENCE", "test -s update.html", ["t99", #"suspicion +1\.900 s"#, "toleratedFreeze=4s", "agent.yaml"]),
       ])
     func tutorial(page: String, ready: String, results: [String]) async throws {
