@@ -91,7 +91,8 @@ struct ZoneAwareVoterSelector {
     guard holders.count > seats.majority else { return nil }
     let others = holders.filter { holder in
       guard holder.handicap == candidate.handicap else { return holder.handicap > candidate.handicap }
-      return holder.name != context.members.me.nameHash
+      // `next` prefers a stable member to a better zone, and would give a stable voter its vote back at once.
+      return holder.name != context.members.me.nameHash && (candidate.isStable || !holder.isStable)
         && crowd(at: holder.zone, besides: holder.name) > crowd(at: candidate.zone, besides: holder.name)
     }
     return others.max { left, right in

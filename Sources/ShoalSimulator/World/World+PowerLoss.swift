@@ -70,7 +70,11 @@ extension World {
           if name == wrong { world.setClock(of: name, wrongBy: loss.clockError) }
           world.restart(name)
         }
-        world.after(PowerLoss.timeToSetClocks) { $0.jumpWallClock(of: wrong, by: .zero - loss.clockError) }
+        world.after(PowerLoss.timeToSetClocks) { world in
+          // The machine gets the right time also if its process has ended meanwhile.
+          let correction = Duration.zero - loss.clockError
+          if !world.jumpWallClock(of: wrong, by: correction) { world.setClock(of: wrong, wrongBy: correction) }
+        }
       }
     }
   }

@@ -25,7 +25,8 @@ struct PlacementCoordinator {
   private var isGivingUp = false
   /// The latest report of each living member on its replicas. Members of Shoal 0.3 send none.
   private var replicaReports: [NodeID: ReplicaReport] = [:]
-  /// For each partition whose holders or number of copies this coordinator has changed: the version of the last map before that.
+  /// For each partition whose holders or number of copies this coordinator has changed, or whose majority answers it has
+  /// ended: the version of the last map before that.
   private var changedAfter: [Int: PlacementMap.Version] = [:]
   /// Whether this coordinator has made a map. Reports on the maps of other coordinators do not count.
   private var hasPlanned = false
@@ -253,7 +254,9 @@ struct PlacementCoordinator {
       if let owner = next.partitions[number].owner, next.disks[owner] == nil {
         (next.partitions[number].eligible, next.partitions[number].majority) = ([], nil)
       }
-      if next.partitions[number].holders != before.holders || next.copies != latest.copies {
+      // The report that has ended majority answers must not end them again, once the owner has asked for them anew.
+      let hasEndedMajority = before.majority != nil && next.partitions[number].majority == nil
+      if next.partitions[number].holders != before.holders || next.copies != latest.copies || hasEndedMajority {
         changedAfter[number] = latest.version
       }
     }

@@ -111,6 +111,14 @@ import Testing
     #expect(outcome.eventsHandled > 10_000)
   }
 
+  /// - 9600197: a vote moved back and forth while a better voter was not stable yet.
+  /// - 9600232: the scenario did not correct the wrong clock of a machine whose process had ended.
+  @Test("long scenarios with zones", .enabled(if: LongSearch.isOn), arguments: [9_600_197, 9_600_232])
+  func longScenariosWithZones(seed: UInt64) {
+    let outcome = Scenario(seed: seed, ticks: 1_500, storesOnDisk: true).run()
+    #expect(outcome.violations.isEmpty, "\(outcome.violations)")
+  }
+
   @Test(
     "a partition whose only replica is cut off for too long restarts, even if that member leaves in order later",
     .enabled(if: isOptimised))

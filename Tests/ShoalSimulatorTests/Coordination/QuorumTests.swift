@@ -266,6 +266,23 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
+  @Test("a newcomer in a zone without a voter gets a vote by one change, once it is stable")
+  func newZone() throws {
+    let world = try formed(3, .expectedSize(3))
+    for number in 0..<3 { world.setTags(["zone": "a"], of: "node-\(number)") }
+    world.run(for: .seconds(20))
+    var updates = 0
+    world.onEvent = { _, _, event in if case .updated(let member) = event, member.name == "node-0" { updates += 1 } }
+    world.join("late", through: ["node-0"])
+    world.run(for: .seconds(1))
+    world.setTags(["zone": "b"], of: "late")
+    world.run(for: .seconds(20))
+    #expect(world.seats(at: "node-0").contains(StableHash.hash(of: "late")))
+    // The coordinator publishes each list of voters in its record, and four members see that.
+    #expect(updates <= 16)
+    #expect(world.verify().isEmpty, "\(world.violations)")
+  }
+
   @Test("members may be replaced by others one after the other, for as long as anybody likes")
   func replacements() throws {
     let world = try formed(3, .expectedSize(3))
