@@ -20,6 +20,7 @@ struct PlacementRoutesTests {
   @Test("the map has a version that changes just when it does, and a question for the next one waits for it")
   func map() async throws {
     try await AgentHarness.run(placement: .init()) { agent in
+      #expect(try await agent.waits { agent.mesh.placement.isComplete })
       let first = try await get("/v1/placement", agent.server)
       let known = try version(first)
       #expect(try await get("/v1/placement", agent.server).body == first.body)

@@ -90,10 +90,17 @@ class Load(unittest.TestCase):
         # Workers answer while jobs are added, because the agent closes a connection that has been idle for 30 s.
         with concurrent.futures.ThreadPoolExecutor(1) as thread:
             planned = thread.map(lambda job: planner.ask("PUT", f"/v1/jobs/list/{job}", str(job))[0], range(WAITERS))
-            for worker in answered(workers):
-                job = worker.answer()[1]
-                self.assertEqual(worker.ask("POST", f"/v1/jobs/list/{job['id']}/done?token={job['token']}")[0], 204)
-                done.append(job["job"])
+            # On a slow machine, the last workers' waits end before their jobs are added, and they ask once more.
+            for _ in range(2):
+                late = []
+                for worker in answered(workers):
+                    status, job = worker.answer()
+                    if status == 204:
+                        late.append(Client().send("POST", "/v1/jobs/list/take?wait=60"))
+                        continue
+                    self.assertEqual(worker.ask("POST", f"/v1/jobs/list/{job['id']}/done?token={job['token']}")[0], 204)
+                    done.append(job["job"])
+                workers = late
             self.assertEqual(set(planned), {204})
         self.assertEqual(sorted(done), list(range(WAITERS)))
 
