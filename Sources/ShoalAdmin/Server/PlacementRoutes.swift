@@ -16,7 +16,7 @@ struct PlacementRoutes: Sendable {
       let parameters = try QueryParameters(of: request, flags: ["addresses"], texts: ["after", "wait"])
       try calls.requirePlacement()
       let hasAddresses = parameters.flag("addresses")
-      let present = version(withAddresses: hasAddresses)
+      let present = version(of: mesh.placement.map, withAddresses: hasAddresses)
       let isKnown = HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(present, weakly: true) ?? false
       let known = parameters.text("after") ?? (isKnown ? present : nil)
       let wait = try parameters.seconds("wait", in: 0...ClientAPIService.longestWait) ?? .zero
@@ -25,9 +25,10 @@ struct PlacementRoutes: Sendable {
           await waitForChange(from: present, withAddresses: hasAddresses, within: wait)
         }
       }
-      let report = PlacementReport(mesh.placement.map, in: mesh)
-      let tag = hasAddresses ? report.versionWithAddresses : report.version
-      var response = tag == known ? Response(status: .notModified) : try AdminRoutes.answer(report)
+      let map = mesh.placement.map
+      let tag = version(of: map, withAddresses: hasAddresses)
+      var response =
+        tag == known ? Response(status: .notModified) : try AdminRoutes.answer(PlacementReport(map, in: mesh))
       response.headers[.eTag] = "\"\(tag)\""
       return response
     }
@@ -37,18 +38,19 @@ struct PlacementRoutes: Sendable {
     }
   }
 
-  private func version(withAddresses: Bool) -> String {
-    let map = mesh.placement.map
-    return withAddresses ? PlacementReport(map, in: mesh).versionWithAddresses : map.version.description
+  private func version(of map: PlacementMap, withAddresses: Bool) -> String {
+    withAddresses ? PlacementReport(map, in: mesh).versionWithAddresses : map.version.description
   }
 
   private func waitForChange(from known: String, withAddresses: Bool, within wait: Duration) async {
     await withTaskGroup(of: Void.self) { group in
-      group.addTask { _ = await mesh.placement.maps.first { _ in version(withAddresses: withAddresses) != known } }
+      group.addTask { _ = await mesh.placement.maps.first { version(of: $0, withAddresses: withAddresses) != known } }
       group.addTask { try? await Task.sleep(for: wait) }
       if withAddresses {
         group.addTask {
-          while version(withAddresses: true) == known, (try? await Task.sleep(for: Self.addressInterval)) != nil {}
+          while version(of: mesh.placement.map, withAddresses: true) == known,
+            (try? await Task.sleep(for: Self.addressInterval)) != nil
+          {}
         }
       }
       await group.next()
