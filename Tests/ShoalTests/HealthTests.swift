@@ -71,7 +71,7 @@ struct HealthTests {
     #expect(health.findings.map(\.level) == [.failing, .failing, .degraded, .degraded])
     let causes = health.findings.map(\.cause)
     #expect(
-      causes[0] == "16 of 256 partitions have no live replica."
+      causes[0] == "16 of 256 partitions have too few live replicas."
         && health.findings[0].remedy == "Start eu2-a, or run \"shoal recover\".")
     #expect(causes[1] == "99 % of the store memory of db-1 is in use.")
     #expect(causes[2] == "db-1 cannot write to its disk: no space left on device.")

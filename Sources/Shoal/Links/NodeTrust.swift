@@ -120,16 +120,15 @@ final class NodeTrust: Sendable {
     }
   }
 
-  /// Logs once an hour that a client's certificate is in the last fifth of its validity period. Members have health
-  /// reports for that.
+  /// Logs once an hour that a client's certificate needs renewal. Members have health reports for that.
   func remindOfExpiry() {
-    let (validity, now) = (current.own.certificate.validity, reporter.runtime.now.wallSeconds)
-    guard holder.name == nil, now >= validity.upperBound - UInt64(validity.count / 5) else { return }
+    let (certificate, now) = (current.own.certificate, reporter.runtime.now.wallSeconds)
+    guard holder.name == nil, now >= certificate.renewalTime else { return }
     guard now >= notes.withLock({ $0.remindedAt }) + 3_600 else { return }
     notes.withLock { $0.remindedAt = now }
     reporter.logger.warning(
       "this client's certificate needs renewal; members refuse it once it has expired",
-      metadata: ["expires": "\(UTCTime.text(validity.upperBound))"])
+      metadata: ["expires": "\(UTCTime.text(certificate.validity.upperBound))"])
   }
 
   func renew(_ loaded: Loaded) {

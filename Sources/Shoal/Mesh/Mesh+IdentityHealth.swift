@@ -19,10 +19,7 @@ extension Mesh {
     let certificates = (living + dead).compactMap { certificate(of: $0.id) }
       .sorted { ($0.validity.upperBound, $0.name) < ($1.validity.upperBound, $1.name) }
     let expired = certificates.filter { $0.validity.upperBound < now.wallSeconds }
-    // A certificate is reported in the last fifth of its time.
-    let ending = certificates.filter {
-      ($0.validity.upperBound - UInt64($0.validity.count / 5)...$0.validity.upperBound).contains(now.wallSeconds)
-    }
+    let ending = certificates.filter { ($0.renewalTime...$0.validity.upperBound).contains(now.wallSeconds) }
     let isOut = requiresIdentities && expired.contains { $0.name == name }
     var causes = [expiry(of: expired, "expired", level: isOut ? .failing : .degraded)]
     if let (reason, time) = troubles.refusal, now.monotonic.since(time) < Self.refusalMemory,

@@ -95,7 +95,7 @@ function drawPartitions() {
   const more = incomplete > lost ? ` ${incomplete - lost} more are under-replicated.` : '';
   drawFact('partitions', figure, [all, copies, incomplete, lost], () => [
     bar([1 - incomplete / all, 'well'], [(incomplete - lost) / all, 'suspect'], [lost / all, 'dead']),
-    make('small', {}, lost ? `They have no live replica.${more}`
+    make('small', {}, lost ? `They have too few live replicas.${more}`
       : `${all} partitions, ${count(copies, 'replica')} each`),
   ]);
 }

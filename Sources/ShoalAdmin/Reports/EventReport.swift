@@ -52,7 +52,7 @@ package struct EventReport: Codable, Sendable, Hashable {
     package var copies: Int
     /// Partitions with too few replicas, including those without any.
     package var incomplete: Int
-    /// Partitions without any replica.
+    /// Partitions with too few live replicas to be read or written.
     package var lost: Int
   }
 

@@ -257,17 +257,17 @@ public final class AdminServer: Service {
       throw Self.bindFailure(error, of: "The HTTP API", at: configuration.address, option: "--admin")
     }
     let address = configuration.address.with(port: port)
+    let file = access.drawn == nil ? nil : configuration.tokenPath(port)
+    let started = AdminServer(
+      address: address, writtenTokenFile: file, access: access, dispatcher: dispatcher, server: server,
+      running: running)
     do {
-      let file = access.drawn == nil ? nil : configuration.tokenPath(port)
       if let file { try access.drawn?.write(to: file) }
-      return AdminServer(
-        address: address, writtenTokenFile: file, access: access, dispatcher: dispatcher, server: server,
-        running: running)
     } catch {
-      running.cancel()
-      await running.value
+      await started.shutdown()
       throw error
     }
+    return started
   }
 
   private init(

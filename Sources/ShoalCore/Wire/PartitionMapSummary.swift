@@ -14,7 +14,7 @@ package struct PartitionMapSummary: Equatable, Sendable {
     package static let hasStores = Flags(rawValue: 1 << 0)
     /// Some partitions lack a replica.
     package static let incomplete = Flags(rawValue: 1 << 1)
-    /// Some partitions have no live replica.
+    /// Some partitions have too few live replicas.
     package static let unavailable = Flags(rawValue: 1 << 2)
     /// Some partitions may have lost entries, and no operator has acknowledged that.
     package static let restarted = Flags(rawValue: 1 << 3)

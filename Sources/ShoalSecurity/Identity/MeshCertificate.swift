@@ -29,6 +29,9 @@ public struct MeshCertificate: Sendable, Hashable {
   static let timeLimit: UInt64 = 1 << 35
   private static let format: UInt8 = 1
 
+  /// The second from which renewal is due: the start of the last fifth of the validity period.
+  package var renewalTime: UInt64 { validity.upperBound - UInt64(validity.count / 5) }
+
   /// The `id` of the CA that has signed the certificate.
   public var authorityID: String { ClusterKey.ID(raw: authority).description }
 

@@ -76,7 +76,7 @@ struct CommandLineTests {
       ["agent", "--insecure", "--name", "a"] + Self.freePorts, environment: ["XDG_STATE_HOME": "/dev/null"])
     #expect(output.status != 0)
     #expect(output.errors.contains("/dev/null") && output.errors.contains("XDG_STATE_HOME"))
-    #expect(!output.errors.contains("bootstrapped"))
+    #expect(!output.errors.contains("bootstrapped") && !output.errors.contains("CancellationError"))
   }
 
   @Test("what is no UTF-8 is not sent as something else", arguments: ["send b", "broadcast"])

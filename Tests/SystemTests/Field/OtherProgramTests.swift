@@ -94,6 +94,7 @@ extension FieldTests {
             --bind 10.77.0.1:8946 --admin 127.0.0.1:8947 --tag run=$1 2> n3.log & agent=$!; }
           start 1
           shoal watch --admin 127.0.0.1:8947 -- jq -r '.members[] | select(.name == "n3") | .tags.run' > runs 2> watch.log &
+          watch=$!; trap 'kill -9 $agent $watch' EXIT
           soon 'grep -q 1 runs'
           kill -HUP $agent; soon 'grep -q -i "settings\\|reload" n3.log'; kill -0 $agent
           kill -STOP $agent; soon 'grep -q Retrying watch.log'; kill -CONT $agent; soon 'grep -q Connected watch.log'

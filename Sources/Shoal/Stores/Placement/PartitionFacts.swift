@@ -62,7 +62,7 @@ extension ClusterHealthInputs {
         : "The store files of \(Self.list(keys.replacedHolders)) were replaced: restore the original files"
       findings.append(
         Finding(
-          level: .failing, cause: "\(keys.lost) of \(keys.partitions) partitions have no live replica.",
+          level: .failing, cause: "\(keys.lost) of \(keys.partitions) partitions have too few live replicas.",
           effect: "Their keys can be neither read nor written.",
           remedy: keys.byteLimit > 0 ? "\(step), or run \"shoal recover\"." : "Start \(names)."))
     }

@@ -34,7 +34,7 @@ enum PlacementHealthInputs: Sendable {
   }
 
   private static let texts: [(flag: PartitionMapSummary.Flags, cause: String, effect: String)] = [
-    (.unavailable, "have no live replica", "Their keys can be neither read nor written."),
+    (.unavailable, "have too few live replicas", "Their keys can be neither read nor written."),
     (
       .restarted, "have restarted without an in-sync replica",
       "Entries may be lost. Deleted keys may be back, and actors may have lost their state."
