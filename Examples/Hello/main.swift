@@ -15,7 +15,7 @@ func fail(_ message: String, status: Int32 = 1) -> Never {
 let arguments = CommandLine.arguments
 guard arguments.count >= 3 else { fail("arguments: NAME PORT [SEED …]", status: 64) }
 guard let text = try? String(contentsOfFile: "cluster.key", encoding: .utf8), let key = try? ClusterKey(base64: text)
-else { fail("cluster.key is missing or invalid; create it with: head -c 32 /dev/urandom | base64 > cluster.key") }
+else { fail("cluster.key is missing or invalid; run: (umask 077; head -c 32 /dev/urandom | base64 > cluster.key)") }
 do {
   let mesh = try await Mesh.start(
     MeshConfiguration(name: arguments[1], key: key, bind: "127.0.0.1:\(arguments[2])", seeds: Array(arguments[3...])))

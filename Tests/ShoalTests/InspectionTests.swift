@@ -94,6 +94,20 @@ import Tracing
     }
   }
 
+  @Test("a graceful leave is no change of health, and a departing member does not ask for a seed node")
+  func healthWhileLeaving() async throws {
+    try await withCluster(3) { cluster in
+      let mesh = cluster[2]
+      let leaving = cluster.task { await cluster.leave(2) }
+      while mesh.phase == .admitted { try await cluster.run(for: .milliseconds(1)) }
+      try #require(mesh.phase == .leaving)
+      #expect(mesh.health.summary.hasPrefix("node-2 is leaving its cluster"))
+      for await health in mesh.healthChanges { Issue.record("reported: \(health.summary)") }
+      try await leaving.value
+      #expect(mesh.health.findings.map(\.remedy) == ["Ask another member."])
+    }
+  }
+
   @Test("a member returns after the set number of good health checks in a row", arguments: [2, 30])
   func successesToReturn(count: Int) async throws {
     struct Unwell: Error {}

@@ -18,6 +18,7 @@ extension Mesh {
 
   /// The cluster's health now, and again whenever its level changes. This member checks once a second while the stream
   /// is read. The stream ends when this member stops, and when the service whose task reads it shuts down gracefully.
+  /// This member's own leave is not reported.
   ///
   /// ```swift
   /// for await health in mesh.healthChanges where health.level == .failing { await page(health.summary) }
@@ -27,7 +28,7 @@ extension Mesh {
     return AsyncStream { [self] in
       while phase != .stopped {
         let health = health
-        if last.withLock({ exchange(&$0, with: health.level) }) != health.level { return health }
+        if !phase.isDeparting, last.withLock({ exchange(&$0, with: health.level) }) != health.level { return health }
         guard (try? await clock.sleep(for: .seconds(1))) != nil else { break }
       }
       return nil
@@ -52,8 +53,10 @@ extension Mesh {
   var membershipFacts: ClusterHealthInputs {
     let (living, departed) = (members, departed)
     var facts = ClusterHealthInputs(name: myself.name)
-    if phase != .admitted {
-      facts.joinFailure = joinFailure ?? (phase == .joining ? "no seed has answered" : "it is \(phase)")
+    let phase = phase
+    facts.isDeparting = phase.isDeparting
+    if phase == .idle || phase == .joining {
+      facts.joinFailure = joinFailure ?? (phase == .joining ? "no seed has answered" : "it is idle")
     }
     facts.application = applicationFacts
     (facts.isIsolated, facts.diskFailure, facts.living) = (isIsolated, stateFailure, living.count)
@@ -125,6 +128,10 @@ extension Mesh {
         ours: myself.region, theirs: region, memberCount: Set(members.map(\.name)).count, isBypassed: false)
     }.sorted { $0.description < $1.description }
   }
+}
+
+extension NodePhase {
+  fileprivate var isDeparting: Bool { self == .leaving || self == .stopped }
 }
 
 extension Member {

@@ -51,6 +51,8 @@ package struct ClusterHealthInputs: Sendable {
   package var name: String
   /// Why this process is not a member yet; nil when it is one.
   package var joinFailure: String?
+  /// Whether this member is leaving, or has stopped.
+  var isDeparting = false
   package var isIsolated = false
   package var diskFailure: String?
   package var living = 1
@@ -84,6 +86,13 @@ package struct ClusterHealthInputs: Sendable {
   // MARK: Finding problems in the facts
 
   var ownFindings: [ClusterHealth.Finding] {
+    guard !isDeparting else {
+      return [
+        Finding(
+          level: .failing, cause: "\(name) is leaving its cluster, or has stopped.",
+          effect: "It no longer follows the cluster's health.", remedy: "Ask another member.")
+      ]
+    }
     var findings: [Finding] = []
     if let joinFailure {
       findings.append(

@@ -8,8 +8,9 @@ struct Price: Codable { var cents: Int }
 
 func serve(_ configuration: inout MeshConfiguration) {  // before the start, so that no message comes too early
   configuration.handlers.onRequest(Quote.self) { quote, message in Price(cents: quote.id * 100) }
+  configuration.handlers.onMessage { message in print(message.bytes.count, "bytes") }  // also broadcasts
   configuration.handlers.onTopic(Topic("prices"), of: Price.self) { price, message in
-    print(price.cents, "from", message.publisher)
+    print(price.cents, "from the process", message.publisher)
   }
 }
 
