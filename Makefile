@@ -181,14 +181,14 @@ bench: shoal-bench ## Run a benchmark tour of a few minutes, or your own command
 	@scripts/install
 	@$(FAST_MALLOC) .ci/build-workload 70d7164a $@ $(RELEASE)
 
-bench-full: .build/rivals/workload-0.4.0 build standalone ## Measure all of bench/RESULTS.md, about four hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
+bench-full: .build/rivals/workload-0.4.0 build standalone ## Measure all of bench/RESULTS.md, which takes hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
 	@[ -x .build/rivals/memberlist ] && [ -x .build/rivals/store-load ] || $(MAKE) rivals ONLY=go
 	.build/release/shoal-bench results $(ARGS)
 
 goals: shoal-bench ## Measure every simulated goal against its bound; takes minutes: make goals ARGS=--quick
 	.build/release/shoal-bench goals $(ARGS)
 
-ablation: shoal-bench ## Measure the effect of each feature by switching it off; takes minutes.
+ablation: shoal-bench ## Measure the effect of each feature by switching it off; takes half an hour or more.
 	.build/release/shoal-bench ablation $(ARGS)
 
 rivals: ## Build and install the systems that Shoal is compared with, and their clients. Installs what is missing.

@@ -65,7 +65,7 @@ struct ResultsCommand: ParsableCommand {
     commandName: "results",
     abstract: "Measure everything on real sockets and beside memberlist, and write it as Markdown.",
     discussion: """
-      About four hours. Each report is saved at once and not measured again by the same release, so an interrupted command resumes.
+      Takes hours. Each report is saved at once and not measured again by the same release, so an interrupted command resumes.
       A measurement from a busy or overloaded machine is not saved, and the exit status is then 1.
       Example: shoal-bench results --only join-1000
       """)
