@@ -4,6 +4,7 @@ import Foundation
 import Shoal
 import ShoalAdmin
 import ShoalOptions
+import Synchronization
 
 struct BackupCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -28,8 +29,7 @@ struct BackupCommand: AsyncParsableCommand {
       throw CommandFailure("Standard output is a terminal; name a file, or use a pipe.", status: .wrongUse)
     }
     let (summary, isStream) = try await reportingBackupErrors {
-      let writer = file == "-" ? BackupWriter(stream: .standardOutput) : try BackupWriter(path: file)
-      if let draft = writer.draft { Self.removeAtSignal(draft) }
+      let writer = file == "-" ? BackupWriter(stream: .standardOutput) : try Self.writer(to: file)
       try await agent.ask("for a backup", timeout: .seconds(90)) { client in
         try await client.backup { show(try writer.write($0), "Backing up") }
       }
@@ -50,10 +50,26 @@ struct BackupCommand: AsyncParsableCommand {
     if isStream { StandardError.say(line) } else { try StandardOutput.say(line) }
   }
 
-  private static func removeAtSignal(_ path: String) {
+  /// The path of the incomplete file. It is locked while the file is created, so that a signal waits for the path.
+  private static let draft = Mutex<String?>(nil)
+
+  /// Returns a writer whose incomplete file is removed when a signal ends this process.
+  private static func writer(to path: String) throws -> BackupWriter {
+    // Opening a pipe waits for a reader, and a signal must end that wait.
+    var status = stat()
+    if unsafe stat(FilePath.expanded(path), &status) == 0, status.st_mode & S_IFMT == S_IFIFO {
+      return try BackupWriter(path: path)
+    }
     CaughtSignals.handle([SIGINT, SIGTERM, SIGHUP].filter { !CaughtSignals.isIgnored($0) }) { number in
-      try? FileManager.default.removeItem(atPath: path)
-      CaughtSignals.raiseUncaught(number)
+      draft.withLock { draft in
+        if let draft { try? FileManager.default.removeItem(atPath: draft) }
+        CaughtSignals.raiseUncaught(number)
+      }
+    }
+    return try draft.withLock { draft in
+      let writer = try BackupWriter(path: path)
+      draft = writer.draft
+      return writer
     }
   }
 }

@@ -100,13 +100,16 @@ extension DataFieldTests {
         try await cluster.awaitEntries(at: "db-2")
         #expect(try !cluster.network.shoal("db-2", "entries", "box").text.contains("later"))
 
-        // A backup that waits for a paused owner is interrupted. The older file stays, and no other is left.
+        // A backup is interrupted while it creates its file, and one while it waits for a paused owner. The older file
+        // stays, and no other is left.
         try await cluster.shell(
           """
           cp shoal.backup older; kill -STOP $(cat ~/../db-[23]/pid)
-          shoal backup shoal.backup & until ls shoal.backup.partial-*; do sleep 0.05; done
-          kill $!; wait $! && exit 1
-          cmp shoal.backup older; [ "$(echo shoal.backup*)" = shoal.backup ]
+          for pause in : 'sleep 0.05'; do
+            shoal backup shoal.backup & until compgen -G 'shoal.backup.partial-*'; do $pause; done
+            kill $!; wait $! && exit 1
+            cmp shoal.backup older; [ "$(echo shoal.backup*)" = shoal.backup ]
+          done
           """, on: ["db-1"])
       }
     }
