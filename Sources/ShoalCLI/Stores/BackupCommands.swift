@@ -56,10 +56,7 @@ struct BackupCommand: AsyncParsableCommand {
   /// Returns a writer whose incomplete file is removed when a signal ends this process.
   private static func writer(to path: String) throws -> BackupWriter {
     // Opening a pipe waits for a reader, and a signal must end that wait.
-    var status = stat()
-    if unsafe stat(FilePath.expanded(path), &status) == 0, status.st_mode & S_IFMT == S_IFIFO {
-      return try BackupWriter(path: path)
-    }
+    if BackupWriter.isPipe(path) { return try BackupWriter(path: path) }
     CaughtSignals.handle([SIGINT, SIGTERM, SIGHUP].filter { !CaughtSignals.isIgnored($0) }) { number in
       draft.withLock { draft in
         if let draft { try? FileManager.default.removeItem(atPath: draft) }

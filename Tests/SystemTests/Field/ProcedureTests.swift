@@ -92,6 +92,7 @@ extension DataFieldTests {
           shoal backup - | cat > piped; shoal restore --check piped | grep '8 entries'
           curl -sSf -H "Authorization: Bearer $(cat .local/state/shoal/admin-7947.token)" -o fetched 127.0.0.1:7947/v1/backup
           shoal restore --check fetched
+          mkfifo unread; timeout -k 30 1 shoal backup unread && exit 1 || [ $? = 124 ]
           """, on: ["db-1"])
         try await cluster.stop(Self.hosts)
         try await cluster.shell("\(Self.wipe); systemctl start shoal", on: Self.hosts)

@@ -13,10 +13,15 @@ package final class BackupWriter {
   /// Whether `finish` would replace an older backup.
   package private(set) var replacesBackup = false
 
+  /// Whether `path` is a named pipe, for which `init(path:)` waits until it has a reader.
+  package static func isPipe(_ path: String) -> Bool {
+    var status = stat()
+    return unsafe stat(FilePath.expanded(path), &status) == 0 && status.st_mode & S_IFMT == S_IFIFO
+  }
+
   /// Creates a file beside `path` that only this user can read. A pipe is written directly.
   package init(path: String) throws(BackupError) {
-    var status = stat()
-    if unsafe stat(FilePath.expanded(path), &status) == 0, status.st_mode & S_IFMT == S_IFIFO {
+    if Self.isPipe(path) {
       let descriptor = unsafe open(FilePath.expanded(path), O_WRONLY | O_CLOEXEC)
       guard descriptor >= 0 else { throw Self.failure(DiskFailure("cannot be opened"), at: path) }
       file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
