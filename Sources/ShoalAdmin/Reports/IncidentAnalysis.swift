@@ -1,5 +1,5 @@
 #if Tools
-import Shoal
+package import Shoal
 import ShoalCore
 
 /// Finds the likely causes of what members have seen.
@@ -7,7 +7,7 @@ import ShoalCore
 /// Each suspicion or death is an absence of one member in the eyes of another. The strongest evidence explains
 /// absences first: a member's own stall, then a process that has ended, then two groups that have missed each other.
 /// What is left is unknown.
-struct IncidentAnalysis {
+package struct IncidentAnalysis {
   private struct Absence {
     let observer: String
     let id: NodeID
@@ -26,14 +26,14 @@ struct IncidentAnalysis {
   /// Lost pings count as packet loss if at least this many come with gaps of at most `lossGap` seconds.
   private static let (fewestLosses, lossGap) = (5, 30.0)
 
-  private(set) var causes: [IncidentCause] = []
+  package private(set) var causes: [IncidentCause] = []
   private let histories: [ObservationHistory]
   private let probeInterval: Double
   /// The absences without a cause yet, earliest first.
   private var absences: [Absence]
 
   /// - Parameter living: the living members, each with the time since which it has been alive.
-  init(_ histories: [ObservationHistory], living: [(member: Member, since: Double)], probeInterval: Double) {
+  package init(_ histories: [ObservationHistory], living: [(member: Member, since: Double)], probeInterval: Double) {
     (self.histories, self.probeInterval) = (histories, probeInterval)
     absences = histories.flatMap(Self.absences).sorted { $0.start < $1.start }
     for history in histories { explainStalls(of: history) }
@@ -183,7 +183,7 @@ struct IncidentAnalysis {
 
   /// Explains the absences in which two groups have missed each other. Returns the rest as unknown causes.
   private mutating func explainPartitions() -> [IncidentCause] {
-    absences.removeAll { !$0.isDeath && $0.end - $0.start < Self.shortestAbsence }
+    let brief = take { !$0.isDeath && $0.end - $0.start < Self.shortestAbsence }
     var unknown: [IncidentCause] = []
     while let first = absences.first {
       // The first answer ends a fault. Absences that begin shortly after it are rumours from its time.
@@ -192,27 +192,41 @@ struct IncidentAnalysis {
       let isolated = observations(.isolated).filter {
         first.start - Self.aftermath < $0.seen.time && $0.seen.time < end
       }
-      if let sides = Self.sides(of: missed),
+      if let sides = Self.sides(of: missed, isolated: Set(isolated.map(\.observer))),
         !isolated.isEmpty || sides.allSatisfy({ side in missed.contains { side.contains($0.observer) } })
       {
         add(
           .partition, sides[0].sorted(), onset(first.start), end, as: "cut",
           "lost contact with \(sides[1].count) of the other members, and no member recorded a stall")
       } else {
+        let meanwhile = brief.filter { first.start - probeInterval < $0.end && $0.start < end }
+        let (members, evidence) = Self.blame(for: missed, brief: meanwhile)
         unknown.append(
           IncidentCause(
-            kind: .unknown, members: Set(missed.map(\.name)).sorted(), start: onset(first.start),
-            end: end.isFinite ? end : nil,
-            evidence: "missed by \(Self.witnesses(of: missed)), without a sign of a stall, a partition or loss",
-            fault: "cut"))
+            kind: .unknown, members: members, start: onset(first.start), end: end.isFinite ? end : nil,
+            evidence: "\(evidence), without a sign of a stall, a partition or loss", fault: "cut"))
       }
     }
     return unknown
   }
 
+  /// Chooses the members behind absences without a known cause. A single observer may have been cut off itself.
+  ///
+  /// - Parameter brief: the absences of the same time that are too short to need a cause.
+  private static func blame(for missed: [Absence], brief: [Absence]) -> (members: [String], evidence: String) {
+    let (names, observers) = (Set(missed.map(\.name)).sorted(), Set(missed.map(\.observer)))
+    guard observers.count == 1, let observer = observers.first else {
+      return (names, "missed by \(witnesses(of: missed))")
+    }
+    guard let third = brief.first(where: { $0.name == observer && !names.contains($0.observer) }) else {
+      return (names, "missed only by \(observer), which may have been cut off itself")
+    }
+    return ([observer], "it missed \(names.joined(separator: ", ")) while \(third.observer) missed it")
+  }
+
   /// Splits members into two groups, the smaller first, so that each absence is between the groups. Nil if there is no
-  /// such split, or more than one.
-  private static func sides(of absences: [Absence]) -> [Set<String>]? {
+  /// such split, or more than one. Of two equal groups, that with an isolated member is first.
+  private static func sides(of absences: [Absence], isolated: Set<String>) -> [Set<String>]? {
     guard let first = absences.first else { return nil }
     var (sides, rest) = ([Set([first.name]), Set([first.observer])], absences)
     while !rest.isEmpty {
@@ -227,6 +241,7 @@ struct IncidentAnalysis {
       }
       guard rest.count < count, sides[0].isDisjoint(with: sides[1]) else { return nil }
     }
+    if sides[0].isDisjoint(with: isolated), !sides[1].isDisjoint(with: isolated) { sides.reverse() }
     return sides.sorted { $0.count < $1.count }
   }
 
