@@ -59,7 +59,8 @@ function drawMembers() {
 
 function arrangeMembers() {
   isRearranged = false;
-  arrangedAt = now();
+  // The first members appear as soon as they arrive.
+  arrangedAt = entries.size ? now() : 0;
   const words = (choices.find ?? '').toLowerCase().split(/\s+/).filter(Boolean);
   const found = [...entries.values()].filter(entry => isShown(entry, words));
   const shown = found.length > shownLimit ? mostNotable(found) : found;
@@ -79,7 +80,7 @@ function arrangeMembers() {
   setClass(box, view);
   box.role = choices.table ? 'table' : 'group';
   arrange(box, choices.table ? [drawTableHead(), ...boxes] : boxes);
-  $('none').hidden = shown.length > 0;
+  $('none').hidden = shown.length > 0 || !entries.size;
   if (!shown.some(entry => entry.button === tabStop)) moveTabStop(shown[0]?.button);
   offerGroups();
 }

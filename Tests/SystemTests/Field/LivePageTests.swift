@@ -23,6 +23,24 @@ extension FieldTests {
 
     // MARK: What the page says
 
+    @Test("the page does not report an empty search while it loads")
+    func loading() async throws {
+      try await FieldNetwork.run { network in
+        let browser = try await Self.openPage(of: ["n1"], in: network)
+        try browser.runFirst(
+          """
+          new MutationObserver(() => { window.wasEmpty ||= document.getElementById('none')?.hidden === false; })
+            .observe(document, { subtree: true, attributes: true });
+          // A slow agent: the page is drawn before its data arrive.
+          const request = fetch;
+          window.fetch = (...call) => new Promise(go => setTimeout(go, 500)).then(() => request(...call));
+          """)
+        try browser.open("http://127.0.0.1:7947/")
+        try await browser.until("#members", says: "n1")
+        try await browser.until("window.wasEmpty === false")
+      }
+    }
+
     @Test("page, status and the question for a restart name the voters that are away, and say what to do")
     func quorum() async throws {
       try await FieldNetwork.run { network in
