@@ -78,7 +78,7 @@ import Testing
       let key = try ClusterKey(bytes: Array(repeating: 7, count: 32))
       let joiner = try await cluster.addMember { ($0.seeds, $0.key) = (registry.addresses(), key) }
       for _ in 0..<30 {
-        #expect(joiner.joinFailure?.contains("has a different cluster key; check --key-file") == true)
+        #expect(joiner.joinFailure?.contains("has a different cluster key; use the same key (--key-file)") == true)
         try await cluster.run(for: .seconds(1))
       }
       #expect(cluster.logCount(with: "join attempt failed") < 40)

@@ -90,6 +90,10 @@ package final class NodeSocketSet: TransportPort, @unchecked Sendable {
       reporter.complain(
         "members of another address family cannot be reached; bind [::] instead of an IPv4 address, or give them addresses of this family",
         ["to": "\(target)", "bound": "\(endpoint?.description ?? "")"])
+    case _ where endpoint?.isLoopback == true && !target.isLoopback:
+      reporter.complain(
+        "members on other machines cannot be reached from a loopback address; bind an address of their network (--bind)",
+        ["to": "\(target)", "bound": "\(endpoint?.description ?? "")"])
     default:
       reporter.complain(
         "cannot send UDP packets; check this machine's network and firewall",

@@ -144,7 +144,7 @@ struct Agent {
         "\(name) was superseded: a newer process joined the cluster under the same name.", status: .superseded)
     case .left(.nameConflict):
       throw CommandFailure(
-        "\(name) stopped: an older member has the same name; choose another.", status: .nameTaken)
+        "\(name) stopped: an older member has the same name; choose another with --name.", status: .nameTaken)
     case .refused(let refusal):
       throw CommandFailure("\(name) was refused by the cluster: \(refusal).", status: .refused)
     }

@@ -29,15 +29,15 @@ extension JoinFailure {
       }
     case .stream(let failure):
       switch failure {
-      case .refused: "nothing listens at seed \(seed); check that its agent is running"
+      case .refused: "nothing listens at seed \(seed); check that it is running"
       case .timedOut: "seed \(seed) did not answer in time"
       case .unreachable: "seed \(seed) cannot be reached"
-      case .unknownKey: "seed \(seed) has a different cluster key; check --key-file"
-      case .wrongCluster: "seed \(seed) has a different cluster name; check --cluster"
+      case .unknownKey: "seed \(seed) has a different cluster key; use the same key (--key-file)"
+      case .wrongCluster: "seed \(seed) has a different cluster name; check clusterID (--cluster)"
       case .noCommonVersion: "seed \(seed) uses an incompatible handshake version"
       case .identity(let cause): "the handshake with seed \(seed) failed: \(cause)"
       case .wrongPeer: "seed \(seed) is a different process than expected"
-      case .closedByPeer, .reset: "seed \(seed) closed the connection during the join"
+      case .closedByPeer, .reset: "seed \(seed) closed the connection during the join; if this repeats, check its port"
       case .overloaded: "this node is out of file descriptors, or at its connection limit"
       }
     }

@@ -33,5 +33,17 @@ extension OutageFieldTests {
         #expect(network.log(of: "n4").contains("cannot send UDP packets"))
       }
     }
+
+    @Test("an agent on a loopback address says why it does not reach other machines")
+    func loopback() async throws {
+      try await FieldNetwork.run { network in
+        try await network.startCluster(["n1", "n2"])
+        let options = "--name local --insecure --bind 127.0.0.1:7951 --admin 127.0.0.1:0 --seed \(FieldNetwork.seed)"
+        try network.startScript("exec shoal agent \(options)", on: "n1", as: "local")
+        try await network.until("the agent names its address as the cause") {
+          network.log(of: "local").contains("cannot be reached from a loopback address")
+        }
+      }
+    }
   }
 }

@@ -46,7 +46,7 @@ extension DataFieldTests {
         try await cluster.shell("cmp \(newKey) \(key)", on: ["db-1", "db-2"])
         try await cluster.shell("systemctl start shoal", on: ["db-3"])
         try await cluster.network.until("db-3 is refused") {
-          cluster.network.log(of: "db-3").contains("has a different cluster key; check --key-file")
+          cluster.network.log(of: "db-3").contains("has a different cluster key; use the same key (--key-file)")
         }
         try await cluster.shell("cp \(newKey) \(key); systemctl restart shoal", on: ["db-3"])
         try await cluster.awaitHealth(of: Self.hosts)

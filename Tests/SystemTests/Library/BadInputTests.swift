@@ -83,11 +83,12 @@ struct BadInputTests {
     let otherKey = try await Mesh.start(
       MeshHarness.configuration("b", key: try MeshHarness.key(), seeds: [seed.endpoint]))
     #expect(otherKey.phase == .joining)
-    #expect(otherKey.joinFailure == "seed \(seed.endpoint) has a different cluster key; check --key-file")
+    #expect(otherKey.joinFailure == "seed \(seed.endpoint) has a different cluster key; use the same key (--key-file)")
     let otherCluster = try await Mesh.start(
       MeshHarness.configuration("b", key: key, seeds: [seed.endpoint], clusterID: "other"))
     #expect(otherCluster.phase == .joining)
-    #expect(otherCluster.joinFailure == "seed \(seed.endpoint) has a different cluster name; check --cluster")
+    #expect(
+      otherCluster.joinFailure == "seed \(seed.endpoint) has a different cluster name; check clusterID (--cluster)")
     #expect(seed.members.count == 1)
     await MeshHarness.shutdown([otherKey, otherCluster, seed])
   }

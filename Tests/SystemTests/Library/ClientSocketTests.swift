@@ -124,6 +124,6 @@ import Testing
       try await MeshClient.connect(to: [seed], key: key, configuration: Self.configuration)
     }
     #expect(nobody?.code == .unreachable)
-    #expect(nobody?.message.contains("nothing listens at seed \(seed); check that its agent is running") == true)
+    #expect(nobody?.message.contains("nothing listens at seed \(seed); check that it is running") == true)
   }
 }
