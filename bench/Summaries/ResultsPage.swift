@@ -40,7 +40,8 @@ package struct ResultsPage {
         \(table(missed))
         ## Goals that are met
 
-        The goals of `make goals` are under [Simulated clusters](#simulated-clusters).
+        The goals of `make goals` are under [Simulated clusters](#simulated-clusters). Other runs have missed \
+        some of the goals below; [What limits the figures](#what-limits-the-figures) names them.
 
         \(table(met.filter { $0.goal.command == nil }))\(sections(simulated: verdicts.filter { $0.goal.command != nil }))\(notes)
         """
