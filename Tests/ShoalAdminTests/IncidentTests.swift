@@ -79,29 +79,23 @@ import Testing
     #expect(report.deaths.sorted() == names && report.failovers.isEmpty != side.contains(0))
   }
 
-  @Test(
-    "a short cut names the member that was cut off, not the one peer that it has missed",
-    arguments: [(true, false, "partition node-6"), (false, true, "unknown node-6"), (false, false, "unknown node-0")])
-  func shortCut(isIsolated: Bool, isMissedBriefly: Bool, cause: String) async throws {
-    // The records of a long cut are reduced to those that a short one leaves.
-    var report = try await incident(seed: 1) { try await Self.cut([6], for: 12, in: $0) }
-    var suspicion = try #require(report.histories[6].observations.first { $0.kind == .suspected })
-    func absence(of member: Int, seconds: Double) -> [MemberObservation] {
-      (suspicion.name, suspicion.id) = (report.histories[member].name, report.histories[member].id)
-      var answer = suspicion
-      (answer.kind, answer.time) = (.cleared, suspicion.time + seconds)
-      return [suspicion, answer]
+  @Test("a short cut never names a healthy member that the other one has missed", arguments: [3, 7])
+  func shortCut(members: Int) async throws {
+    var found = 0
+    for seed in 1...40 as ClosedRange<UInt64> {
+      let report = try await TestCluster.run(members: members, seed: seed) { cluster in
+        try await cluster.run(for: .seconds(30) + .milliseconds(seed * 37))
+        cluster.partition([2], from: (0..<members).filter { $0 != 2 })
+        try await cluster.run(for: .milliseconds(800 + seed * 25))
+        cluster.heal()
+        try await cluster.run(for: .seconds(10))
+        return await IncidentReport(cluster[0], seconds: 20)
+      }
+      #expect(
+        report.causes.allSatisfy { $0.members == ["node-2"] }, "seed \(seed): \(report.causes), \(report.histories)")
+      found += report.causes.count
     }
-    var isolation = try #require(report.histories[6].observations.first { $0.kind == .isolated })
-    isolation.time = suspicion.time + 0.5
-    let records = [
-      1: isMissedBriefly ? absence(of: 6, seconds: 0.3) : [],
-      6: absence(of: 0, seconds: 1.3) + (isIsolated ? [isolation] : []),
-    ]
-    for member in 0..<7 { report.histories[member].observations = records[member] ?? [] }
-    report.causes = IncidentAnalysis(report.histories, living: [], probeInterval: 1).causes
-    try #require(summary(report) == [cause])
-    if cause == "unknown node-0" { #expect(report.causes[0].evidence.contains("missed only by node-6")) }
+    #expect(found >= 10)
   }
 
   @Test("loss is found with its share, and with the member that it is limited to", arguments: [nil, 2])

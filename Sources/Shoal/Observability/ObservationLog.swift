@@ -33,6 +33,8 @@ package struct MemberObservation: Codable, Sendable, Hashable {
   package var id: NodeID?
   /// The raw value of `Evidence.Paths`, for a suspicion or a death.
   package var paths: UInt8?
+  /// How many other members have confirmed a suspicion or a death.
+  package var witnesses: Int?
   package var seconds: Double?
   package var count: Int?
   /// The observer's smoothed round trip to other members at that time, in seconds.
@@ -122,7 +124,8 @@ struct ObservationLog {
     guard let known = engine.explanation(id), id != engine.myself.id else { return }
     add(kind, of: engine) { observation in
       (observation.name, observation.id) = (known.member.name, id)
-      if kind == .suspected || kind == .died { observation.paths = known.evidence?.paths.rawValue }
+      guard kind == .suspected || kind == .died else { return }
+      (observation.paths, observation.witnesses) = (known.evidence?.paths.rawValue, known.evidence?.witnesses.count)
     }
   }
 

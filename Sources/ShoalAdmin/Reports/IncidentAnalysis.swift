@@ -1,5 +1,5 @@
 #if Tools
-package import Shoal
+import Shoal
 import ShoalCore
 
 /// Finds the likely causes of what members have seen.
@@ -7,7 +7,7 @@ import ShoalCore
 /// Each suspicion or death is an absence of one member in the eyes of another. The strongest evidence explains
 /// absences first: a member's own stall, then a process that has ended, then two groups that have missed each other.
 /// What is left is unknown.
-package struct IncidentAnalysis {
+struct IncidentAnalysis {
   private struct Absence {
     let observer: String
     let id: NodeID
@@ -17,6 +17,8 @@ package struct IncidentAnalysis {
     var end = Double.infinity
     var paths: Evidence.Paths = []
     var isDeath = false
+    /// Whether a helper has confirmed the absence.
+    var isWitnessed = false
   }
 
   /// Seconds within which the effects of one fault begin, or die down after its end.
@@ -26,14 +28,14 @@ package struct IncidentAnalysis {
   /// Lost pings count as packet loss if at least this many come with gaps of at most `lossGap` seconds.
   private static let (fewestLosses, lossGap) = (5, 30.0)
 
-  package private(set) var causes: [IncidentCause] = []
+  private(set) var causes: [IncidentCause] = []
   private let histories: [ObservationHistory]
   private let probeInterval: Double
   /// The absences without a cause yet, earliest first.
   private var absences: [Absence]
 
   /// - Parameter living: the living members, each with the time since which it has been alive.
-  package init(_ histories: [ObservationHistory], living: [(member: Member, since: Double)], probeInterval: Double) {
+  init(_ histories: [ObservationHistory], living: [(member: Member, since: Double)], probeInterval: Double) {
     (self.histories, self.probeInterval) = (histories, probeInterval)
     absences = histories.flatMap(Self.absences).sorted { $0.start < $1.start }
     for history in histories { explainStalls(of: history) }
@@ -60,6 +62,7 @@ package struct IncidentAnalysis {
       guard let place = open[id] else { continue }
       all[place].paths.formUnion(Evidence.Paths(rawValue: seen.paths ?? 0))
       if seen.kind == .died { all[place].isDeath = true }
+      if seen.witnesses ?? 0 > 0 { all[place].isWitnessed = true }
       if seen.kind == .cleared { (all[place].end, open[id]) = (seen.time, nil) }
     }
     return all
@@ -183,7 +186,7 @@ package struct IncidentAnalysis {
 
   /// Explains the absences in which two groups have missed each other. Returns the rest as unknown causes.
   private mutating func explainPartitions() -> [IncidentCause] {
-    let brief = take { !$0.isDeath && $0.end - $0.start < Self.shortestAbsence }
+    absences.removeAll { !$0.isDeath && $0.end - $0.start < Self.shortestAbsence }
     var unknown: [IncidentCause] = []
     while let first = absences.first {
       // The first answer ends a fault. Absences that begin shortly after it are rumours from its time.
@@ -192,15 +195,21 @@ package struct IncidentAnalysis {
       let isolated = observations(.isolated).filter {
         first.start - Self.aftermath < $0.seen.time && $0.seen.time < end
       }
-      if let sides = Self.sides(of: missed, isolated: Set(isolated.map(\.observer))),
+      // A member whose probes no helper has answered was probably cut off itself.
+      let helped = missed.filter(\.isWitnessed).map(\.observer)
+      let unhelped = Set(missed.map(\.observer)).subtracting(helped)
+      if let sides = Self.sides(of: missed, cutOff: unhelped.union(isolated.map(\.observer))),
         !isolated.isEmpty || sides.allSatisfy({ side in missed.contains { side.contains($0.observer) } })
       {
         add(
           .partition, sides[0].sorted(), onset(first.start), end, as: "cut",
           "lost contact with \(sides[1].count) of the other members, and no member recorded a stall")
       } else {
-        let meanwhile = brief.filter { first.start - probeInterval < $0.end && $0.start < end }
-        let (members, evidence) = Self.blame(for: missed, brief: meanwhile)
+        var (members, evidence) = (Set(missed.map(\.name)).sorted(), "missed by \(Self.witnesses(of: missed))")
+        // A cluster of two has no helper.
+        if unhelped == [first.observer], helped.isEmpty, histories.count > 2 {
+          (members, evidence) = ([first.observer], "missed \(members.count) of the others, and reached no helper")
+        }
         unknown.append(
           IncidentCause(
             kind: .unknown, members: members, start: onset(first.start), end: end.isFinite ? end : nil,
@@ -210,23 +219,9 @@ package struct IncidentAnalysis {
     return unknown
   }
 
-  /// Chooses the members behind absences without a known cause. A single observer may have been cut off itself.
-  ///
-  /// - Parameter brief: the absences of the same time that are too short to need a cause.
-  private static func blame(for missed: [Absence], brief: [Absence]) -> (members: [String], evidence: String) {
-    let (names, observers) = (Set(missed.map(\.name)).sorted(), Set(missed.map(\.observer)))
-    guard observers.count == 1, let observer = observers.first else {
-      return (names, "missed by \(witnesses(of: missed))")
-    }
-    guard let third = brief.first(where: { $0.name == observer && !names.contains($0.observer) }) else {
-      return (names, "missed only by \(observer), which may have been cut off itself")
-    }
-    return ([observer], "it missed \(names.joined(separator: ", ")) while \(third.observer) missed it")
-  }
-
   /// Splits members into two groups, the smaller first, so that each absence is between the groups. Nil if there is no
-  /// such split, or more than one. Of two equal groups, that with an isolated member is first.
-  private static func sides(of absences: [Absence], isolated: Set<String>) -> [Set<String>]? {
+  /// such split, or more than one. Of two equal groups, the only one with a member of `cutOff` is first.
+  private static func sides(of absences: [Absence], cutOff: Set<String>) -> [Set<String>]? {
     guard let first = absences.first else { return nil }
     var (sides, rest) = ([Set([first.name]), Set([first.observer])], absences)
     while !rest.isEmpty {
@@ -241,7 +236,7 @@ package struct IncidentAnalysis {
       }
       guard rest.count < count, sides[0].isDisjoint(with: sides[1]) else { return nil }
     }
-    if sides[0].isDisjoint(with: isolated), !sides[1].isDisjoint(with: isolated) { sides.reverse() }
+    if sides[0].isDisjoint(with: cutOff), !sides[1].isDisjoint(with: cutOff) { sides.reverse() }
     return sides.sorted { $0.count < $1.count }
   }
 
