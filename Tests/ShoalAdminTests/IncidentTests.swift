@@ -98,6 +98,24 @@ import Testing
     #expect(found >= 10)
   }
 
+  @Test("where helpers are switched off, a prober is not blamed for reaching none")
+  func noHelpers() async throws {
+    let withoutHelpers: @Sendable (inout MeshConfiguration) -> Void = { $0.detection.indirectProbeCount = 0 }
+    var causes: [IncidentCause] = []
+    for seed in 1...40 as ClosedRange<UInt64> {
+      causes += try await TestCluster.run(members: 3, seed: seed, configure: withoutHelpers) { cluster in
+        try await cluster.run(for: .seconds(30) + .milliseconds(seed * 37))
+        cluster.partition([2], from: [0, 1])
+        try await cluster.run(for: .milliseconds(800 + seed * 25))
+        cluster.heal()
+        try await cluster.run(for: .seconds(10))
+        return await IncidentReport(cluster[0], seconds: 20).causes
+      }
+    }
+    #expect(causes.contains { $0.evidence.hasPrefix("missed by 1 member") })
+    #expect(!causes.contains { $0.evidence.contains("helper") })
+  }
+
   @Test("loss is found with its share, and with the member that it is limited to", arguments: [nil, 2])
   func loss(member: Int?) async throws {
     let report = try await incident(seed: 1) { cluster in

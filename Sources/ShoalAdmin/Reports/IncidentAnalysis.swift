@@ -31,12 +31,18 @@ struct IncidentAnalysis {
   private(set) var causes: [IncidentCause] = []
   private let histories: [ObservationHistory]
   private let probeInterval: Double
+  /// Whether a prober can ask other members for help.
+  private let hasHelpers: Bool
   /// The absences without a cause yet, earliest first.
   private var absences: [Absence]
 
   /// - Parameter living: the living members, each with the time since which it has been alive.
-  init(_ histories: [ObservationHistory], living: [(member: Member, since: Double)], probeInterval: Double) {
-    (self.histories, self.probeInterval) = (histories, probeInterval)
+  init(
+    _ histories: [ObservationHistory], living: [(member: Member, since: Double)],
+    detection: FailureDetectionConfiguration
+  ) {
+    (self.histories, probeInterval) = (histories, detection.probeInterval / .seconds(1))
+    hasHelpers = detection.indirectProbeCount > 0 && histories.count > 2
     absences = histories.flatMap(Self.absences).sorted { $0.start < $1.start }
     for history in histories { explainStalls(of: history) }
     explainEndedProcesses(living: living)
@@ -206,8 +212,7 @@ struct IncidentAnalysis {
           "lost contact with \(sides[1].count) of the other members, and no member recorded a stall")
       } else {
         var (members, evidence) = (Set(missed.map(\.name)).sorted(), "missed by \(Self.witnesses(of: missed))")
-        // A cluster of two has no helper.
-        if unhelped == [first.observer], helped.isEmpty, histories.count > 2 {
+        if hasHelpers, unhelped == [first.observer], helped.isEmpty {
           (members, evidence) = ([first.observer], "missed \(members.count) of the others, and reached no helper")
         }
         unknown.append(

@@ -40,7 +40,7 @@ package struct IncidentReport: Codable, Sendable, Hashable {
     causes =
       IncidentAnalysis(
         histories, living: zip(living, since).map { ($0, $1 > start ? Double($1 - start) / 1_000 : 0) },
-        probeInterval: configuration.detection.probeInterval / .seconds(1)
+        detection: configuration.detection
       ).causes
     settings = zip(Self.settings(of: configuration), Self.settings(of: .lan)).filter(!=).map(\.0)
     if case .voters(let names) = configuration.coordination.quorum { voters = names.sorted() }
