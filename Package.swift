@@ -1,28 +1,21 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// Continuous integration sets SHOAL_WARNINGS_AS_ERRORS; dependants never inherit it.
-let warningsAsErrors = Context.environment["SHOAL_WARNINGS_AS_ERRORS"] != nil
-
-let settings: [SwiftSetting] =
-  [
-    .swiftLanguageMode(.v6),
-    .strictMemorySafety(),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-    .enableUpcomingFeature("InferIsolatedConformances"),
-  ] + (warningsAsErrors ? [.treatAllWarnings(as: .error)] : [])
+let settings: [SwiftSetting] = [
+  .swiftLanguageMode(.v6),
+  .strictMemorySafety(),
+  .enableUpcomingFeature("ExistentialAny"),
+  .enableUpcomingFeature("MemberImportVisibility"),
+  .enableUpcomingFeature("InternalImportsByDefault"),
+  .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+  .enableUpcomingFeature("InferIsolatedConformances"),
+]
 
 /// Only the core's ByteReader holds a span, so only the core needs lifetime annotations.
 let coreSettings = settings + [.enableExperimentalFeature("Lifetimes")]
 
 /// Without optimising the tests themselves, a whole build takes two thirds of the time. What they test is optimised.
 let testSettings = settings + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])]
-
-/// Examples are built as a new user's program is.
-let exampleSettings: [SwiftSetting] = warningsAsErrors ? [.treatAllWarnings(as: .error)] : []
 
 /// Packages that only the tools need are fetched and built for the tools alone. A program that embeds the library does without them.
 let tools = TargetDependencyCondition.when(traits: ["Tools"])
@@ -65,10 +58,10 @@ func program(_ name: String, _ dependencies: [Target.Dependency]..., path: Strin
   .executableTarget(name: name, dependencies: dependencies.flatMap { $0 }, path: path, swiftSettings: settings)
 }
 
+/// Returns an example, which has no settings, like a new user's program.
 func example(_ name: String, _ dependencies: [Target.Dependency]..., folder: String? = nil) -> Target {
   .executableTarget(
-    name: name, dependencies: ["Shoal"] + dependencies.flatMap { $0 }, path: "Examples/\(folder ?? name)",
-    swiftSettings: exampleSettings)
+    name: name, dependencies: ["Shoal"] + dependencies.flatMap { $0 }, path: "Examples/\(folder ?? name)")
 }
 
 func tests(
@@ -89,6 +82,37 @@ let pageFiles = [
 let libraries = [
   "Shoal", "ShoalRecipes", "ShoalCRDT", "ShoalRaft", "ShoalActors", "ShoalTesting", "ShoalCompression", "ShoalDisk",
   "ShoalConfiguration", "ShoalSimulator", "ShoalAdmin", "ShoalGRPC",
+]
+
+let libraryPackages: [Package.Dependency] = [
+  .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+  .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+  .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+  .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+  .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
+  .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
+]
+
+/// The packages that only a trait brings.
+let toolPackages: [Package.Dependency] = [
+  .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
+  .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
+  .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+  .package(
+    url: "https://github.com/apple/swift-configuration", from: "1.4.0",
+    traits: [
+      .trait(name: "JSON", condition: .when(traits: ["Configuration"])),
+      .trait(name: "YAML", condition: .when(traits: ["Configuration"])),
+    ]),
+  // Hummingbird's default traits would compile swift-configuration for the agent, which does not use it.
+  .package(
+    url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1",
+    traits: [.trait(name: "FullFoundation", condition: .when(traits: ["Tools"]))]),
+  .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
+  .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
+  .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
+  .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.1"),
+  .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
 ]
 
 let package = Package(
@@ -114,32 +138,7 @@ let package = Package(
       name: "GRPC",
       description: "Protobuf in the product ShoalGRPC, which also serves gRPC with the trait Tools. Off by default."),
   ],
-  dependencies: [
-    .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-    .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
-    .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
-    .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
-    .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-    .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-    .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
-    .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
-    .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-    .package(
-      url: "https://github.com/apple/swift-configuration", from: "1.4.0",
-      traits: [
-        .trait(name: "JSON", condition: .when(traits: ["Configuration"])),
-        .trait(name: "YAML", condition: .when(traits: ["Configuration"])),
-      ]),
-    // Hummingbird's default traits would compile swift-configuration for the agent, which does not use it.
-    .package(
-      url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1",
-      traits: [.trait(name: "FullFoundation", condition: .when(traits: ["Tools"]))]),
-    .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
-    .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
-    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
-    .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.1"),
-    .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
-  ],
+  dependencies: libraryPackages + toolPackages,
   targets: [
     .systemLibrary(
       name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"]), .brew(["libsodium"])]),
@@ -212,25 +211,29 @@ package.targets += [
 ]
 
 package.targets += [
-  library("TestSupport", ["Shoal"], logging, nio, in: "Tests/Support"),
+  // All tests compile TestSupport, so it depends on nothing.
+  library("TestSupport", in: "Tests/Support"),
+  library("MeshTestSupport", ["Shoal"], logging, in: "Tests/Support"),
   library("RaftCampaign", ["Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator"], in: "Tests/Support"),
   library("ReplicaModeling", ["ShoalCore", "ShoalStore"], in: "Tests/Support"),
   program(
     "AllocationProbe", ["AllocationCounter", "EngineWorkload", "ShoalCore"], path: "Tests/Support/AllocationProbe"),
-  tests("ShoalCoreTests", ["ShoalCore", "ShoalSimulator"]),
+  tests("ShoalCoreTests", ["ShoalCore"]),
   tests("ShoalStoreTests", ["ReplicaModeling", "ShoalStore", "ShoalCore", "ShoalSimulator"]),
   tests("ShoalSecurityTests", ["ShoalSecurity", "ShoalCore", "CSodium"], resources: [.copy("Vectors")]),
   tests(
     "ShoalSimulatorTests", ["ShoalSimulator", "ShoalCore", "ShoalStore"],
     exclude: ["Baseline/timelines", "Baseline/traces.txt", "Baseline/thousand.txt"]),
   tests(
-    "ShoalTests", ["Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting"], nio,
-    products("NIOEmbedded", of: "swift-nio"), logging, lifecycle, testTracing),
+    "ShoalTests", ["Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting"],
+    ["MeshTestSupport"], nio, products("NIOEmbedded", of: "swift-nio"), logging, lifecycle, testTracing),
   tests(
     "ShoalTestingTests",
     ["ShoalTesting", "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCore", "ShoalRaft", "ShoalRecipes"],
     logging, nioCore),
-  tests("ShoalActorsTests", ["ShoalActors", "Shoal", "ShoalTesting"], nio, logging, testTracing, testMetrics),
+  tests(
+    "ShoalActorsTests", ["MeshTestSupport", "ShoalActors", "Shoal", "ShoalTesting"], nio, logging, testTracing,
+    testMetrics),
   tests("ShoalCRDTTests", ["ShoalCRDT", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalTesting"], logging),
   tests("ShoalRaftTests", ["RaftCampaign", "Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator", "ShoalTesting"]),
 ]
@@ -242,14 +245,15 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
     tests(
       "ShoalAdminTests", shared,
       ["ShoalAdmin", "ShoalConfiguration", "ShoalDisk", "ShoalOptions", "ShoalRecipes", "ShoalStore", "ShoalTesting"],
-      configurationFiles),
+      ["MeshTestSupport"], configurationFiles),
     tests("ShoalBenchTests", shared, ["ShoalBench", "ShoalSimulator"], arguments),
     tests("FieldProgramTests", ["FieldProgram"], path: "Tests/Support/FieldProgramTests"),
-    // Only the tests of the next two targets wait for real sockets and processes, and only they are ever retried.
+    // Only the tests of the next two targets wait for real sockets and processes.
     tests(
       "SystemTests", shared,
       ["PlayedFaults", "ShoalActors", "ShoalAdmin", "ShoalBench", "ShoalCRDT", "ShoalOptions", "ShoalRaft"],
-      ["ShoalRecipes", "ShoalSecurity", "ShoalTesting"], testMetrics, nio, http, lifecycle, testTracing,
+      ["MeshTestSupport", "ShoalRecipes", "ShoalSecurity", "ShoalTesting"], testMetrics, nio, http, lifecycle,
+      testTracing,
       exclude: ["Field"]),
     tests(
       "FieldTests", shared, ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
@@ -277,7 +281,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
   ]
 }
 
-// `make quick` names one test target. SwiftPM builds all targets before any test, so the others are left out here.
+// `make quick` and `make test ONLY=` name their test targets. SwiftPM builds all targets before any test, so the others are left out here.
 if let tests = Context.environment["SHOAL_ONLY_TESTS"] {
   var needed: Set<String> = []
   func add(_ name: String) {
@@ -287,9 +291,11 @@ if let tests = Context.environment["SHOAL_ONLY_TESTS"] {
       if case .targetItem(let name, _) = dependency { add(name) }
     }
   }
-  add(tests)
+  for name in tests.split(separator: " ") { add(String(name)) }
   // Tests that start programs may start any of them.
   if needed.contains("Programs") { package.targets.filter { $0.type == .executable }.forEach { add($0.name) } }
   package.targets.removeAll { !needed.contains($0.name) }
   package.products.removeAll { !Set(($0 as? Product.Executable)?.targets ?? [""]).isSubset(of: needed) }
+  // SwiftPM fetches a package that no target names, whatever the traits are.
+  if Context.environment["SHOAL_ALL_TESTS"] == nil { package.dependencies = libraryPackages }
 }

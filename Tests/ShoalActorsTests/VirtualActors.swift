@@ -1,7 +1,7 @@
 import Shoal
 import ShoalActors
 import ShoalTesting
-import TestSupport
+import MeshTestSupport
 import Testing
 
 /// A test that gets a cluster, and the actor system of each member that it began with.

@@ -1,4 +1,5 @@
 import ShoalAdmin
+import MeshTestSupport
 import TestSupport
 import Testing
 

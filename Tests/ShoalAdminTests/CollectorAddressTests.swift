@@ -1,7 +1,7 @@
 import Foundation
 import Shoal
 import ShoalAdmin
-import TestSupport
+import MeshTestSupport
 import Testing
 
 /// Addresses of collectors of telemetry.

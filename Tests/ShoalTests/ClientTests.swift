@@ -4,6 +4,7 @@ import Shoal
 import ShoalCore
 import ShoalSecurity
 import ShoalTesting
+import MeshTestSupport
 import TestSupport
 import Testing
 

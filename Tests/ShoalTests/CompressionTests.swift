@@ -2,7 +2,7 @@ import Shoal
 import ShoalCompression
 import ShoalCore
 import ShoalTesting
-import TestSupport
+import MeshTestSupport
 import Testing
 
 /// Compression of what members and clients send each other.

@@ -1,6 +1,7 @@
 import Shoal
 import ShoalTesting
 import Synchronization
+import MeshTestSupport
 import TestSupport
 import Testing
 

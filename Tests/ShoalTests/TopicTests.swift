@@ -1,7 +1,7 @@
 import Shoal
 import ShoalTesting
 import Synchronization
-import TestSupport
+import MeshTestSupport
 import Testing
 
 @Suite("Topics", .timeLimit(.minutes(20)))

@@ -1,15 +1,20 @@
-import NIOCore
-import NIOPosix
+import Dispatch
 import Synchronization
 
 /// Repeats a check until it succeeds, for about a minute.
 package func waits(until condition: @Sendable () async throws -> Bool) async rethrows -> Bool {
-  let loop = MultiThreadedEventLoopGroup.singleton.next()
   for _ in 0..<12_000 {
     if try await condition() { return true }
-    try? await loop.scheduleTask(in: .milliseconds(5)) {}.futureResult.get()
+    await pause(for: .milliseconds(5))
   }
   return try await condition()
+}
+
+/// Lets real time pass between two checks of a condition.
+package func pause(for time: Duration) async {
+  await withCheckedContinuation { continuation in
+    DispatchQueue.global().asyncAfter(deadline: .now() + time / .seconds(1)) { continuation.resume() }
+  }
 }
 
 /// A value that actors and tests share.

@@ -3,6 +3,7 @@ import NIOPosix
 import Shoal
 import ShoalCore
 import ShoalSecurity
+import MeshTestSupport
 import TestSupport
 import Testing
 

@@ -1,5 +1,5 @@
 import Shoal
-import TestSupport
+import MeshTestSupport
 import Testing
 
 /// Stores of a client on real sockets.

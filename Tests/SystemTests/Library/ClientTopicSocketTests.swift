@@ -1,5 +1,6 @@
 import Shoal
 import ShoalTesting
+import MeshTestSupport
 import TestSupport
 import Testing
 

@@ -1,6 +1,7 @@
 import Shoal
 import ShoalSecurity
 import ShoalTesting
+import MeshTestSupport
 import TestSupport
 import Testing
 

@@ -1,6 +1,7 @@
 import Logging
 import Shoal
 import ShoalTesting
+import MeshTestSupport
 import TestSupport
 import Testing
 

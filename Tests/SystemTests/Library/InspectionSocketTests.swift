@@ -1,6 +1,6 @@
 import InMemoryTracing
 import Shoal
-import TestSupport
+import MeshTestSupport
 import Testing
 
 /// Addresses of members on real sockets.

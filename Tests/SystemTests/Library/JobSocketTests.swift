@@ -1,6 +1,7 @@
 import ServiceLifecycle
 import Shoal
 import ShoalRecipes
+import MeshTestSupport
 import TestSupport
 import Testing
 

@@ -5,6 +5,7 @@ import ShoalCore
 import ShoalSecurity
 import ShoalTesting
 import Synchronization
+import MeshTestSupport
 import TestSupport
 import Testing
 

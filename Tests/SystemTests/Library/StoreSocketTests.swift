@@ -1,6 +1,7 @@
 import Foundation
 import Shoal
 import ShoalTesting
+import MeshTestSupport
 import TestSupport
 import Testing
 

@@ -5,6 +5,7 @@ import NIOPosix
 import Shoal
 import ShoalCore
 import Synchronization
+import MeshTestSupport
 import TestSupport
 import Testing
 
