@@ -128,11 +128,12 @@ import Testing
       system.host(Visitor.self) { _, actors in Visitor(living, actorSystem: actors) }
     } test: { cluster, systems in
       let visitor = try systems[0].actor(Visitor.self, try cluster.key(at: 0))
+      let distant = try systems[0].actor(Visitor.self, try cluster.key(at: 1))
       #expect(try await visitor.visit() == 1)
       for place in 1..<3 { await cluster.crash(place) }
       try await cluster.wait { await refuses(visitor) }
       let start = cluster.clock.now
-      for _ in 0..<10 { #expect(await refuses(visitor)) }
+      for actor in [visitor, distant] { for _ in 0..<10 { #expect(await refuses(actor)) } }
       #expect(cluster.clock.now - start < .milliseconds(1))
     }
   }

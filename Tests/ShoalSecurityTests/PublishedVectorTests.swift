@@ -39,9 +39,9 @@ private struct AEADFile: Decodable {
 struct PublishedVectorTests {
   /// The cacophony project's vectors for patterns with static keys. They are not part of this project.
   private static let staticVectors =
-    ProcessInfo.processInfo.environment["SHOAL_NOISE_VECTORS"]
-    ?? URL(fileURLWithPath: #filePath).appendingPathComponent("../../../../shared/vectors/noise_static_keys.json")
-    .standardizedFileURL.path
+    ProcessInfo.processInfo.environment["SHOAL_SAMPLES"].flatMap {
+      $0.isEmpty ? nil : "\($0)/vectors/noise_static_keys.json"
+    }
 
   @Test("every vector of NN and NNpsk0 passes: both sides, the handshake hash, and the messages that follow")
   func noise() throws {
@@ -53,11 +53,11 @@ struct PublishedVectorTests {
   @Test(
     "every vector of XX and XXpsk3 passes",
     .enabled(
-      if: FileManager.default.fileExists(atPath: staticVectors),
-      "set SHOAL_NOISE_VECTORS to tests/vectors/cacophony.txt of the snow project"))
+      if: staticVectors != nil,
+      "needs SHOAL_SAMPLES, with tests/vectors/cacophony.txt of the snow project as vectors/noise_static_keys.json"))
   func staticKeys() throws {
     let file = try JSONDecoder().decode(
-      NoiseFile.self, from: Data(contentsOf: URL(fileURLWithPath: Self.staticVectors)))
+      NoiseFile.self, from: Data(contentsOf: URL(fileURLWithPath: try #require(Self.staticVectors))))
     let vectors = file.vectors.filter { $0.protocol_name.wholeMatch(of: /Noise_XX(psk3)?_25519_\w+_SHA256/) != nil }
     #expect(vectors.count == 4)
     for vector in vectors { try play(vector) }

@@ -72,7 +72,8 @@ import Testing
   }
 
   @Test(
-    "a task that never waits fails the test with the reason", .enabled(if: LongSearch.isOn), arguments: [false, true])
+    "a task that never waits fails the test with the reason", .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"),
+    arguments: [false, true])
   func busy(yields: Bool) async {
     let isOver = SeenTexts()
     let failure = await #expect(throws: TestCluster.Failure.self) {

@@ -18,7 +18,7 @@ struct ActorCommand: ParsableCommand {
 
       Then --actors actors, each storing one number, are called once each. Memory is the growth of the process per \
       actor, including two replicas of its number. A wake is the first call to an actor that was stopped for being \
-      idle.
+      idle. At the end a member leaves, and the longest call to one of its actors is measured.
       Example: shoal-bench actor --actors 10000 --expect 'added.p50<=0.0000015'
       """)
 
@@ -38,8 +38,9 @@ struct ActorCommand: ParsableCommand {
   private static let ratio = Metric("remote_call_per_request", "1")
   private static let memory = Metric("actor_bytes", "B")
   private static let wake = Metric("wake", "s")
+  private static let callInLeave = Metric("longest_call_in_leave", "s")
   private static let metrics = [
-    plainCall, localCall, added, request, remoteCall, ratio, memory, wake, .othersCPUShare,
+    plainCall, localCall, added, request, remoteCall, ratio, memory, wake, callInLeave, .othersCPUShare,
   ]
 
   func validate() throws {
@@ -63,6 +64,7 @@ struct ActorCommand: ParsableCommand {
         if round > 0 { samples.append(calls) }
       }
       samples.append(try await measureMany(in: cluster))
+      samples.add(Self.callInLeave, try await longestCallInLeave(in: cluster))
       if let share = Machine().since(start).othersShare { samples.add(.othersCPUShare, share) }
       await cluster.shutdown()
       return samples
@@ -107,6 +109,21 @@ struct ActorCommand: ParsableCommand {
     let medians = [calls, requests].map { Figures(of: $0, unit: "s").p50 ?? 0 }
     samples.add(Self.ratio, medians[0] / medians[1])
     return samples
+  }
+
+  /// Calls an actor again and again while its member leaves, and returns the seconds of the longest call.
+  private func longestCallInLeave(in cluster: ActorCluster) async throws -> Double {
+    let (keeper, leaver) = (try cluster.actor(Keeper.self, at: 1), cluster.meshes[1])
+    try await keeper.visit()
+    async let leave: Void = leaver.leave()
+    var longest = 0.0
+    repeat {
+      let start = Machine.now
+      try await keeper.visit()
+      longest = max(longest, Double(Machine.now - start) / 1e9)
+    } while cluster.meshes[0].status(of: leaver.id) != .left
+    await leave
+    return longest
   }
 
   /// Calls each of many actors once, waits until all have stopped, and calls some of them again.

@@ -68,6 +68,7 @@ enum MetricTitle {
       ("remote_call_per_request", "remote call, as a multiple of a plain request"),
       ("actor_bytes", "memory per idle actor"),
       ("wake", "first call to a stopped actor"),
+      ("longest_call_in_leave", "longest call while the member of the actor leaves"),
     ])
 
   /// The scenarios of `compare`, with which its metrics begin.

@@ -4,7 +4,9 @@ import TestSupport
 import Testing
 
 @Suite struct CampaignTests {
-  @Test("a campaign breaks no invariant, and its faults really happen", .enabled(if: LongSearch.isOn))
+  @Test(
+    "a campaign breaks no invariant, and its faults really happen",
+    .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"))
   func campaign() {
     let report = Campaign(firstSeed: 1, count: 80, ticks: 300, jobs: 2).run()
     for failure in report.failures {

@@ -100,7 +100,7 @@ import Testing
   /// - 6101517: the scenario started joiners before all first members knew the voters, which `expectedSize` forbids.
   /// - 6102649: an owner with an older disk did not wait for a running replica on a slow connection.
   @Test(
-    "long scenarios with stores on disk", .enabled(if: LongSearch.isOn),
+    "long scenarios with stores on disk", .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"),
     arguments: [
       800_533, 800_625, 801_092, 801_840, 802_259, 810_679, 811_006, 820_817, 830_043, 840_440, 841_219, 851_042,
       5_600_407, 5_600_698, 6_100_173, 6_101_517, 6_102_649,
@@ -113,7 +113,9 @@ import Testing
 
   /// - 9600197: a vote moved back and forth while a better voter was not stable yet.
   /// - 9600232: the scenario did not correct the wrong clock of a machine whose process had ended.
-  @Test("long scenarios with zones", .enabled(if: LongSearch.isOn), arguments: [9_600_197, 9_600_232])
+  @Test(
+    "long scenarios with zones", .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"),
+    arguments: [9_600_197, 9_600_232])
   func longScenariosWithZones(seed: UInt64) {
     let outcome = Scenario(seed: seed, ticks: 1_500, storesOnDisk: true).run()
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")

@@ -26,7 +26,7 @@ import Testing
       ])
   }
 
-  @Test("no rule is broken, and relays really fail", .enabled(if: LongSearch.isOn))
+  @Test("no rule is broken, and relays really fail", .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"))
   func sound() {
     let faults = Scenario.expectSound(1...8, Self.scenario)
     #expect(faults.publications > 1_000 && faults.publicationsReceived > 5_000)

@@ -47,7 +47,7 @@ import Testing
     #expect(faults.ordersBroken == 0 && faults.publicationsOrdered > 2_000 && faults.ordersHandedOver > 40)
   }
 
-  @Test("no rule is broken, and orders really change hands", .enabled(if: LongSearch.isOn))
+  @Test("no rule is broken, and orders really change hands", .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"))
   func sound() {
     let faults = Scenario.expectSound(1...4, Self.scenario)
     #expect(faults.publicationsOrdered > 2_000 && faults.ordersHandedOver > 10 && faults.ordersBroken > 0)

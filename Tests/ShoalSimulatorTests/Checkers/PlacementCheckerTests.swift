@@ -35,10 +35,14 @@ struct PlacementCheckerTests {
   @Test("crashes, a network partition and drains break no rule of placement", .enabled(if: isOptimised))
   func sound() { Scenario.expectSound(1...LongSearch.seeds(4, long: 15), Self.scenario) }
 
-  @Test("random scenarios with stores in memory lose no acknowledged write", .enabled(if: LongSearch.isOn))
+  @Test(
+    "random scenarios with stores in memory lose no acknowledged write",
+    .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"))
   func inMemory() { Scenario.expectSound(213...220) { Self.withStores($0, onDisk: false) } }
 
-  @Test("random scenarios with stores on disk lose no acknowledged write", .enabled(if: LongSearch.isOn))
+  @Test(
+    "random scenarios with stores on disk lose no acknowledged write",
+    .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"))
   func onDisk() { Scenario.expectSound(36...40) { Self.withStores($0, onDisk: true) } }
 
   private static func withStores(_ seed: UInt64, onDisk: Bool) -> Scenario? {

@@ -84,7 +84,7 @@ import Testing
 
   @Test(
     "seeds in which a subscriber once lost publications unnoticed, or a leave cut a call off",
-    .enabled(if: LongSearch.isOn),
+    .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"),
     arguments: [9, 39, 53, 100, 880_034, 881_159, 881_253] as [UInt64])
   func found(seed: UInt64) async throws { try await Self.play(seed: seed) }
 

@@ -56,7 +56,5 @@ package struct LoggedCall: Codable, Sendable {
   }
 
   package var isAdded: Bool { if case .added = outcome { true } else { false } }
-  /// How long the call took, or has taken so far.
-  package var duration: Duration { (end ?? .now) - begin }
   package var isRefused: Bool { if case .refused = outcome { true } else { false } }
 }

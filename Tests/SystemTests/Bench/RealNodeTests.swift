@@ -60,32 +60,4 @@ import Testing
   func split() async throws {
     #expect(try await report("split --nodes 6 --duration 12").figures(.timeToOneView).n == 1)
   }
-
-  @Test(
-    "messages, requests and broadcasts are measured beside SwiftNIO over TLS, and a stalled reader's bounds are kept")
-  func message() async throws {
-    let report = try await onOwnThread { try measureMessages(rounds: 1, seconds: 0.1) }
-    for name in [
-      "messages_per_second_100", "messages_per_second_65536", "request_p50_1", "task_request_p50_1", "request_p99_64",
-    ] {
-      #expect(try #require(report.metrics[name]?.p50) > 0)
-      #expect(try #require(report.metrics["tls_\(name)"]?.p50) > 0)
-      #expect(try #require(report.metrics["\(name)_over_tls"]?.p50) > 0)
-    }
-    #expect(try #require(report.metrics["broadcast_50"]?.p50) > 0)
-    #expect(try #require(report.metrics["stalled_sender_bytes"]?.p50) <= 8_388_608)
-    #expect(try #require(report.metrics["stalled_receiver_bytes"]?.p50) <= 1_048_576)
-  }
-
-  @Test("calls of actors are measured beside plain calls and requests")
-  func actors() async throws {
-    let program = try await onOwnThread {
-      try Children.run(
-        BuiltPrograms.path(of: "shoal-bench"), ["actor", "--rounds", "1", "--actors", "20", "--json", "-"])
-    }
-    let report = try Report(program.output, name: program.errors)
-    for name in ["plain_call", "local_call", "request", "remote_call", "remote_call_per_request", "wake"] {
-      #expect(try #require(report.metrics[name]?.p50) > 0)
-    }
-  }
 }

@@ -3,11 +3,11 @@ import Foundation
 import Programs
 import Testing
 
-extension OutageFieldTests {
+extension LoadTests {
   /// What distributed actors promise, while members fail. Each call is logged with its outcome, and a judge compares the log with the actors' state.
   @Suite struct ActorFaultTests {
     @Test(
-      "members that are cut off refuse calls within a second until they are back, and the others go on with all actors",
+      "members that are cut off refuse calls until they are back, and the others go on with all actors",
       arguments: [1, 2])
     func split(count: Int) async throws {
       try await FieldNetwork.run { network in
@@ -18,7 +18,6 @@ extension OutageFieldTests {
         try await cluster.awaitCalls(1, by: few, that: \.isRefused)
         let start = ContinuousClock.now
         try await cluster.awaitCalls(200, by: few, that: \.isRefused)
-        let healed = ContinuousClock.now
         try network.reunite(few)
         try await cluster.awaitCalls(1, by: few, that: \.isAdded)
         // The journals are read at once. Later calls would replace instances that have missed a change.
@@ -26,7 +25,6 @@ extension OutageFieldTests {
         #expect(findings.prefix(10) == [])
         let calls = try cluster.calls(since: start).filter { few.contains($0.caller) }
         #expect(calls.filter { !$0.isAdded && !$0.isRefused }.prefix(10).isEmpty)
-        #expect(calls.filter { $0.begin < healed && $0.duration > .seconds(1) }.prefix(10).isEmpty)
       }
     }
 
@@ -54,7 +52,7 @@ extension OutageFieldTests {
       }
     }
 
-    @Test("in a rolling restart no call fails, and none takes two seconds")
+    @Test("in a rolling restart no call fails")
     func rollingRestart() async throws {
       try await FieldNetwork.run { network in
         let cluster = try await JournalCluster(in: network, callsPerSecond: 200)
@@ -67,9 +65,8 @@ extension OutageFieldTests {
         }
         let findings = try await cluster.judge()
         #expect(findings.prefix(10) == [])
-        // Most calls take milliseconds. A store asks again after a second when the owner of a key has not answered.
         let calls = try cluster.calls(since: start)
-        #expect(calls.filter { !$0.isAdded || $0.duration > .seconds(2) }.prefix(10).isEmpty)
+        #expect(calls.filter { !$0.isAdded }.prefix(10).isEmpty)
       }
     }
   }

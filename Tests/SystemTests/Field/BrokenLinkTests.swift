@@ -11,7 +11,7 @@ extension FieldTests {
       try await FieldNetwork.run { network in
         try await network.startCluster(
           Self.names, ["--expected-size", "3", "--copies", "3", "--store-limit", "16", "--partitions", "8"])
-        try await network.until("all is well") { try network.shoal("n1", "status").isSuccess }
+        try await network.until("all is well") { network.isHealthy("n1") }
         try network.on(
           "n2", "nft 'table inet wall { chain in { type filter hook input priority 0; ip saddr 10.77.0.3 drop; }; }'")
         for name in Self.names {
@@ -26,7 +26,7 @@ extension FieldTests {
         #expect(!safe.isSuccess && safe.text.contains("n2, n3"), "\(safe.text)")
         try network.on("n2", "nft flush ruleset")
         try await network.until("all is well again") {
-          try Self.names.allSatisfy { try network.shoal($0, "status").isSuccess }
+          Self.names.allSatisfy { network.isHealthy($0) }
         }
         #expect(!network.log(of: "n1").contains("member died"))
       }
@@ -58,14 +58,14 @@ extension FieldTests {
           try start(name)
         }
         try await network.until("all is well") {
-          try Self.names.allSatisfy { try network.shoal($0, "status").isSuccess }
+          Self.names.allSatisfy { network.isHealthy($0) }
         }
         for name in Self.names { network.signal(name, SIGTERM) }
         for name in Self.names { _ = try await network.ending(of: name) }
         for name in ["n2", "n3"] { try start(name) }
         try await network.until("two voters have a coordinator") {
           try network.shoal("n2", "status").text.contains("One more failure loses the quorum.")
-            && network.shoal("n2", "coordinator", "--json").text.contains("\"epoch\"")
+            && network.election(at: "n2")?.coordinator != nil
         }
       }
     }

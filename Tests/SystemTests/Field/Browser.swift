@@ -3,16 +3,18 @@ import Programs
 
 /// Headless Chromium, which a test uses as a person does. The program chromedriver controls it by WebDriver, a protocol of JSON over HTTP.
 ///
-/// Only programs inside a network namespace reach a browser there. So curl carries the requests, with their bodies in files.
+/// Only programs inside a network namespace reach a browser there, so a `FieldMachine` carries the requests.
 final class Browser {
   private let network: FieldNetwork
   private let machine: String?
-  /// The URL of chromedriver.
-  private var driver = ""
+  private let relay: FieldMachine
+  /// The port of chromedriver, or 0 before it listens.
+  private var port = 0
   /// The path of the browser at chromedriver.
   private var session = ""
 
-  private init(on machine: String?, in network: FieldNetwork) {
+  private init(on machine: String?, in network: FieldNetwork) throws {
+    relay = try machine.map(network.machine) ?? FieldMachine(entering: [])
     self.machine = machine
     self.network = network
   }
@@ -21,13 +23,13 @@ final class Browser {
   ///
   /// - Parameter machine: the machine in the network to run it on. With nil, it runs outside of the network, beside the test.
   static func start(on machine: String? = nil, in network: FieldNetwork) async throws -> Browser {
-    let browser = Browser(on: machine, in: network)
+    let browser = try Browser(on: machine, in: network)
     let folders = "HOME=\(network.folder) TMPDIR=\(network.folder)"
-    // If the test crashes, the browser ends after ten minutes, as all programs of a field test do.
+    // If the test crashes, the browser ends after ten minutes.
     _ = browser.succeeds("\(folders) timeout 600 chromedriver --port=0 > \(network.folder)/browser.log 2>&1 &")
     try await network.until("chromedriver listens") {
       let port = network.log(of: "browser").firstMatch(of: /successfully on port (\d+)\./)?.output.1
-      browser.driver = port.map { "http://127.0.0.1:\($0)" } ?? ""
+      browser.port = port.flatMap { Int($0) } ?? 0
       return port != nil
     }
     let options = ["args": ["--headless=new", "--no-sandbox", "--disable-gpu", "--window-size=1440,900"]]
@@ -37,7 +39,7 @@ final class Browser {
     return browser
   }
 
-  deinit { if !driver.isEmpty { _ = succeeds("curl --silent --max-time 10 \(driver)/shutdown") } }
+  deinit { _ = try? relay.send(.init(port: port, path: "/shutdown", seconds: 10)) }
 
   // MARK: Pages
 
@@ -119,13 +121,10 @@ final class Browser {
   ///
   /// - Returns: the body of the answer, `{"value": …}`.
   @discardableResult private func send(_ path: String, _ body: [String: Any]) throws -> Data {
-    let (request, answer) = ("\(network.folder)/request.json", "\(network.folder)/answer.json")
-    try JSONSerialization.data(withJSONObject: body).write(to: URL(fileURLWithPath: request))
-    let curl = "curl --silent --show-error --fail-with-body --max-time 60 --data-binary @\(request)"
-    let isSuccess = succeeds("\(curl) \(driver)\(session)/\(path) > \(answer) 2>&1")
-    let data = try Data(contentsOf: URL(fileURLWithPath: answer))
-    guard isSuccess else { throw Refusal(description: "\(path): \(String(decoding: data, as: UTF8.self))") }
-    return data
+    let json = String(decoding: try JSONSerialization.data(withJSONObject: body), as: UTF8.self)
+    let answer = try relay.send(.init(port: port, path: "\(session)/\(path)", body: json, seconds: 60))
+    guard answer.status == 200 else { throw Refusal(description: "\(path): \(answer.body)") }
+    return Data(answer.body.utf8)
   }
 
   /// Whether a shell script succeeds where the browser runs.

@@ -1,13 +1,13 @@
 import Foundation
 import Programs
 import ShoalAdmin
-import ShoalCore
+import TestSupport
 import Testing
 
 /// Machines for agents, each a network namespace, on one switch. Tests can break this network like a real one.
 ///
 /// The namespaces have no names and lie in a user namespace, so that tests need no root where the system allows this. The kernel removes a namespace
-/// with its last process. All processes end with the test, or after ten minutes.
+/// with its last process. All processes end with the test.
 final class FieldNetwork {
   /// The reason why this system cannot make such networks, or nil if it can.
   static let refusal: String? = {
@@ -18,17 +18,12 @@ final class FieldNetwork {
     } catch { return "\(error)" }
   }()
 
-  private struct NoNamespace: Error, CustomStringConvertible {
-    let description = "a network namespace was not made in time"
-  }
-
   /// The folder of the project.
   static let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../..")
     .standardizedFileURL.path
 
-  private static let path = "/usr/sbin:/usr/bin:/sbin:/bin"
+  static let path = "/usr/sbin:/usr/bin:/sbin:/bin"
   private static let entering = ["unshare", "--user", "--map-root-user", "--net"]
-  private static let longestTest = "600"
 
   /// The output of a program, and whether it succeeded.
   struct Answer {
@@ -37,47 +32,52 @@ final class FieldNetwork {
   }
 
   let folder: String
-  private let ground: StartedProgram
-  private var machines: [String: StartedProgram] = [:]
+  private let ground: FieldMachine
+  private var machines: [String: FieldMachine] = [:]
+  /// The latest program of each name.
   private var agents: [String: StartedProgram] = [:]
 
   private init(in folder: String) throws {
     self.folder = folder
-    ground = try Self.start(Self.entering + ["sleep", Self.longestTest])
-    try Self.awaitNamespace(of: ground)
+    ground = try FieldMachine(entering: Self.entering)
     try succeed("ip link add switch type bridge && ip link set switch up", in: ground)
   }
 
   /// Runs a test in a network of its own. When it fails, the logs of the agents are printed.
   static func run(_ body: (FieldNetwork) async throws -> Void) async throws {
-    try await withFolder { folder in
-      let network = try FieldNetwork(in: folder)
-      defer { network.end() }
-      do { try await body(network) } catch {
-        for name in network.agents.keys.sorted() { print("--- \(name):\n\(network.log(of: name).suffix(3_000))") }
-        throw error
+    try await onOwnThreads {
+      try await withFolder { folder in
+        let network = try FieldNetwork(in: folder)
+        defer { network.end() }
+        do { try await body(network) } catch {
+          network.printLogs()
+          throw error
+        }
       }
     }
+  }
+
+  /// Prints the end of the log of each program.
+  func printLogs() {
+    for name in agents.keys.sorted() { print("--- \(name):\n\(log(of: name).suffix(8_000))") }
   }
 
   // MARK: Machines
 
   /// Adds a machine. It is connected to the switch only if it gets an address.
   func addMachine(_ name: String, _ address: String? = nil) throws {
-    let machine = try Self.start(
-      ["nsenter", "--target", "\(ground.processID)", "--user", "--preserve-credentials", "unshare", "--net", "sleep"]
-        + [Self.longestTest])
-    try Self.awaitNamespace(of: machine)
-    machines[name] = machine
+    machines[name] = try FieldMachine(entering: ground.inside + ["unshare", "--net"])
     try on(name, "ip link set lo up")
     if let address { try plug(name, address) }
   }
 
+  func machine(_ name: String) throws -> FieldMachine { try #require(machines[name]) }
+
   /// Gives a machine its network card and its address.
   func plug(_ name: String, _ address: String) throws {
-    let machine = try #require(machines[name])
+    let processID = try machine(name).processID
     try succeed(
-      "ip link add port-\(name) type veth peer name eth0 netns \(machine.processID) && "
+      "ip link add port-\(name) type veth peer name eth0 netns \(processID) && "
         + "ip link set port-\(name) master switch up", in: ground)
     // IPv6 addresses are used without duplicate address detection, because no other host is in this network.
     let isNew = address.contains(":")
@@ -101,16 +101,16 @@ final class FieldNetwork {
 
   /// Starts a program where the switch is, which ends with the test.
   func startOnSwitch(_ command: [String], as name: String) throws {
-    agents[name] = try Self.start(inside(ground) + command)
+    agents[name] = try Self.start(ground.inside + command)
   }
 
   /// Runs a shell script on a machine.
-  func on(_ name: String, _ script: String) throws { try succeed(script, in: try #require(machines[name])) }
+  func on(_ name: String, _ script: String) throws { try succeed(script, in: machine(name)) }
 
   /// Whether a shell script succeeds on a machine.
   func succeeds(_ script: String, on name: String) -> Bool {
     guard let machine = machines[name] else { return false }
-    return (try? Self.run(inside(machine) + ["sh", "-c", script]))?.isSuccess == true
+    return (try? Self.run(machine.inside + ["sh", "-c", script]))?.isSuccess == true
   }
 
   // MARK: Agents
@@ -130,7 +130,7 @@ final class FieldNetwork {
     try handle.seekToEnd()
     let limited = fileLimit.map { ["sh", "-c", "ulimit -n \($0); exec \"$@\"", "sh"] } ?? []
     agents[name] = try Self.start(
-      inside(try #require(machines[name])) + limited + [
+      machine(name).inside + limited + [
         program, "agent", "--name", name, "--preset", preset,
       ]
         + (options.contains("--key-file") ? [] : ["--insecure"]) + options, environment: ["HOME": "\(folder)/\(name)"],
@@ -143,7 +143,7 @@ final class FieldNetwork {
     try Data().write(to: URL(fileURLWithPath: file))
     let handle = try #require(FileHandle(forWritingAtPath: file))
     agents[name] = try Self.start(
-      inside(try #require(machines[machine])) + command, output: .handle(handle), errors: .handle(handle))
+      self.machine(machine).inside + command, output: .handle(handle), errors: .handle(handle))
   }
 
   /// Starts a script on a machine, as a user would who has `shoal` and Python with gRPC. Its folder is that of the test.
@@ -191,47 +191,18 @@ final class FieldNetwork {
 
   /// Runs `shoal` on a machine, against the agent there.
   func shoal(_ name: String, _ arguments: String...) throws -> Answer {
-    try Self.run(inside(try #require(machines[name])) + [BuiltPrograms.shoal] + arguments, home: "\(folder)/\(name)")
+    try Self.run(machine(name).inside + [BuiltPrograms.shoal] + arguments, home: "\(folder)/\(name)")
   }
-
-  /// Number of members that an agent holds alive, or nil while the agent does not answer.
-  func living(at name: String) -> Int? {
-    guard let answer = try? shoal(name, "members", "--json"), answer.isSuccess else { return nil }
-    let report = try? ReportCoding.decode(MembersReport.self, from: Data(answer.text.utf8))
-    return report?.members.count { $0.status == .alive }
-  }
-
-  /// Repeats a check until it succeeds, and fails after 90 seconds.
-  func until(_ sentence: String, _ condition: () throws -> Bool) async throws {
-    let end = ContinuousClock.now + .seconds(90)
-    while try !condition() {
-      try #require(ContinuousClock.now < end, "it did not happen that \(sentence)")
-      await Self.pause()
-    }
-  }
-
-  /// Waits for a time that the test case is about, such as the length of an outage.
-  func pass(seconds: Int) async throws {
-    let end = ContinuousClock.now + .seconds(seconds)
-    while ContinuousClock.now < end { await Self.pause() }
-  }
-
-  /// Waits for 0.1 seconds.
-  private static func pause() async { _ = await (try? start(["sleep", "0.1"]))?.end() }
 
   // MARK: Helpers
 
   private func end() {
-    for program in [ground] + Array(machines.values) + Array(agents.values) { program.killGroup() }
-    for program in [ground] + Array(machines.values) + Array(agents.values) { program.wait() }
+    for program in agents.values { program.killGroup() }
+    for program in agents.values { program.wait() }
   }
 
-  private func inside(_ program: StartedProgram) -> [String] {
-    ["nsenter", "--target", "\(program.processID)", "--user", "--net", "--preserve-credentials"]
-  }
-
-  private func succeed(_ script: String, in program: StartedProgram) throws {
-    let answer = try Self.run(inside(program) + ["sh", "-c", script])
+  private func succeed(_ script: String, in machine: FieldMachine) throws {
+    let answer = try Self.run(machine.inside + ["sh", "-c", script])
     try #require(answer.isSuccess, "\(script): \(answer.text)")
   }
 
@@ -249,23 +220,6 @@ final class FieldNetwork {
       ["/usr/bin/env"] + command, environment: ["HOME": home, "PATH": path])
     return Answer(isSuccess: program.isSuccess, text: program.text + program.errors)
   }
-
-  /// Waits until a program is in a namespace of its own.
-  private static func awaitNamespace(of program: StartedProgram) throws {
-    func namespace(_ process: String) -> String? {
-      try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(process)/ns/net")
-    }
-    let own = namespace("self")
-    for _ in 0..<2_000 {
-      if let other = namespace("\(program.processID)"), other != own,
-        (try? String(contentsOfFile: "/proc/\(program.processID)/comm", encoding: .utf8)) == "sleep\n"
-      {
-        return
-      }
-      try start(["true"]).wait()
-    }
-    throw NoNamespace()
-  }
 }
 
 /// Situations that agents meet on real machines, one file for each. The tests run one after the other, because each one starts many processes. They
@@ -277,6 +231,9 @@ final class FieldNetwork {
 
 /// Upgrades and outages. These tests mostly wait, so they run one at a time beside `FieldTests`.
 @Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum OutageFieldTests {}
+
+/// Tests that keep all cores busy. `make test` runs them alone, after all others.
+@Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum LoadTests {}
 
 extension Trait where Self == ConditionTrait {
   static var inTheField: Self {

@@ -25,7 +25,7 @@ extension FieldTests {
         for (number, name) in Self.names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
         for name in Self.names { try network.startAgent(on: name, quorum + ["--seed", "10.77.0.100:7946"]) }
         try await network.until("all see all, and are healthy") {
-          try Self.names.allSatisfy { try network.living(at: $0) == 6 && network.shoal($0, "status").isSuccess }
+          Self.names.allSatisfy { network.living(at: $0) == 6 && network.isHealthy($0) }
         }
         #expect(try !network.shoal("n1", "members").text.contains("10.77.0.100"))
       }
@@ -53,7 +53,7 @@ extension FieldTests {
         let seeds = (1...3).flatMap { ["--seed", "10.77.0.\($0)"] }
         for name in names { try network.startAgent(on: name, seeds + ["--transport", "tcp", "--expected-size", "3"]) }
         try await network.until("all see all, and are healthy") {
-          try names.allSatisfy { try network.living(at: $0) == 3 && network.shoal($0, "status").isSuccess }
+          names.allSatisfy { network.living(at: $0) == 3 && network.isHealthy($0) }
         }
       }
     }

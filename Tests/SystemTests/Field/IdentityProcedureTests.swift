@@ -79,7 +79,7 @@ extension DataFieldTests {
         }
         func awaitHealth() async throws {
           try await network.until("all are healthy") {
-            try names.allSatisfy { try network.living(at: $0) == 5 && network.shoal($0, "status").isSuccess }
+            names.allSatisfy { network.living(at: $0) == 5 && network.isHealthy($0) }
           }
         }
         func writing(at name: String, _ body: () async throws -> Void) async throws {

@@ -35,8 +35,8 @@ extension OutageFieldTests {
       let start = ContinuousClock.now
       try await fault()
       try await network.until("the members agree again") {
-        try Self.names.suffix(count).allSatisfy { network.living(at: $0) == count }
-          && network.shoal("n5", "coordinator").isSuccess
+        Self.names.suffix(count).allSatisfy { network.living(at: $0) == count }
+          && network.election(at: "n5") != nil
       }
       try await network.pass(seconds: 2)
       let since = "\((ContinuousClock.now - start) / .seconds(1) + 1)"

@@ -20,7 +20,7 @@ extension FieldTests {
           try network.addMachine(agent.name, agent.address)
           try start(agent.name, token, in: network)
         }
-        try await network.until("the agents are well") { try names.allSatisfy { try isWell($0, in: network) } }
+        try await network.until("the agents are well") { names.allSatisfy(network.isHealthy) }
         try network.addMachine("office", Self.office)
         try startPrograms(token, in: network)
         let book = InvoiceBook(folder: network.folder)
@@ -30,7 +30,7 @@ extension FieldTests {
         _ = try await network.ending(of: "n1")
         try await awaitMore(in: book, network)
         try start("n1", token, in: network)
-        try await network.until("the agents are well again") { try names.allSatisfy { try isWell($0, in: network) } }
+        try await network.until("the agents are well again") { names.allSatisfy(network.isHealthy) }
         try await awaitMore(in: book, network)
 
         try await network.until("the office is closed") {
@@ -56,10 +56,6 @@ extension FieldTests {
           "--partitions", "32", "--store-limit", "16", "--expected-size", "\(Self.agents.count)", "--state",
           "\(network.folder)/\(name).state",
         ] + seeds)
-    }
-
-    private func isWell(_ name: String, in network: FieldNetwork) throws -> Bool {
-      try network.shoal(name, "status").isSuccess
     }
 
     /// Starts the programs in Tests/Support/Invoices, and the service.

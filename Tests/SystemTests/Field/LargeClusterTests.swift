@@ -3,7 +3,7 @@ import Foundation
 import Programs
 import Testing
 
-extension FieldTests {
+extension LoadTests {
   /// What a user sees of 100,000 members, at a real agent that has joined them.
   @Suite struct LargeClusterTests {
     @Test("the command line, the monitor, metrics and the live page cope with 100,000 members")

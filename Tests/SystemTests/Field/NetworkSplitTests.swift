@@ -23,9 +23,9 @@ extension OutageFieldTests {
         let meanwhile = try await commonTerm(in: network, at: Self.majority) { $0.epoch > before.epoch }
         #expect(Self.majority.contains(meanwhile.name))
         // The majority's term has begun, so the old coordinator must have stopped, even if it has yet to say why.
-        #expect(try reports(in: network, at: Self.minority).map(\.isSelf) == [false, false])
+        #expect(reports(in: network, at: Self.minority).map(\.isSelf) == [false, false])
         try await network.until("the minority has no quorum") {
-          let reports = try reports(in: network, at: Self.minority)
+          let reports = reports(in: network, at: Self.minority)
           return reports.allSatisfy { $0.coordinator == nil && !$0.isSelf }
             && reports.contains { $0.state == "noQuorum" }
         }
@@ -52,10 +52,8 @@ extension OutageFieldTests {
       }
     }
 
-    private func reports(in network: FieldNetwork, at names: [String]) throws -> [CoordinatorReport] {
-      try names.map { try network.shoal($0, "coordinator", "--json") }.filter(\.isSuccess).map {
-        try ReportCoding.decode(CoordinatorReport.self, from: Data($0.text.utf8))
-      }
+    private func reports(in network: FieldNetwork, at names: [String]) -> [CoordinatorReport] {
+      names.compactMap(network.election)
     }
 
     /// Waits until all these agents follow one term, and one of them coordinates.
@@ -64,7 +62,7 @@ extension OutageFieldTests {
     ) async throws -> TermReport {
       var term: TermReport?
       try await network.until("\(names) follow one coordinator") {
-        let reports = try reports(in: network, at: names)
+        let reports = reports(in: network, at: names)
         term = reports.first?.coordinator
         return reports.count == names.count && Set(reports.map(\.coordinator)).count == 1
           && reports.filter(\.isSelf).map(\.node) == term.map { [$0.name] } && term.map(isWanted) == true

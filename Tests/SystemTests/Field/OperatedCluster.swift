@@ -114,7 +114,7 @@ struct OperatedCluster {
   /// Waits until these machines are the living members of one healthy cluster.
   func awaitHealth(of hosts: [String]) async throws {
     try await network.until("\(hosts) are a healthy cluster") {
-      try hosts.allSatisfy { try network.living(at: $0) == hosts.count && network.shoal($0, "status").isSuccess }
+      hosts.allSatisfy { network.living(at: $0) == hosts.count && network.isHealthy($0) }
     }
   }
 

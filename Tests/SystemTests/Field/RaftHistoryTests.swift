@@ -41,7 +41,7 @@ extension FieldTests {
         }
         let calls = try lines.utf8.split(separator: 10).map { try JSONDecoder().decode(Call.self, from: Data($0)) }
         for var calls in Dictionary(grouping: calls, by: \.key).values {
-          #expect(Self.violation(in: calls) == nil, "broken guarantee")
+          #expect(Self.violation(in: calls) == nil)
           let read = try #require(calls.lastIndex { $0.f == "get" && $0.outcome == "ok" })
           (calls[read].value, calls[read].version) = (nil, 0)
           #expect(Self.violation(in: calls) != nil, "a planted stale read is found")

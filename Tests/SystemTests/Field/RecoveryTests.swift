@@ -30,9 +30,7 @@ extension DataFieldTests {
 
     private func awaitShares(in network: FieldNetwork) async throws {
       try await network.until("both have four partitions") {
-        let answer = try network.shoal("n1", "placement", "--json")
-        guard answer.isSuccess else { return false }
-        let report = try ReportCoding.decode(PlacementReport.self, from: Data(answer.text.utf8))
+        guard let report = network.placement(at: "n1") else { return false }
         return report.partitions.count { $0.holders == [0] && $0.moves == nil } == 4
           && report.partitions.count { $0.holders == [1] && $0.moves == nil } == 4
       }
@@ -92,7 +90,7 @@ extension DataFieldTests {
         }
         #expect(api(at: "n1", "metrics", shows: "^shoal_partitions_restarted 4", in: network))
         #expect(try network.shoal("n1", "recover", "--acknowledge").isSuccess)
-        try await network.until("the cluster is healthy") { try network.shoal("n1", "status").isSuccess }
+        try await network.until("the cluster is healthy") { network.isHealthy("n1") }
 
         func files() throws -> [String] {
           try ReportCoding.decode(

@@ -29,7 +29,7 @@ extension FieldTests {
         ]
         // The timeout leaves a slow machine time to look at the cut before the region is given up.
         try await Self.start(in: network, stores + ["--cross-region-timeout", "20"])
-        try await network.until("all is well") { try Self.all.allSatisfy { try network.shoal($0, "status").isSuccess } }
+        try await network.until("all is well") { Self.all.allSatisfy { network.isHealthy($0) } }
         let answer = try network.shoal("eu1", "rtt", "--json")
         let matrix = try ReportCoding.decode(RoundTripMatrix.self, from: Data(answer.text.utf8))
         #expect(answer.isSuccess && matrix.places.map(\.title) == ["ap-south", "eu-west", "us-east"])
@@ -49,7 +49,7 @@ extension FieldTests {
         #expect(try network.shoal("eu2", "set", "orders", "8", "open").isSuccess)
         try network.setUplink(of: 1, isUp: true)
         try await network.until("all is well again") {
-          try Self.all.allSatisfy { try network.shoal($0, "status").isSuccess }
+          Self.all.allSatisfy { network.isHealthy($0) }
         }
         #expect(network.log(of: "eu1").ranges(of: "eu-west cannot reach us-east").count == 1)
         #expect(!Self.all.contains { network.log(of: $0).contains("member died") })

@@ -7,10 +7,8 @@ extension FieldTests {
   @Suite struct SeatTests {
     private static let options = ["--expected-size", "3"]
 
-    private func coordinates(_ network: FieldNetwork, at name: String) throws -> Bool {
-      let answer = try network.shoal(name, "coordinator", "--json")
-      guard answer.isSuccess else { return false }
-      return try ReportCoding.decode(CoordinatorReport.self, from: Data(answer.text.utf8)).coordinator != nil
+    private func coordinates(_ network: FieldNetwork, at name: String) -> Bool {
+      network.election(at: name)?.coordinator != nil
     }
 
     @Test("two of three have a coordinator when one comes back from a restart and the third has crashed meanwhile")
@@ -18,7 +16,7 @@ extension FieldTests {
       try await FieldNetwork.run { network in
         let names = ["n1", "n2", "n3"]
         try await network.startCluster(names, Self.options)
-        try await network.until("somebody coordinates") { try names.allSatisfy { try coordinates(network, at: $0) } }
+        try await network.until("somebody coordinates") { names.allSatisfy { coordinates(network, at: $0) } }
         try #require(try network.shoal("n1", "leave").isSuccess)
         _ = try await network.ending(of: "n1")
         network.signal("n3", SIGKILL)
@@ -27,7 +25,7 @@ extension FieldTests {
         try await network.pass(seconds: 5)
         try network.startAgent(on: "n1", Self.options + ["--seed", "10.77.0.2:7946"])
         try await network.until("somebody coordinates again") {
-          try ["n1", "n2"].allSatisfy { try coordinates(network, at: $0) }
+          ["n1", "n2"].allSatisfy { coordinates(network, at: $0) }
         }
       }
     }
@@ -49,7 +47,7 @@ extension FieldTests {
           let eviction = try network.shoal(new, "evict", old)
           try #require(eviction.isSuccess, "\(eviction.text)")
           try await network.until("all follow a coordinator without \(old)") {
-            try names.allSatisfy { try network.living(at: $0) == 3 && coordinates(network, at: $0) }
+            names.allSatisfy { network.living(at: $0) == 3 && coordinates(network, at: $0) }
           }
         }
       }

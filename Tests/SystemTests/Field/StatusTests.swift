@@ -13,7 +13,7 @@ extension FieldTests {
     }
 
     private func awaitWell(_ name: String, in network: FieldNetwork) async throws {
-      try await network.until("\(name) is well") { try network.shoal(name, "status").isSuccess }
+      try await network.until("\(name) is well") { network.isHealthy(name) }
     }
 
     @Test("an agent whose seed does not answer says that it has not joined")

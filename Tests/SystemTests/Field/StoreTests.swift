@@ -52,10 +52,8 @@ extension DataFieldTests {
     }
 
     /// Whether all partitions have three copies, no copy is being made, and the owners are evenly spread.
-    private func isComplete(_ network: FieldNetwork, at name: String = "n1", members: Int) throws -> Bool {
-      let answer = try network.shoal(name, "placement", "--json")
-      guard answer.isSuccess, network.living(at: name) == members else { return false }
-      let report = try ReportCoding.decode(PlacementReport.self, from: Data(answer.text.utf8))
+    private func isComplete(_ network: FieldNetwork, at name: String = "n1", members: Int) -> Bool {
+      guard let report = network.placement(at: name), network.living(at: name) == members else { return false }
       let owned = Dictionary(grouping: report.partitions.compactMap(\.holders.first)) { $0 }.mapValues(\.count)
       return report.partitions.allSatisfy { $0.holders.count == 3 && $0.moves == nil } && owned.count == members
         && (owned.values.max() ?? 0) - (owned.values.min() ?? 0) <= 1
@@ -67,14 +65,14 @@ extension DataFieldTests {
         let names = ["n1", "n2", "n3"]
         for (number, name) in names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
         try start(names, onDisk: true, in: network)
-        try await network.until("all partitions have their copies") { try isComplete(network, members: 3) }
+        try await network.until("all partitions have their copies") { isComplete(network, members: 3) }
         let writer = Writer(network)
         for _ in 0..<3 { try await network.until("entries are taken") { try writer.write() } }
         for _ in 0..<2 {
           for name in names { network.signal(name, SIGKILL) }
           for name in names { _ = try await network.ending(of: name) }
           try start(names, onDisk: true, in: network)
-          try await network.until("all partitions have their copies again") { try isComplete(network, members: 3) }
+          try await network.until("all partitions have their copies again") { isComplete(network, members: 3) }
           try writer.findsAll("n3")
         }
         try await network.until("entries are taken again") { try writer.write() }
@@ -87,14 +85,14 @@ extension DataFieldTests {
         let names = (1...7).map { "n\($0)" }
         for (number, name) in names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
         try start(Array(names[..<4]), in: network)
-        try await network.until("all partitions have their copies") { try isComplete(network, members: 4) }
+        try await network.until("all partitions have their copies") { isComplete(network, members: 4) }
         let writer = Writer(network)
         try await network.until("entries are taken") { try writer.write() }
 
         network.signal("n2", SIGSTOP)
         for _ in 0..<2 { try await network.until("they are taken without a paused owner") { try writer.write() } }
         network.signal("n2", SIGCONT)
-        try await network.until("it has its partitions again") { try isComplete(network, members: 4) }
+        try await network.until("it has its partitions again") { isComplete(network, members: 4) }
         try writer.findsAll("n2")
 
         for name in ["n3", "n4"] {
@@ -102,13 +100,13 @@ extension DataFieldTests {
           _ = try await network.ending(of: name)
           try await network.until("entries are taken without \(name)") { try writer.write() }
           try start([name], in: network)
-          try await network.until("\(name) has its partitions again") { try isComplete(network, members: 4) }
+          try await network.until("\(name) has its partitions again") { isComplete(network, members: 4) }
         }
         try writer.findsAll("n4")
 
         try start(Array(names[4...]), in: network)
         try await network.until("entries are taken meanwhile") { try writer.write() }
-        try await network.until("seven members share all") { try isComplete(network, members: 7) }
+        try await network.until("seven members share all") { isComplete(network, members: 7) }
         try writer.findsAll("n7")
       }
     }
@@ -121,10 +119,8 @@ extension DataFieldTests {
         let names = (1...5).map { "n\($0)" }
         for (number, name) in names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
         try start(Array(names[..<4]), in: network)
-        try await network.until("all partitions have their copies") { try isComplete(network, members: 4) }
-        let answer = try network.shoal("n1", "coordinator", "--json")
-        let report = try ReportCoding.decode(CoordinatorReport.self, from: Data(answer.text.utf8))
-        let coordinator = try #require(report.coordinator?.name)
+        try await network.until("all partitions have their copies") { isComplete(network, members: 4) }
+        let coordinator = try #require(network.election(at: "n1")?.coordinator?.name)
         let other = try #require(names.first { $0 != coordinator })
         let writer = Writer(network, at: other)
         try await network.until("entries are taken") { try writer.write() }
@@ -136,17 +132,17 @@ extension DataFieldTests {
         network.signal(coordinator, SIGKILL)
         _ = try await network.ending(of: coordinator)
         network.signal("n5", SIGCONT)
-        try await network.until("the others share all") { try isComplete(network, at: other, members: 4) }
+        try await network.until("the others share all") { isComplete(network, at: other, members: 4) }
         try writer.findsAll("n5")
 
         try start([coordinator], in: network)
-        try await network.until("all five share all") { try isComplete(network, at: other, members: 5) }
+        try await network.until("all five share all") { isComplete(network, at: other, members: 5) }
         let places = try holders(network, at: other)
         for _ in 0..<10 {
           network.signal("n5", SIGKILL)
           _ = try await network.ending(of: "n5")
           try start(["n5"], in: network)
-          try await network.until("n5 is back") { try isComplete(network, at: other, members: 5) }
+          try await network.until("n5 is back") { isComplete(network, at: other, members: 5) }
         }
         try await network.until("all have the places that they had") { try holders(network, at: other) == places }
         // Others list a member shortly before it learns itself that it has joined.
@@ -157,10 +153,8 @@ extension DataFieldTests {
 
     /// The names of each partition's holders, sorted.
     private func holders(_ network: FieldNetwork, at name: String) throws -> [[String]] {
-      let placement = try network.shoal(name, "placement", "--json")
-      let members = try network.shoal(name, "members", "--json")
-      let report = try ReportCoding.decode(PlacementReport.self, from: Data(placement.text.utf8))
-      let list = try ReportCoding.decode(MembersReport.self, from: Data(members.text.utf8)).members
+      let report = try #require(network.placement(at: name))
+      let list = try #require(network.report(MembersReport.self, "/v1/members", at: name)).members
       let names = Dictionary(list.map { ("\($0.id)", $0.name) }) { $1 }
       return report.partitions.map { $0.holders.map { names[report.members[$0]] ?? "?" }.sorted() }
     }

@@ -38,7 +38,7 @@ import Testing
       try await group.waitForAll()
     }
     let tokens = holders.tokens
-    #expect(holders.most == 1, "broken guarantee")
+    #expect(holders.most == 1)
     #expect(tokens.count == 10 && tokens == tokens.sorted() && Set(tokens).count == 10)
     #expect(tokens[0] > first ?? .max)
     await MeshHarness.shutdown(Array(nodes[..<2]))

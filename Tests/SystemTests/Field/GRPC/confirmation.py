@@ -1,9 +1,12 @@
 """Changes and reads over gRPC, curl and the command line while agents are paused. GRPCFieldTests.swift starts a, b and c."""
+import concurrent.futures
 import itertools
 import json
 import os
 import signal
 import subprocess
+import time
+import urllib.request
 
 import grpc
 from shoal.v1 import shoal_pb2 as pb
@@ -17,68 +20,88 @@ TOKEN = [("authorization", BEARER)]
 a = ShoalStub(grpc.insecure_channel(os.environ["SHOAL_TEST_A"]))
 
 
-def is_balanced():
-    """Whether each of the three partitions has three copies and an owner of its own, so that no key moves any more."""
-    answer = subprocess.run(["curl", "-s", f"http://{ADMIN}/v1/placement"], check=True, capture_output=True)
-    holders = [partition["holders"] for partition in json.loads(answer.stdout).get("partitions", [])]
-    return all(len(one) == 3 for one in holders) and len({one[0] for one in holders}) == 3
+def placement():
+    with urllib.request.urlopen(f"http://{ADMIN}/v1/placement") as answer:
+        return json.load(answer)
 
 
-def is_owned_by_a(key):
-    return a.FindKey(pb.FindKeyRequest(key=key)).holders[0].name == "a"
+def balanced_version():
+    """Waits until each partition has three replicas and an owner of its own, and returns the version of that map."""
+    while True:
+        report = placement()
+        partitions = report.get("partitions", [])
+        owners = {one["holders"][0] for one in partitions if len(one["holders"]) == 3 and "moves" not in one}
+        if len(owners) == 3:
+            return report["version"]
+        time.sleep(0.05)
 
 
-def begin_changes(key, name):
-    """Begins to set and remove an entry by each way in. Returns the gRPC calls and the processes."""
-    change = {"store": "s", "key": key, "confirmation": "CONFIRMATION_" + (name or "unspecified").upper()}
-    url = f"http://{ADMIN}/v1/stores/s/entries/{key}" + (f"?confirmation={name}" if name else "")
-    options = ["--admin", ADMIN, "--token-file", TOKEN_FILE] + (["--confirmation", name] if name else [])
-    calls = [
-        a.SetEntry.future(pb.SetEntryRequest(**change, value=b"1"), metadata=TOKEN),
-        a.RemoveEntry.future(pb.RemoveEntryRequest(**change), metadata=TOKEN)]
-    commands = [["curl", "-sSf", "-X", method, "-H", "Authorization: " + BEARER, url] for method in ("PUT", "DELETE")]
-    commands += [[PROGRAM] + words + options for words in (["set", "s", key, "1", "--ttl", "60"], ["remove", "s", key])]
-    return calls, [subprocess.Popen(command) for command in commands]
+def key_of_a():
+    keys = map(str, itertools.count())
+    return next(key for key in keys if a.FindKey(pb.FindKeyRequest(key=key)).holders[0].name == "a")
 
 
-def change(key, name):
-    """Makes the changes of begin_changes, and waits until all have succeeded."""
-    calls, processes = begin_changes(key, name)
-    assert [call.exception() for call in calls] == [None] * 2
-    assert [process.wait() for process in processes] == [0] * 4
+def run(*command):
+    """Returns the output of a program, or None if it fails."""
+    program = subprocess.run(command, stdout=subprocess.PIPE, check=False)
+    return None if program.returncode else program.stdout
 
 
-def read(key, name):
-    """Sets an entry, and reads it by each way in."""
-    entry = {"store": "s", "key": key, "confirmation": "CONFIRMATION_" + name.upper()}
-    a.SetEntry(pb.SetEntryRequest(**entry, value=b"2"), metadata=TOKEN)
-    assert a.GetEntry(pb.GetEntryRequest(**entry), metadata=TOKEN).entry.value == b"2"
-    url = f"http://{ADMIN}/v1/stores/s/entries/{key}?confirmation={name}"
-    options = ["--admin", ADMIN, "--token-file", TOKEN_FILE, "--confirmation", name]
-    for command in ["curl", "-sSf", "-H", "Authorization: " + BEARER, url], [PROGRAM, "get", "s", key] + options:
-        assert subprocess.run(command, check=True, capture_output=True).stdout == b"2"
+def over_grpc(verb, key, confirmation):
+    entry = {"store": "s", "key": key, "confirmation": "CONFIRMATION_" + (confirmation or "unspecified").upper()}
+    try:
+        if verb == "get":
+            return a.GetEntry(pb.GetEntryRequest(**entry), metadata=TOKEN).entry.value
+        if verb == "set":
+            a.SetEntry(pb.SetEntryRequest(**entry, value=b"1"), metadata=TOKEN)
+        else:
+            a.RemoveEntry(pb.RemoveEntryRequest(**entry), metadata=TOKEN)
+        return b""
+    except grpc.RpcError as error:
+        print(error)
+        return None
 
 
-def all_wait(calls, processes):
-    """Whether no change has returned yet. Ends the processes."""
-    waiting = not any(call.done() for call in calls) and all(process.poll() is None for process in processes)
-    for process in processes:
-        process.kill()
-    return waiting
+def over_curl(verb, key, confirmation):
+    url = f"http://{ADMIN}/v1/stores/s/entries/{key}" + (f"?confirmation={confirmation}" if confirmation else "")
+    options = {"get": [], "set": ["-X", "PUT", "-d", "1"], "remove": ["-X", "DELETE"]}[verb]
+    return run("curl", "-sSf", "-H", "Authorization: " + BEARER, url, *options)
 
 
-while not is_balanced():
-    pass
-key = next(filter(is_owned_by_a, map(str, itertools.count())))
-for name in "all", "majority":
-    change(key, name)
+def over_command(verb, key, confirmation):
+    options = ["--admin", ADMIN, "--token-file", TOKEN_FILE] + (["--confirmation", confirmation] if confirmation else [])
+    return run(PROGRAM, verb, "s", key, *(["1", "--ttl", "60"] if verb == "set" else []), *options)
 
-for paused, slow, quick in ("C", None, "majority"), ("B", "majority", "owner"):
-    os.kill(int(os.environ[f"SHOAL_TEST_{paused}_PROCESS"]), signal.SIGSTOP)
-    others = begin_changes(key, slow)
-    # The second round gives the slow changes time to return, if they did not wait.
-    for _ in range(2):
-        change(key, quick)
-    if quick == "majority":
-        read(key, quick)
-    assert all_wait(*others), f"changes with the confirmation {slow or 'all'} have not taken longer than with {quick}"
+
+def send_signal(agents, number):
+    for agent in agents:
+        os.kill(int(os.environ[f"SHOAL_TEST_{agent}_PROCESS"]), number)
+
+
+def observe(call, verb, paused, slow, quick):
+    """Pauses replicas, and checks that a write with the confirmation `quick` overtakes one with `slow`.
+
+    The coordinator soon replaces paused replicas, and then writes no longer wait for them. An observation therefore
+    counts only if the map has not changed during it. Returns whether it counts.
+    """
+    version, key = balanced_version(), key_of_a()
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        send_signal(paused, signal.SIGSTOP)
+        waiting = thread.submit(call, verb, key, slow)
+        # The second write gives the slow one time to return, if it does not wait.
+        written = [call(verb, key, quick) for _ in range(2)]
+        read = [call("get", key, quick)] if (verb, quick) == ("set", "majority") else []
+        has_waited, counts = not waiting.done(), placement()["version"] == version
+        send_signal(paused, signal.SIGCONT)
+    if counts:
+        case = f"{verb} {call.__name__} without {paused}"
+        assert None not in written, f"{case}: {quick} has failed"
+        assert all(value == b"1" for value in read), f"{case}: {quick} has read {read}"
+        assert has_waited, f"{case}: {slow or 'the default'} has not waited"
+    return counts
+
+
+for way, write in itertools.product((over_grpc, over_curl, over_command), ("set", "remove")):
+    for case in ("C", None, "majority"), ("C", "all", "majority"), ("BC", "majority", "owner"):
+        # A write that waits for more replicas than it names never returns before the map changes.
+        assert any(observe(way, write, *case) for _ in range(5)), f"{write} {way.__name__} has waited: {case}"

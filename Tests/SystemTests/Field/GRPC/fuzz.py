@@ -1,4 +1,4 @@
-"""Sends every HTTP route and gRPC call odd names, sizes and nesting. GRPCFieldTests.swift starts two agents, and this file.
+"""Sends every HTTP route and gRPC call odd names, sizes and nesting. ClientLoadTests.swift starts two agents, and this file.
 
 No answer may be an internal error, /live must always answer, and afterwards the agents must still exchange messages.
 """
@@ -16,8 +16,8 @@ from shoal.v1 import shoal_pb2 as pb
 from shoal.v1.shoal_pb2_grpc import ShoalStub
 
 SEED, ROUNDS = int(os.environ.get("SHOAL_FUZZ_SEED", 1)), int(os.environ.get("SHOAL_FUZZ_ROUNDS", 3))
-# Seconds within which /live must answer. The default leaves room for a machine that is busy with other tests.
-LIVE_LIMIT = float(os.environ.get("SHOAL_FUZZ_LIVE_SECONDS", 10))
+# Seconds within which /live must answer.
+LIVE_LIMIT = 10
 BEARER = "Bearer " + os.environ["SHOAL_TEST_TOKEN"]
 TOKEN = [("authorization", BEARER)]
 a, b = (ShoalStub(grpc.insecure_channel(os.environ[name])) for name in ("SHOAL_TEST_A", "SHOAL_TEST_B"))
@@ -127,7 +127,7 @@ def probe(times, stop):
 
 def main():
     while len(json.loads(ask("GET", "/v1/placement/k")[1]).get("holders", [])) < 2:
-        pass
+        time.sleep(0.05)
     # The agent names its routes when it is asked for an unknown one, and a route's parameters for an unknown parameter.
     routes = []
     for method, route in re.findall(r"(GET|PUT|POST|DELETE) (/[^ ,]*?)[,.]", json.loads(ask("GET", "/v1/nothing")[1])["error"]):
@@ -156,5 +156,5 @@ def main():
 
 
 if __name__ == "__main__":
-    print(f"Repeat with: SHOAL_FUZZ_SEED={SEED} SHOAL_FUZZ_ROUNDS={ROUNDS} make test ONLY=GRPCFieldTests/fuzz")
+    print(f"Repeat with: SHOAL_FUZZ_SEED={SEED} SHOAL_FUZZ_ROUNDS={ROUNDS} make test ONLY=ClientLoadTests/fuzz")
     main()

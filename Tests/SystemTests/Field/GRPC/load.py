@@ -1,4 +1,4 @@
-"""Many clients wait at one agent, over HTTP and gRPC. GRPCFieldTests.swift starts the agent, and this file."""
+"""Many clients wait at one agent, over HTTP and gRPC. ClientLoadTests.swift starts the agent, and this file."""
 import concurrent.futures
 import http.client
 import itertools
@@ -7,6 +7,7 @@ import os
 import queue
 import resource
 import selectors
+import time
 import unittest
 
 import grpc
@@ -44,7 +45,7 @@ class Client:
 
 def setUpModule():
     while Client().ask("PUT", "/v1/stores/s/entries/k")[0] != 204:
-        pass
+        time.sleep(0.05)
 
 
 def answered(clients):
