@@ -1,16 +1,15 @@
 # Shoal. `make help` lists the targets.
 
-# With these settings of glibc's allocator, the compiler needs about 5 % less time.
-FAST_MALLOC := GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=1000:glibc.malloc.top_pad=268435456
 # There are three builds, and none of them makes another one compile again:
 #   .build/debug    the library without traits, as embedders get it: the demo, and a plain `swift run` or `swift test`
 #   .build/release  everything, optimised, with the trait Tools: the agent, the benchmark and the tests
-#   .build/quick    one test target and what it needs, compiled file by file
+#   .build/quick*   one test target and what it needs, compiled file by file
 # Without the variable, Swift orders the traits at random, and would compile all modules again when their order changes.
-SWIFT := env $(FAST_MALLOC) SWIFT_DETERMINISTIC_HASHING=1 SHOAL_ALL_TESTS=1 swift
+SWIFT := env SWIFT_DETERMINISTIC_HASHING=1 SHOAL_ALL_TESTS=1 swift
 # DEBUG_INFO=dwarf adds line numbers for debuggers and profilers, and makes the build slower.
 DEBUG_INFO ?= none
-RELEASE := -c release --traits Tools -debug-info-format $(DEBUG_INFO)
+# In CI, .build is a link into a cache. The compiled dependencies there are only reused under their real path.
+RELEASE := -c release --traits Tools -debug-info-format $(DEBUG_INFO) $(if $(realpath .build),--scratch-path '$(realpath .build)')
 BUILD := $(SWIFT) build $(RELEASE)
 DEMO_BUILD ?= swift build
 # The plan that SwiftPM keeps from a build of one product has the programs of all dependencies, even protoc. A build of
@@ -22,15 +21,19 @@ TEST := env SWIFT_DETERMINISTIC_HASHING=1 NO_COLOR=1 .build/release/shoalPackage
 else
 TEST := $(SWIFT) test $(RELEASE) --skip-build
 endif
-# The test targets with real sockets and processes. Their tests have a second try where an answer came too late.
+# The test targets with real sockets and processes.
 REAL := ^(System|Field)Tests[.]
+# Their tests that keep all cores busy. These run alone, because members beside them would be declared dead.
+LOAD := [.]LoadTests/
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
 SERIAL = $(if $(findstring Swift version 6.2,$(shell swift --version 2>&1)),--no-parallel)
 export SHOAL_AXE := $(CURDIR)/.build/field/axe.min.js
+# The folder with published test vectors and the files of earlier releases. Without it, their tests are skipped.
+export SHOAL_SAMPLES ?= $(realpath ../shared)
 # The release whose members may be in one cluster with this one's. Its tests need Linux.
-LAST_RELEASE := 70d7164a
+LAST_RELEASE := e31c1dc5
 HAS_LAST_RELEASE = $(shell [ "$$(uname)" = Linux ] && git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
 SOURCES := Package.swift Sources Tests bench Examples
 
@@ -51,7 +54,7 @@ ARGS ?=
 ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent standalone install shoal-bench build example quick test test-build test-virtual test-real last-release field upgrade
+.PHONY: help demo demo-agent agent standalone install shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade
 .PHONY: allocations embedding sim campaign scenarios baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
@@ -103,14 +106,15 @@ quick: ## Run the tests of ShoalCore, or of another module or suite: make quick 
 	@scripts/install
 	@.ci/quick '$(or $(ONLY),ShoalCore)'
 
-test: ## Run all tests, with few random seeds; ONLY=NAME selects some. Installs what is missing.
+test: ## Run all tests, with few random seeds; ONLY=NAME builds and runs only those of a module or suite. Installs what is missing.
 ifneq ($(ONLY),)
-	@$(MAKE) test-build
-	@.ci/test $(TEST) -- --filter '$(ONLY)'
+	@targets=$$(.ci/test-targets '$(ONLY)') && $(MAKE) test-build SHOAL_ONLY_TESTS="$$targets"
+	@.ci/test $(TEST) -- --filter "$$(.ci/test-targets --filter '$(ONLY)')"
 else
 	@$(if $(HAS_LAST_RELEASE)$(SHOAL_NO_SKIPS),.ci/step "build the dependencies and the last release" $(MAKE) last-release)
 	@.ci/step "build Shoal and its tests" $(MAKE) test-build
 	@.ci/beside '$(MAKE) test-virtual $(MEANWHILE)' '$(MAKE) test-real'
+	@$(MAKE) test-load
 endif
 
 test-virtual:
@@ -121,27 +125,30 @@ test-virtual:
 
 test-build:
 	@scripts/install
-	@.ci/install-field
+	@$(if $(filter SystemTests FieldTests,$(or $(SHOAL_ONLY_TESTS),FieldTests)),.ci/install-field)
 	$(BUILD) $(EVERYTHING) --build-tests
 
-test-real upgrade: export SHOAL_LAST_RELEASE = $(if $(HAS_LAST_RELEASE),$(CURDIR)/.build/last-release/shoal)
+test-real test-load upgrade: export SHOAL_LAST_RELEASE = $(if $(HAS_LAST_RELEASE),$(CURDIR)/.build/last-release/shoal)
 test-real:
-	@.ci/step "tests with sockets and processes" .ci/test --twice $(TEST) $(SERIAL) -- --filter '^SystemTests[.]'
-	@.ci/step "field and upgrade tests" .ci/test --twice $(TEST) $(SERIAL) -- --filter '^FieldTests[.]'
+	@.ci/step "tests with sockets and processes" .ci/test $(TEST) $(SERIAL) -- --filter '^SystemTests[.]' --skip '$(LOAD)'
+	@.ci/step "field and upgrade tests" .ci/test $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip '$(LOAD)'
 	@$(if $(HAS_LAST_RELEASE),.ci/step "API of the last release" .ci/check-api .build/last-release/api.json)
 
+test-load:
+	@.ci/step "load tests, one at a time" .ci/test $(TEST) --no-parallel -- --filter '$(LOAD)'
+
 field: test-build ## Test agents in network namespaces, with broken links and firewalls. Part of `test`.
-	@.ci/test --twice $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip UpgradeTests
+	@.ci/test $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip '$(LOAD)|UpgradeTests'
 
 last-release:
 	@scripts/install
 	@.ci/install-field
-	@$(FAST_MALLOC) .ci/build-release $(LAST_RELEASE) .build/last-release $(RELEASE)
+	@.ci/build-release $(LAST_RELEASE) .build/last-release $(RELEASE)
 
 upgrade: last-release ## Compare the interfaces with the last release, and upgrade and downgrade five agents. Part of `test`.
 	@$(MAKE) test-build
 	@.ci/check-api .build/last-release/api.json
-	@.ci/test --twice $(TEST) $(SERIAL) -- --filter UpgradeTests
+	@.ci/test $(TEST) $(SERIAL) -- --filter UpgradeTests
 
 embedding: ## Run README's first example in a new package that gets Shoal by a git URL and a version, without traits.
 	@scripts/install
@@ -179,7 +186,7 @@ bench: shoal-bench ## Run a benchmark tour of a few minutes, or your own command
 
 .build/rivals/workload-0.4.0: bench/Support/CallWorkload/CallWorkload.swift
 	@scripts/install
-	@$(FAST_MALLOC) .ci/build-workload 70d7164a $@ $(RELEASE)
+	@.ci/build-workload 70d7164a $@ $(RELEASE)
 
 bench-full: .build/rivals/workload-0.4.0 build standalone ## Measure all of bench/RESULTS.md, which takes hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
 	@[ -x .build/rivals/memberlist ] && [ -x .build/rivals/store-load ] || $(MAKE) rivals ONLY=go
@@ -201,20 +208,18 @@ format: ## Format all sources in place.
 lint: ## Fail on code that is not formatted as .swift-format says, or needs a later system than the manifest names.
 	$(SWIFT) format lint --strict --parallel --recursive $(SOURCES)
 	.ci/check-portability $(SOURCES)
-	.ci/check-words
 	.ci/check-workflow
-	.ci/check-retries
+	.ci/check-test-runner
 	.ci/planted-bugs --check
 
-# Warnings are errors here and nowhere else; the variable is the same for all steps, so that there is one build.
-check: export SHOAL_WARNINGS_AS_ERRORS := 1
-check: export DEMO_BUILD := env $(FAST_MALLOC) swift build --disable-index-store -debug-info-format none
+check: export DEMO_BUILD := swift build --disable-index-store -debug-info-format none
 check nightly: export SHOAL_NO_SKIPS := 1
 check: ## Run the CI checks, and print the time of each step: lint, demos, all tests, the simulator.
 	@.ci/step --all "make check" sh -ec '\
 		scripts/install; \
 		.ci/step "lint" $(MAKE) lint; \
 		.ci/beside "$(MAKE) check-demo-build" "$(MAKE) test MEANWHILE=check-scenarios"; \
+		.ci/step "warnings" .ci/check-warnings .build/release .build/demo/.build/debug; \
 		.ci/step "demo" $(MAKE) -C .build/demo demo; \
 		.ci/step "make install" sh -c "$(MAKE) -o agent install DESTDIR=.build/installed PREFIX= && .build/installed/bin/shoal version"; \
 		.ci/step "demo of agents" $(MAKE) -o agent demo-agent'
