@@ -72,8 +72,7 @@ struct Agent {
       async let watching: Void? = manager?.watch(mesh)
       async let exporting: Void? = exporter?.run(for: mesh)
       async let remembering: Void? = peers?.follow(mesh)
-      async let releasing: Void = ProcessMemory.releaseStartupPages()
-      _ = await (watching, exporting, remembering, releasing)
+      _ = await (watching, exporting, remembering)
     }
     let reason = await mesh.waitUntilStopped()
     manager?.tell("STOPPING=1")

@@ -12,8 +12,7 @@ struct AgentMemoryTests {
 
   /// Runs an agent that keeps its stores in a folder, until `body` returns.
   ///
-  /// - Returns: the agent's peak memory in KiB. It includes the code of the start, also if the agent has unmapped that
-  ///   code before its entries were complete.
+  /// - Returns: the agent's peak memory in KiB.
   private func peak(in folder: String, _ body: (Ask) async throws -> Void) async throws -> Int {
     let command = [
       BuiltPrograms.shoal, "agent", "--insecure", "--name", "a", "--bind", "127.0.0.1:0", "--admin", "127.0.0.1:0",
@@ -26,12 +25,6 @@ struct AgentMemoryTests {
     ) { line.yield($0) }
     do {
       let first = await lines.first { $0?.contains("control API on ") ?? true } ?? nil
-      func size(_ field: String) throws -> Int {
-        let status = try String(contentsOfFile: "/proc/\(agent.processID)/status", encoding: .utf8)
-        return try #require(
-          status.split(separator: "\n").first { $0.hasPrefix(field) }.flatMap { Int($0.filter(\.isNumber)) })
-      }
-      let code = try size("RssFile")
       let address = try #require(first).components(separatedBy: "control API on 127.0.0.1:")
       let port = try #require(address.last.flatMap { UInt16($0.prefix(while: \.isNumber)) })
       let token = try #require(try AdminTokens.read(from: "\(folder)/shoal/admin-\(port).token").strongest)
@@ -44,12 +37,13 @@ struct AgentMemoryTests {
           guard answer.status == 503 else { return answer }
         }
       }
-      let most = max(try size("VmHWM"), try size("RssAnon") + code)
+      let status = try String(contentsOfFile: "/proc/\(agent.processID)/status", encoding: .utf8)
+      let most = try #require(status.split(separator: "\n").first { $0.hasPrefix("VmHWM:") })
       // The agent leaves, and closes its files.
       kill(agent.processID, SIGTERM)
       for await line in lines where line == nil { break }
       await agent.end()
-      return most
+      return try #require(Int(most.filter(\.isNumber)))
     } catch {
       await agent.end()
       throw error

@@ -357,7 +357,7 @@ class Calls(unittest.TestCase):
         """A client that reads nothing costs the agent little memory, and learns how much it has lost."""
         def memory():
             with open(f"/proc/{os.environ['SHOAL_TEST_B_PROCESS']}/status", encoding="ascii") as status:
-                return next(int(line.split()[1]) >> 10 for line in status if line.startswith("RssAnon"))
+                return next(int(line.split()[1]) >> 10 for line in status if line.startswith("VmRSS"))
 
         publications = b.Subscribe(pb.SubscribeRequest(topics=["flood"]), metadata=TOKEN)
         publications.initial_metadata()
