@@ -14,7 +14,7 @@ struct Source {
     code = lines.map { isComment($0) ? "" : $0.prefix { $0 != "\"" } }
   }
 
-  static func words(of line: Substring) -> [Substring] {
+  private static func words(of line: Substring) -> [Substring] {
     line.split { !$0.isLetter && !$0.isNumber && $0 != "_" }
   }
 

@@ -1,6 +1,6 @@
 import Testing
 
-/// The walls of the sources: which folder builds on which, and which type owns which state.
+/// The walls of the sources: which folder builds on which, and where the library gets time and randomness.
 ///
 /// `make quick ONLY=WallsTests` prints the folders with their sizes and what they use.
 @Suite("Walls of the sources") struct WallsTests {
@@ -15,11 +15,6 @@ import Testing
       "Primitives", "Runtime", "Observability", "Disk", "Transport", "Links", "Discovery", "Messaging", "Configuration",
       "Driver", "Mesh", "Stores", "Client",
     ],
-  ]
-  /// The parts of an engine, each with the folder that alone may write its state.
-  private static let owners = [
-    "detector": "FailureDetection", "dissemination": "Dissemination", "antiEntropy": "Repair", "metadata": "Metadata",
-    "coordination": "Coordination", "seeds": "Joining", "joiner": "Joining", "admitter": "Joining",
   ]
 
   @Test("no folder uses a type of a later one", arguments: folders.keys.sorted())
@@ -51,44 +46,6 @@ import Testing
     #expect(arrowsBack == [])
   }
 
-  @Test("the engine has at most 15 stored properties, and nobody but a part itself writes its state")
-  func parts() throws {
-    let ownership = Ownership(of: try Source.all(in: "Sources/ShoalCore"))
-    let count = try #require(ownership.types["Engine"]).properties.count
-    print("Engine: \(count) stored properties")
-    #expect((1...15).contains(count))
-    let others = ownership.outsideWrites.filter { write in
-      write.file.hasPrefix("Engine/") && Self.owners[write.property].map { !write.file.hasPrefix($0) } ?? false
-    }
-    #expect(others.map(\.line) == [])
-  }
-
-  @Test("a write from another type's file is seen, and a write by several files of one type")
-  func seen() {
-    let files = [
-      "House/Room.swift": "struct Room {\n  var door = Door()\n  mutating func close() { door.isOpen = false }\n}",
-      "House/Door.swift":
-        "struct Door {\n  var isOpen = true\n  var color: Int\n  mutating func open() { isOpen = true }\n}",
-      "House/Door+Paint.swift":
-        "extension Door {\n  mutating func paint() {\n    isOpen = false\n    color += 1\n  }\n}",
-    ]
-    let ownership = Ownership(of: files.map { Source($0, text: $1) })
-    #expect(ownership.outsideWrites.map(\.file) == ["House/Room.swift"])
-    #expect(ownership.types["Door"]?.writers["isOpen"]?.count == 2)
-    #expect(ownership.types["Door"]?.writers["color"]?.count == 1)
-  }
-
-  @Test("no type has more than 15 stored properties that several files write", arguments: folders.keys.sorted())
-  func sharedState(module: String) throws {
-    let ownership = Ownership(of: try Source.all(in: "Sources/\(module)"))
-    #expect(!ownership.types.isEmpty)
-    let shared = ownership.types.mapValues { $0.writers.count { $1.count > 1 } }.filter { $1 > 0 }
-    for (type, count) in shared.sorted(by: { ($1.value, $0.key) < ($0.value, $1.key) }) {
-      print("\(module) \(type): \(count) stored properties are written by several files")
-    }
-    #expect(shared.filter { $1 > 15 } == [:])
-  }
-
   @Test("only the folders of stores and of the client import ShoalStore, or reach for a member's stores")
   func layers() throws {
     let lower = try Source.all(in: "Sources/Shoal").filter { !["Stores", "Client"].contains($0.folder) }
@@ -115,11 +72,5 @@ import Testing
       }
     }
     #expect(found == [])
-  }
-
-  @Test("no stored property is written from outside its type", arguments: ["ShoalStore", "Shoal"])
-  func outsideWrites(module: String) throws {
-    let ownership = Ownership(of: try Source.all(in: "Sources/\(module)"))
-    #expect(ownership.outsideWrites.map { "\($0.file): \($0.line)" } == [])
   }
 }

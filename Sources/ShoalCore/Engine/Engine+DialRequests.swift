@@ -30,7 +30,7 @@ extension Engine {
     let peer = context.members.id(index)
     guard context.phase == .admitted, context.members.status(index).isLiving,
       let endpoint = context.members.endpoint(index),
-      context.streams.count < context.settings.streamLimit, allowances.dialRequests.take(at: context.now)
+      context.streams.count < context.settings.streamLimit, dialRequestLimit.take(at: context.now)
     else { return }
     _ = context.dial(
       peer, at: endpoint, for: .answeringRequest(request, peer: peer), patience: context.settings.joinTimeout)

@@ -25,7 +25,7 @@ extension Engine {
   mutating func answerEvicted(_ offered: MemberRecord, told teller: NodeID) {
     let endpoint =
       teller == offered.id ? offered.endpoint : context.members.find(teller).flatMap { context.members.endpoint($0) }
-    guard teller != .unknown, let endpoint, allowances.evictionAnswers.take(at: context.now) else { return }
+    guard teller != .unknown, let endpoint, evictionAnswerLimit.take(at: context.now) else { return }
     let start = context.beginDatagram(.gossip, sequence: 0)
     context.outbox.bytes.writeField(FieldTag.update) {
       Self.writeEviction(of: offered.id, offered.incarnation, to: &$0)

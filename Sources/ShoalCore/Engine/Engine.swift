@@ -34,11 +34,10 @@ package struct Engine: ~Copyable {
 
   /// Members to which this member cannot connect, and which connect to it on request instead.
   var reversals = IndirectRoutes()
-  /// Limits on what other processes can make this member do.
-  var allowances = (
-    evictionAnswers: TokenBucket(perSecond: Engine.evictionAnswersPerSecond, burst: Engine.evictionAnswerBurst),
-    dialRequests: TokenBucket(perSecond: Engine.dialRequestsPerSecond, burst: Engine.dialRequestsPerSecond)
-  )
+  /// Rate limit on the connections that this member opens at another member's request. Further requests are ignored.
+  var dialRequestLimit = TokenBucket(perSecond: Engine.dialRequestsPerSecond, burst: Engine.dialRequestsPerSecond)
+  /// Rate limit on the answers to members that report an evicted member as living. Further reports get no answer.
+  var evictionAnswerLimit = TokenBucket(perSecond: Engine.evictionAnswersPerSecond, burst: Engine.evictionAnswerBurst)
 
   /// - Parameters:
   ///   - identity: name, address and other data of this member; validated by the caller.
