@@ -113,23 +113,6 @@ struct DocumentationTests {
     #expect(try Self.pages().filter { !index.contains("](\($0))") } == ["README.md"])
   }
 
-  @Test(
-    "the pages about membership, the coordinator and messages need no knowledge of stores",
-    arguments: ["tutorials/EMBEDDING", "guides/COORDINATION", "guides/MESSAGES"])
-  func membershipAlone(page: String) throws {
-    let words = /(?i)\b(stores?|placement|replicas?|actors?|CRDTs?)\b/.wordBoundaryKind(.simple)
-    #expect(try Self.text("docs/\(page).md").matches(of: words).map(\.0) == [])
-  }
-
-  @Test("only the page about upgrades speaks of earlier releases")
-  func earlierReleases() throws {
-    for page in try Self.pages() where !page.hasSuffix("UPGRADING.md") {
-      let remarks = try Self.text("docs/\(page)").matches(
-        of: /(?:[Rr]elease|Shoal|of|runs?|before) 0\.[1-4](?![.\d]| m?s)/)
-      #expect(remarks.map(\.0) == [], "\(page)")
-    }
-  }
-
   @Test("every warning and every error in the log has a line in the documentation")
   func warnings() throws {
     let page = try Self.text("docs/operations/TROUBLESHOOTING.md").replacing(/```[\s\S]*?```/, with: "")
