@@ -42,11 +42,10 @@ package final class EventFeed: Sendable {
       group.addTask { await self.tellStatus() }
       group.addTask { await self.learnHistory() }
       group.addTask { await self.tellRebalancings() }
-      var (events, wave) = (events, JoinWave())
+      var events = events
       while let event = await events.next() {
         guard let report = report(event) else { continue }
         put(report)
-        if !hasReaders { await wave.rest(after: event) }
       }
       group.cancelAll()
     }

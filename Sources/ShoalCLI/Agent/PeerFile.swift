@@ -61,7 +61,6 @@ struct PeerFile {
     var kept: [Member] = []
     var written: [Endpoint] = []
     var revision: UInt64?
-    var wave = JoinWave()
     repeat {
       // Choosing takes a pass over all members, so events that have waited together get one choice.
       let present = mesh.readEngine { $0.membersRevision }
@@ -72,16 +71,13 @@ struct PeerFile {
       guard addresses != written, !addresses.isEmpty else { continue }
       written = addresses
       write(addresses)
-    } while await Self.awaitEvent(&events, kept: &kept, wave: &wave)
+    } while await Self.awaitEvent(&events, kept: &kept)
   }
 
   /// Waits for the next event, and returns false after the last one. A new coordinator may bring the first voters.
-  private static func awaitEvent(_ events: inout MeshEvents.Iterator, kept: inout [Member], wave: inout JoinWave) async
-    -> Bool
-  {
+  private static func awaitEvent(_ events: inout MeshEvents.Iterator, kept: inout [Member]) async -> Bool {
     guard let event = await events.next() else { return false }
     if case .coordinatorChanged = event { kept = [] }
-    await wave.rest(after: event)
     return true
   }
 
