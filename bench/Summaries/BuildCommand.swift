@@ -9,22 +9,49 @@ struct BuildCommand: ParsableCommand {
     commandName: "build",
     abstract: "Measure how long a build or a test run takes in a clean clone of the current commit.",
     discussion: """
-      Run it in the project's folder. agent and demo are targets of make, and baseline is make agent of release 0.4.0. \
-      ci is .ci/run, without a cached build of the last release.
+      Run it in the project's folder. agent, demo and quick are targets of make, and baseline is make agent of release \
+      0.4.0. ci is .ci/run with an empty cache. ci-cached runs it twice, and measures the second run in a new clone. \
+      The jobs named reference measure commit \(BuildCommand.reference), with which the goals compare; reference-ci has \
+      that commit's cache.
       Example: shoal-bench build swift-test
       """)
 
   enum Job: String, CaseIterable, ExpressibleByArgument {
-    case baseline, agent, demo
+    // `shoal-bench results` measures the jobs in this order, and a ratio needs its divisor first.
+    case baseline
+    case referenceAgent = "reference-agent"
+    case referenceQuick = "reference-quick"
+    case referenceCI = "reference-ci"
+    case agent, demo, quick
     case swiftTest = "swift-test"
     case ci
+    case cachedCI = "ci-cached"
 
     var command: String {
       switch self {
-      case .baseline, .agent: "make agent"
+      case .baseline, .referenceAgent, .agent: "make agent"
       case .demo: "make demo"
+      case .referenceQuick, .quick: "make quick"
       case .swiftTest: "swift test"
-      case .ci: ".ci/run"
+      case .referenceCI, .ci, .cachedCI: ".ci/run"
+      }
+    }
+
+    /// The commit to measure, and the words that name it in the report.
+    var source: (commit: String, words: String) {
+      switch self {
+      case .baseline: ("70d7164a", " of release 0.4.0")
+      case .referenceAgent, .referenceQuick, .referenceCI: (BuildCommand.reference, " of \(BuildCommand.reference)")
+      case .agent, .demo, .quick, .swiftTest, .ci, .cachedCI: ("HEAD", "")
+      }
+    }
+
+    /// The command that fills the cache before the measurement; nil if the cache stays empty.
+    var warmUp: String? {
+      switch self {
+      case .referenceCI: "make last-release"
+      case .cachedCI: command
+      case .baseline, .referenceAgent, .referenceQuick, .agent, .demo, .quick, .swiftTest, .ci: nil
       }
     }
   }
@@ -34,32 +61,44 @@ struct BuildCommand: ParsableCommand {
 
   @OptionGroup var file: ReportFile
 
-  /// The commit of release 0.4.0, with which the goal for `make agent` compares.
-  private static let baseline = "70d7164a"
+  /// The commit with which the goals for build times compare.
+  static let reference = "e31c1dc5"
 
   func run() throws {
     try file.begin()
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-bench-\(UUID().uuidString)").path
     defer { try? FileManager.default.removeItem(atPath: folder) }
-    try shell(
-      #"git clone --quiet . "$0/shoal" && git -C "$0/shoal" checkout --quiet \#(job == .baseline ? Self.baseline : "HEAD")"#,
-      in: folder)
+    if let warmUp = job.warmUp {
+      try clone(into: folder)
+      try execute(warmUp, in: folder)
+    }
+    try clone(into: folder)
     let (start, before) = (ContinuousClock.now, Self.childrenSeconds)
-    // The variables of a calling make would change the command's options.
-    let log = try shell(
-      #"cd "$0/shoal" && env -u MAKEFLAGS -u MAKELEVEL -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH XDG_CACHE_HOME="$0/cache" \#(job.command) 2>&1"#,
-      in: folder)
+    let log = try execute(job.command, in: folder)
     let (time, used) = ((ContinuousClock.now - start) / .seconds(1), Self.childrenSeconds - before)
     var samples = Samples()
     samples.add(Metric("wall_time", "s"), time)
     samples.add(.cpuSeconds, used)
     let steps = log.split(separator: "── Times\n").dropFirst().last.map { "\n\n```\n\($0)```" } ?? ""
     let cpu = "\(ChartTextFormatter.grouped(Int(used))) s of CPU time"
-    let text =
-      job == .baseline
-      ? "`\(job.command)` of release 0.4.0 takes \(cpu) in a clean clone."
-      : "`\(job.command)` takes \(Int(time) / 60) min \(Int(time) % 60) s in a clean clone, and \(cpu).\(steps)"
+    let subject = "`\(job.command)`\(job.source.words)\(job.warmUp == nil ? "" : " with its cache")"
+    let text = "\(subject) takes \(Int(time) / 60) min \(Int(time) % 60) s in a clean clone, and \(cpu).\(steps)"
     try file.finish(Report("build \(job.rawValue)", transport: .loopback, nodes: 0, samples: samples, markdown: text))
+  }
+
+  /// Makes a clean clone in the folder, in place of an earlier one. The cache beside the clone stays.
+  private func clone(into folder: String) throws {
+    try shell(
+      #"rm -rf "$0/shoal" && git clone --quiet . "$0/shoal" && git -C "$0/shoal" checkout --quiet \#(job.source.commit)"#,
+      in: folder)
+  }
+
+  /// Runs a command in the clone, with the folder's own cache, and returns its output.
+  @discardableResult private func execute(_ command: String, in folder: String) throws -> String {
+    // The variables of a calling make would change the command's options.
+    try shell(
+      #"cd "$0/shoal" && env -u MAKEFLAGS -u MAKELEVEL -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH XDG_CACHE_HOME="$0/cache" \#(command) 2>&1"#,
+      in: folder)
   }
 
   /// Runs a script that finds the folder in `$0`, and returns its output.
