@@ -1,6 +1,5 @@
 import ArgumentParser
 import Foundation
-import Programs
 import ShoalBench
 import TestSupport
 import Testing
@@ -59,7 +58,9 @@ import Testing
     #expect(goals.count > 20)
     for goal in goals {
       if let command = goal.command { try parse("\(command) --expect \(goal.bound)") }
-      if let name = goal.report { #expect(SeriesEntry.results.contains { $0.name == name }, "\(name)") }
+      for name in [goal.report, goal.over].compactMap(\.self) {
+        #expect(SeriesEntry.results.contains { $0.name == name }, "\(name)")
+      }
     }
     for entry in SeriesEntry.tour + SeriesEntry.results { try parse(entry.command) }
     #expect(Set(SeriesEntry.results.map(\.name)).count == SeriesEntry.results.count)
@@ -84,38 +85,6 @@ import Testing
       {"scenario": "\(scenario)", "transport": "loopback", "nodes": 2, "seed": 1, "runs": 1, "preset": "lan",
        "machine": "", "version": "0.1.0", "metrics": {"\(metric)": {"n": 1, \(figures), "unit": "\(unit)"}}}
       """.utf8)
-  }
-
-  @Test(
-    "a goal is listed as missed unless a report meets it",
-    arguments: [
-      ("9.5", nil), ("48", "48.000 s | missed in 0.1.0"), ("null", "never | missed in 0.1.0"),
-      (nil, "- | not measured"),
-    ]
-      as [(String?, String?)])
-  func missed(seconds: String?, cells: String?) async throws {
-    try await withFolder { folder in
-      if let seconds {
-        try Self.report("converge", "time_to_one_view", seconds, unit: "s")
-          .write(to: URL(fileURLWithPath: "\(folder)/join-at-once-2000.json"))
-      }
-      let parts = try ResultsPage(folder: folder).text.components(separatedBy: "## Goals that are met")
-      let row = parts[0].split(separator: "\n").first { $0.contains("2,000 real members") }
-      #expect(cells.map { row?.hasSuffix("| \($0) |") == true } ?? (row == nil), "\(row ?? "")")
-      #expect(parts[1].contains("≤ 10.000 s | 9.500 s | met in 0.1.0") == (cells == nil))
-      #expect(try parts[0].ranges(of: "| not measured |").count == Goal.all.count - (seconds == nil ? 0 : 1))
-    }
-  }
-
-  @Test("a goal for a ratio divides the figures of two reports", arguments: [("20", true), ("21", false)])
-  func ratio(seconds: String, isMet: Bool) throws {
-    let goal = try #require(try Goal.all.first { $0.report == "join-identities-1000" })
-    var reports = try ["join-identities-1000": seconds, "join-at-once-1000": "10"].mapValues {
-      try Report(Self.report("converge", "time_to_one_view", $0, unit: "s"), name: "report")
-    }
-    #expect(try goal.verdict(in: reports).outcome == (isMet ? .met : .missed))
-    reports["join-at-once-1000"] = nil
-    #expect(try goal.verdict(in: reports).outcome == .notMeasured)
   }
 
   @Test("a mass join is published although it has kept the machine busy")

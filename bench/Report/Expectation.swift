@@ -45,8 +45,10 @@ package struct Expectation: Sendable {
   }
 
   /// Whether the measured figures keep this bound; false when the awaited event did not happen.
-  package func isMet(by figures: Figures?) -> Bool {
-    guard let value = figures?[figure] else { return false }
+  package func isMet(by figures: Figures?) -> Bool { isMet(byValue: figures?[figure]) }
+
+  func isMet(byValue value: Double?) -> Bool {
+    guard let value else { return false }
     return Self.comparisons.first { $0.0 == comparison }?.1(value, bound) ?? false
   }
 

@@ -29,6 +29,9 @@ package struct Report: Codable, Sendable {
   package var phases: [Phase]?
   /// The figures as the command has printed them, if it lays them out itself.
   package var markdown: String?
+  /// For each figure that a goal bounds, its values in the latest separate runs of the command, oldest first. Only the
+  /// reports that `shoal-bench results` saves have these values.
+  var goalRuns: [String: [Double?]]?
   /// The names of the metrics, in the order in which a table lists them.
   private var order: [String] = []
 
@@ -36,6 +39,7 @@ package struct Report: Codable, Sendable {
     case scenario, command, transport, nodes, seed, runs, preset, machine, version, date, valid, failed, metrics,
       phases, markdown
     case byRun = "by_run"
+    case goalRuns = "goal_runs"
   }
 
   /// A report of this program on this machine.
@@ -105,6 +109,8 @@ package struct Report: Codable, Sendable {
   }
 
   package func figures(_ metric: Metric) -> Figures { metrics[metric.name] ?? Figures(of: [], unit: metric.unit) }
+
+  var isSimulated: Bool { transport == TransportName.simulated.rawValue }
 
   var names: [String] { order.isEmpty ? metrics.keys.sorted() : order }
 

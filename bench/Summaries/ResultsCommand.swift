@@ -67,6 +67,7 @@ struct ResultsCommand: ParsableCommand {
     discussion: """
       Takes hours. Each report is saved at once and not measured again by the same release, so an interrupted command resumes.
       A measurement from a busy or overloaded machine is not saved, and the exit status is then 1.
+      A goal on real sockets is met only when three separate runs meet it. Each use of --only NAME adds one run.
       Example: shoal-bench results --only join-1000
       """)
 
@@ -116,6 +117,7 @@ struct ResultsCommand: ParsableCommand {
         "store --rounds 3 --seconds 3 --beside owner --beside disk --beside raft --beside redis --beside etcd --beside nats"
       ),
       SeriesEntry("topic", "Durable topics", "store --topic --rounds 5 --seconds 5 --bytes 10000"),
+      SeriesEntry("http-writes", "Small writes over HTTP", "store --topic --rounds 5 --seconds 5 --bytes 100"),
       SeriesEntry("actor", "Actors", "actor"),
       SeriesEntry("backup", "Backup and restore", "store --backup 20000 --backup 200000"),
       SeriesEntry("micro", "Microbenchmarks", "micro --instructions"),
@@ -176,7 +178,7 @@ struct ResultsCommand: ParsableCommand {
       do {
         let report = try entry.run(number + 1, of: due.count)
         if let flaw = report.flaw { throw StepFailure(flaw) }
-        try Terminal.write(report.json, to: path(entry))
+        try save(report, as: entry)
         try writePage()
       } catch let failure as StepFailure { flawed.append("\(entry.name) was not saved. \(failure)") }
     }
@@ -184,6 +186,18 @@ struct ResultsCommand: ParsableCommand {
     guard flawed.isEmpty else {
       throw StepFailure((flawed + ["Measure again on a quiet machine, with --only NAME."]).joined(separator: "\n"))
     }
+  }
+
+  /// Replaces the entry's saved report, and keeps the earlier runs of its goals.
+  private func save(_ report: Report, as entry: SeriesEntry) throws {
+    var reports: [String: Report] = [:]
+    for saved in Self.entries { reports[saved.name] = try? Report(path: path(saved)) }
+    for goal in try Goal.all where goal.report == entry.name {
+      guard let base = goal.over, reports[base]?.machine != report.machine else { continue }
+      Terminal.note("This run does not count for the goal '\(goal.title)'. Measure \(base) on this machine first.")
+    }
+    try Goal.record(report, as: entry.name, in: &reports)
+    try Terminal.write((reports[entry.name] ?? report).json, to: path(entry))
   }
 
   private func writePage() throws {

@@ -25,23 +25,28 @@ package struct ResultsPage {
   package var text: String {
     get throws {
       let verdicts = try Goal.all.map { try $0.verdict(in: reports) }
-      let (met, missed) = (verdicts.filter { $0.outcome == .met }, verdicts.filter { $0.outcome != .met })
+      func all(_ outcome: Goal.Verdict.Outcome) -> [Goal.Verdict] { verdicts.filter { $0.outcome == outcome } }
+      let (met, missed, unconfirmed, unmeasured) = (all(.met), all(.missed), all(.unconfirmed), all(.notMeasured))
+      let unmet = missed + unconfirmed + unmeasured
       return """
         # Results
 
         `make bench-full` measures these figures and writes this page from [goals.json](goals.json) and the reports in \
         [results](results). The [notes at its end](#about-these-figures) are written by hand, and explain the method.
 
-        ## Missed goals
+        ## Goals that are not met
 
-        \(missed.count) of \(verdicts.count) goals are not met. A goal that no benchmark measures yet counts as missed. \
+        A goal is met when the latest three separate runs meet it, and missed when one of them misses it. A simulated \
+        goal needs one run, because every repetition gives the same figure. The results are listed oldest first.
+
+        \(unmet.count) of \(verdicts.count) goals are not met: \(missed.count) missed, \(unconfirmed.count) with too few \
+        runs, and \(unmeasured.count) not measured. \
         [What limits the figures](#what-limits-the-figures) has what is known about the causes.
 
-        \(table(missed))
+        \(table(unmet))
         ## Goals that are met
 
-        The goals of `make goals` are under [Simulated clusters](#simulated-clusters). Other runs have missed \
-        some of the goals below; [What limits the figures](#what-limits-the-figures) names them.
+        The goals of `make goals` are under [Simulated clusters](#simulated-clusters).
 
         \(table(met.filter { $0.goal.command == nil }))\(sections(simulated: verdicts.filter { $0.goal.command != nil }))\(notes)
         """
@@ -95,7 +100,7 @@ package struct ResultsPage {
       guard let report = reports[entry.name] else { continue }
       if entry.title != title { text += "\n## \(entry.title)\n" }
       title = entry.title
-      let place = report.transport == TransportName.simulated.rawValue ? "simulated" : nil
+      let place = report.isSimulated ? "simulated" : nil
       let facts = [
         "`\(report.command ?? entry.command)`", place, report.machine, "Shoal \(report.version)", report.date,
       ]
