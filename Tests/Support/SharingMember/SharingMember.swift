@@ -72,6 +72,7 @@ struct Sum: RaftStateMachine, Codable {
             do throws(StoreError) { return _ = try await topic.publish(String(repeating: "x", count: 5_000)) } catch {
               if error.mayBeApplied { throw error }
             }
+            try await Task.sleep(for: .milliseconds(50))
           }
         }
       }

@@ -6,6 +6,7 @@ import ShoalAdmin
 import ShoalCRDT
 import ShoalRaft
 import ShoalRecipes
+import TestSupport
 import Testing
 
 extension OutageFieldTests {
@@ -27,7 +28,9 @@ extension OutageFieldTests {
             on: name, options + ["--seed", FieldNetwork.seed], program: number == 0 ? BuiltPrograms.shoal : former)
         }
         try await network.until("all are healthy") {
-          try network.living(at: "n1") == 4 && network.shoal("n1", "status").isSuccess
+          try Self.names.prefix(4).allSatisfy { name in
+            try network.living(at: name) == 4 && network.shoal(name, "status").isSuccess
+          }
         }
         for key in keys { #expect(try network.shoal("n2", "set", "s", key, "1").isSuccess) }
         #expect(try network.shoal("n2", "backup", backup).text.contains("12 entries"))
@@ -107,6 +110,17 @@ extension OutageFieldTests {
         for (number, name) in Self.names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
         for name in Self.names { try start(name, former) }
         try await network.until("all agree on a coordinator") { agree() }
+        let uidFile = "\(network.folder)/uid"
+        try await network.until("all state files have one UID") {
+          let uids = "jq -r .clusterUID \(network.folder)/n?.state | sort -u | tr -d '\\n'"
+          return network.succeeds("\(uids) > \(uidFile) && grep -qxE '[0-9a-f]{16}' \(uidFile)", on: "n1")
+        }
+        /// Whether an agent reports the cluster's first UID, and has it in its state file and in the spare file.
+        func keepsUID(_ name: String) -> Bool {
+          let state = "\(network.folder)/\(name).state"
+          let sources = ["curl -sf 127.0.0.1:7947/v1/self | jq .clusterUID", "cat \(state)", "cat \(state)+uid"]
+          return sources.allSatisfy { network.succeeds("\($0) | grep -qFf \(uidFile)", on: name) }
+        }
 
         var written = 0
         for program in [BuiltPrograms.shoal, former] {
@@ -128,12 +142,7 @@ extension OutageFieldTests {
               try network.reunite(["n2", "n4"])
               try await network.until("all agree after the network partition") { agree() }
             }
-            if program == BuiltPrograms.shoal, number == 4 {
-              try await network.until("all state files have one UID") {
-                let uids = "jq -r .clusterUID \(network.folder)/n?.state | sort -u | tr -d '\\n'"
-                return network.succeeds("\(uids) | grep -qxE '[0-9a-f]{16}'", on: name)
-              }
-            }
+            try await network.until("\(name) has kept the UID") { keepsUID(name) }
             // Releases are shown while they differ. After the last restart of a round, all agents have the same release.
             #expect(succeeds(BuiltPrograms.shoal, at: name, "members | grep -q RELEASE") == (number < 4))
             // Members of the last release pass a marker on, and report when it arrived.
@@ -166,18 +175,16 @@ extension OutageFieldTests {
             }
           }
         }
-        // The first agent of a second upgrade has the UID again, although the last release has dropped it from the file.
-        network.signal("n1", SIGTERM)
-        _ = try await network.ending(of: "n1")
-        try start("n1", BuiltPrograms.shoal)
-        try await network.until("n1 has its UID") {
-          let uid = "$(curl -sf 127.0.0.1:7947/v1/self | jq -er .clusterUID || echo none)"
-          return network.succeeds("grep -q \(uid) \(network.folder)/n2.state+uid", on: "n1")
-        }
+        // A further rollback, to 0.4, drops the UID from the state files. The next upgrade finds it in the spare files.
+        for name in Self.names { network.signal(name, SIGKILL) }
+        for name in Self.names { _ = try await network.ending(of: name) }
+        try network.on("n1", "sed -i /clusterUID/d \(network.folder)/n?.state")
+        for name in Self.names { try start(name, BuiltPrograms.shoal) }
+        try await network.until("all have the UID again") { Self.names.allSatisfy { keepsUID($0) } }
       }
     }
 
-    @Test("agents with --compress compress long entries for each other, but not for an earlier agent without it")
+    @Test("agents of both releases with --compress compress long entries for each other, but not for one without it")
     func compression() async throws {
       let former = try #require(BuiltPrograms.lastRelease)
       try await FieldNetwork.run { network in
@@ -187,9 +194,10 @@ extension OutageFieldTests {
           let options =
             ["--copies", "3", "--store-limit", "16"]
             + (name == "n1" ? [] : ["--compress", "--seed", FieldNetwork.seed])
-          try network.startAgent(on: name, options, program: name == "n1" ? former : BuiltPrograms.shoal)
+          try network.startAgent(on: name, options, program: name == "n2" ? BuiltPrograms.shoal : former)
           try await network.until("\(name) is a member") { network.living(at: name) == number + 1 }
         }
+        try await network.until("all see all") { names.allSatisfy { network.living(at: $0) == 3 } }
         func shoal(at name: String) -> String { "HOME=\(network.folder)/\(name) \(BuiltPrograms.shoal)" }
         func counters(at name: String, show condition: String) -> Bool {
           network.succeeds(
@@ -216,7 +224,7 @@ extension OutageFieldTests {
     }
 
     @Test(
-      "publications between the releases arrive whole, and a subscriber of this one is told of a crashed publisher",
+      "publications between the releases arrive whole, and subscribers of both are told of a crashed publisher",
       arguments: ["fifo", "causal", "latest"])
     func gaps(order: String) async throws {
       let former = try #require(BuiltPrograms.lastRelease)
@@ -225,6 +233,12 @@ extension OutageFieldTests {
         func start(_ name: String, _ program: String) async throws {
           try network.startAgent(on: name, name == "n1" ? [] : ["--seed", FieldNetwork.seed], program: program)
           try await network.until("\(name) is a member") { network.living(at: name) == Int(name.dropFirst()) }
+          // A subscriber must know that a process is replaced before the new process publishes.
+          let (members, idFile) = ("curl -sf 127.0.0.1:7947/v1/members", "\(network.folder)/id")
+          try network.on(name, "\(members) | jq -er '.members[] | select(.self).id' > \(idFile)")
+          try await network.until("all know the process of \(name)") {
+            programs.keys.allSatisfy { $0 > name || network.succeeds("\(members) | grep -qFf \(idFile)", on: $0) }
+          }
         }
         func shoal(at name: String) -> String { "env HOME=\(network.folder)/\(name) \(BuiltPrograms.shoal)" }
         func heard(at name: String) -> [Substring] { network.log(of: "\(name)-heard").split(separator: "\n") }
@@ -250,7 +264,9 @@ extension OutageFieldTests {
         _ = try await network.ending(of: "n3")
         try await start("n3", former)
         try await publish("after-crash")
-        #expect(heard(at: "n1").first { $0.contains("after-crash") }?.contains(/"missed":[1-9]/) == true)
+        for name in programs.keys {
+          #expect(heard(at: name).first { $0.contains("after-crash") }?.contains(/"missed":[1-9]/) == true, "\(name)")
+        }
       }
     }
 
@@ -284,41 +300,45 @@ extension OutageFieldTests {
     func owners() async throws {
       let former = try #require(BuiltPrograms.lastRelease)
       try await withFolder { folder in
-        let first = 20_000 + 3 * Int.random(in: 0..<3_000)
-        let addresses = (first..<first + 3).map { "127.0.0.1:\($0)" }
-        let agents = try addresses.enumerated().map { number, address in
-          try StartedProgram(
-            [former, "agent", "--name", "n\(number)", "--insecure", "--preset", "local", "--bind", address]
-              + ["--admin", "127.0.0.1:0", "--copies", "2", "--store-limit", "16", "--partitions", "16"]
-              + (number == 0 ? [] : ["--seed", addresses[0]]), environment: ["HOME": "\(folder)/\(number)"],
-            output: .null, errors: .null)
+        var agents: [RunningProgram] = []
+        var addresses: [String] = []
+        defer { for agent in agents { kill(agent.processID, SIGKILL) } }
+        for name in Self.names.prefix(3) {
+          let log = "\(folder)/\(name).log"
+          let command = [former, "agent", "--name", name, "--insecure", "--preset", "local", "--bind", "127.0.0.1:0"]
+          let options = ["--admin", "127.0.0.1:0", "--copies", "2", "--store-limit", "16", "--partitions", "16"]
+          let seeds = addresses.flatMap { ["--seed", $0] }
+          let home = ["HOME": "\(folder)/\(name)"]
+          agents.append(try RunningProgram(command + options + seeds, environment: home, errors: log) { _ in })
+          _ = await waits { Self.address(inLog: log) != nil }
+          addresses.append(try #require(Self.address(inLog: log), "\(name) has not started"))
         }
-        defer { for agent in agents { agent.send(SIGKILL) } }
         var configuration = MeshClientConfiguration()
         configuration.insecure = true
         configuration.client.callsOwners = true
         configuration.logger.logLevel = .error
-        var client: MeshClient?
-        let end = ContinuousClock.now + .seconds(90)
-        while (try? await client?.members())?.count != 3 {
-          try #require(ContinuousClock.now < end, "the agents did not form a cluster")
-          if client == nil {
-            client = try? await MeshClient.connect(to: addresses, key: nil, configuration: configuration)
-          }
-        }
-        let store = try #require(client).store("numbers", of: Int.self)
+        let client = try await MeshClient.connect(to: addresses, key: nil, configuration: configuration)
+        let isFormed = await waits { (try? await client.members())?.count == 3 }
+        try #require(isFormed, "the agents did not form a cluster")
+        let store = client.store("numbers", of: Int.self)
         for number in 0..<200 { try await store.set("key-\(number)", number) }
         for number in 0..<200 { #expect(try await store.get("key-\(number)")?.value == number) }
-        let topic = DurableTopic("log", on: try #require(client), of: String.self)
+        let topic = DurableTopic("log", on: client, of: String.self)
         for _ in 1...20 { try await topic.publish(String(repeating: "x", count: 1_000)) }
         #expect(try await topic.consumer("a").fetch()?.publications.map(\.offset) == Array(1...20))
-        try await replicate(beside: addresses, client: try #require(client))
+        try await replicate(beside: addresses, client: client)
         try await runRaft(beside: addresses, in: folder, former: former)
-        await client?.close()
+        await client.close()
       }
     }
 
-    /// Two new members share a counter, and one of them serves the filter of a client that began at an old agent.
+    /// The address at which an agent listens; nil until its log names the address.
+    private static func address(inLog path: String) -> String? {
+      let text = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
+      return text.firstMatch(of: /listening on (\S+),/).map { String($0.1) }
+    }
+
+    /// Two new members share a counter, and the filter of a client at an old agent gets what one of them publishes.
     private func replicate(beside seeds: [String], client: MeshClient) async throws {
       var members: [Mesh] = []
       for name in ["new-1", "new-2"] {
@@ -359,12 +379,12 @@ extension OutageFieldTests {
       #expect(try await members[1].raft(Sum.self).read(timeout: .seconds(90), \.total) == 7)
       let election = RaftElection(initialVoters: ["e2"])
       let error = await #expect(throws: MeshError.self) { try await start("e1", election, seeds: seeds) }
-      #expect(error?.message.contains("election strategy") == true)
+      #expect(error?.code == .refused && error?.message.contains("by raft.election") == true)
       let founder = try await start("e2", election, seeds: [])
       let agent = try await FinishedProgram.run(
         [former, "agent", "--name", "old", "--insecure", "--bind", "127.0.0.1:0", "--admin", "127.0.0.1:0"]
           + ["--seed", "\(founder.endpoint)"], environment: ["HOME": "\(folder)/old"])
-      #expect(agent.status != 0 && agent.errors.contains("refused"), "\(agent)")
+      #expect(agent.status == 13 && agent.errors.contains("by raft.election"), "\(agent)")
       for mesh in members + [founder] { await mesh.shutdown() }
     }
 
@@ -448,6 +468,7 @@ extension OutageFieldTests {
           var state: String?
           while state != "90 90 90" {
             try #require(ContinuousClock.now < end, "member \(member) has \(state ?? "ended")")
+            try await Task.sleep(for: .milliseconds(100))
             try members[member].program.write("state")
             state = await answer(of: member)
           }
