@@ -54,7 +54,7 @@ ARGS ?=
 ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent standalone install shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade
+.PHONY: help demo demo-agent agent standalone install shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade behaviour
 .PHONY: allocations embedding sim campaign scenarios baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
@@ -150,6 +150,11 @@ upgrade: last-release ## Compare the interfaces with the last release, and upgra
 	@.ci/check-api .build/last-release/api.json
 	@.ci/test $(TEST) $(SERIAL) -- --filter UpgradeTests
 
+behaviour: ## Run the last release's own black-box tests and examples against this agent and library. Takes an hour.
+	@scripts/install
+	@.ci/install-field
+	@.ci/check-behaviour $(LAST_RELEASE) $(RELEASE)
+
 embedding: ## Run README's first example in a new package that gets Shoal by a git URL and a version, without traits.
 	@scripts/install
 	@.ci/try-embedding
@@ -234,7 +239,7 @@ check-demo-build:
 	@cp -Rp $(SOURCES) scripts Makefile .build/demo
 	@.ci/step "meanwhile: build the demo" scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
 
-nightly: ## Run what is too slow for `check`: campaigns with new random seeds, planted bugs, goals, embedding, packages.
+nightly: ## Run what is too slow for `check`: campaigns with new random seeds, planted bugs, goals, embedding, packages, behaviour.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
 		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
 		.ci/step "make campaign, with the steps since the build" $(MAKE) campaign FIRST=$(FIRST); \
@@ -243,7 +248,8 @@ nightly: ## Run what is too slow for `check`: campaigns with new random seeds, p
 		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test; \
 		.ci/step "embedding" $(MAKE) embedding; \
 		.ci/step "examples" swift build --package-path Examples --scratch-path .build/examples; \
-		.ci/step "packages" $(MAKE) package'
+		.ci/step "packages" $(MAKE) package; \
+		.ci/step "behaviour of the last release" $(MAKE) behaviour'
 
 package: agent ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them.
 	.ci/package .build/release

@@ -58,10 +58,13 @@ func program(_ name: String, _ dependencies: [Target.Dependency]..., path: Strin
   .executableTarget(name: name, dependencies: dependencies.flatMap { $0 }, path: path, swiftSettings: settings)
 }
 
+/// `make behaviour` names the examples of the last release here.
+let examples = Context.environment["SHOAL_EXAMPLES"] ?? "Examples"
+
 /// Returns an example, which has no settings, like a new user's program.
 func example(_ name: String, _ dependencies: [Target.Dependency]..., folder: String? = nil) -> Target {
   .executableTarget(
-    name: name, dependencies: ["Shoal"] + dependencies.flatMap { $0 }, path: "Examples/\(folder ?? name)")
+    name: name, dependencies: ["Shoal"] + dependencies.flatMap { $0 }, path: "\(examples)/\(folder ?? name)")
 }
 
 func tests(

@@ -15,7 +15,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 330
     container:
       image: swift:bookworm
       # The packages are tried in namespaces of their own.
@@ -23,6 +23,8 @@ jobs:
     steps:
       - run: apt-get update && apt-get install --yes make git
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the last release is built from the history
       - run: git config --global --add safe.directory '*'
       - run: make nightly
         env:

@@ -121,7 +121,7 @@ struct ActorCommand: ParsableCommand {
       let start = Machine.now
       try await keeper.visit()
       longest = max(longest, Double(Machine.now - start) / 1e9)
-    } while cluster.meshes[0].status(of: leaver.id) != .left
+    } while cluster.meshes[0].members.contains(where: { $0.id == leaver.id })
     await leave
     return longest
   }

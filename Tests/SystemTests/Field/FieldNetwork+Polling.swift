@@ -31,10 +31,10 @@ extension FieldNetwork {
     return try? ReportCoding.decode(type, from: Data(answer.body.utf8))
   }
 
+  func members(at name: String) -> [MemberReport]? { report(MembersReport.self, "/v1/members", at: name)?.members }
+
   /// Number of members that an agent holds alive, or nil while the agent does not answer.
-  func living(at name: String) -> Int? {
-    report(MembersReport.self, "/v1/members", at: name)?.members.count { $0.status == .alive }
-  }
+  func living(at name: String) -> Int? { members(at: name)?.count { $0.status == .alive } }
 
   /// Whether an agent has no finding, so that `shoal status` succeeds.
   func isHealthy(_ name: String) -> Bool { report(HealthReport.self, "/v1/health", at: name)?.findings.isEmpty == true }

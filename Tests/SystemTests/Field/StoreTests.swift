@@ -154,7 +154,7 @@ extension DataFieldTests {
     /// The names of each partition's holders, sorted.
     private func holders(_ network: FieldNetwork, at name: String) throws -> [[String]] {
       let report = try #require(network.placement(at: name))
-      let list = try #require(network.report(MembersReport.self, "/v1/members", at: name)).members
+      let list = try #require(network.members(at: name))
       let names = Dictionary(list.map { ("\($0.id)", $0.name) }) { $1 }
       return report.partitions.map { $0.holders.map { names[report.members[$0]] ?? "?" }.sorted() }
     }

@@ -28,9 +28,7 @@ extension OutageFieldTests {
             on: name, options + ["--seed", FieldNetwork.seed], program: number == 0 ? BuiltPrograms.shoal : former)
         }
         try await network.until("all are healthy") {
-          try Self.names.prefix(4).allSatisfy { name in
-            try network.living(at: name) == 4 && network.shoal(name, "status").isSuccess
-          }
+          Self.names.prefix(4).allSatisfy { network.living(at: $0) == 4 && network.isHealthy($0) }
         }
         for key in keys { #expect(try network.shoal("n2", "set", "s", key, "1").isSuccess) }
         #expect(try network.shoal("n2", "backup", backup).text.contains("12 entries"))
@@ -96,15 +94,8 @@ extension OutageFieldTests {
         func succeeds(_ program: String, at name: String, _ command: String) -> Bool {
           network.succeeds("HOME=\(network.folder)/\(name) \(program) \(command)", on: name)
         }
-        func coordinators() -> Set<String?> {
-          Set(
-            Self.names.map { name in
-              guard let answer = try? network.shoal(name, "coordinator", "--json"), answer.isSuccess else { return nil }
-              return (try? ReportCoding.decode(CoordinatorReport.self, from: Data(answer.text.utf8)))?.coordinator?.name
-            })
-        }
         func agree() -> Bool {
-          let found = coordinators()
+          let found = Set(Self.names.map { network.election(at: $0)?.coordinator?.name })
           return found.count == 1 && !found.contains(nil) && Self.names.allSatisfy { network.living(at: $0) == 5 }
         }
         for (number, name) in Self.names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
@@ -234,10 +225,9 @@ extension OutageFieldTests {
           try network.startAgent(on: name, name == "n1" ? [] : ["--seed", FieldNetwork.seed], program: program)
           try await network.until("\(name) is a member") { network.living(at: name) == Int(name.dropFirst()) }
           // A subscriber must know that a process is replaced before the new process publishes.
-          let (members, idFile) = ("curl -sf 127.0.0.1:7947/v1/members", "\(network.folder)/id")
-          try network.on(name, "\(members) | jq -er '.members[] | select(.self).id' > \(idFile)")
+          let id = try #require(network.members(at: name)?.first(where: \.isSelf)).id
           try await network.until("all know the process of \(name)") {
-            programs.keys.allSatisfy { $0 > name || network.succeeds("\(members) | grep -qFf \(idFile)", on: $0) }
+            programs.keys.allSatisfy { $0 > name || network.members(at: $0)?.contains { $0.id == id } == true }
           }
         }
         func shoal(at name: String) -> String { "env HOME=\(network.folder)/\(name) \(BuiltPrograms.shoal)" }
@@ -468,7 +458,7 @@ extension OutageFieldTests {
           var state: String?
           while state != "90 90 90" {
             try #require(ContinuousClock.now < end, "member \(member) has \(state ?? "ended")")
-            try await Task.sleep(for: .milliseconds(100))
+            await pause(for: .milliseconds(100))
             try members[member].program.write("state")
             state = await answer(of: member)
           }
