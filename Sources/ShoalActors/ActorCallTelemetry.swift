@@ -18,7 +18,7 @@ final class ActorCallTelemetry: Sendable {
 
   private let tracer: (any Tracer)?
   private let metrics: (any MetricsFactory)?
-  private let runtime: any ClockTaskDiskProvider
+  private let runtime: any NodeRuntime
   private let timers = Mutex<[Kind: Timer]>([:])
   /// Names of methods by their identifiers. A cache, because deriving a name is slow.
   private let names = Mutex<[String: String]>([:])
@@ -27,7 +27,7 @@ final class ActorCallTelemetry: Sendable {
   ///   - tracer: gets a span for each call; nil for the tracer of the process.
   ///   - metrics: gets the duration of each call; nil for the metrics backend of the process.
   /// - Returns: nil when there is neither a tracer nor a metrics backend, so that no call need be observed.
-  init?(_ tracer: (any Tracer)?, _ metrics: (any MetricsFactory)?, runtime: any ClockTaskDiskProvider) {
+  init?(_ tracer: (any Tracer)?, _ metrics: (any MetricsFactory)?, runtime: any NodeRuntime) {
     self.runtime = runtime
     let isTraced = tracer != nil || !(InstrumentationSystem.instrument is NoOpInstrument)
     let factory = metrics ?? MetricsSystem.factory

@@ -19,7 +19,7 @@ extension MeshActorSystem: FeatureLayer {
 
   /// Connects this actor system to its member, until the member stops.
   func follow(_ mesh: Mesh, idleTime: Duration) {
-    receptionist.join(mesh)
+    registry.join(mesh)
     mesh.attach(self)
     answerHandovers(in: mesh)
     followMap(of: mesh)
@@ -40,14 +40,14 @@ extension MeshActorSystem: FeatureLayer {
       while !isStandalone, (try? await clock.sleep(for: Self.outageInterval)) != nil { noteOutage(mesh.outage) }
     }
     for await event in mesh.engineEvents {
-      if case .snapshot(let members) = event { receptionist.note(living: members.map(\.id)) }
-      if let id = event.member?.id { receptionist.follow(id, in: mesh) }
+      if case .snapshot(let members) = event { registry.note(living: members.map(\.id)) }
+      if let id = event.member?.id { registry.follow(id, in: mesh) }
       noteOutage(mesh.outage)
     }
     watch.cancel()
     methods.cancelAll()
     noteOutage(ActorCallError(.stopped, "this member has stopped"))
-    receptionist.finish()
+    registry.finish()
   }
 
   /// Records why keyed actors cannot be called from this process now, or nil when they can. If there is a reason, this

@@ -8,7 +8,7 @@ extension MeshActorSystem {
   ) async -> ActorCallOutcome {
     var arguments = arguments
     do {
-      if arguments.substitutions.isEmpty, let known = CachedActorMethodSignature.find(method, of: Act.self) {
+      if arguments.substitutions.isEmpty, let known = KnownMethod.find(method, of: Act.self) {
         return .returned(try await known.run(on: actor, &arguments))
       }
       guard let own = ActorTypeNameAliases.method(method, arguments.substitutions, in: Act.self) else {
@@ -21,7 +21,7 @@ extension MeshActorSystem {
         on: actor, target: RemoteCallTarget(method), invocationDecoder: &arguments, handler: result)
       let value = try result.get()
       if arguments.substitutions.isEmpty, let types = arguments.types {
-        CachedActorMethodSignature.note(method, of: Act.self, parameters: types, result: result.type)
+        KnownMethod.note(method, of: Act.self, parameters: types, result: result.type)
       }
       return .returned(value)
     } catch { return ActorCallOutcome(error, of: RemoteCallTarget(method)) }

@@ -57,7 +57,7 @@ public final class MeshActorSystem: DistributedActorSystem {
   let formerOwners = FormerPartitionOwners()
   let slowCalls: SlowActorCallStats
   let anchored = UnkeyedActors()
-  let receptionist: NamedActorRegistry
+  let registry: NamedActorRegistry
   /// Why keyed actors cannot be called from this process at present, for instance because too few voters of the quorum
   /// are present; nil when they can.
   let outage = Mutex<ActorCallError?>(nil)
@@ -90,7 +90,7 @@ public final class MeshActorSystem: DistributedActorSystem {
     methods = RunningActorTasks(costLimit: messaging.receiveLimitInAll, runtime: clock.runtime)
     slowCalls = SlowActorCallStats(clock.runtime)
     observer = ActorCallTelemetry(tracer, metrics, runtime: clock.runtime)
-    receptionist = NamedActorRegistry(of: id)
+    registry = NamedActorRegistry(of: id)
   }
 
   /// Creates the actor system of a member. A member has one.

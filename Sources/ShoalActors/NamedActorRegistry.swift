@@ -11,12 +11,12 @@ extension MeshActorSystem {
   /// ```
   /// - Parameter actor: an actor that this process has created.
   public func checkIn<Act: DistributedActor>(_ actor: Act, as name: String) where Act.ActorSystem == MeshActorSystem {
-    receptionist.checkIn(actor, actor.id, as: name)
+    registry.checkIn(actor, actor.id, as: name)
   }
 
   /// Removes an actor from all names under which it was checked in.
   public func checkOut<Act: DistributedActor>(_ actor: Act) where Act.ActorSystem == MeshActorSystem {
-    receptionist.checkOut(actor.id)
+    registry.checkOut(actor.id)
   }
 
   /// The actors that are checked in under a name, now and after each change. A slow reader gets only the latest list.
@@ -27,7 +27,7 @@ extension MeshActorSystem {
   /// - Parameter type: the type of the actors, or the stub `$Name` of a `@Resolvable` protocol.
   public func listing<Act: DistributedActor>(of type: Act.Type, as name: String) -> AsyncStream<[Act]>
   where Act.ActorSystem == MeshActorSystem {
-    let lists = receptionist.lists(named: name)
+    let lists = registry.lists(named: name)
     return AsyncStream { [self] in
       await untilGracefulShutdown {
         await lists.first { _ in true }.map { $0.compactMap { try? self.reference(to: $0) } }

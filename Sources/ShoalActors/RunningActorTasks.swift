@@ -12,10 +12,10 @@ final class RunningActorTasks: Sendable {
   private let state = Mutex(State())
   private let cost = Atomic(0)
   private let costLimit: Int
-  private let runtime: any ClockTaskDiskProvider
+  private let runtime: any NodeRuntime
 
   /// - Parameter costLimit: bytes of calls from other processes at which all further ones are refused.
-  init(costLimit: Int, runtime: any ClockTaskDiskProvider) { (self.costLimit, self.runtime) = (costLimit, runtime) }
+  init(costLimit: Int, runtime: any NodeRuntime) { (self.costLimit, self.runtime) = (costLimit, runtime) }
 
   var isEmpty: Bool { state.withLock { $0.contexts.isEmpty } }
   /// The share of the memory for calls from other processes that is in use.

@@ -19,9 +19,9 @@ final class SlowActorCallStats: Sendable {
   }
 
   private let records = Mutex<[Kind: Record]>([:])
-  private let runtime: any ClockTaskDiskProvider
+  private let runtime: any NodeRuntime
 
-  init(_ runtime: any ClockTaskDiskProvider) { self.runtime = runtime }
+  init(_ runtime: any NodeRuntime) { self.runtime = runtime }
 
   /// Records a call that has ended, if it took long.
   ///

@@ -13,7 +13,7 @@ extension PrivateFile {
         throw AdminError(
           .unwritableFile, "The file \(path) exists already; remove it first if you do not need its contents.")
       }
-      throw AdminError(.unwritableFile, "The file \(path) cannot be written: \(FileErrorFormatter.reason(for: error)).")
+      throw AdminError(.unwritableFile, "The file \(path) cannot be written: \(FileFailure.reason(for: error)).")
     }
   }
 }

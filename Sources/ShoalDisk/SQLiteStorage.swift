@@ -82,7 +82,7 @@ public final class SQLiteStorage: EntryStorage {
     {
       throw failure("it cannot be made; its folder must exist, and this process must be allowed to write there")
     }
-    if !FileManager.default.isWritableFile(atPath: path), let remedy = FileErrorFormatter.ownerRemedy(path) {
+    if !FileManager.default.isWritableFile(atPath: path), let remedy = FileFailure.ownerRemedy(path) {
       throw failure(remedy)
     }
     let database: SQLiteConnection

@@ -27,13 +27,13 @@ package struct CoordinationOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "With --voter or --expected-size: seconds that the coordinator may act without hearing from its voters, 0.2 to 60. Default 2.",
-      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
+      valueName: "seconds"), transform: UnitParser.seconds)
   package var lease: Double?
 
   @Option(
     help: ArgumentHelp(
       "With --expected-size: seconds that a voter may be dead before its vote moves to another member, 1 to 86400. Default 15.",
-      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
+      valueName: "seconds"), transform: UnitParser.seconds)
   package var voterTimeout: Double?
 
   @Option(

@@ -16,7 +16,7 @@ package enum KeySource {
 
   /// A warning about a key file that other users can read; nil when the file is safe.
   package var warning: String? {
-    guard case .file(let file) = self, FileErrorFormatter.isReadableByOthers(file) else { return nil }
+    guard case .file(let file) = self, FileFailure.isReadableByOthers(file) else { return nil }
     return "the key file \(file) is readable by other users; run: chmod 600 \(file)"
   }
 
@@ -74,7 +74,7 @@ package enum KeySource {
     } catch {
       throw MeshError(
         .invalidConfiguration,
-        "\(file) cannot be written: \(FileErrorFormatter.reason(for: error)); let the agent's user write to it and to its folder"
+        "\(file) cannot be written: \(FileFailure.reason(for: error)); let the agent's user write to it and to its folder"
       )
     }
   }
@@ -82,13 +82,13 @@ package enum KeySource {
   private func read(_ path: String) throws(MeshError) -> String {
     do { return try TextFile.read(path, limit: Self.limit) } catch {
       let remedy =
-        FileErrorFormatter.isMissing(error)
+        FileFailure.isMissing(error)
         ? "\"shoal keygen --out FILE\" makes one, for a new cluster."
         : error is TextFile.Failure
           ? Self.copyRemedy : "Let the agent's user read it, with chown and chmod 600."
       throw MeshError(
         .invalidConfiguration,
-        "The key file \(FileErrorFormatter.name(path)) cannot be read: \(FileErrorFormatter.reason(for: error)). \(remedy)",
+        "The key file \(FileFailure.name(path)) cannot be read: \(FileFailure.reason(for: error)). \(remedy)",
         mayPass: true)
     }
   }

@@ -98,7 +98,7 @@ package struct MemberOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Start a new cluster if no seed has answered for this many seconds. Default: never; keep looking.",
-      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
+      valueName: "seconds"), transform: UnitParser.seconds)
   package var foundAloneAfter: Double?
 
   @OptionGroup package var coordination: CoordinationOptions
@@ -115,7 +115,7 @@ package struct MemberOptions: ParsableArguments {
       With --copies: this agent's memory limit for key-value stores: MiB, or a size such as 1GB. Set it on all agents \
       with --copies or none. Default: no stores.
       """,
-      valueName: "size"), transform: DurationAndSizeParser.mebibytes)
+      valueName: "size"), transform: UnitParser.mebibytes)
   package var storeLimit: Double?
 
   @Option(
@@ -131,7 +131,7 @@ package struct MemberOptions: ParsableArguments {
       their data. The value "never" leaves the restart to an operator. Values below 30 count as 30. Default 3600.
       """,
       valueName: "seconds"),
-    transform: { $0.lowercased() == "never" ? .infinity : try DurationAndSizeParser.seconds($0) })
+    transform: { $0.lowercased() == "never" ? .infinity : try UnitParser.seconds($0) })
   package var lostPartitionWait: Double?
 
   @Option(
@@ -159,19 +159,19 @@ package struct MemberOptions: ParsableArguments {
       Seconds before an unresponsive machine is declared dead, 0.1 to 60. Raise it if your machines often freeze \
       briefly. Default: set by the preset, 2 for lan.
       """,
-      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
+      valueName: "seconds"), transform: UnitParser.seconds)
   package var toleratedFreeze: Double?
 
   @Option(
     help: ArgumentHelp(
       "Seconds before a paused process is declared dead, if its machine still answers. Default: set by the preset, 10 for lan.",
-      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
+      valueName: "seconds"), transform: UnitParser.seconds)
   package var toleratedPause: Double?
 
   @Option(
     help: ArgumentHelp(
       "Seconds before the members of another region are declared dead, if that whole region is silent. 0.1 to 3600. Default 10.",
-      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
+      valueName: "seconds"), transform: UnitParser.seconds)
   package var crossRegionTimeout: Double?
 
   @Option(

@@ -17,7 +17,7 @@ package enum MetadataFile {
     } catch {
       throw MeshError(
         .invalidConfiguration,
-        "The metadata file \(path) cannot be read: \(FileErrorFormatter.reason(for: error)). Give a file that this user may read.",
+        "The metadata file \(path) cannot be read: \(FileFailure.reason(for: error)). Give a file that this user may read.",
         mayPass: true)
     }
     guard data.count <= limit else {

@@ -31,7 +31,7 @@ package struct SettingsFile {
     let text: String
     do { text = try TextFile.read(path) } catch {
       throw Failure(
-        description: "The configuration \(path) cannot be read: \(FileErrorFormatter.reason(for: error)).",
+        description: "The configuration \(path) cannot be read: \(FileFailure.reason(for: error)).",
         mayPass: !(error is TextFile.Failure))
     }
     guard Self.aliases(in: text) <= Self.aliasLimit else {

@@ -112,7 +112,7 @@ package struct SealedDatagram: ~Copyable {
   /// - Parameter record: finds a member's record by its handle, the first half of its NodeID.
   /// - Returns: how many bytes were written; 0 when the receiver has no valid identity.
   package mutating func seal(
-    _ plaintext: RawSpan, pairedWith receiver: NodeID, now: CurrentClockReadings, record: (UInt64) -> MemberRecord?,
+    _ plaintext: RawSpan, pairedWith receiver: NodeID, now: Now, record: (UInt64) -> MemberRecord?,
     into output: UnsafeMutableRawBufferPointer
   ) -> Int {
     let length = plaintext.byteCount + Self.digestBytes
@@ -152,7 +152,7 @@ package struct SealedDatagram: ~Copyable {
   ///   - known: finds a member by its handle, the first half of its NodeID.
   ///   - record: finds a member's record by its handle, for members with identities.
   package mutating func open(
-    _ datagram: UnsafeMutableRawBufferPointer, now: CurrentClockReadings, record: (UInt64) -> MemberRecord?,
+    _ datagram: UnsafeMutableRawBufferPointer, now: Now, record: (UInt64) -> MemberRecord?,
     known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     guard datagram.count >= Self.overhead else { return reject(\.rejectedTooShort) }
@@ -181,7 +181,7 @@ package struct SealedDatagram: ~Copyable {
 
   /// Opens a datagram in place, for a member without an identity.
   package mutating func open(
-    _ datagram: UnsafeMutableRawBufferPointer, now: CurrentClockReadings, known: (UInt64) -> DatagramSenderInfo?
+    _ datagram: UnsafeMutableRawBufferPointer, now: Now, known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     unsafe open(datagram, now: now, record: { _ in nil }, known: known)
   }
@@ -190,7 +190,7 @@ package struct SealedDatagram: ~Copyable {
 
   /// Takes a sender's credential. A recording does no harm, because a credential is public and causes no answer.
   private mutating func openIntroduction(
-    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: CurrentClockReadings
+    _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey, now: Now
   ) -> Opened {
     guard let pairs else { return reject(\.rejectedUnknownVersion) }
     guard let range = unsafe cipher.open(datagram, key: key, receiver: identity) else {
@@ -203,7 +203,7 @@ package struct SealedDatagram: ~Copyable {
 
   private mutating func openData(
     _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey,
-    now: CurrentClockReadings,
+    now: Now,
     known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     let verdict = senders.verdict(handle: envelope.handle, salt: envelope.salt, counter: envelope.counter)
@@ -241,7 +241,7 @@ package struct SealedDatagram: ~Copyable {
   /// Asks the sender of an authentic datagram to prove itself when the process or salt is unknown. The datagram may be
   /// a recording.
   private mutating func challenge(
-    _ envelope: DatagramEnvelope, pair: PairwisePeerKeys.Pair?, datagramBytes: Int, now: CurrentClockReadings
+    _ envelope: DatagramEnvelope, pair: PairwisePeerKeys.Pair?, datagramBytes: Int, now: Now
   ) -> Opened {
     // The answer is never longer than the datagram, so that it cannot amplify traffic.
     guard Self.overhead + Self.proofBytes <= datagramBytes else { return reject(\.rejectedUnproven) }
@@ -258,7 +258,7 @@ package struct SealedDatagram: ~Copyable {
   /// Answers a challenge with proof that this process is there now. Only members and recent receivers get an answer.
   private mutating func openChallenge(
     _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey,
-    now: CurrentClockReadings,
+    now: Now,
     known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     let verdict = senders.verdict(handle: envelope.handle, salt: envelope.salt, counter: envelope.counter)
@@ -279,7 +279,7 @@ package struct SealedDatagram: ~Copyable {
 
   private mutating func openEcho(
     _ datagram: UnsafeMutableRawBufferPointer, _ envelope: DatagramEnvelope, key: DatagramKey,
-    now: CurrentClockReadings,
+    now: Now,
     known: (UInt64) -> DatagramSenderInfo?
   ) -> Opened {
     guard let range = unsafe cipher.open(datagram, key: key, receiver: identity), range.count == Self.proofBytes

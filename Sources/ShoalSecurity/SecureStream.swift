@@ -74,7 +74,7 @@ package struct SecureStream: ~Copyable {
   private var receiving: NoiseCipher?
   package private(set) var peer = NodeID.unknown
   /// This side's identity, and the time at which it checks the other side's; nil for a stream without identities.
-  private let trust: (trust: NodeTrustConfiguration, now: CurrentClockReadings)?
+  private let trust: (trust: NodeTrustConfiguration, now: Now)?
   private var identifying: MutualAuthHandshake?
   /// What a handshake with identities has shown. Read it once the stream is open, or has failed.
   package private(set) var identified: MutualAuthHandshake.Result?
@@ -93,7 +93,7 @@ package struct SecureStream: ~Copyable {
   package init(
     initiator identity: NodeID, expecting expected: NodeID, keyring: Keyring, clusterID: String,
     cipher: NoiseCipher.Function = .chaChaPoly,
-    trust: (trust: NodeTrustConfiguration, now: CurrentClockReadings)? = nil, ephemeral: [UInt8]? = nil
+    trust: (trust: NodeTrustConfiguration, now: Now)? = nil, ephemeral: [UInt8]? = nil
   ) {
     self.trust = trust
     self.cipher = cipher
@@ -108,7 +108,7 @@ package struct SecureStream: ~Copyable {
   /// Creates the side that accepts a connection. The side that dials chooses one of the keys, and the handshake.
   package init(
     responder identity: NodeID, keyring: Keyring, clusterID: String,
-    trust: (trust: NodeTrustConfiguration, now: CurrentClockReadings)? = nil,
+    trust: (trust: NodeTrustConfiguration, now: Now)? = nil,
     ephemeral: [UInt8]? = nil
   ) {
     self.trust = trust

@@ -178,11 +178,11 @@ struct SenderReplayTable {
 
   mutating func forget(_ id: NodeID) {
     guard let slot = find(id.handle), senders[slot].id == id else { return }
-    slots.remove(MemberSlotIndex(slot), hash: Self.hash(of: id.handle))
+    slots.remove(SlotIndex(slot), hash: Self.hash(of: id.handle))
     formers[id.handle] = nil
     let last = senders.removeLast()
     guard slot < senders.count else { return }
-    slots.remove(MemberSlotIndex(senders.count), hash: Self.hash(of: last.id.handle))
+    slots.remove(SlotIndex(senders.count), hash: Self.hash(of: last.id.handle))
     senders[slot] = last
     enter(slot)
   }
@@ -196,10 +196,10 @@ struct SenderReplayTable {
   }
 
   private mutating func enter(_ slot: Int) {
-    if slots.insert(MemberSlotIndex(slot), hash: Self.hash(of: senders[slot].id.handle)) { return }
+    if slots.insert(SlotIndex(slot), hash: Self.hash(of: senders[slot].id.handle)) { return }
     slots.reset(for: senders.count)
     for slot in senders.indices {
-      _ = slots.insert(MemberSlotIndex(slot), hash: Self.hash(of: senders[slot].id.handle))
+      _ = slots.insert(SlotIndex(slot), hash: Self.hash(of: senders[slot].id.handle))
     }
   }
 

@@ -11,7 +11,7 @@ struct MessageReportTests {
       ([0x1B, 0x5B, 0x32, 0x4A], "\\u{1B}[2J"), (Array("\u{202E}x\u{2028}".utf8), "\\u{202E}x\\u{2028}"),
       (Array("\u{9B}31m".utf8), "\\u{009B}31m"), ([0x41, 0xC3, 0x0A, 0x5C], "A\\xc3\\x0a\\"), ([], ""),
     ] as [([UInt8], String)])
-  func shownText(bytes: [UInt8], line: String) { #expect(TerminalTextSanitizer.line(bytes) == line) }
+  func shownText(bytes: [UInt8], line: String) { #expect(TerminalText.line(bytes) == line) }
 
   @Test(
     "text is told as it is, and JSON of it gives a terminal no orders",
@@ -20,8 +20,8 @@ struct MessageReportTests {
     let report = ReceivedMessageReport(
       Array(text.utf8), from: MemberRecordReport.Node(id: "1", name: nil), correlation: .init(high: 1, low: 2), at: 5)
     #expect(report.text == text)
-    let json = TerminalTextSanitizer.json(String(decoding: try ReportCoding.encode(report), as: UTF8.self))
-    #expect(TerminalTextSanitizer.line(json) == json)
+    let json = TerminalText.json(String(decoding: try ReportCoding.encode(report), as: UTF8.self))
+    #expect(TerminalText.line(json) == json)
     #expect(try ReportCoding.decode(ReceivedMessageReport.self, from: Data(json.utf8)) == report)
   }
 

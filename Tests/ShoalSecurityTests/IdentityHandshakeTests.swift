@@ -22,7 +22,7 @@ struct IdentityHandshakeTests {
   /// - Parameter damage: the position of a byte to change, in all bytes of both directions.
   private func shake(
     _ dialler: NodeTrustConfiguration?, _ listener: NodeTrustConfiguration?,
-    at now: CurrentClockReadings = TestAuthority.now, expecting: NodeID = .unknown,
+    at now: Now = TestAuthority.now, expecting: NodeID = .unknown,
     keyrings: (Keyring, Keyring)? = nil, damage: Int = -1
   ) -> (dialler: Side, listener: Side) {
     var initiator = SecureStream(

@@ -30,7 +30,7 @@ struct PairKeyTests {
       return Array(output[..<count])
     }
 
-    func open(_ datagram: [UInt8], at now: CurrentClockReadings = TestAuthority.now) -> Sealer.Outcome {
+    func open(_ datagram: [UInt8], at now: Now = TestAuthority.now) -> Sealer.Outcome {
       var bytes = datagram
       let records = records
       func record(_ handle: UInt64) -> MemberRecord? { records.first { $0.id.handle == handle } }

@@ -7,7 +7,7 @@ struct Sealer: ~Copyable {
   let id: NodeID
   let salt: UInt64
   var known: [UInt64: DatagramSenderInfo] = [:]
-  var now = CurrentClockReadings(monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_000)
+  var now = Now(monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_000)
 
   init(_ id: NodeID, key: ClusterKey, salt: UInt64 = 1, clusterID: String = "test") {
     self.init(id, keyring: Keyring(key), salt: salt, clusterID: clusterID)

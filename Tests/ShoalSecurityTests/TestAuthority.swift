@@ -10,8 +10,8 @@ struct TestAuthority {
 
   init() throws { authority = try MeshAuthority.generate() }
 
-  static func time(_ seconds: UInt64) -> CurrentClockReadings {
-    CurrentClockReadings(monotonic: Instant(nanoseconds: seconds * 1_000), wallMilliseconds: seconds * 1_000)
+  static func time(_ seconds: UInt64) -> Now {
+    Now(monotonic: Instant(nanoseconds: seconds * 1_000), wallMilliseconds: seconds * 1_000)
   }
 
   func identity(

@@ -120,12 +120,12 @@ struct TrustPolicyTests {
 
   @Test("the longest record with an identity fits its limit")
   func longestRecord() throws {
-    let name = String(repeating: "n", count: MemberRecordSizeLimits.nameBytes)
+    let name = String(repeating: "n", count: RecordLimits.nameBytes)
     let trust = try TestAuthority().process(TestAuthority().identity(name, validity: 1 << 34...1 << 34))
-    let tags = ["k": String(repeating: "v", count: MemberRecordSizeLimits.tagBytesWithIdentity - 5)]
-    try MemberRecordSizeLimits.validate(tags, hasIdentity: true)
+    let tags = ["k": String(repeating: "v", count: RecordLimits.tagBytesWithIdentity - 5)]
+    try RecordLimits.validate(tags, hasIdentity: true)
     #expect(throws: ConfigurationError.self) {
-      try MemberRecordSizeLimits.validate(tags.mapValues { $0 + "v" }, hasIdentity: true)
+      try RecordLimits.validate(tags.mapValues { $0 + "v" }, hasIdentity: true)
     }
     let record = MemberRecord(
       id: Identities.alice, incarnation: 1, seniority: 1 << 40, role: .member, versions: .current, salt: 1,

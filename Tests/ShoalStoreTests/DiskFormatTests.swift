@@ -48,9 +48,9 @@ struct DiskFormatTests {
 
   @Test("an entry on disk keeps its bytes")
   func entry() {
-    let lasting = StoredKeyValueEntry(value: [7, 8], version: 300, end: nil)
+    let lasting = StoredEntry(value: [7, 8], version: 300, end: nil)
     #expect(lasting.record(in: Self.context) == [0xAC, 2, 0, 0x80, 2, 7, 8, 0])
-    let removed = StoredKeyValueEntry(value: nil, version: 1, end: .seconds(101), traits: .hasExpired)
+    let removed = StoredEntry(value: nil, version: 1, end: .seconds(101), traits: .hasExpired)
     // It ends at 1,700,000,001,000 by the machine's clock, in 1,000 ms.
     #expect(removed.record(in: Self.context) == [1, 0xE9, 0xD7, 0x95, 0xFF, 0xBC, 0x31, 8, 0xE9, 7])
   }

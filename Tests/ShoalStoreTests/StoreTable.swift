@@ -26,11 +26,11 @@ struct StoreTable {
   }
 
   private struct Member {
-    var stores: KeyValueStoreEngine
+    var stores: StoreEngine
     var node: ComponentContext
     var isRunning = true
 
-    mutating func act(_ body: (inout KeyValueStoreEngine, inout ComponentContext) -> Void) { body(&stores, &node) }
+    mutating func act(_ body: (inout StoreEngine, inout ComponentContext) -> Void) { body(&stores, &node) }
   }
 
   private static let coordinator = NodeID(high: 1, low: 1)
@@ -81,7 +81,7 @@ struct StoreTable {
     node.time = Instant(nanoseconds: Nanoseconds(now))
     node.wallMilliseconds = wallMilliseconds
     node.coordinator = Reign(epoch: 1, coordinator: Self.coordinator, name: "coordinator", reason: .first)
-    var stores = KeyValueStoreEngine(map: map, configuration, observer: listener, in: node)
+    var stores = StoreEngine(map: map, configuration, observer: listener, in: node)
     var records = PackedRecords(disks[number])
     _ = stores.restore(&records, in: &node)
     return Member(stores: stores, node: node)
@@ -93,7 +93,7 @@ struct StoreTable {
   ///
   /// - Parameters:
   ///   - side: the members that get the map, on one side of a split; nil for all.
-  ///   - majority: the members of the `WriteQuorumReplicaSet`; nil for the holders.
+  ///   - majority: the members of the `MajoritySet`; nil for the holders.
   ///   - copies: 1 lets a single holder go on alone.
   mutating func place(
     _ holders: [Int], moves: [Int] = [], away: [Int] = [], partitions: Int? = nil, on side: Set<Int>? = nil,
@@ -112,7 +112,7 @@ struct StoreTable {
         away: away.map(id))
       let set = majority ?? holders
       if hasQuorum, set.count > 2 {
-        map.partitions[number].majority = WriteQuorumReplicaSet(members: set.map(id), lag: (set.count - 1) / 2)
+        map.partitions[number].majority = MajoritySet(members: set.map(id), lag: (set.count - 1) / 2)
       }
     }
     for number in members.indices where members[number].isRunning && side?.contains(number) ?? true {

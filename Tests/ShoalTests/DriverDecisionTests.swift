@@ -27,13 +27,13 @@ import Testing
   }
 
   @Test("trouble is told at once, and then once a minute with how often it came")
-  func complaints() {
-    var complaints = LogRateLimiter()
+  func logLimiter() {
+    var logLimiter = LogRateLimiter()
     let start = Instant(nanoseconds: 1)
-    #expect(complaints.admit("a", at: start) == 0)
-    #expect(complaints.admit("b", at: start) == 0)
-    for second in 1..<60 as Range<UInt64> { #expect(complaints.admit("a", at: start + .seconds(second)) == nil) }
-    #expect(complaints.admit("a", at: start + .seconds(60)) == 59)
+    #expect(logLimiter.admit("a", at: start) == 0)
+    #expect(logLimiter.admit("b", at: start) == 0)
+    for second in 1..<60 as Range<UInt64> { #expect(logLimiter.admit("a", at: start + .seconds(second)) == nil) }
+    #expect(logLimiter.admit("a", at: start + .seconds(60)) == 59)
   }
 
   @Test("lines that cannot be written are dropped and counted, and nobody waits for them")

@@ -49,12 +49,12 @@ import Testing
   @Test("a pool that follows changes chooses as a new pool does")
   func changes() {
     var (random, members) = (PRNG(seed: 1), (0..<400).map { server($0) })
-    let pools = LoadBalancingCandidateCache()
+    let pools = CandidatePools()
     for round in 0..<60 {
       let (number, isAlive) = (random.below(members.count), random.below(3) > 0)
       members[number] = server(number, status: isAlive ? .alive : .dead, weight: random.below(2))
       pools.follow([.updated(members[number])])
-      let (list, fresh) = (SortedMemberListCache.sorted(members), LoadBalancingCandidateCache())
+      let (list, fresh) = (MemberLists.sorted(members), CandidatePools())
       for rule in [PickRule.roundRobin, .hash("user:\(round)")] {
         #expect(
           pools.pick(rule, tagged: [:], among: list, turn: number)
@@ -73,7 +73,7 @@ import Testing
 
   @Test("strings are spread evenly, and a newcomer moves few of them", arguments: [10, 256, 600])
   func hashing(count: Int) {
-    let (list, pools) = (SortedMemberListCache.sorted((0..<count).map { server($0) }), LoadBalancingCandidateCache())
+    let (list, pools) = (MemberLists.sorted((0..<count).map { server($0) }), CandidatePools())
     func owners() -> [NodeID?] {
       (0..<3_000).map { pools.pick(.hash("user:\($0)"), tagged: [:], among: list, turn: 0)?.id }
     }

@@ -9,7 +9,7 @@ import Testing
   }
 
   private func read(_ events: [MeshEvent], after snapshot: [Member]) -> [MeshEvent] {
-    var view = EventReaderMemberView(living: snapshot, departed: [])
+    var view = ReaderView(living: snapshot, departed: [])
     return events.flatMap { event in
       view.follow(event)
       return Array(AnyIterator { view.next() })

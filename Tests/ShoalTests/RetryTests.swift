@@ -8,7 +8,7 @@ import Testing
   private struct Quote: Codable, Sendable { var id: Int }
 
   /// Fails the first requests with these errors, and then answers.
-  private final class Unsteady: MessageSenderWithClock {
+  private final class Unsteady: ClockedSender {
     let clock: MeshClock
     private let errors: Mutex<[MessageError]>
     private let receivers = Mutex<[NodeID]>([])

@@ -123,7 +123,7 @@ final class Recorder: Sendable {
 
   // MARK: Reports of members
 
-  fileprivate func stepped(_ number: Int, _ events: [MembershipEngineEvent], _ engine: borrowing Engine) {
+  fileprivate func stepped(_ number: Int, _ events: [EngineEvent], _ engine: borrowing Engine) {
     let (fingerprint, own) = (engine.fingerprint, engine.myself.id)
     state.withLock { state in
       if state.nodes[number].fingerprint != fingerprint {
@@ -151,7 +151,7 @@ final class Recorder: Sendable {
     state.unsuspected.removeAll { $0 == name }
   }
 
-  private static func take(_ event: MembershipEngineEvent, of number: Int, own: NodeID, in state: inout State) {
+  private static func take(_ event: EngineEvent, of number: Int, own: NodeID, in state: inout State) {
     switch event {
     case .died(let member):
       if !state.afflicted.contains(member.name) {
@@ -197,7 +197,7 @@ final class NodeObserver: DriverObserver {
     self.number = number
   }
 
-  func stepped(_ events: [MembershipEngineEvent], _ engine: borrowing Engine) {
+  func stepped(_ events: [EngineEvent], _ engine: borrowing Engine) {
     recorder.stepped(number, events, engine)
   }
 

@@ -8,13 +8,13 @@ extension MicroOperation {
   /// - Parameter changesEvery: the number of picks after which a member dies or recovers; nil for never.
   static func pick(_ name: String, among count: Int, changesEvery: Int? = nil) -> MicroOperation {
     var random = PRNG(seed: 1)
-    let members = SortedMemberListCache.sorted(
+    let members = MemberLists.sorted(
       (0..<count).map { number in
         Member(
           name: "member-\(number)", id: NodeID(high: random.next(), low: random.next()),
           endpoint: Endpoint(v4: UInt32(number), port: 7_946), tags: ["role": "web", "zone": "\(number % 3)"])
       })
-    let (pools, tags) = (LoadBalancingCandidateCache(), ["role": "web"])
+    let (pools, tags) = (CandidatePools(), ["role": "web"])
     let rules = (0..<200).flatMap { [PickRule.roundRobin, .weighted, .leastLoaded, .nearest, .hash("user:\($0)")] }
     var (successes, changing) = (0, members[count / 2])
     return MicroOperation(name: name) { _ in

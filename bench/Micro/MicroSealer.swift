@@ -5,7 +5,7 @@ import ShoalSecurity
 /// Encrypts and decrypts the datagrams of one process. A class, so that the steps of a measurement can share it.
 final class MicroSealer {
   private var sealed: SealedDatagram
-  private let now = CurrentClockReadings(
+  private let now = Now(
     monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_700_000_000_000)
 
   init(_ record: MemberRecord, key: ClusterKey) {

@@ -15,7 +15,7 @@ enum Quantity {
   }
 
   /// Reads seconds, as in `10`, `10s` or `2min`.
-  static func seconds(_ text: String) throws -> Double { try DurationAndSizeParser.seconds(text) }
+  static func seconds(_ text: String) throws -> Double { try UnitParser.seconds(text) }
 
   static func wholeSeconds(_ text: String) throws -> Int {
     guard let seconds = Int(exactly: try seconds(text)) else { throw ValidationError("write whole seconds, as in 10s") }

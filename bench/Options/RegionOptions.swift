@@ -116,7 +116,7 @@ struct TopologyFile: Sendable {
   init(_ path: String) throws {
     let text: String
     do { text = try TextFile.read(path) } catch {
-      throw ValidationError("the file cannot be read: \(FileErrorFormatter.reason(for: error))")
+      throw ValidationError("the file cannot be read: \(FileFailure.reason(for: error))")
     }
     let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
       .map { $0.prefix { $0 != "#" }.split(whereSeparator: \.isWhitespace).map(String.init) }

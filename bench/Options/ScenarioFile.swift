@@ -66,7 +66,7 @@ struct ScenarioFile: Sendable {
     self.path = path
     let text: String
     do { text = try TextFile.read(path, limit: Self.byteLimit) } catch {
-      throw ValidationError("\(path) cannot be read: \(FileErrorFormatter.reason(for: error))")
+      throw ValidationError("\(path) cannot be read: \(FileFailure.reason(for: error))")
     }
     for (place, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
       do { try add(Self.words(of: line), line: place + 1) } catch { throw mistake("\(error)", in: place + 1) }

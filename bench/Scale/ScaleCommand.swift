@@ -119,7 +119,7 @@ struct ScaleCommand: ParsableCommand {
     samples.add(Self.repairBytes, repair.streamBytes)
 
     let listTime = TimedNode.cpuTime {
-      _ = SortedMemberListCache.sorted(cluster.subject?.node.engine.members(living: true) ?? [])
+      _ = MemberLists.sorted(cluster.subject?.node.engine.members(living: true) ?? [])
     }
     samples.add(Self.listTime, Double(listTime) / 1e9)
     samples.add(Self.longestStep, Double(cluster.subject?.longestStep ?? 0) / 1e9)

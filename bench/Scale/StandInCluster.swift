@@ -85,8 +85,8 @@ final class StandInCluster {
     return true
   }
 
-  private static func now(at clock: Instant) -> CurrentClockReadings {
-    CurrentClockReadings(
+  private static func now(at clock: Instant) -> Now {
+    Now(
       monotonic: clock, wallMilliseconds: 1_800_000_000_000 + clock.nanoseconds / 1_000_000,
       wallFraction: clock.nanoseconds % 1_000_000)
   }
@@ -167,7 +167,7 @@ final class StandInCluster {
   /// - Parameter speaker: the stand-in in whose name the seed answers the subject.
   private func step(
     _ host: TimedNode, as speaker: NodeID? = nil,
-    _ body: (inout Node<Engine>, CurrentClockReadings, inout NodeIOOutbox) -> Void
+    _ body: (inout Node<Engine>, Now, inout Outbox) -> Void
   ) {
     let now = Self.now(at: clock)
     let (output, time) = host.step(at: now) { body(&$0, now, &$1) }
@@ -203,13 +203,13 @@ final class StandInCluster {
   }
 
   /// Every stream of the subject leads to the seed. There it has the next number, because inbound streams are even.
-  private func perform(_ action: NodeIOOutbox.StreamAction, of host: TimedNode, bytes: [UInt8]) {
+  private func perform(_ action: Outbox.StreamAction, of host: TimedNode, bytes: [UInt8]) {
     guard let subject else { return }
     let other = host === seed ? subject : seed
     func far(_ id: StreamID) -> StreamID { StreamID(host === seed ? id.raw &- 1 : id.raw &+ 1) }
     func arrive(
       at end: TimedNode, bytes: Int = 0,
-      _ body: @escaping (inout Node<Engine>, CurrentClockReadings, inout NodeIOOutbox) -> Void
+      _ body: @escaping (inout Node<Engine>, Now, inout Outbox) -> Void
     ) {
       send(bytes: bytes) { [unowned self] in step(end, body) }
     }

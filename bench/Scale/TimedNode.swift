@@ -6,13 +6,13 @@ import ShoalCore
 final class TimedNode {
   let identity: LocalMemberInfo
   private(set) var node: Node<Engine>
-  private var outbox = NodeIOOutbox()
+  private var outbox = Outbox()
   /// CPU time of all steps so far.
   private(set) var cpuTime: Nanoseconds = 0
   private(set) var longestStep: Nanoseconds = 0
 
   /// - Parameter members: the size of the cluster. The limit of members is raised if it is lower.
-  init(_ identity: LocalMemberInfo, members: Int, randomSeed: UInt64, now: CurrentClockReadings) {
+  init(_ identity: LocalMemberInfo, members: Int, randomSeed: UInt64, now: Now) {
     self.identity = identity
     var configuration = CoreConfiguration.lan
     configuration.membership.memberLimit = max(configuration.membership.memberLimit, members)
@@ -21,8 +21,8 @@ final class TimedNode {
   }
 
   /// Runs one step as a driver would. Returns its output, and the CPU time that it took.
-  func step(at now: CurrentClockReadings, _ body: (inout Node<Engine>, inout NodeIOOutbox) -> Void) -> (
-    output: NodeIOOutbox, time: Nanoseconds
+  func step(at now: Now, _ body: (inout Node<Engine>, inout Outbox) -> Void) -> (
+    output: Outbox, time: Nanoseconds
   ) {
     let time = Self.cpuTime {
       body(&node, &outbox)

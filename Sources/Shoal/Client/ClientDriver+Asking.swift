@@ -15,7 +15,7 @@ extension ClientDriver {
   func ask<Answer: Sendable>(
     _ name: String, _ payload: [UInt8], timeout: Duration, patience: Duration?, _ read: ([UInt8], Member) -> Answer?
   ) async throws(MessageError) -> Answer? {
-    let draft = EventLoopMessageBridge.Draft(kind: .request, peer: .unknown, name: name, payload: payload)
+    let draft = MessageGate.Draft(kind: .request, peer: .unknown, name: name, payload: payload)
     return try await ask(draft, timeout: timeout, patience: patience, read)
   }
 
@@ -25,7 +25,7 @@ extension ClientDriver {
   ///   - draft: the request. Its receiver does not matter.
   ///   - preferred: the member to ask first. Default: the client's home, which tells it about the other members.
   func ask<Answer: Sendable>(
-    _ draft: EventLoopMessageBridge.Draft, preferring preferred: NodeID? = nil, timeout: Duration, patience: Duration?,
+    _ draft: MessageGate.Draft, preferring preferred: NodeID? = nil, timeout: Duration, patience: Duration?,
     _ read: ([UInt8], Member) -> Answer?
   ) async throws(MessageError) -> Answer? {
     var attempts = RetryBackoff(timeout: timeout, clock: clock)

@@ -33,7 +33,7 @@ extension ClientDriver: StoreAccessProvider {
     }
     var refusal = StoreOutcome.notApplied(.noOwner)
     do throws(MessageError) {
-      let request = EventLoopMessageBridge.Draft(
+      let request = MessageGate.Draft(
         kind: .request, peer: .unknown, name: ClientRequest.store, payload: call.bytes)
       let answer = try await ask(request, preferring: owner, timeout: timeout - (clock.now - begun), patience: patience)
       {

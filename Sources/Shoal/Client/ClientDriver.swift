@@ -11,13 +11,13 @@ final class ClientDriver: @unchecked Sendable {
   let loop: NodeLoop<ClientEngine>
   let configuration: MeshClientConfiguration
   let failedCalls: RecentlyFailedPeers
-  let follower: ClientTopicSubscriber
+  let subscriber: ClientTopicSubscriber
   /// The partitions of the key space with their owners, as members have told them last.
   let placements: PlacementView
   let partitionMapAge: PartitionMapCacheAge
   let directOwners = ReachableKeyOwners()
   let unreadableEntries = UnreadableEntries()
-  let publisher: EventAndCounterPublisher
+  let publisher: EventPublisher
 
   private var listDiffer = MemberListDiffer()
   private var knownHome: NodeID?
@@ -28,7 +28,7 @@ final class ClientDriver: @unchecked Sendable {
 
   init(
     _ configuration: MeshClientConfiguration, id: NodeID, keyring: Keyring, trust: NodeTrust?, port: any TransportPort,
-    reporter: NodeLoggerAndCounters
+    reporter: Reporter
   ) {
     let (runtime, clusterID) = (reporter.runtime, configuration.clusterID)
     var messaging = configuration.messaging
@@ -47,21 +47,21 @@ final class ClientDriver: @unchecked Sendable {
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery(), reporter: reporter))
     self.configuration = configuration
-    publisher = EventAndCounterPublisher(startedAt: runtime.now.wallMilliseconds)
+    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds)
     failedCalls = RecentlyFailedPeers(runtime)
-    follower = ClientTopicSubscriber(clock: runtime.clock)
+    subscriber = ClientTopicSubscriber(clock: runtime.clock)
     placements = PlacementView(PlacementConfiguration()) { runtime.monotonic }
     partitionMapAge = PartitionMapCacheAge(clock: runtime.clock)
   }
 
   var nodeID: NodeID { messages.nodeID }
-  var reporter: NodeLoggerAndCounters { loop.reporter }
+  var reporter: Reporter { loop.reporter }
   var eventLoop: any EventLoop { reporter.eventLoop }
-  var runtime: any ClockTaskDiskProvider { reporter.runtime }
+  var runtime: any NodeRuntime { reporter.runtime }
   var clock: MeshClock { runtime.clock }
   var logger: Logger { reporter.logger }
   var messages: MessageDriver { loop.messages }
-  var gate: EventLoopMessageBridge { messages.gate }
+  var gate: MessageGate { messages.gate }
   var messageLimit: Int { configuration.messaging.messageLimit }
 
   // MARK: Methods that any task can call
@@ -98,7 +98,7 @@ final class ClientDriver: @unchecked Sendable {
   ///
   /// - Parameter limit: how long connections may take to send their written data.
   func close(within limit: Duration = .seconds(2)) async {
-    follower.close()
+    subscriber.close()
     try? await eventLoop.flatSubmit { [self] in
       loop.perform(messages.goodbyes(to: loop.node.messenger.connectedPeers))
       loop.step { node, now, outbox in
@@ -142,7 +142,7 @@ final class ClientDriver: @unchecked Sendable {
   private func askHome() {
     guard let (query, home, patience) = loop.change({ node, _ in node.engine.takeQuery() }) else { return }
     // The request travels in the flow of replies, because busy handlers cannot delay that flow.
-    let draft = EventLoopMessageBridge.Draft(
+    let draft = MessageGate.Draft(
       kind: .request, peer: home, lane: .replies, name: Message.membersName, payload: query.bytes)
     runtime.task { [self] in
       let answer = try? await gate.ask(draft, timeout: .nanoseconds(Int64(clamping: patience)))
@@ -175,7 +175,7 @@ final class ClientDriver: @unchecked Sendable {
 
 /// A client's part in the work of its loop.
 extension ClientDriver: NodeLoopDelegate {
-  func send(_ outbox: inout NodeIOOutbox) { messages.take(outbox.handovers) }
+  func send(_ outbox: inout Outbox) { messages.take(outbox.handovers) }
 
   func resolve(_ id: DNSLookupID, host: String, port: UInt16) {
     loop.seeds.lookUp(host, port: port).whenSuccess { endpoints in
@@ -185,14 +185,14 @@ extension ClientDriver: NodeLoopDelegate {
     }
   }
 
-  func report(_ events: [MembershipEngineEvent], _ notices: [OperatorWarning], addressQuery: Endpoint?) {
+  func report(_ events: [EngineEvent], _ warnings: [OperatorWarning], addressQuery: Endpoint?) {
     for case .joinFailed(let failure) in events {
       logger.warning("this client cannot reach any seed node", metadata: ["reason": "\(failure.explanation)"])
     }
   }
 
   /// Keeps commands about topics from the engine, because members publish and subscribe for the client.
-  func admit(_ commands: [MessageCommand]) -> [MessageCommand] { commands.filter { !follower.takes($0) } }
+  func admit(_ commands: [MessageCommand]) -> [MessageCommand] { commands.filter { !subscriber.takes($0) } }
 
   func didStep() {
     let (members, revision) = read { ($0.members, $0.membersRevision) }

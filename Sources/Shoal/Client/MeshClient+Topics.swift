@@ -26,7 +26,7 @@ extension MeshClient {
   ) async throws(MessageError) -> BroadcastReceipt {
     guard topic != .everybody, topic.isValid, !topic.isFilter else { throw .badTopic(topic) }
     let publication = ClientPublication(waitsForRoom: options.whenFull == .wait, topic: topic, payload: bytes)
-    var draft = EventLoopMessageBridge.Draft(
+    var draft = MessageGate.Draft(
       kind: .request, peer: .unknown, correlation: options.correlation ?? ReceivedMessage.currentCorrelation,
       name: ClientRequest.publish, payload: publication.bytes)
     // The span is named after the topic. The requests that carry the publication have no topic, and each attempt gets a
@@ -41,14 +41,14 @@ extension MeshClient {
     }
   }
 
-  private func publish(_ draft: EventLoopMessageBridge.Draft, timeout: Duration) async throws(MessageError)
+  private func publish(_ draft: MessageGate.Draft, timeout: Duration) async throws(MessageError)
     -> BroadcastReceipt
   {
     let outcome: ClientPublication.Outcome?
     do throws(MessageError) {
       // The member that passes publications on is asked first. It knows what this client has seen, which sets the order
       // in causal topics.
-      let member = driver.follower.source?.member
+      let member = driver.subscriber.source?.member
       outcome = try await driver.ask(draft, preferring: member, timeout: timeout, patience: nil) { answer, _ in
         guard let outcome = try? ClientPublication.Outcome(answer) else { return .failure(.unreadableReceipt) }
         // The member stopped before it could publish, so another member is asked.

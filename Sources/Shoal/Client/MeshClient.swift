@@ -18,18 +18,18 @@ public import ShoalSecurity
 ///
 /// The client can publish and subscribe to topics, use the cluster's stores, and look up which members own which keys:
 /// see `publish(_:to:timeout:options:)`, `subscribe(to:)`, `store(_:of:)` and `placement`.
-public final class MeshClient: MessageSender, MessageSenderWithClock {
+public final class MeshClient: MessageSender, ClockedSender {
   /// The identity of this client. Each `MeshClient` gets a new random one.
   public let id: NodeID
   /// This client's clock. Code that sleeps and measures with it runs in virtual time in a `TestCluster`.
   public var clock: MeshClock { driver.clock }
-  let outlet: OutboundMessageSubmitter
+  let outlet: MessageOutlet
   let driver: ClientDriver
 
   private init(driver: ClientDriver) {
     self.driver = driver
     id = driver.nodeID
-    outlet = OutboundMessageSubmitter(
+    outlet = MessageOutlet(
       nodeID: driver.nodeID, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { peer in driver.read { $0.member(peer) != nil } },
       isStopped: { driver.read { $0.phase == .stopped } }, lookUp: { await driver.refresh() },
@@ -71,10 +71,10 @@ public final class MeshClient: MessageSender, MessageSenderWithClock {
       try NodeTrust(
         identity, of: .init(clusterID: configuration.clusterID, name: nil),
         paths: identity.trustFile.map { [$0] } ?? [],
-        reporter: NodeLoggerAndCounters(configuration.logger, runtime: configuration.runtime, on: loop))
+        reporter: Reporter(configuration.logger, runtime: configuration.runtime, on: loop))
     }
     let id = trust?.current.own.nodeID ?? configuration.runtime.randomID()
-    let reporter = NodeLoggerAndCounters(
+    let reporter = Reporter(
       configuration.logger, metadata: ["client": "\(id.short)"], runtime: configuration.runtime, on: loop)
     let port = try await configuration.transport.open(at: nil, reporter: reporter)
     let driver = ClientDriver(configuration, id: id, keyring: keyring, trust: trust, port: port, reporter: reporter)
@@ -124,7 +124,7 @@ public final class MeshClient: MessageSender, MessageSenderWithClock {
   /// - Parameter tags: tags that the member must have.
   /// - Returns: the chosen member; nil when no member matches.
   public func pick(_ rule: PickRule = .roundRobin, tagged tags: [String: String] = [:]) -> Member? {
-    let dice = outlet.dice { [self] in home.map { MemberProximityOrder(origin: $0.location) } }
+    let dice = outlet.dice { [self] in home.map { Proximity(origin: $0.location) } }
     return driver.publisher.pools.pick(
       rule, among: .init(tags: tags, excluded: nil), avoiding: driver.failedCalls.avoided, with: dice,
       living: { driver.members }, member: { id in driver.read { $0.member(id) } })
@@ -150,7 +150,7 @@ public final class MeshClient: MessageSender, MessageSenderWithClock {
   /// - Parameter timeout: how long to wait for messages. Messages without an outcome by then end as `.notDelivered` or
   ///   `.unknown`. Default 2 s.
   public func close(timeout: Duration = .seconds(2)) async {
-    driver.follower.close()
+    driver.subscriber.close()
     let begun = clock.now
     await driver.gate.waitUntilEmpty(for: timeout)
     await driver.close(within: min(timeout - (clock.now - begun), .seconds(60)))

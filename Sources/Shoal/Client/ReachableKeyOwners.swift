@@ -48,7 +48,7 @@ extension ClientDriver {
     case .wait: return nil
     case .ping:
       runtime.detachedTask { [self] in
-        let ping = EventLoopMessageBridge.Draft(kind: .request, peer: owner, name: Message.pingName, payload: [])
+        let ping = MessageGate.Draft(kind: .request, peer: owner, name: Message.pingName, payload: [])
         guard (try? await gate.ask(ping, timeout: .nanoseconds(ReachableKeyOwners.span))) != nil else { return }
         directOwners.note(owner, hasAnswered: true, at: runtime.monotonic)
       }

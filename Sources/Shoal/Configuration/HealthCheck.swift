@@ -42,7 +42,7 @@ public struct HealthCheck: Sendable {
     private let state = Mutex(State())
 
     /// Runs a check. Returns why the service is unhealthy; nil when it is healthy.
-    func ask(_ health: HealthCheck, on runtime: any ClockTaskDiskProvider) async -> String? {
+    func ask(_ health: HealthCheck, on runtime: any NodeRuntime) async -> String? {
       guard state.withLock({ !$0.isOpen }) else { return "the health check has not returned yet" }
       return await withCheckedContinuation { continuation in
         let number = state.withLock { state in
@@ -79,7 +79,7 @@ public struct HealthCheck: Sendable {
   ///
   /// - Parameter note: gets the reason why the service is unhealthy, or nil when it is healthy. Returns whether to
   ///   continue.
-  func run(on runtime: any ClockTaskDiskProvider, _ note: @escaping @Sendable (String?) -> Bool) {
+  func run(on runtime: any NodeRuntime, _ note: @escaping @Sendable (String?) -> Bool) {
     let questions = Questions()
     runtime.task {
       var (failures, successes) = (0, 0)

@@ -31,7 +31,7 @@ public struct MeshClientConfiguration: Sendable {
   /// The network that carries the client's streams. Default `.sockets`, which also reaches members that use `.tcp`.
   public var transport: any Transport = .sockets
   /// The client's clock, threads and random numbers.
-  package var runtime: any ClockTaskDiskProvider = SystemRuntime()
+  package var runtime: any NodeRuntime = SystemRuntime()
 
   /// Configures a client of the cluster with this id.
   public init(clusterID: String = "shoal") { self.clusterID = clusterID }

@@ -15,7 +15,7 @@ extension MeshConfiguration {
     guard let name = components.electionName else { return }
     try require(components.count { $0 is any Election } == 1, "components has several election strategies; keep one")
     try require(
-      (1...MemberRecordSizeLimits.nameBytes).contains(name.utf8.count)
+      (1...RecordLimits.nameBytes).contains(name.utf8.count)
         && name.utf8.allSatisfy { (32..<127).contains($0) },
       "the name of the election strategy is \"\(name)\", but must be 1 to 64 printable ASCII characters")
     try require(

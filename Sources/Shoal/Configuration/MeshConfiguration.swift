@@ -118,7 +118,7 @@ public struct MeshConfiguration: Sendable {
   /// Settings that a file has, but that an empty variable has hidden. The member logs them when it starts.
   package var hiddenSettings: [String] = []
   /// The member's clock, threads, random numbers and disk.
-  package var runtime: any ClockTaskDiskProvider = SystemRuntime()
+  package var runtime: any NodeRuntime = SystemRuntime()
 
   /// The settings of the layers that start with the member, one value of each type.
   var layers: [any FeatureLayerSettings] = builtInLayers

@@ -64,7 +64,7 @@ struct MulticastDiscovery {
     /// The number of living members. In a large cluster, only some of them answer.
     let livingCount: Int
     let cluster: EncryptedDiscoveryQuery.Cluster
-    let runtime: any ClockTaskDiskProvider
+    let runtime: any NodeRuntime
   }
 
   /// Answers processes that look for members in the multicast group. Runs on one event loop.

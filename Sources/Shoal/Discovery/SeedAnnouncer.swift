@@ -9,12 +9,12 @@ final class SeedAnnouncer: Sendable {
   private static let retryInterval = Duration.seconds(5)
 
   private let registries: [(name: String, provider: any SeedProvider)]
-  private let reporter: NodeLoggerAndCounters
+  private let reporter: Reporter
   /// Repeats the announcement until it is cancelled, and then returns the member as it was last announced.
   private let renewal = Mutex<Task<Member, Never>?>(nil)
-  private var runtime: any ClockTaskDiskProvider { reporter.runtime }
+  private var runtime: any NodeRuntime { reporter.runtime }
 
-  init(_ registries: [(name: String, provider: any SeedProvider)], reporter: NodeLoggerAndCounters) {
+  init(_ registries: [(name: String, provider: any SeedProvider)], reporter: Reporter) {
     (self.registries, self.reporter) = (registries, reporter)
   }
 

@@ -12,7 +12,7 @@ final class SeedFinder: @unchecked Sendable {
   private static let bareHostLimit = 64
 
   let answers = SeedJoinResponses()
-  private let reporter: NodeLoggerAndCounters
+  private let reporter: Reporter
   private let keys: NodeKeyring
   private let clusterID: String
   private let discovery: SeedSettings
@@ -20,7 +20,7 @@ final class SeedFinder: @unchecked Sendable {
   private var beacons: [Endpoint: any Channel] = [:]
   private var isClosed = false
 
-  init(clusterID: String, keys: NodeKeyring, discovery: SeedSettings, reporter: NodeLoggerAndCounters) {
+  init(clusterID: String, keys: NodeKeyring, discovery: SeedSettings, reporter: Reporter) {
     (self.clusterID, self.keys, self.discovery, self.reporter) = (clusterID, keys, discovery, reporter)
   }
 
@@ -84,7 +84,7 @@ final class SeedFinder: @unchecked Sendable {
   /// Asks a provider for its addresses, and resolves host names. Begins no look-up after `providerPatience`.
   ///
   /// - Throws: the reason when there are no addresses.
-  private static func endpoints(from provider: any SeedProvider, on runtime: any ClockTaskDiskProvider) async throws
+  private static func endpoints(from provider: any SeedProvider, on runtime: any NodeRuntime) async throws
     -> [Endpoint]
   {
     let addresses = try await runtime.attempt(within: providerPatience) { try await provider.addresses() }

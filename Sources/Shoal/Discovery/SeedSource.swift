@@ -44,7 +44,7 @@ package enum SeedSource: SeedProvider {
     switch self {
     case .file(let path):
       do { return try await HostResolver.threads.runIfActive { try TextFile.read(path) } } catch {
-        throw SeedFailure("the file cannot be read: \(FileErrorFormatter.reason(for: error))")
+        throw SeedFailure("the file cannot be read: \(FileFailure.reason(for: error))")
       }
     case .command(let command):
       let (output, failure) = try await ShellCommand.run(command)

@@ -144,7 +144,7 @@ package final class StateFile: Sendable {
     let remedy =
       isDisk
       ? "free some space, or repair the disk"
-      : FileErrorFormatter.ownerRemedy(path) ?? "choose a path in an existing, writable folder"
+      : FileFailure.ownerRemedy(path) ?? "choose a path in an existing, writable folder"
     return MeshError(
       isDisk ? .diskFailed : .invalidConfiguration, "the state file \(path) \(failure.what) (\(reason)); \(remedy)",
       mayPass: true)

@@ -1,6 +1,6 @@
 /// The member whose state a `StateWriter` writes. Confined to the event loop.
 protocol StateWriterDelegate: AnyObject, Sendable {
-  var reporter: NodeLoggerAndCounters { get }
+  var reporter: Reporter { get }
 
   /// Records why this member's state cannot be written to disk; nil when it can be written again.
   func noteStateFailure(_ failure: String?, of consequence: String)

@@ -3,27 +3,29 @@ import ShoalCore
 
 /// Publishes and logs what the engine has found out.
 extension EngineDriver {
-  func report(_ events: [MembershipEngineEvent], _ notices: [OperatorWarning], addressQuery: Endpoint?) {
-    reportGaps(after: events, notices)
+  func report(_ events: [EngineEvent], _ warnings: [OperatorWarning], addressQuery: Endpoint?) {
+    reportGaps(after: events, warnings)
     observations.note(events, of: engine)
     var changed: [NodeID] = []
     if engine.suspectsRevision != suspectsRevision {
       suspectsRevision = engine.suspectsRevision
       observations.noteSuspects(of: engine)
-      changed = responsiveness.noteSuspects(engine.suspects)
+      changed = unresponsiveMembers.noteSuspects(engine.suspects)
     }
     publish(events)
     tellResponsiveness(of: changed)
-    for notice in notices {
-      if case .firstRelease(let member) = notice { messages.firstRelease.insert(member) }
-      if case .copiedState = notice, let path = configuration.stateFile { StateFile.markAsCopy(path, on: runtime.disk) }
-      log.write(notice, of: engine)
+    for warning in warnings {
+      if case .firstRelease(let member) = warning { messages.firstRelease.insert(member) }
+      if case .copiedState = warning, let path = configuration.stateFile {
+        StateFile.markAsCopy(path, on: runtime.disk)
+      }
+      log.write(warning, of: engine)
     }
     if let addressQuery { answerAddressQuery(towards: addressQuery) }
     observer?.stepped(events, engine)
   }
 
-  private func publish(_ events: [MembershipEngineEvent]) {
+  private func publish(_ events: [EngineEvent]) {
     let now = events.isEmpty ? .zero : runtime.monotonic
     for event in events { times.observe(event, at: now) }
     publisher.publish(events.isEmpty ? [] : events.map { MeshEvent($0, judged: judged) }) { state in
@@ -83,7 +85,7 @@ extension EngineDriver {
 
 extension EngineDriver: MemberOnlyMessageHooks {
   func noteSilence(of peer: NodeID, _ isSilent: Bool) {
-    tellResponsiveness(of: responsiveness.noteSilence(of: peer, isSilent) ? [peer] : [])
+    tellResponsiveness(of: unresponsiveMembers.noteSilence(of: peer, isSilent) ? [peer] : [])
   }
 
   func mayHaveMissedStart(of id: NodeID) -> Bool {

@@ -53,7 +53,7 @@ extension EngineDriver {
   /// - Returns: whether the peer has stored all of this member's decisions; nil when it has not answered.
   func sharePolicy(with peer: NodeID, timeout: Duration) async -> Bool? {
     guard let policy = keys.trust?.current.policy else { return true }
-    let draft = EventLoopMessageBridge.Draft(
+    let draft = MessageGate.Draft(
       kind: .request, peer: peer, lane: .replies, name: Message.trustName, payload: policy.encoded)
     guard let answer = try? await gate.ask(draft, timeout: timeout) else { return nil }
     guard let kept = TrustPolicy(encoded: answer), read({ $0.knows(peer) }) else { return false }

@@ -28,7 +28,7 @@ extension EngineDriver: TransportReceiver {
 
 /// A member's part in the work of its loop.
 extension EngineDriver: NodeLoopDelegate {
-  func willStep(at now: CurrentClockReadings) {
+  func willStep(at now: Now) {
     observations.noteStep(at: now.monotonic, deadline: loop.deadline, of: engine)
     if let lag = loop.deadline.map(now.monotonic.since), lag > StallGuard.tolerance,
       lag > Nanoseconds(configuration.detection.probeInterval)
@@ -39,7 +39,7 @@ extension EngineDriver: NodeLoopDelegate {
     loop.change { $0.engine.perform(.renewSalt(salt), now: now, into: &$1) }
   }
 
-  func send(_ outbox: inout NodeIOOutbox) {
+  func send(_ outbox: inout Outbox) {
     // A method of the outbox would copy all of it for each datagram.
     let bytes = outbox.bytes
     for transmit in outbox.transmits {
@@ -107,7 +107,7 @@ extension EngineDriver: NodeLoopDelegate {
   // MARK: The timer
 
   func prepareTimer() -> Bool {
-    guard catchUp == nil else { return false }
+    guard stallRecovery == nil else { return false }
     loop.change { node, _ in node.engine.dropVoidTimers() }
     return true
   }
@@ -119,18 +119,18 @@ extension EngineDriver: NodeLoopDelegate {
     let received = engine.counters.datagramsReceived
     let lag = loop.deadline.map { now.since($0) }
     if let lag { times.noteTimer(lag: lag) }
-    if catchUp?.isOver(at: now, received: received) == true {
-      catchUp = nil
-    } else if let catchUp {
-      return loop.setTimer(catchUp.due)
+    if stallRecovery?.isOver(at: now, received: received) == true {
+      stallRecovery = nil
+    } else if let stallRecovery {
+      return loop.setTimer(stallRecovery.due)
     } else if let lag, lag > StallGuard.tolerance {
       reporter.count { $0.stalls += 1 }
-      var catchUp = StallRecovery(after: lag, at: now, received: received)
-      self.catchUp = catchUp
+      var stallRecovery = StallRecovery(after: lag, at: now, received: received)
+      self.stallRecovery = stallRecovery
       step { node, now, outbox in node.engine.stalled(by: lag, now: now, into: &outbox) }
-      catchUp.begin(at: runtime.monotonic)
-      self.catchUp = catchUp
-      return loop.setTimer(catchUp.due)
+      stallRecovery.begin(at: runtime.monotonic)
+      self.stallRecovery = stallRecovery
+      return loop.setTimer(stallRecovery.due)
     }
     loop.advance()
     watchBackpressure(at: now)

@@ -9,34 +9,34 @@ import ShoalSecurity
 final class EngineDriver: @unchecked Sendable {
   let loop: NodeLoop<Engine>
   let datagrams: DatagramEncryptionLayer
-  let publisher: EventAndCounterPublisher
+  let publisher: EventPublisher
   let identity: LocalMemberInfo
   let configuration: MeshConfiguration
   let executor: LoopExecutor
   /// The tasks that wait for answers to pings over UDP.
   let pings = PingWaiters()
   let tokens = FencingTokenIssuer()
-  let responsiveness = UnresponsiveMembers()
+  let unresponsiveMembers = UnresponsiveMembers()
   /// Watches this member for measurements; nil in production.
   let observer: (any DriverObserver)?
   let log: MembershipEventLogger
   let outcome: JoinOutcome
   /// Writes the state that survives restarts; nil without a state file.
-  private(set) var files: MemberStatePersistence?
+  private(set) var files: MemberFiles?
   /// Nil before the start and after the stop.
   private(set) var layers: MemberFeatureLayers?
   /// Whether the checks run that follow a failure of the disk or the service.
   var isWatchingSelf = false
   /// Set after a stall, until the waiting datagrams have been read. Meanwhile the engine does not advance.
-  var catchUp: StallRecovery?
+  var stallRecovery: StallRecovery?
   var addressWatch = LocalAddressMonitor()
   /// Limits how often a rejected datagram or connection is traced to a member.
   var rejectionChecks = TokenBucket(perSecond: 10, burst: 10)
   /// Figures about suspicions and timers, for monitoring.
-  var times = SuspicionAndTimerStats()
+  var times = ObservedTimes()
   /// What this member has seen lately, for `shoal incident`.
   var observations = ObservationLog()
-  /// The revision of the engine's list of suspects from which `responsiveness` was last updated.
+  /// The revision of the engine's list of suspects from which `unresponsiveMembers` was last updated.
   var suspectsRevision: UInt64 = 0
 
   /// Time after which `Mesh.start` returns although the first round of asking seeds is not over. systemd gives up after
@@ -51,7 +51,7 @@ final class EngineDriver: @unchecked Sendable {
   /// - Throws: `MeshError` when the files cannot be used.
   init(
     _ configuration: MeshConfiguration, identity: LocalMemberInfo, trust: NodeTrust?, port: any TransportPort,
-    reporter: NodeLoggerAndCounters,
+    reporter: Reporter,
     components: [any Component], records: (any ComponentRecordStorage)?, observer: (any DriverObserver)?
   ) throws(MeshError) {
     let (runtime, keyring, clusterID) = (reporter.runtime, try configuration.keyring(), configuration.clusterID)
@@ -61,8 +61,8 @@ final class EngineDriver: @unchecked Sendable {
     if let path = configuration.stateFile {
       let file = try StateFile(path: path, cluster: clusterID, name: configuration.name, on: runtime.disk)
       stateFile = file
-      states = try MemberStatePersistence.load(&components, beside: file.path, records: records, from: runtime.disk)
-      logs = try MemberStatePersistence.restoreLogs(of: &components, beside: file.path, from: runtime.disk)
+      states = try MemberFiles.load(&components, beside: file.path, records: records, from: runtime.disk)
+      logs = try MemberFiles.restoreLogs(of: &components, beside: file.path, from: runtime.disk)
     }
     var messaging = configuration.messaging
     messaging.offersCompression = configuration.compression != nil
@@ -84,20 +84,20 @@ final class EngineDriver: @unchecked Sendable {
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery, reporter: reporter))
     datagrams = DatagramEncryptionLayer(
       port, identity: identity, clusterID: clusterID, keyring: keyring, pairs: pairs, reporter: reporter)
-    publisher = EventAndCounterPublisher(startedAt: runtime.now.wallMilliseconds)
+    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds)
     executor = LoopExecutor(reporter.eventLoop, afterwards: runtime.executor)
     log = MembershipEventLogger(reporter, name: identity.name, tracer: configuration.tracer)
     outcome = JoinOutcome(promise: reporter.eventLoop.makePromise())
     (self.configuration, self.identity, self.observer) = (configuration, identity, observer)
-    files = stateFile.map { MemberStatePersistence($0, records: records, logs: logs, owner: self) }
+    files = stateFile.map { MemberFiles($0, records: records, logs: logs, owner: self) }
   }
 
-  var reporter: NodeLoggerAndCounters { loop.reporter }
+  var reporter: Reporter { loop.reporter }
   var eventLoop: any EventLoop { reporter.eventLoop }
-  var runtime: any ClockTaskDiskProvider { reporter.runtime }
+  var runtime: any NodeRuntime { reporter.runtime }
   var logger: Logger { reporter.logger }
   var messages: MessageDriver { loop.messages }
-  var gate: EventLoopMessageBridge { messages.gate }
+  var gate: MessageGate { messages.gate }
   var handlers: HandlerRegistry { messages.handlers }
   var keys: NodeKeyring { loop.connections.keys }
   var engine: Engine { _read { yield loop.node.engine } }
@@ -151,7 +151,7 @@ final class EngineDriver: @unchecked Sendable {
 
   // MARK: Running the protocol state machine
 
-  func step(_ body: @escaping (inout Node<Engine>, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
+  func step(_ body: @escaping (inout Node<Engine>, Now, inout Outbox) -> Void) {
     loop.step(body)
   }
 
@@ -189,10 +189,10 @@ final class EngineDriver: @unchecked Sendable {
   func members(living: Bool) -> [Member] {
     let lists = publisher.memberLists
     if let kept = lists.members(living: living, revision: read { $0.membersRevision }) {
-      return responsiveness.judge(kept)
+      return unresponsiveMembers.judge(kept)
     }
     let (members, revision) = read { ($0.members(living: living), $0.membersRevision) }
-    return responsiveness.judge(lists.keep(members, living: living, revision: revision))
+    return unresponsiveMembers.judge(lists.keep(members, living: living, revision: revision))
   }
 
   /// Returns a known member, living or not.
@@ -200,7 +200,7 @@ final class EngineDriver: @unchecked Sendable {
 
   /// Adds to a member's record whether the member answers at the moment.
   func judged(_ member: Member) -> Member {
-    member.with(isResponsive: member.status == .alive && responsiveness.isResponsive(member.id))
+    member.with(isResponsive: member.status == .alive && unresponsiveMembers.isResponsive(member.id))
   }
 }
 

@@ -15,7 +15,7 @@ final class JoinOutcome {
 
   init(promise: EventLoopPromise<Result>) { self.promise = promise }
 
-  func observe(_ event: MembershipEngineEvent) {
+  func observe(_ event: EngineEvent) {
     guard !isSettled else { return }
     switch event {
     case .admitted: settle(.admitted)

@@ -3,7 +3,7 @@ import ShoalCore
 
 /// Writes the lines of the log topic `messages`.
 extension MessageDriver {
-  func log(sent submissions: [EventLoopMessageBridge.Submission]) {
+  func log(sent submissions: [MessageGate.Submission]) {
     for submission in submissions {
       log(submission.message, "sent", from: nodeID, peer: submission.peer, topic: submission.topic)
     }

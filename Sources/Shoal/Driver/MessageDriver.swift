@@ -9,7 +9,7 @@ protocol MessageDriverHost: AnyObject {
   func perform(_ commands: [MessageCommand])
   /// Stops waiting for the members that have not acknowledged a publication yet. Returns the publication's progress;
   /// nil when it has already ended, or does not exist.
-  func giveUp(publication: UInt64) -> (progress: PublicationDeliveryProgress, isTakenBack: Bool)?
+  func giveUp(publication: UInt64) -> (progress: BroadcastProgress, isTakenBack: Bool)?
   /// Takes over the cluster's encryption keys as another process has them, if they are newer than the present ones.
   func adopt(_ later: Keyring)
   /// Takes over the later decisions in a member's policy.
@@ -41,9 +41,9 @@ protocol MemberOnlyMessageHooks: AnyObject {
 /// ones to handlers and waiting tasks. Confined to the event loop, except for the constants.
 final class MessageDriver: @unchecked Sendable {
   let nodeID: NodeID
-  let reporter: NodeLoggerAndCounters
+  let reporter: Reporter
   /// Passes messages between any task and the event loop.
-  let gate: EventLoopMessageBridge
+  let gate: MessageGate
   let handlers: HandlerRegistry
   let tracing: MessageTracing
   let receiver: MessageReceiver
@@ -59,7 +59,7 @@ final class MessageDriver: @unchecked Sendable {
   private var refusals: [NodeID: Refusal] = [:]
   private(set) var sources = TopicsByPublisher()
   private var backpressure = SlowSubscriberDetector()
-  private var absence = MissedPublicationDetector()
+  private var missedPublications = MissedPublicationDetector()
 
   /// Leads from the gate to this driver while it runs. A weak reference would slow down every retain and release.
   private final class Link: @unchecked Sendable {
@@ -68,10 +68,10 @@ final class MessageDriver: @unchecked Sendable {
 
   init(
     nodeID: NodeID, _ configuration: MessagingConfiguration, handlers: HandlerRegistry, tracing: MessageTracing,
-    keys: NodeKeyring, reporter: NodeLoggerAndCounters
+    keys: NodeKeyring, reporter: Reporter
   ) {
     (self.nodeID, self.handlers, self.tracing, self.keys, self.reporter) = (nodeID, handlers, tracing, keys, reporter)
-    gate = EventLoopMessageBridge(configuration, runtime: reporter.runtime) { [link, eventLoop = reporter.eventLoop] in
+    gate = MessageGate(configuration, runtime: reporter.runtime) { [link, eventLoop = reporter.eventLoop] in
       eventLoop.execute { link.driver?.takeIntake() }
     }
     receiver = MessageReceiver(
@@ -113,7 +113,7 @@ final class MessageDriver: @unchecked Sendable {
 
   /// Returns the commands with which the `Node` sends and publishes what tasks have submitted, and frees the room of
   /// handled messages.
-  private func commands(for intake: EventLoopMessageBridge.Intake) -> [MessageCommand] {
+  private func commands(for intake: MessageGate.Intake) -> [MessageCommand] {
     if reporter.debug.isOn(.messages) { log(sent: intake.submissions) }
     var commands = subscription()
     commands.reserveCapacity(intake.submissions.count + intake.handled.consumed.count)
@@ -147,16 +147,16 @@ final class MessageDriver: @unchecked Sendable {
   /// more.
   private func release(_ cost: Int, from origin: MessengerEvent.Origin, by commands: inout [MessageCommand]) {
     if origin.peer == nodeID {
-      gate.finish([EventLoopMessageBridge.Finished(number: 0, peer: origin.peer, cost: cost, error: nil)])
+      gate.finish([MessageGate.Finished(number: 0, peer: origin.peer, cost: cost, error: nil)])
     } else {
       commands.append(.consumed(cost: cost, from: origin))
     }
   }
 
   /// Delivers a message from this member to itself, as if another member had sent it.
-  private func loopBack(_ submission: EventLoopMessageBridge.Submission) -> [MessageCommand] {
+  private func loopBack(_ submission: MessageGate.Submission) -> [MessageCommand] {
     gate.finish([
-      EventLoopMessageBridge.Finished(number: submission.message.number, peer: submission.peer, cost: 0, error: nil)
+      MessageGate.Finished(number: submission.message.number, peer: submission.peer, cost: 0, error: nil)
     ])
     let origin = MessengerEvent.Origin(peer: submission.peer, generation: 0, lane: submission.lane)
     // Replies of inline handlers follow in a later turn of the event loop, because they must not overtake messages that
@@ -177,7 +177,7 @@ final class MessageDriver: @unchecked Sendable {
     if reporter.debug.isOn(.messages) { log(received: messages, publications) }
     var commands: [MessageCommand] = []
     var arrivals = MessageReceiver.Arrivals()
-    var finished: [EventLoopMessageBridge.Finished] = []
+    var finished: [MessageGate.Finished] = []
     var ended: [NodeID] = []
     for event in publications { take(event, &arrivals) }
     for event in messages {
@@ -185,7 +185,7 @@ final class MessageDriver: @unchecked Sendable {
       case .received(let message, let origin): sort(message, origin, &arrivals, &commands)
       case .finished(let number, let cost, let peer, let outcome):
         finished.append(
-          EventLoopMessageBridge.Finished(
+          MessageGate.Finished(
             number: number, peer: peer, cost: cost,
             error: MessageError(outcome, peer: peer, refusal: refusals[peer])))
       case .refused(let number, let cost, let peer, let refusal):
@@ -195,7 +195,7 @@ final class MessageDriver: @unchecked Sendable {
             ["receiver": "\(name(of: peer))", "bytes": "\(ChunkLimits.bytes(costing: cost))"])
         }
         finished.append(
-          EventLoopMessageBridge.Finished(
+          MessageGate.Finished(
             number: number, peer: peer, cost: cost, error: MessageError(refusal, peer: peer)))
       case .broken(let peer, let generation, let end):
         reporter.logger.debug(
@@ -252,7 +252,9 @@ final class MessageDriver: @unchecked Sendable {
     case .gap(let count, let topic): arrivals.append(.gap(TopicGap(topic: topic, count: count)))
     case .lateStart(let publisher):
       // Otherwise, the earlier publications were made before this member joined.
-      if absence.wasAbsent || member?.mayHaveMissedStart(of: publisher) == true { arrivals.append(.gap(TopicGap())) }
+      if missedPublications.wasAbsent || member?.mayHaveMissedStart(of: publisher) == true {
+        arrivals.append(.gap(TopicGap()))
+      }
     case .settled(let number, let bytes, let progress):
       deadlines.remove(number)
       gate.finish([.init(number: number, peer: .unknown, cost: ChunkLimits.cost(of: bytes), error: nil)])
@@ -285,7 +287,7 @@ final class MessageDriver: @unchecked Sendable {
       if message.kind == .send || member?.serve(item) != true { arrivals.append(.message(item)) }
       return
     case .reply, .failure:
-      let reply: EventLoopMessageBridge.Reply =
+      let reply: MessageGate.Reply =
         if message.name == Message.tooLongName {
           .failure(.replyTooLong(origin.peer))
         } else if message.kind == .reply {
@@ -309,7 +311,7 @@ final class MessageDriver: @unchecked Sendable {
   /// the caller times out.
   private func answer(_ request: Message, with payload: [UInt8], to asker: NodeID) {
     try? gate.submit(
-      EventLoopMessageBridge.Draft(
+      MessageGate.Draft(
         kind: .reply, peer: asker, lane: .replies, correlation: request.correlation, request: request.number,
         payload: payload))
   }
@@ -375,18 +377,19 @@ final class MessageDriver: @unchecked Sendable {
   // MARK: Lost and blocked publications
 
   /// Tells the subscribers of a publisher's topics of a gap, if the event is about the failure of that publisher.
-  func follow(_ event: MembershipEngineEvent, hasDelivered: (Member) -> Bool) {
+  func follow(_ event: EngineEvent, hasDelivered: (Member) -> Bool) {
     guard let (publisher, gaps) = sources.follow(event, hasDelivered: hasDelivered) else { return }
     handlers.clientTopics.keep(.failed(publisher: publisher))
     report(gaps)
   }
 
-  func noteStall(at now: Instant) { absence.noteStall(at: now) }
+  func noteStall(at now: Instant) { missedPublications.noteStall(at: now) }
 
   /// Tells all subscribers of a gap if publishers may have considered this member dead.
   func follow(refutations: UInt64, hasRefutedDeath: Bool) {
     let runtime = reporter.runtime
-    if absence.hasReturned(refutations: refutations, hasRefutedDeath: hasRefutedDeath, at: runtime.monotonic) {
+    if missedPublications.hasReturned(refutations: refutations, hasRefutedDeath: hasRefutedDeath, at: runtime.monotonic)
+    {
       report([TopicGap()])
     }
   }

@@ -6,14 +6,14 @@ import Synchronization
 /// What a member and a client do differently while their `NodeLoop` runs. Confined to the event loop.
 protocol NodeLoopDelegate: LoopTimerOwner {
   /// Called before the state machine gets input.
-  func willStep(at now: CurrentClockReadings)
+  func willStep(at now: Now)
   /// Carries out the output that comes before writes to streams, such as datagrams. Must not change the outbox, which
   /// is `inout` only to spare a copy.
-  func send(_ outbox: inout NodeIOOutbox)
+  func send(_ outbox: inout Outbox)
   /// Looks up the addresses of a seed, and passes them to the engine.
   func resolve(_ id: DNSLookupID, host: String, port: UInt16)
   /// Publishes and logs what the engine has found out. Called after each round of output, mostly with nothing.
-  func report(_ events: [MembershipEngineEvent], _ notices: [OperatorWarning], addressQuery: Endpoint?)
+  func report(_ events: [EngineEvent], _ warnings: [OperatorWarning], addressQuery: Endpoint?)
   /// Returns the commands about messages that are meant for the state machine.
   func admit(_ commands: [MessageCommand]) -> [MessageCommand]
   /// Called at the end of each round of output.
@@ -37,7 +37,7 @@ protocol NodeLoopDelegate: LoopTimerOwner {
 
 /// The defaults are those of a client, which sends no datagrams and probes no member.
 extension NodeLoopDelegate {
-  func willStep(at now: CurrentClockReadings) {}
+  func willStep(at now: Now) {}
   func prepareTimer() -> Bool { true }
   /// Returns the cipher that every member supports.
   func cipher(for peer: NodeID) -> NoiseCipher.Function { .chaChaPoly }
@@ -60,7 +60,7 @@ extension NodeLoopDelegate {
 /// All methods except `read` run on that event loop. The `Node` changes under a lock, which is never held while
 /// waiting.
 final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @unchecked Sendable {
-  let reporter: NodeLoggerAndCounters
+  let reporter: Reporter
   let connections: PeerConnectionManager
   let messages: MessageDriver
   let seeds: SeedFinder
@@ -69,7 +69,7 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   private(set) var deadline: Instant?
   private(set) var isClosed = false
   private let lock = Mutex<Void>(())
-  private var outbox = NodeIOOutbox()
+  private var outbox = Outbox()
   /// Nil before `start` and after `close`. Not a weak reference, which would slow down every retain and release.
   private var owner: (any NodeLoopDelegate)?
   private var timer: LoopTimer?
@@ -162,12 +162,12 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
 
   /// Changes the `Node`. Its output waits for `carryOut()`.
   @discardableResult
-  func change<Result>(_ body: (inout Node<Membership>, inout NodeIOOutbox) -> Result) -> Result {
+  func change<Result>(_ body: (inout Node<Membership>, inout Outbox) -> Result) -> Result {
     lock.withLock { _ in body(&node, &outbox) }
   }
 
   /// Runs `body` on the `Node`, and carries out the output. A call from within a step runs after that step.
-  func step(_ body: @escaping (inout Node<Membership>, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
+  func step(_ body: @escaping (inout Node<Membership>, Now, inout Outbox) -> Void) {
     guard let owner else { return }
     guard !isRunning else {
       let deferred = UncheckedSendable(body)
@@ -197,11 +197,11 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
     owner.send(&outbox)
     let written = performStreamActions(for: owner)
     let (events, arrivals, publications) = (outbox.events, outbox.messages, outbox.publications)
-    let (notices, addressQuery) = (outbox.notices, outbox.addressQuery)
+    let (warnings, addressQuery) = (outbox.warnings, outbox.addressQuery)
     outbox.removeAll()
     let writable = connections.flush(written)
     isRunning = false
-    owner.report(events, notices, addressQuery: addressQuery)
+    owner.report(events, warnings, addressQuery: addressQuery)
     let commands = arrivals.isEmpty && publications.isEmpty ? [] : owner.admit(messages.take(arrivals, publications))
     if !writable.isEmpty || !commands.isEmpty {
       change { node, outbox in
@@ -316,7 +316,7 @@ extension NodeLoop: ConnectionEventDelegate, MessageDriverHost where Membership:
     step { node, now, outbox in for command in commands { node.perform(command, now: now, into: &outbox) } }
   }
 
-  func giveUp(publication: UInt64) -> (progress: PublicationDeliveryProgress, isTakenBack: Bool)? {
+  func giveUp(publication: UInt64) -> (progress: BroadcastProgress, isTakenBack: Bool)? {
     lock.withLock { _ in node.giveUp(publication: publication, now: reporter.runtime.now) }
   }
 }

@@ -7,16 +7,16 @@ import ShoalSecurity
 final class DatagramEncryptionLayer {
   /// Nil after `abandon()`.
   private(set) var port: (any TransportPort)?
-  private let reporter: NodeLoggerAndCounters
+  private let reporter: Reporter
   private var sealed: SealedDatagram
   private var saltGuard: SaltReuseGuard
   /// Nil when this member has no identity.
   private let pairs: PairwisePeerKeys?
-  private var comparisons = TrustPolicySyncSchedule()
+  private var policySync = PolicySync()
 
   init(
     _ port: any TransportPort, identity: LocalMemberInfo, clusterID: String, keyring: Keyring, pairs: PairwisePeerKeys?,
-    reporter: NodeLoggerAndCounters
+    reporter: Reporter
   ) {
     (self.port, self.pairs, self.reporter) = (port, pairs, reporter)
     sealed = SealedDatagram(
@@ -36,7 +36,7 @@ final class DatagramEncryptionLayer {
   func use(_ trust: NodeTrustConfiguration) { pairs?.use(trust) }
 
   /// Returns a member whose policy differs from this member's, if it is time to exchange policies with it.
-  func takeDifferingPeer() -> NodeID? { comparisons.takePeer() }
+  func takeDifferingPeer() -> NodeID? { policySync.takePeer() }
 
   /// Forgets what is known of a sender that is not a member any more.
   func forget(_ id: NodeID) { sealed.forget(id) }
@@ -44,8 +44,8 @@ final class DatagramEncryptionLayer {
   /// Draws a new salt if this process may have been copied or rolled back, and returns it.
   ///
   /// - Parameter deadline: when the member's timer was due.
-  func renewSaltIfNeeded(at now: CurrentClockReadings, deadline: Instant?) -> UInt64? {
-    guard saltGuard.demandsNewSalt(now: now, deadline: deadline, activity: reporter.runtime.activity) else {
+  func renewSaltIfNeeded(at now: Now, deadline: Instant?) -> UInt64? {
+    guard saltGuard.demandsNewSalt(now: now, deadline: deadline, pauseDetector: reporter.runtime.pauseDetector) else {
       return nil
     }
     let salt = reporter.runtime.randomNumber()
@@ -60,7 +60,7 @@ final class DatagramEncryptionLayer {
   /// - Parameter known: finds the member that a datagram names as its sender.
   /// - Returns: false when the datagram is encrypted with a key that this member does not accept.
   func open(
-    _ datagram: ByteBuffer, from source: Endpoint, at now: CurrentClockReadings, record: (UInt64) -> MemberRecord?,
+    _ datagram: ByteBuffer, from source: Endpoint, at now: Now, record: (UInt64) -> MemberRecord?,
     known: (UInt64) -> DatagramSenderInfo?,
     deliver: (RawSpan, NodeID) -> Void
   ) -> Bool {
@@ -72,7 +72,7 @@ final class DatagramEncryptionLayer {
       switch unsafe sealed.open(bytes, now: now, record: record, known: known) {
       case .message(let sender, let range):
         if let pairs, let digest = unsafe SealedDatagram.policyDigest(of: UnsafeRawBufferPointer(bytes)) {
-          comparisons.note(digest, of: sender, own: pairs.trust.policy, now: now.monotonic)
+          policySync.note(digest, of: sender, own: pairs.trust.policy, now: now.monotonic)
         }
         deliver(unsafe RawSpan(_unsafeBytes: UnsafeRawBufferPointer(rebasing: bytes[range])), sender)
       case .answered:

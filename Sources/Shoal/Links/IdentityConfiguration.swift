@@ -62,7 +62,7 @@ public struct IdentityConfiguration: Sendable {
     do { text = try TextFile.read(path, limit: fileLimit) } catch {
       throw MeshError(
         .invalidConfiguration,
-        "the \(title) \(FileErrorFormatter.name(path)) cannot be read: \(FileErrorFormatter.reason(for: error))",
+        "the \(title) \(FileFailure.name(path)) cannot be read: \(FileFailure.reason(for: error))",
         mayPass: true)
     }
     do { return try parse(text) } catch {

@@ -10,13 +10,13 @@ final class NodeKeyring: Sendable {
   private let keyring: Mutex<Keyring>
   /// The keys that the next start would use, the encrypting one first.
   private let kept: Mutex<[ClusterKey.ID]>
-  private let complaints = Mutex(LogRateLimiter())
+  private let logLimiter = Mutex(LogRateLimiter())
   private let store: (@Sendable ([ClusterKey]) throws -> Void)?
-  private let reporter: NodeLoggerAndCounters
+  private let reporter: Reporter
 
   init(
     _ keyring: Keyring, store: (@Sendable ([ClusterKey]) throws -> Void)?, trust: NodeTrust?,
-    reporter: NodeLoggerAndCounters
+    reporter: Reporter
   ) {
     self.trust = trust
     self.keyring = Mutex(keyring)
@@ -47,7 +47,7 @@ final class NodeKeyring: Sendable {
   func keep() -> Keyring? {
     do { return try storeIfChanged() } catch {
       // Other members ask for the keys repeatedly, so the log is limited.
-      if complaints.withLock({ $0.admit("keys", at: reporter.runtime.monotonic) }) != nil {
+      if logLimiter.withLock({ $0.admit("keys", at: reporter.runtime.monotonic) }) != nil {
         reporter.logger.error(
           "could not save the new keyring; this node may be rejected after a restart",
           metadata: ["reason": "\(error)"])

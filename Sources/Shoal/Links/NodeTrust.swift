@@ -29,7 +29,7 @@ final class NodeTrust: Sendable {
   private let load: IdentityConfiguration.Loader
   private let file: TrustPolicyFile?
   private let holder: Holder
-  private let reporter: NodeLoggerAndCounters
+  private let reporter: Reporter
 
   /// The process for which a certificate must have been issued.
   struct Holder {
@@ -42,7 +42,7 @@ final class NodeTrust: Sendable {
   ///
   /// - Parameter paths: the files from which the policy is read. It is written to the first one.
   /// - Throws: `MeshError` with code `.invalidConfiguration` when other members would refuse the identity.
-  init(_ configuration: IdentityConfiguration, of holder: Holder, paths: [String], reporter: NodeLoggerAndCounters)
+  init(_ configuration: IdentityConfiguration, of holder: Holder, paths: [String], reporter: Reporter)
     throws(MeshError)
   {
     let runtime = reporter.runtime
@@ -69,7 +69,7 @@ final class NodeTrust: Sendable {
   func noteBan(_ reason: String) { notes.withLock { $0.ban = reason } }
 
   /// Throws what a start with this identity would throw.
-  static func check(_ configuration: IdentityConfiguration, of holder: Holder, now: CurrentClockReadings)
+  static func check(_ configuration: IdentityConfiguration, of holder: Holder, now: Now)
     throws(MeshError)
   {
     _ = try checked(try loaded(by: configuration.load), of: holder, now: now)
@@ -184,7 +184,7 @@ final class NodeTrust: Sendable {
   /// Checks an identity as other members will. A ban is left to them, since it may have been lifted.
   private static func checked(
     _ loaded: Loaded, of holder: Holder, policy: TrustPolicy = TrustPolicy(isRequired: true),
-    secret: [UInt8] = Array(repeating: 1, count: 32), now: CurrentClockReadings
+    secret: [UInt8] = Array(repeating: 1, count: 32), now: Now
   ) throws(MeshError) -> NodeTrustConfiguration {
     let certificate = loaded.identity.certificate
     guard certificate.clusterID.utf8.elementsEqual(holder.clusterID.utf8) else {

@@ -33,7 +33,7 @@ protocol ConnectionEventDelegate: AnyObject {
 
 /// The encrypted connections of one member or client. Confined to its event loop.
 final class PeerConnectionManager: @unchecked Sendable {
-  let reporter: NodeLoggerAndCounters
+  let reporter: Reporter
   let keys: NodeKeyring
   /// Nil when this process does not compress messages.
   let compressor: FrameCompressor?
@@ -53,7 +53,7 @@ final class PeerConnectionManager: @unchecked Sendable {
 
   init(
     _ port: any TransportPort, nodeID: NodeID, clusterID: String, keys: NodeKeyring, compression: MessageCompression?,
-    reporter: NodeLoggerAndCounters
+    reporter: Reporter
   ) {
     (self.port, self.nodeID, self.clusterID, self.keys, self.reporter) = (port, nodeID, clusterID, keys, reporter)
     compressor = compression.map(FrameCompressor.init)
@@ -69,7 +69,7 @@ final class PeerConnectionManager: @unchecked Sendable {
 
   private func dial(
     _ id: StreamID, _ endpoint: Endpoint, expected: NodeID,
-    trust: (trust: NodeTrustConfiguration, now: CurrentClockReadings)?,
+    trust: (trust: NodeTrustConfiguration, now: Now)?,
     after failure: StreamFailure? = nil
   ) {
     guard let owner, let port else { return }
@@ -143,7 +143,7 @@ final class PeerConnectionManager: @unchecked Sendable {
   // MARK: Identities
 
   /// This process's identity with the present time; nil when it has no identity.
-  private var trust: (trust: NodeTrustConfiguration, now: CurrentClockReadings)? {
+  private var trust: (trust: NodeTrustConfiguration, now: Now)? {
     keys.trust.map { ($0.current, reporter.runtime.now) }
   }
 

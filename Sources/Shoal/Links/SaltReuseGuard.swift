@@ -12,13 +12,13 @@ struct SaltReuseGuard {
   /// The overdue deadline that has already led to a new salt. One stall needs only one new salt.
   private var excusedDeadline: Instant?
 
-  init(now: CurrentClockReadings) { offset = Self.offset(now) }
+  init(now: Now) { offset = Self.offset(now) }
 
   /// Whether this process may have been copied or rolled back since the last call, so that it needs a new salt.
   ///
   /// - Parameter deadline: when the member's timer was due. A datagram may arrive before the overdue timer fires.
-  mutating func demandsNewSalt(now: CurrentClockReadings, deadline: Instant?, activity: ProcessPauseDetector) -> Bool {
-    let overdue = activity.overdue(since: deadline, at: now.monotonic)
+  mutating func demandsNewSalt(now: Now, deadline: Instant?, pauseDetector: ProcessPauseDetector) -> Bool {
+    let overdue = pauseDetector.overdue(since: deadline, at: now.monotonic)
     let lateness = deadline == excusedDeadline ? 0 : overdue
     let current = (process: ForkDetector.number, offset: Self.offset(now))
     defer { (process, offset) = current }
@@ -30,7 +30,7 @@ struct SaltReuseGuard {
   }
 
   /// Wall time minus monotonic time, in milliseconds.
-  private static func offset(_ now: CurrentClockReadings) -> Int64 {
+  private static func offset(_ now: Now) -> Int64 {
     Int64(truncatingIfNeeded: now.wallMilliseconds) &- Int64(truncatingIfNeeded: now.monotonic.nanoseconds / 1_000_000)
   }
 }

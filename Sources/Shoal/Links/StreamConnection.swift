@@ -32,7 +32,7 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   private var isDone = false
   /// How often the handshake got more time, because this process itself was late.
   private var excuses = 0
-  private var reporter: NodeLoggerAndCounters { connections.reporter }
+  private var reporter: Reporter { connections.reporter }
 
   /// Whether the other end of the connection is a helper that relays it.
   private enum Relay {
@@ -77,7 +77,7 @@ final class StreamConnection: StreamReceiver, @unchecked Sendable {
   var identified: MutualAuthHandshake.Result? { secure.identified }
 
   /// Whether the connection may stay: its peers are not banned or expired, and have identities if these are required.
-  func isAllowed(by trust: NodeTrustConfiguration, now: CurrentClockReadings) -> Bool {
+  func isAllowed(by trust: NodeTrustConfiguration, now: Now) -> Bool {
     guard isAuthenticated else { return true }
     func isValid(_ certificate: MeshCertificate) -> Bool {
       trust.problem(withTermsOf: certificate, now: now) == nil && !trust.hasExpired(at: now)

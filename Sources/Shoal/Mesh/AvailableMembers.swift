@@ -23,7 +23,7 @@ public struct AvailableMembers: AsyncSequence, Sendable {
   public typealias Element = [Member]
   public typealias Failure = Never
 
-  let publisher: EventAndCounterPublisher
+  let publisher: EventPublisher
   let tags: [String: String]
   let living: @Sendable () -> [Member]
 

@@ -64,7 +64,7 @@ extension Mesh {
     _ bytes: [UInt8], topic: Topic, timeout: Duration, options: SendOptions, for client: NodeID? = nil
   ) async throws(MessageError) -> BroadcastReceipt {
     guard topic.isValid, !topic.isFilter else { throw .badTopic(topic) }
-    var draft = EventLoopMessageBridge.Draft(
+    var draft = MessageGate.Draft(
       kind: .publication, peer: .unknown, correlation: options.correlation ?? ReceivedMessage.currentCorrelation,
       name: topic == .everybody ? options.name ?? "" : "", topic: topic, payload: bytes)
     if topic.skipsSlowSubscribers { draft.context.set("", for: Publication.skipField) }
@@ -80,7 +80,7 @@ extension Mesh {
   }
 
   private func publish(
-    _ draft: EventLoopMessageBridge.Draft, timeout: Duration, _ options: SendOptions
+    _ draft: MessageGate.Draft, timeout: Duration, _ options: SendOptions
   ) async throws(MessageError) -> BroadcastReceipt {
     let deadline = driver.runtime.monotonic + Nanoseconds(timeout)
     while true {

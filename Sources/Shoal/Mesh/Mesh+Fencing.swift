@@ -91,7 +91,7 @@ extension Mesh {
 
   /// - Parameter backoff: the shortest and longest wait after an error of `body`; nil to throw the error.
   private func followTerms(
-    _ body: @escaping @Sendable (FencingToken) async throws -> Void, as job: EventAndCounterPublisher.Job,
+    _ body: @escaping @Sendable (FencingToken) async throws -> Void, as job: EventPublisher.Job,
     backoff: ClosedRange<Duration>?
   ) async throws {
     let events = driver.publisher.subscribe()
@@ -148,7 +148,7 @@ extension Mesh {
   /// ended or the body got no token.
   private func run(
     _ body: @escaping @Sendable (FencingToken) async throws -> Void, during token: FencingToken,
-    as job: EventAndCounterPublisher.Job
+    as job: EventPublisher.Job
   ) async throws -> Bool {
     driver.tokensChanged(by: 1)
     defer { driver.tokensChanged(by: -1) }
@@ -185,16 +185,16 @@ extension Mesh {
     while reigns(under: epoch), await events.nextOfService() != nil {}
   }
 
-  private func noteJobFailure(_ error: any Error, of job: EventAndCounterPublisher.Job) {
+  private func noteJobFailure(_ error: any Error, of job: EventPublisher.Job) {
     changeJobFailures { $0 = $0.filter { $0.job != job } + [.init(job: job, error: "\(error)")] }
   }
 
-  private func clearJobFailure(of job: EventAndCounterPublisher.Job) {
+  private func clearJobFailure(of job: EventPublisher.Job) {
     changeJobFailures { $0.removeAll { $0.job == job } }
   }
 
   /// Changes the list of failed jobs, and tells the other members when it becomes empty or ceases to be.
-  private func changeJobFailures(_ change: (inout [EventAndCounterPublisher.JobFailure]) -> Void) {
+  private func changeJobFailures(_ change: (inout [EventPublisher.JobFailure]) -> Void) {
     var isUpdate = false
     driver.publisher.publish([]) { state in
       let wasEmpty = state.jobFailures.isEmpty

@@ -61,8 +61,8 @@ extension Mesh {
     facts.application = applicationFacts
     (facts.isIsolated, facts.diskFailure, facts.living) = (isIsolated, stateFailure, living.count)
     facts.links.isHeldDead = isHeldDead
-    facts.regions.cuts = driver.read { $0.regionCuts }
-    let cutRegions = Set(facts.regions.cuts.map(\.theirs))
+    facts.regions.unreachableRegions = driver.read { $0.regionCuts }
+    let cutRegions = Set(facts.regions.unreachableRegions.map(\.theirs))
     let unexplained = cutRegions.isEmpty ? living : living.filter { !cutRegions.contains($0.region) }
     facts.silent = unexplained.filter(\.isSilent).map(\.name).sorted()
     let livingNames = Set(living.map(\.name))

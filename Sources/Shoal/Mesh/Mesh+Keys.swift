@@ -110,7 +110,7 @@ extension Mesh {
     // A member gets all bans before it gets keys, so that it never passes a key to a banned process.
     if driver.keys.trust?.current.policy.isRequired == true, await !confirmsPolicy(member) { return false }
     return await confirmation(of: member) { timeout in
-      let draft = EventLoopMessageBridge.Draft(
+      let draft = MessageGate.Draft(
         kind: .request, peer: member.id, lane: .replies, name: Message.keysName, payload: keyring.encoded)
       guard let answer = try? await driver.gate.ask(draft, timeout: timeout),
         let kept = Keyring(encoded: answer.rawSpan)

@@ -42,7 +42,7 @@ package struct NodeFigures: Sendable, Codable {
   /// The number of received updates about members, new or not.
   package let updates: UInt64
 
-  init(transport: TransportCounters, engine: ProtocolEngineCounters) {
+  init(transport: TransportCounters, engine: EngineCounters) {
     datagrams = transport.datagramsWritten
     datagramBytes = transport.datagramBytesWritten
     streams = transport.streamsDialled + transport.streamsAccepted

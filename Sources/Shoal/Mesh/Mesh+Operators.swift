@@ -93,7 +93,7 @@ extension Mesh {
   }
 
   private func ask(_ question: [UInt8], of member: NodeID) async throws(MessageError) -> [UInt8] {
-    let request = EventLoopMessageBridge.Draft(
+    let request = MessageGate.Draft(
       kind: .request, peer: member, lane: .replies, name: Message.operatorsName, payload: question)
     return try await driver.gate.ask(request, timeout: Self.patience)
   }

@@ -21,7 +21,7 @@ extension Mesh {
 
   /// Chooses a member with some tags. Unless it is `excluded`, this member may be chosen.
   package func pick(_ rule: PickRule, tagged tags: [String: String], excluding excluded: NodeID?) -> Member? {
-    let (query, publisher) = (LoadBalancingCandidateCache.Query(tags: tags, excluded: excluded), driver.publisher)
+    let (query, publisher) = (CandidatePools.Query(tags: tags, excluded: excluded), driver.publisher)
     let chosen = publisher.pools.pick(
       rule, among: query, avoiding: outlet.failedCalls.avoided, with: dice, living: { members }, member: member(_:))
     if case .custom = rule { return chosen }
@@ -37,5 +37,5 @@ extension Mesh {
     outlet.failedCalls.pick(rule, from: members, with: dice)
   }
 
-  private var dice: LoadBalancingCandidates.Dice { outlet.dice { [driver] in driver.read { $0.nearness } } }
+  private var dice: LoadBalancingCandidates.Dice { outlet.dice { [driver] in driver.read { $0.proximity } } }
 }

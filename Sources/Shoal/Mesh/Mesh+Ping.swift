@@ -56,7 +56,7 @@ extension Mesh {
     case .channel:
       let start = driver.runtime.monotonic
       // The request travels in the flow of replies, because busy handlers cannot delay that flow.
-      let request = EventLoopMessageBridge.Draft(
+      let request = MessageGate.Draft(
         kind: .request, peer: peer, lane: .replies, name: Message.pingName, payload: [])
       _ = try await driver.gate.ask(request, timeout: timeout)
       return .nanoseconds(Int64(clamping: driver.runtime.monotonic.since(start)))

@@ -1,6 +1,6 @@
 public import ShoalCore
 
-extension Mesh: MessageHandlerNode, MessageSenderWithClock {}
+extension Mesh: MessageHandlerNode, ClockedSender {}
 
 extension ReceivedMessage {
   /// The member that received the message, to send or publish from a handler. Nil in the handlers of a client, and in a

@@ -29,7 +29,7 @@ extension Mesh {
   ) async throws(MeshError) -> Mesh {
     try configuration.validate()
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
-    let reporter = NodeLoggerAndCounters(
+    let reporter = Reporter(
       configuration.logger, metadata: ["self": "\(configuration.name)"], runtime: configuration.runtime, on: loop)
     let ignored = configuration.ignoredTags.filter { configuration.tags[$0] == nil }
     if !ignored.isEmpty {

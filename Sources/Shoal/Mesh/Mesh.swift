@@ -21,17 +21,17 @@ public final class Mesh: MessageSender {
   public var clusterUID: String? { driver.read { $0.clusterUID }?.description }
   /// This member's clock. Code that sleeps and measures with it runs in virtual time in a `TestCluster`.
   public var clock: MeshClock { driver.runtime.clock }
-  let outlet: OutboundMessageSubmitter
+  let outlet: MessageOutlet
   let driver: EngineDriver
   let layers: MemberFeatureLayers
   let announcer: SeedAnnouncer
   let plugins: RunningPlugins
-  var publisher: EventAndCounterPublisher { driver.publisher }
+  var publisher: EventPublisher { driver.publisher }
 
   /// Creates a member and the layers of its configuration, and reads their files.
   init(
     _ configuration: MeshConfiguration, identity: LocalMemberInfo, trust: NodeTrust?, port: any TransportPort,
-    boundEndpoint: Endpoint, reporter: NodeLoggerAndCounters, observer: (any DriverObserver)?
+    boundEndpoint: Endpoint, reporter: Reporter, observer: (any DriverObserver)?
   ) throws(MeshError) {
     let prepared = configuration.layers.compactMap { ($0 as? any FeatureLayerFactory)?.prepare(for: configuration) }
     let driver = try EngineDriver(
@@ -42,7 +42,7 @@ public final class Mesh: MessageSender {
     layers = MemberFeatureLayers(prepared.map { $0.make(driver) } + [plugins])
     announcer = SeedAnnouncer(
       driver.configuration.discovery.registries(of: driver.configuration.clusterID), reporter: driver.reporter)
-    outlet = OutboundMessageSubmitter(
+    outlet = MessageOutlet(
       nodeID: driver.identity.id, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { [id = driver.identity.id] peer in
         driver.read { peer == id && $0.phase == .admitted || $0.isLivingPeer(peer) || $0.isClient(peer) }
@@ -107,7 +107,7 @@ public final class Mesh: MessageSender {
   }
 
   /// Totals of how suspicions have ended, and of how late timers were.
-  var observedTimes: SuspicionAndTimerStats.Totals { publisher.read { $0.times } }
+  var observedTimes: ObservedTimes.Totals { publisher.read { $0.times } }
 
   /// Returns the living member with this name.
   public func member(named name: String) -> Member? {
@@ -209,7 +209,7 @@ public final class Mesh: MessageSender {
   /// - Throws: `MeshError` with code `.invalidConfiguration` for tags that break these limits, `.stopped` when this
   ///   member has stopped. Nothing has changed then.
   public func setTags(_ tags: [String: String]) async throws(MeshError) {
-    do { try MemberRecordSizeLimits.validate(tags, hasIdentity: driver.keys.trust != nil) } catch {
+    do { try RecordLimits.validate(tags, hasIdentity: driver.keys.trust != nil) } catch {
       throw MeshError(.invalidConfiguration, error.description)
     }
     try await perform(.setTags(tags))

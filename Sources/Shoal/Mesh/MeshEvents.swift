@@ -25,9 +25,9 @@ public struct MeshEvents: AsyncSequence, Sendable {
   public typealias Element = MeshEvent
   public typealias Failure = Never
 
-  let publisher: EventAndCounterPublisher
+  let publisher: EventPublisher
   let living: @Sendable () -> [Member]
-  /// Returns the departed members, or nil in a client. Nil for a reader without a `EventReaderMemberView`.
+  /// Returns the departed members, or nil in a client. Nil for a reader without a `ReaderView`.
   let departed: (@Sendable () -> [Member]?)?
 
   public func makeAsyncIterator() -> Iterator {
@@ -35,13 +35,13 @@ public struct MeshEvents: AsyncSequence, Sendable {
     let members = living()
     mailbox.begin(with: members)
     return Iterator(
-      mailbox: mailbox, view: departed.map { View(EventReaderMemberView(living: members, departed: $0()?.map(\.id))) })
+      mailbox: mailbox, view: departed.map { View(ReaderView(living: members, departed: $0()?.map(\.id))) })
   }
 
   fileprivate final class View: Sendable {
-    let state: Mutex<EventReaderMemberView>
+    let state: Mutex<ReaderView>
 
-    init(_ view: EventReaderMemberView) { state = Mutex(view) }
+    init(_ view: ReaderView) { state = Mutex(view) }
   }
 
   /// Reads the events one by one. The subscription ends when the iterator is released.
@@ -55,7 +55,7 @@ public struct MeshEvents: AsyncSequence, Sendable {
 
     /// The living members according to the events that were read so far, sorted by name.
     package var members: [Member] {
-      SortedMemberListCache.sorted(view?.state.withLock { Array($0.living.values) } ?? [], keepingResponsiveness: true)
+      MemberLists.sorted(view?.state.withLock { Array($0.living.values) } ?? [], keepingResponsiveness: true)
     }
 
     private func nextOfService() async -> MeshEvent? {

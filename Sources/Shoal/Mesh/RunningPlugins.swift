@@ -89,7 +89,7 @@ final class RunningPlugins: FeatureLayer {
   }
 
   /// Cancels the plug-ins of a member that has stopped, and waits up to 2 s for their end.
-  func cancel(on runtime: any ClockTaskDiskProvider) async {
+  func cancel(on runtime: any NodeRuntime) async {
     let tasks = running.withLock { $0.valuesInOrder.map(\.task) }
     guard !tasks.isEmpty else { return }
     for task in tasks { task.cancel() }

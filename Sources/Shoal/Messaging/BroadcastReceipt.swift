@@ -19,7 +19,7 @@ public struct BroadcastReceipt: Sendable, Hashable {
   /// Creates a receipt from the progress that a publication has made.
   ///
   /// - Parameter timeout: how long the publisher waited; nil when the waiting task was cancelled.
-  init(_ progress: PublicationDeliveryProgress, timeout: Duration?) {
+  init(_ progress: BroadcastProgress, timeout: Duration?) {
     acknowledged = progress.acknowledged.sorted()
     var missing: [NodeID: MessageError] = [:]
     for (id, failure) in progress.failed { missing[id] = MessageError(failure, peer: id) }

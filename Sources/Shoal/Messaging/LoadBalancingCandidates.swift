@@ -15,13 +15,13 @@ extension Member {
 struct LoadBalancingCandidates {
   /// The sources of a choice, besides the members.
   struct Dice {
-    let runtime: any ClockTaskDiskProvider
+    let runtime: any NodeRuntime
     /// Returns the next number of a counter.
     let turn: () -> Int
     /// Returns the number of unanswered requests from this process to a member.
     let load: (NodeID) -> Int
     /// Returns nil if all members are equally near.
-    let nearness: () -> MemberProximityOrder?
+    let proximity: () -> Proximity?
   }
 
   /// How many members the rule `hash` compares: those that follow the string on a ring of NodeIDs.
@@ -33,7 +33,7 @@ struct LoadBalancingCandidates {
   /// For each member, the sum of the weights up to and including its own. Nil after a change.
   private var weightSums: [UInt64]?
   /// The members of each zone, sorted as `members` is.
-  private var zones: [(location: MemberRegionAndZone, members: [Member])]?
+  private var zones: [(location: MemberLocation, members: [Member])]?
   /// The members, sorted by the low half of their NodeIDs.
   private var ring: [Point]?
 
@@ -109,7 +109,7 @@ struct LoadBalancingCandidates {
     return dice.load(second.id) < dice.load(first.id) ? second : first
   }
 
-  private mutating func weighted(by runtime: any ClockTaskDiskProvider) -> Member? {
+  private mutating func weighted(by runtime: any NodeRuntime) -> Member? {
     if weightSums == nil {
       weights = weights ?? members.map { UInt64($0.weight) }
       var sum: UInt64 = 0
@@ -124,14 +124,16 @@ struct LoadBalancingCandidates {
   }
 
   private mutating func nearest(with dice: Dice) -> Member {
-    guard let nearness = dice.nearness() else { return Self.leastLoaded(of: members.count, with: dice) { members[$0] } }
+    guard let proximity = dice.proximity() else {
+      return Self.leastLoaded(of: members.count, with: dice) { members[$0] }
+    }
     let all =
       zones
       ?? Dictionary(grouping: members, by: \.location).map { (location: $0.key, members: $0.value) }
       .sorted { ($0.location.region, $0.location.zone) < ($1.location.region, $1.location.zone) }
     zones = all
-    let best = all.lazy.map { nearness.rank(of: $0.location) }.min()
-    let near = all.filter { nearness.rank(of: $0.location) == best }.map(\.members)
+    let best = all.lazy.map { proximity.rank(of: $0.location) }.min()
+    let near = all.filter { proximity.rank(of: $0.location) == best }.map(\.members)
     return Self.leastLoaded(of: near.reduce(0) { $0 + $1.count }, with: dice) { place in
       var (zone, place) = (0, place)
       while place >= near[zone].count { (zone, place) = (zone + 1, place - near[zone].count) }

@@ -3,8 +3,8 @@ import ShoalCore
 
 /// Runs the handlers of requests, and sends their replies.
 extension MessageReceiver {
-  static func handled(_ item: Item) -> EventLoopMessageBridge.Handled {
-    var handled = EventLoopMessageBridge.Handled()
+  static func handled(_ item: Item) -> MessageGate.Handled {
+    var handled = MessageGate.Handled()
     handled.add(ChunkLimits.cost(of: item.message.payload.count), from: item.origin)
     return handled
   }
@@ -12,7 +12,7 @@ extension MessageReceiver {
   /// Runs the handler of a request, and sends its reply.
   ///
   /// - Parameter handled: what to report as handled with the reply.
-  func respond(to item: Item, reporting handled: EventLoopMessageBridge.Handled) async {
+  func respond(to item: Item, reporting handled: MessageGate.Handled) async {
     // The caller stopped waiting before this task began.
     guard !Task.isCancelled else { return gate.report(handled) }
     let message = ReceivedMessage(item.message, from: item.origin.peer, at: node)
@@ -39,8 +39,8 @@ extension MessageReceiver {
     return RequestFailure(thrown: error, serializer: handlers.serializer)
   }
 
-  static func draft(_ kind: MessageKind, to item: Item, _ bytes: [UInt8]) -> EventLoopMessageBridge.Draft {
-    EventLoopMessageBridge.Draft(
+  static func draft(_ kind: MessageKind, to item: Item, _ bytes: [UInt8]) -> MessageGate.Draft {
+    MessageGate.Draft(
       kind: kind, peer: item.origin.peer, lane: .replies, correlation: item.message.correlation,
       request: item.message.number, payload: bytes)
   }
@@ -50,15 +50,14 @@ extension MessageReceiver {
   /// - Parameters:
   ///   - spare: a short reply that takes the place of `bytes` when there is no room for these; nil to wait for room.
   ///   - handled: what to report as handled with the reply.
-  func reply(to item: Item, with bytes: [UInt8], or spare: [UInt8]?, reporting handled: EventLoopMessageBridge.Handled)
-  {
+  func reply(to item: Item, with bytes: [UInt8], or spare: [UInt8]?, reporting handled: MessageGate.Handled) {
     guard (try? gate.submit(Self.draft(.reply, to: item, bytes), handled: handled)) == nil else { return }
     gate.runtime.task { await self.reply(to: item, .reply, spare ?? bytes, reporting: handled) }
   }
 
   /// Sends the reply and reports the request as handled, in one step if possible.
   func reply(
-    to item: Item, _ kind: MessageKind, _ bytes: [UInt8], reporting work: EventLoopMessageBridge.Handled? = nil
+    to item: Item, _ kind: MessageKind, _ bytes: [UInt8], reporting work: MessageGate.Handled? = nil
   ) async {
     var handled = work ?? Self.handled(item)
     let draft = Self.draft(kind, to: item, bytes)
@@ -71,7 +70,7 @@ extension MessageReceiver {
           if node?.id == draft.peer {
             // A member that asks itself must free the request's room first, because the reply waits for that room.
             gate.report(handled)
-            handled = EventLoopMessageBridge.Handled()
+            handled = MessageGate.Handled()
           }
           await gate.waitForRoom(draft)
         case .tooLong:

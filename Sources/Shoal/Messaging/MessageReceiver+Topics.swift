@@ -22,7 +22,7 @@ extension MessageReceiver {
     guard first.context[Publication.skipField] != nil || handlers.skips(first.topic) || buffers.contains(flow) else {
       return publications.map { .published($0) }
     }
-    var handled = EventLoopMessageBridge.Handled()
+    var handled = MessageGate.Handled()
     for published in publications { handled.add(published.cost, from: published.origin) }
     gate.report(handled)
     return buffers.add(publications, to: flow) ? [.buffered(flow)] : []

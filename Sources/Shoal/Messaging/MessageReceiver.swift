@@ -117,7 +117,7 @@ final class MessageReceiver: Sendable {
     /// The member that handlers can send from; nil for a client, and after the stop.
     var node: (any MessageHandlerNode)?
     var isLeaving = false
-    var complaints = LogRateLimiter()
+    var logLimiter = LogRateLimiter()
     /// Flows (ordered queues) with messages from before this member began to leave, and how many more batches each flow
     /// takes to handle them.
     var unfinished: [Flow: Int] = [:]
@@ -158,7 +158,7 @@ final class MessageReceiver: Sendable {
   let gaps = TopicGaps()
   let buffers = SlowSubscriberBuffers()
   let handlers: HandlerRegistry
-  let gate: EventLoopMessageBridge
+  let gate: MessageGate
   let tracing: MessageTracing
   let logger: Logger
   /// Most bytes of requests that are answered outside of their senders' flow-control windows.
@@ -174,7 +174,7 @@ final class MessageReceiver: Sendable {
   static let inlineLimit = Nanoseconds.milliseconds(50)
 
   init(
-    nodeID: NodeID, handlers: HandlerRegistry, gate: EventLoopMessageBridge, tracing: MessageTracing, logger: Logger,
+    nodeID: NodeID, handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger,
     runningLimit: Int
   ) {
     self.nodeID = nodeID
@@ -262,7 +262,7 @@ final class MessageReceiver: Sendable {
   private func noteInlineHandler(of message: ReceivedMessage, took time: Nanoseconds) {
     guard time > Self.inlineLimit else { return }
     let now = gate.runtime.monotonic
-    guard state.withLock({ $0.complaints.admit("inline \(message.name)", at: now) }) != nil else { return }
+    guard state.withLock({ $0.logLimiter.admit("inline \(message.name)", at: now) }) != nil else { return }
     logger.warning(
       "an inline handler has blocked the event loop; register it with onRequest instead",
       metadata: ["name": "\(message.name)", "milliseconds": "\(time / .milliseconds(1))"])
@@ -365,12 +365,12 @@ final class MessageReceiver: Sendable {
     let task = TaskIdentity.current
     while let works = next(flow, for: task) {
       let (node, isTraced) = (node, tracing.isActive)
-      var handled = EventLoopMessageBridge.Handled()
+      var handled = MessageGate.Handled()
       var bytes = 0
       for work in works {
         if bytes >= Self.reportBytes {
           gate.report(handled)
-          handled = EventLoopMessageBridge.Handled()
+          handled = MessageGate.Handled()
           bytes = 0
         }
         switch work {
@@ -386,7 +386,7 @@ final class MessageReceiver: Sendable {
         case .orderBroken(let position): await handlers.orderBroken(at: position)
         case .gap(let gap): if let subscription = gap.topic { await handlers.gap(in: subscription) }
         case .buffered:
-          gate.report(exchange(&handled, with: EventLoopMessageBridge.Handled()))
+          gate.report(exchange(&handled, with: MessageGate.Handled()))
           await emptyBuffer(of: flow, at: node)
         }
       }
@@ -425,7 +425,7 @@ final class MessageReceiver: Sendable {
   func noteUnhandled(_ message: ReceivedMessage, _ sentence: String, _ detail: String = "") {
     gate.noteUnhandled()
     let now = gate.runtime.monotonic
-    guard state.withLock({ $0.complaints.admit("\(sentence) \(message.name)", at: now) }) != nil else { return }
+    guard state.withLock({ $0.logLimiter.admit("\(sentence) \(message.name)", at: now) }) != nil else { return }
     logger.warning(
       "\(sentence)\(detail.isEmpty ? "" : ": \(detail)")",
       metadata: [
@@ -447,7 +447,7 @@ final class MessageReceiver: Sendable {
       if !isHeld { state.runningCost += cost }
       state.requests[asked] = .running(
         gate.runtime.task {
-          await self.respond(to: item, reporting: isHeld ? Self.handled(item) : EventLoopMessageBridge.Handled())
+          await self.respond(to: item, reporting: isHeld ? Self.handled(item) : MessageGate.Handled())
           self.ended(asked, cost: isHeld ? 0 : cost)
         })
       return (true, isHeld)

@@ -46,7 +46,7 @@ extension MessageSender {
     _ body: (NodeID, _ timeLeft: Duration) async throws(MessageError) -> Answer
   ) async throws(MessageError) -> Answer {
     var attempts = RetryBackoff(
-      timeout: timeout, clock: (self as? any MessageSenderWithClock)?.clock ?? SystemRuntime().clock)
+      timeout: timeout, clock: (self as? any ClockedSender)?.clock ?? SystemRuntime().clock)
     var last = MessageError(.notMember, "no member was available for the request within \(timeout)")
     repeat {
       guard let member = await receiver() else { continue }
@@ -60,7 +60,7 @@ extension MessageSender {
 }
 
 /// A sender with a clock of its own: a member or a client.
-package protocol MessageSenderWithClock: MessageSender {
+package protocol ClockedSender: MessageSender {
   var clock: MeshClock { get }
 }
 

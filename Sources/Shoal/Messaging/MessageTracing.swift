@@ -27,7 +27,7 @@ struct MessageTracing: Sendable {
 
   /// Begins the span of a message that is about to be accepted, and adds its context to the message. The caller must
   /// end the span. Returns nil without tracing.
-  func begin(_ draft: inout EventLoopMessageBridge.Draft, from sender: NodeID, by gate: EventLoopMessageBridge) -> (
+  func begin(_ draft: inout MessageGate.Draft, from sender: NodeID, by gate: MessageGate) -> (
     any Span
   )? {
     guard let instrument else { return nil }
@@ -105,7 +105,7 @@ struct MessageTracing: Sendable {
 
   // MARK: Names and attributes of spans
 
-  private static func title(of draft: EventLoopMessageBridge.Draft) -> String {
+  private static func title(of draft: MessageGate.Draft) -> String {
     guard let topic = draft.topic else { return title(draft.kind == .request ? "request" : "send", draft.name) }
     return topic == .everybody ? title("broadcast", draft.name) : title("publish", topic.name)
   }

@@ -7,9 +7,9 @@ final class RecentlyFailedPeers: Sendable {
   private static let refusalTime = Nanoseconds.seconds(2)
   private let failures = Mutex<[NodeID: Instant]>([:])
   private let turns = Atomic(0)
-  private let runtime: any ClockTaskDiskProvider
+  private let runtime: any NodeRuntime
 
-  init(_ runtime: any ClockTaskDiskProvider) { self.runtime = runtime }
+  init(_ runtime: any NodeRuntime) { self.runtime = runtime }
 
   /// Returns the next number of a counter, for round-robin choice.
   func nextTurn() -> Int { turns.wrappingAdd(1, ordering: .relaxed).oldValue & .max }

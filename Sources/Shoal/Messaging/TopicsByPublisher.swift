@@ -53,7 +53,7 @@ struct TopicsByPublisher {
   /// Follows an event of the engine. Returns a publisher whose last publications may be lost, with the gaps.
   ///
   /// - Parameter hasDelivered: whether a member that has left without `end` has delivered its publications.
-  mutating func follow(_ event: MembershipEngineEvent, hasDelivered: (Member) -> Bool) -> (
+  mutating func follow(_ event: EngineEvent, hasDelivered: (Member) -> Bool) -> (
     publisher: NodeID, gaps: [TopicGap]
   )? {
     switch event {

@@ -37,11 +37,11 @@ final class DebugLog: Sendable {
   private static let lineLimit: UInt64 = 1_000
 
   private let logger: Logger
-  private let runtime: any ClockTaskDiskProvider
+  private let runtime: any NodeRuntime
   private let bits = Atomic<UInt8>(0)
   private let budget = Mutex((lines: TokenBucket(perSecond: DebugLog.lineLimit, burst: DebugLog.lineLimit), skipped: 0))
 
-  init(_ logger: Logger, runtime: any ClockTaskDiskProvider) { (self.logger, self.runtime) = (logger, runtime) }
+  init(_ logger: Logger, runtime: any NodeRuntime) { (self.logger, self.runtime) = (logger, runtime) }
 
   var topics: Set<LogTopic> { Set(LogTopic.allCases.filter(isOn)) }
   var isAnyOn: Bool { bits.load(ordering: .relaxed) != 0 }

@@ -5,25 +5,25 @@ import Tracing
 
 /// Logs and traces the events and notices of a member's engine. Confined to the event loop.
 final class MembershipEventLogger {
-  private let reporter: NodeLoggerAndCounters
+  private let reporter: Reporter
   private let ownName: String
   private let ownLowercasedName: String
   private var spans: MembershipSpans
-  private var memberNews = MassEventLogSummarizer()
+  private var summarizer = LogSummarizer()
   /// Whether a log line that sums up events about many members is scheduled.
   private var isSummingUp = false
   /// The number of members in the downloaded member list, with this one; nil once this member has joined.
   private var listedCount: Int? = 0
   private var logger: Logger { reporter.logger }
 
-  init(_ reporter: NodeLoggerAndCounters, name: String, tracer: (any Tracer)?) {
+  init(_ reporter: Reporter, name: String, tracer: (any Tracer)?) {
     (self.reporter, ownName, spans) = (reporter, name, MembershipSpans(tracer: tracer))
     ownLowercasedName = name.lowercased()
   }
 
   func stop() { spans.stop() }
 
-  func write(_ event: MembershipEngineEvent, at now: Instant) {
+  func write(_ event: EngineEvent, at now: Instant) {
     spans.observe(event, at: now)
     switch event {
     case .joined(let member):
@@ -56,9 +56,9 @@ final class MembershipEventLogger {
     }
   }
 
-  func write(_ notice: OperatorWarning, of engine: borrowing Engine) {
+  func write(_ warning: OperatorWarning, of engine: borrowing Engine) {
     func about(_ member: Member) -> Logger.Metadata { ["name": "\(member.name)", "address": "\(member.endpoint)"] }
-    switch notice {
+    switch warning {
     case .seedsSilent(let patience):
       guard let patience else {
         reporter.complain(
@@ -162,7 +162,7 @@ final class MembershipEventLogger {
 
   private func note(_ level: Logger.Level, _ message: Logger.Message, _ member: Member, _ more: Logger.Metadata = [:]) {
     guard level >= logger.logLevel else { return }
-    guard memberNews.admit("\(message)", about: member.name, at: reporter.runtime.monotonic) else {
+    guard summarizer.admit("\(message)", about: member.name, at: reporter.runtime.monotonic) else {
       return sumUpLater()
     }
     var metadata: Logger.Metadata = [
@@ -174,12 +174,12 @@ final class MembershipEventLogger {
   }
 
   private func sumUpLater() {
-    guard !isSummingUp, let due = memberNews.nextDeadline else { return }
+    guard !isSummingUp, let due = summarizer.nextDeadline else { return }
     isSummingUp = true
     let delay = TimeAmount.nanoseconds(Int64(clamping: due.since(reporter.runtime.monotonic)))
     reporter.eventLoop.assumeIsolated().scheduleTask(in: delay) { [self] in
       isSummingUp = false
-      for sum in memberNews.takeSums(at: reporter.runtime.monotonic) {
+      for sum in summarizer.takeSums(at: reporter.runtime.monotonic) {
         let rest = sum.count > sum.names.count ? ", …" : ""
         logger.log(
           level: sum.sentence == "member died" ? .warning : .info, "\(sum.sentence): \(sum.count) more",

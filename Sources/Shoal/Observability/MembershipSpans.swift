@@ -22,7 +22,7 @@ struct MembershipSpans {
     join = start("join")
   }
 
-  mutating func observe(_ event: MembershipEngineEvent, at now: Instant) {
+  mutating func observe(_ event: EngineEvent, at now: Instant) {
     switch event {
     case .admitted(let member, let founded):
       isAdmitted = true

@@ -87,7 +87,7 @@ struct ObservationLog {
   }
 
   /// Records the events of a step, and the pings that it has found lost.
-  mutating func note(_ events: [MembershipEngineEvent], of engine: borrowing Engine) {
+  mutating func note(_ events: [EngineEvent], of engine: borrowing Engine) {
     for event in events {
       switch event {
       case .died(let member): add(.died, about: member.id, of: engine)

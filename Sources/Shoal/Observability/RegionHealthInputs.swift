@@ -3,7 +3,7 @@ import ShoalCore
 /// What a member knows about problems with regions, for the health of its cluster.
 struct RegionHealthInputs: Sendable {
   /// Regions that do not answer. Their members are not listed as silent.
-  var cuts: [UnreachableRegion] = []
+  var unreachableRegions: [UnreachableRegion] = []
   /// Regions whose members were declared dead together. They are not listed as dead.
   var lost: [UnreachableRegion] = []
 
@@ -67,7 +67,7 @@ struct RegionHealthInputs: Sendable {
       cut.memberCount == 1 ? "The only member there \(one)" : "The \(cut.memberCount) members there \(several)"
     }
     let remedy = "Check the network between the regions; \"shoal rtt\" shows which links work."
-    return cuts.map { cut in
+    return unreachableRegions.map { cut in
       let effect =
         cut.isBypassed
         ? "Members of other regions still reach it, and relay messages."

@@ -11,7 +11,7 @@ package enum TextFile {
   /// Reads a file, or a pipe.
   ///
   /// - Parameter limit: the largest size in bytes. A longer file is refused, because a pipe may never end.
-  /// - Throws: an error that `FileErrorFormatter.reason(for:)` can explain.
+  /// - Throws: an error that `FileFailure.reason(for:)` can explain.
   package static func read(_ path: String, limit: Int = 1 << 24) throws -> String {
     let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: FilePath.expanded(path)))
     // `read` returns nil at the end of the file, for instance when the file is empty.

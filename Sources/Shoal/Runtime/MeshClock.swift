@@ -25,9 +25,9 @@ public struct MeshClock: Clock {
     public static func - (later: Self, earlier: Self) -> Swift.Duration { earlier.duration(to: later) }
   }
 
-  package let runtime: any ClockTaskDiskProvider
+  package let runtime: any NodeRuntime
 
-  init(_ runtime: any ClockTaskDiskProvider) { self.runtime = runtime }
+  init(_ runtime: any NodeRuntime) { self.runtime = runtime }
 
   /// The current instant.
   public var now: Instant { Instant(offset: .nanoseconds(runtime.monotonic.nanoseconds)) }

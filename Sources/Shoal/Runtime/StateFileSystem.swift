@@ -30,7 +30,7 @@ package protocol DiskThread: Sendable {
 
 extension MeshError {
   init(_ failure: DiskFailure, of path: String) {
-    let reason = FileErrorFormatter.reason(for: NSError(domain: NSPOSIXErrorDomain, code: Int(failure.code)))
+    let reason = FileFailure.reason(for: NSError(domain: NSPOSIXErrorDomain, code: Int(failure.code)))
     self.init(.diskFailed, "\(path) \(failure.what): \(reason)")
   }
 }

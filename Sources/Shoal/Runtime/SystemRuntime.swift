@@ -3,20 +3,20 @@ package import ShoalCore
 import ShoalSecurity
 
 /// The clocks, threads, random numbers and disk of the machine that runs this process.
-package final class SystemRuntime: ClockTaskDiskProvider {
+package final class SystemRuntime: NodeRuntime {
   package let disk: any StateFileSystem
 
   package init(disk: any StateFileSystem = SystemDisk()) { self.disk = disk }
 
-  package var now: CurrentClockReadings {
+  package var now: Now {
     let monotonic = monotonic
     let wall = SystemClock.wall.quotientAndRemainder(dividingBy: 1_000_000)
-    return CurrentClockReadings(monotonic: monotonic, wallMilliseconds: wall.quotient, wallFraction: wall.remainder)
+    return Now(monotonic: monotonic, wallMilliseconds: wall.quotient, wallFraction: wall.remainder)
   }
 
   package var monotonic: Instant { Instant(nanoseconds: SystemClock.monotonic) }
   package var executor: (any TaskExecutor)? { nil }
-  package var activity: ProcessPauseDetector { .shared }
+  package var pauseDetector: ProcessPauseDetector { .shared }
 
   package var processorTime: Duration? { .nanoseconds(SystemClock.processor) }
 

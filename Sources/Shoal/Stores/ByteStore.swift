@@ -27,7 +27,7 @@ extension StoredValue: Equatable where Value: Equatable {}
 
 extension StoredValue<[UInt8]> {
   /// Reads an entry that its owner has sent. The `end` of this entry is the time that it has left.
-  init(_ entry: StoredKeyValueEntry) {
+  init(_ entry: StoredEntry) {
     self.init(value: entry.value ?? [], version: entry.version, timeLeft: entry.end)
     wakesOwner = entry.traits.contains(.wakesOwner)
   }

@@ -111,7 +111,7 @@ final class ChangeFeed: Sendable {
 /// The changes that were not read yet, only the latest one for each entry.
 private final class ChangeBuffer: Sendable {
   private struct State {
-    var changes: [EntryKey: StoredKeyValueEntry?] = [:]
+    var changes: [EntryKey: StoredEntry?] = [:]
     /// Keys in the order of their first unread change.
     var keys: Deque<EntryKey> = []
     /// Partitions that still have to deliver entries from before the sequence began; nil before they are known, and
@@ -137,7 +137,7 @@ private final class ChangeBuffer: Sendable {
   }
 
   /// Approximate size of a change in bytes, with 200 bytes for its key.
-  private static func size(of entry: StoredKeyValueEntry?) -> Int { 200 + (entry?.value?.count ?? 0) }
+  private static func size(of entry: StoredEntry?) -> Int { 200 + (entry?.value?.count ?? 0) }
 
   /// Returns when the unread changes take less than the limit, and when the task is cancelled.
   func waitForRoom(on clock: MeshClock) async {
@@ -154,7 +154,7 @@ private final class ChangeBuffer: Sendable {
     signal.yield()
   }
 
-  func add(_ changes: [(key: EntryKey, entry: StoredKeyValueEntry?)], of partition: Int, isWhole: Bool) {
+  func add(_ changes: [(key: EntryKey, entry: StoredEntry?)], of partition: Int, isWhole: Bool) {
     state.withLock { state in
       for (key, entry) in changes {
         let former = state.changes.updateValue(entry, forKey: key)

@@ -225,7 +225,7 @@ extension Store {
     var generator = bytes.runtime.generator
     for other in others.shuffled(using: &generator).prefix(DueOffer.count) {
       try? member.gate.submit(
-        EventLoopMessageBridge.Draft(kind: .send, peer: other.id, name: offerName, payload: offer))
+        MessageGate.Draft(kind: .send, peer: other.id, name: offerName, payload: offer))
     }
   }
 

@@ -25,7 +25,7 @@ extension Mesh {
       id: runtime.randomID(), name: configuration.name, endpoint: endpoint, salt: runtime.randomNumber())
     let mesh = try Mesh(
       configuration, identity: identity, trust: nil, port: UnconnectedPort(eventLoop: loop), boundEndpoint: endpoint,
-      reporter: NodeLoggerAndCounters(configuration.logger, runtime: runtime, on: loop), observer: nil)
+      reporter: Reporter(configuration.logger, runtime: runtime, on: loop), observer: nil)
     loop.execute { _ = mesh.driver.start(seeds: [], as: mesh, layers: mesh.layers) }
     return mesh
   }

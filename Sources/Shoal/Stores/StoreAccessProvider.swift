@@ -3,7 +3,7 @@ import ShoalStore
 
 /// The process through which a program uses stores: a member, or a client, for which members make the calls.
 protocol StoreAccessProvider: AnyObject, Sendable {
-  var reporter: NodeLoggerAndCounters { get }
+  var reporter: Reporter { get }
   /// Longest message, in bytes.
   var messageLimit: Int { get }
   /// The partitions of the key space with their owners, and the calls to stores that wait for their outcomes.

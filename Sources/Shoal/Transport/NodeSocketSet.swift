@@ -37,13 +37,13 @@ package final class NodeSocketSet: TransportPort, @unchecked Sendable {
   package private(set) var endpoint: Endpoint?
   package private(set) var channels: [SocketKind: any Channel] = [:]
   private(set) var receiver: (any TransportReceiver)?
-  private let reporter: NodeLoggerAndCounters
+  private let reporter: Reporter
   private var sender: DatagramSender?
   private var localProxy = SidecarProxyDetector()
   private var isClosed = false
   private var eventLoop: any EventLoop { reporter.eventLoop }
 
-  init(_ reporter: NodeLoggerAndCounters) { self.reporter = reporter }
+  init(_ reporter: Reporter) { self.reporter = reporter }
 
   /// Opens a listening socket, which is not read before `start`, and returns its address. Call it from any thread.
   func bind(_ kind: SocketKind, to address: Endpoint) async throws -> Endpoint {

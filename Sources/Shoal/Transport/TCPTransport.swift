@@ -54,7 +54,7 @@ private final class TCPPort: TransportPort, TransportReceiver, @unchecked Sendab
     var budget = TokenBucket(perSecond: 5_000, burst: 1_000)
   }
 
-  private let reporter: NodeLoggerAndCounters
+  private let reporter: Reporter
   private(set) var receiver: (any TransportReceiver)?
   private let inner: any TransportPort
   private var outbound: [Endpoint: DatagramOutlet] = [:]
@@ -62,7 +62,7 @@ private final class TCPPort: TransportPort, TransportReceiver, @unchecked Sendab
   private var inboundCount = 0
   private var nextNumber: UInt64 = 0
 
-  init(_ inner: any TransportPort, reporter: NodeLoggerAndCounters) { (self.inner, self.reporter) = (inner, reporter) }
+  init(_ inner: any TransportPort, reporter: Reporter) { (self.inner, self.reporter) = (inner, reporter) }
 
   var eventLoop: any EventLoop { reporter.eventLoop }
   var endpoint: Endpoint? { inner.endpoint }

@@ -26,7 +26,7 @@ public protocol Transport: Sendable {
 public struct TransportContext: Sendable {
   /// The address to listen on, where port 0 asks for a free port. Nil for a client, which only dials streams.
   public let address: Endpoint?
-  let reporter: NodeLoggerAndCounters
+  let reporter: Reporter
 
   /// The event loop to which the port and its streams are confined.
   public var eventLoop: any EventLoop { reporter.eventLoop }
@@ -35,10 +35,10 @@ public struct TransportContext: Sendable {
 
   /// Creates a context, to open a transport in a test.
   public init(address: Endpoint?, eventLoop: any EventLoop, logger: Logger = Logger(label: "shoal")) {
-    self.init(address: address, reporter: NodeLoggerAndCounters(logger, runtime: SystemRuntime(), on: eventLoop))
+    self.init(address: address, reporter: Reporter(logger, runtime: SystemRuntime(), on: eventLoop))
   }
 
-  init(address: Endpoint?, reporter: NodeLoggerAndCounters) { (self.address, self.reporter) = (address, reporter) }
+  init(address: Endpoint?, reporter: Reporter) { (self.address, self.reporter) = (address, reporter) }
 }
 
 /// The open network of one member or client.
@@ -86,7 +86,7 @@ public protocol TransportReceiver: AnyObject, Sendable {
 
 extension Transport {
   /// Opens the network for a member, or without an address for a client.
-  func open(at address: Endpoint?, reporter: NodeLoggerAndCounters) async throws(MeshError) -> any TransportPort {
+  func open(at address: Endpoint?, reporter: Reporter) async throws(MeshError) -> any TransportPort {
     do { return try await open(TransportContext(address: address, reporter: reporter)) } catch {
       throw error as? MeshError ?? MeshError(.addressUnavailable, "the transport cannot be opened: \(error)")
     }

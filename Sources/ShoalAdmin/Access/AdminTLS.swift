@@ -146,7 +146,7 @@ private enum PEMFile {
       let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: FilePath.expanded(path)))
       bytes = [UInt8](try file.read(upToCount: fileLimit + 1) ?? Data())
     } catch {
-      throw failure("The file \(path) cannot be read: \(FileErrorFormatter.reason(for: error)).")
+      throw failure("The file \(path) cannot be read: \(FileFailure.reason(for: error)).")
     }
     guard bytes.count <= fileLimit else { throw failure("The file \(path) has more than \(fileLimit) bytes.") }
     // Removes a byte order mark, which would hide the first PEM block. Files that are no text stay as they are:

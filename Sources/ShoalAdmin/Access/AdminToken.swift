@@ -75,7 +75,7 @@ extension AdminToken {
     } catch {
       throw AdminError(
         .noToken,
-        "The token file \(path) cannot be written: \(FileErrorFormatter.reason(for: error)). Set XDG_STATE_HOME to a folder of yours."
+        "The token file \(path) cannot be written: \(FileFailure.reason(for: error)). Set XDG_STATE_HOME to a folder of yours."
       )
     }
   }

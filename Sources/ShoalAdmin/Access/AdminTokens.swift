@@ -21,7 +21,7 @@ package struct AdminTokens: Sendable {
     do { text = try TextFile.read(path, limit: maximumBytes) } catch {
       throw AdminError(
         .noToken,
-        "The token file \(FileErrorFormatter.name(path)) cannot be read: \(FileErrorFormatter.reason(for: error)). Let this user read it, or give another file.",
+        "The token file \(FileFailure.name(path)) cannot be read: \(FileFailure.reason(for: error)). Let this user read it, or give another file.",
         mayPass: !(error is TextFile.Failure))
     }
     var entries: [(grant: TokenPermissions, token: AdminToken)] = []

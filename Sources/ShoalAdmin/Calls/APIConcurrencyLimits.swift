@@ -20,7 +20,7 @@ package final class APIConcurrencyLimits: Sendable {
   /// Shortest time between two warnings about refused calls.
   private static let warningInterval = Duration.seconds(60)
 
-  private let crowds: [Kind: ConcurrencyLimiter]
+  private let limiters: [Kind: ConcurrencyLimiter]
   private let logger: Logger
   private let lastWarning = Mutex<ContinuousClock.Instant?>(nil)
 
@@ -28,7 +28,7 @@ package final class APIConcurrencyLimits: Sendable {
   ///   - ordinary: maximum number of calls that do not wait.
   ///   - connections: maximum number of open connections. Waits may take five eighths of them.
   package init(ordinary: Int, connections: Int, logger: Logger) {
-    crowds = [
+    limiters = [
       .ordinary: ConcurrencyLimiter(limit: ordinary), .waiting: ConcurrencyLimiter(limit: connections / 2),
       .watching: ConcurrencyLimiter(limit: connections / 8),
     ]
@@ -39,8 +39,8 @@ package final class APIConcurrencyLimits: Sendable {
   ///
   /// - Throws: `AdminFailure` when the budget is used up.
   package func admit(_ operation: ClientOperation) throws(AdminFailure) -> ConcurrencyLimiter.Place? {
-    guard let kind = operation.rule.budget, let crowd = crowds[kind] else { return nil }
-    if let place = crowd.enter() { return place }
+    guard let kind = operation.rule.budget, let limiter = limiters[kind] else { return nil }
+    if let place = limiter.enter() { return place }
     let isDue = lastWarning.withLock { last in
       guard last.map({ .now - $0 >= Self.warningInterval }) ?? true else { return false }
       last = .now
@@ -49,11 +49,11 @@ package final class APIConcurrencyLimits: Sendable {
     if isDue {
       logger.warning(
         "rejecting API requests: too many in flight",
-        metadata: ["kind": "\(kind.rawValue)", "limit": "\(crowd.limit)"])
+        metadata: ["kind": "\(kind.rawValue)", "limit": "\(limiter.limit)"])
     }
     throw AdminFailure(
       .unavailable,
-      "\(crowd.limit) \(kind.rawValue) are in flight, which is the limit; retry, or use another agent.")
+      "\(limiter.limit) \(kind.rawValue) are in flight, which is the limit; retry, or use another agent.")
   }
 }
 #endif

@@ -17,17 +17,17 @@ extension AdminClient {
     guard answer.status == 200 else { throw explained(refusal(answer)) }
   }
 
-  package func beginRestore(of mark: BackupIDAndVersions) async throws(AdminError) {
+  package func beginRestore(of mark: BackupMark) async throws(AdminError) {
     let path = "/v1/restore?id=\(mark.id)&version=\(mark.version)&epoch=\(mark.epoch)"
     do { _ = try await ask("POST", path) } catch { throw explained(error) }
   }
 
   /// Loads one block of a backup, and returns how many of its entries had not expired.
-  package func restore(_ block: [UInt8], of mark: BackupIDAndVersions) async throws(AdminError) -> Int {
+  package func restore(_ block: [UInt8], of mark: BackupMark) async throws(AdminError) -> Int {
     try await ask("POST", "/v1/restore/entries?id=\(mark.id)", body: Data(block), for: RestoreReport.self).entries
   }
 
-  package func endRestore(of mark: BackupIDAndVersions) async throws(AdminError) {
+  package func endRestore(of mark: BackupMark) async throws(AdminError) {
     _ = try await ask("POST", "/v1/restore/end?id=\(mark.id)")
   }
 

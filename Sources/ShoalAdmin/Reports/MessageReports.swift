@@ -75,10 +75,10 @@ package struct ReceivedMessageReport: Codable, Sendable, Hashable {
     self.sender = sender
     self.time = time
     self.bytes = bytes.count
-    let part = TerminalTextSanitizer.beginning(of: bytes, limit: Self.textLimit)
-    let isText = TerminalTextSanitizer.isText(part)
-    text = isText ? String(decoding: part, as: UTF8.self) : TerminalTextSanitizer.line(part)
-    base64 = isText ? nil : TerminalTextSanitizer.base64(part)
+    let part = TerminalText.beginning(of: bytes, limit: Self.textLimit)
+    let isText = TerminalText.isText(part)
+    text = isText ? String(decoding: part, as: UTF8.self) : TerminalText.line(part)
+    base64 = isText ? nil : TerminalText.base64(part)
     self.correlation = correlation.description
     missed = 0
     lost = 0

@@ -26,7 +26,7 @@ package struct StoreChangeReport: Codable, Sendable, Hashable {
       (self.key, version) = (key, entry.version)
       timeLeft = entry.timeLeft.map { $0 / .seconds(1) }
       text = String(validating: entry.value, as: UTF8.self)
-      base64 = text == nil ? TerminalTextSanitizer.base64(entry.value) : nil
+      base64 = text == nil ? TerminalText.base64(entry.value) : nil
     case .removed(let key):
       kind = "removed"
       self.key = key

@@ -18,7 +18,7 @@ enum AdminRoutes {
     let router = Router(options: .autoGenerateHeadEndpoints)
     let errors = AdminErrors()
     router.add(middleware: errors)
-    router.add(middleware: HTTPAuthAndLimitGate(makeGuard: makeGuard, budgets: budgets))
+    router.add(middleware: RequestGate(makeGuard: makeGuard, budgets: budgets))
     router.get("v1/members") { request, _ in
       let parameters = try QueryParameters(of: request, texts: ["pageSize", "pageToken"])
       try mesh.requireJoined()
@@ -65,7 +65,7 @@ enum AdminRoutes {
     MemberDetailRoutes(mesh: mesh).add(to: router)
     OperatorActionRoutes(mesh: mesh, reload: reload).add(to: router)
     KeyringRoutes(mesh: mesh).add(to: router)
-    CertificateAndBanRoutes(mesh: mesh).add(to: router)
+    IdentityRoutes(mesh: mesh).add(to: router)
     BackupRoutes(mesh: mesh).add(to: router)
     RecoveryRoutes(mesh: mesh).add(to: router)
     PickMemberRoute(mesh: mesh).add(to: router)

@@ -18,7 +18,7 @@ struct BackupRoutes: Sendable {
     }
     router.post("v1/restore") { request, _ in
       let query = try QueryParameters(of: request, texts: ["id", "version", "epoch"])
-      let mark = BackupIDAndVersions(
+      let mark = BackupMark(
         id: try query.number("id"), version: try query.number("version"), epoch: try query.number("epoch"))
       try mesh.requireJoined()
       try await mesh.beginRestore(of: mark)

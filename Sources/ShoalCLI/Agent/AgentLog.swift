@@ -109,11 +109,11 @@ extension AgentLog.Format {
     switch self {
     case .text:
       let words = [time, level.rawValue, message] + pairs.map { "\($0)=\(Self.quoted($1))" }
-      return TerminalTextSanitizer.line(words.joined(separator: " "))
+      return TerminalText.line(words.joined(separator: " "))
     case .json:
       let own = [("time", time), ("level", level.rawValue), ("message", message)]
       let fields = own + pairs.map { key, value in (own.contains { $0.0 == key } ? "_\(key)" : key, value) }
-      return TerminalTextSanitizer.json(
+      return TerminalText.json(
         "{\(fields.map { "\(Self.json($0)):\(Self.json($1))" }.joined(separator: ","))}")
     }
   }

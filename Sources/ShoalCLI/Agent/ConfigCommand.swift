@@ -36,7 +36,7 @@ struct ConfigCommand: ParsableCommand {
       for warning in settings.warnings + command.warnings { try StandardOutput.say("Warning: \(warning).") }
       let isEmpty = !settings.has(from: file)
       try StandardOutput.say(isEmpty ? "\(file) is valid, and sets nothing." : "\(file) is valid.")
-      if getuid() == 0, let key = command.member.keyFile, FileErrorFormatter.isOwnedByRoot(key) {
+      if getuid() == 0, let key = command.member.keyFile, FileFailure.isOwnedByRoot(key) {
         try StandardOutput.say("Only root can read \(key): an agent of another user needs chown USER \(key).")
       }
     }

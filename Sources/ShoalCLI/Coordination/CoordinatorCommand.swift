@@ -30,12 +30,12 @@ struct CoordinatorCommand: AsyncParsableCommand {
       return try StandardOutput.say(report, asJSON: json, or: report.sentences.joined(separator: "\n"))
     }
     let report = try await client.coordinatorHistory()
-    try StandardOutput.say(report, asJSON: json, or: CoordinatorHistoryFormatter.text(report.reigns))
+    try StandardOutput.say(report, asJSON: json, or: CoordinatorTable.text(report.reigns))
   }
 }
 
 /// Formats the history of coordinators as a table for people, the latest last.
-enum CoordinatorHistoryFormatter {
+enum CoordinatorTable {
   static func text(_ reigns: [CoordinatorHistoryReport.Entry]) -> String {
     let rows = reigns.map { entry in
       [

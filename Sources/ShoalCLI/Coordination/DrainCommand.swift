@@ -28,7 +28,7 @@ struct DrainCommand: AsyncParsableCommand {
     parsing: .unconditional,
     help: ArgumentHelp(
       "How long fencing tokens in use may delay the step-down: 0 to 3600; default: 30.", valueName: "seconds"),
-    transform: DurationAndSizeParser.seconds)
+    transform: UnitParser.seconds)
   var timeout = DrainReport.standardTimeout / .seconds(1)
 
   @Flag(help: "Print the final state as JSON.")

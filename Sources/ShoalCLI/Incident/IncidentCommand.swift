@@ -22,7 +22,7 @@ struct IncidentCommand: AsyncParsableCommand {
 
   @Option(
     parsing: .unconditional, help: ArgumentHelp("How far to look back, as in 10m: 1s to 7d.", valueName: "time"),
-    transform: DurationAndSizeParser.seconds)
+    transform: UnitParser.seconds)
   var since = 3_600.0
 
   @Option(help: ArgumentHelp("Write an HTML page with the causes, and what each member believed.", valueName: "path"))
@@ -60,7 +60,7 @@ struct IncidentCommand: AsyncParsableCommand {
 
   private func write(_ text: String, to path: String) throws {
     do { try text.write(toFile: path, atomically: false, encoding: .utf8) } catch {
-      throw CommandFailure("\(path) cannot be written: \(FileErrorFormatter.reason(for: error)).")
+      throw CommandFailure("\(path) cannot be written: \(FileFailure.reason(for: error)).")
     }
     StandardError.say("Wrote \(path)")
   }

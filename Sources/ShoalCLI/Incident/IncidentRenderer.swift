@@ -25,7 +25,7 @@ struct IncidentRenderer {
   }
 
   private static func span(_ seconds: Double) -> String { ChartTextFormatter.plain((seconds * 10).rounded() / 10) }
-  private static func list(_ names: [String]) -> String { TerminalTextSanitizer.line(ChartTextFormatter.names(names)) }
+  private static func list(_ names: [String]) -> String { TerminalText.line(ChartTextFormatter.names(names)) }
 
   // MARK: Text
 
@@ -56,7 +56,7 @@ struct IncidentRenderer {
         + "\(Self.list(short.map(\.name)))."
     }
     return reasons.compactMap { reason, words in
-      let names = report.missing.filter { $0.reason == reason }.map { TerminalTextSanitizer.line($0.name) }
+      let names = report.missing.filter { $0.reason == reason }.map { TerminalText.line($0.name) }
       return names.isEmpty ? nil : "\(words): \(names.joined(separator: ", "))."
     } + [forgotten].compactMap(\.self)
   }
@@ -77,7 +77,7 @@ struct IncidentRenderer {
       ].map { $0 ?? 0 }
       let trips = [history.roundTrip, (history.observations.map(\.roundTrip) + [history.roundTrip]).max() ?? 0]
       let cells =
-        [TerminalTextSanitizer.line(history.name)] + counts.map { "\($0)" } + [
+        [TerminalText.line(history.name)] + counts.map { "\($0)" } + [
           stall.map { "\(Self.span($0)) s" } ?? "-"
         ]
         + trips.map { $0 > 0 ? ChartTextFormatter.figure($0, unit: "s") : "-" }
@@ -91,7 +91,7 @@ struct IncidentRenderer {
     let causes = report.causes.map { "  \(clock($0.start))  \(headline(of: $0))\n    evidence: \($0.evidence)" }
     let rest = report.histories.count - Self.membersShown
     let table = ChartTextFormatter.table(
-      Array(memberRows.prefix(Self.membersShown + 1)), width: TerminalTextSanitizer.width)
+      Array(memberRows.prefix(Self.membersShown + 1)), width: TerminalText.width)
     return [
       "\(setting).", causes.isEmpty ? "No fault was recorded." : (["Likely causes:"] + causes).joined(separator: "\n"),
       table + (rest > 0 ? "\n  and \(rest) more; --html and --json have all" : ""),
@@ -166,7 +166,7 @@ struct IncidentRenderer {
     }
     let unrecorded = Set(names.indices.map { Int32($0) }).subtracting(report.histories.compactMap { latest[$0.name] })
     return BeliefRecording(
-      names: names.map { TerminalTextSanitizer.line($0) }, founders: founders, unrecorded: unrecorded,
+      names: names.map { TerminalText.line($0) }, founders: founders, unrecorded: unrecorded,
       changes: changes.filter { if case .believes(let row, _, _) = $0.1 { !unrecorded.contains(row) } else { true } })
   }
 
@@ -175,7 +175,7 @@ struct IncidentRenderer {
   var scenario: String {
     func words(_ names: [String]) -> String {
       names.map { name in
-        let text = TerminalTextSanitizer.line(name).unicodeScalars.map {
+        let text = TerminalText.line(name).unicodeScalars.map {
           "\\\"".unicodeScalars.contains($0) ? "\\\($0)" : "\($0)"
         }
         return " \"\(text.joined())\""

@@ -24,7 +24,7 @@ struct LockCommand: AsyncParsableCommand {
     parsing: .unconditional,
     help: ArgumentHelp(
       "How long to wait for the lock or for an unreachable agent; default: no limit, if the agent answers the first request.",
-      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
+      valueName: "seconds"), transform: UnitParser.seconds)
   var wait: Double?
 
   @OptionGroup var lock: LockArguments
@@ -52,7 +52,7 @@ struct LockArguments: ParsableArguments {
     parsing: .unconditional,
     help: ArgumentHelp(
       "How long the lock stays taken if this machine dies: 2 to 86400; default: 30. The lock survives an agent outage of up to 40 % of this time.",
-      valueName: "seconds"), transform: DurationAndSizeParser.seconds)
+      valueName: "seconds"), transform: UnitParser.seconds)
   var lease = 30.0
 
   @Argument(help: "The lock's name, the same on all machines; up to 500 bytes.")

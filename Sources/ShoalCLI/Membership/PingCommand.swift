@@ -25,7 +25,7 @@ struct PingCommand: AsyncParsableCommand {
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp("Delay between an answer and the next ping: 0 to 3600; default: 0.2.", valueName: "seconds"),
-    transform: DurationAndSizeParser.seconds)
+    transform: UnitParser.seconds)
   var interval = 0.2
 
   @Flag(help: "Print the figures as JSON; times are nanoseconds.")

@@ -49,7 +49,7 @@ struct RoundTripsCommand: AsyncParsableCommand {
     let notes = [
       cells.contains(Self.silence) ? "\(Self.silence): no ping was answered." : nil,
       cells.contains("?") ? "?: no member there responded to this agent, or all run a release before 0.4." : nil,
-      matrix.lost.isEmpty ? nil : TerminalTextSanitizer.line("Declared dead: \(matrix.lost.joined(separator: ", "))."),
+      matrix.lost.isEmpty ? nil : TerminalText.line("Declared dead: \(matrix.lost.joined(separator: ", "))."),
       matrix.omitted > 0 ? "\(matrix.omitted) smaller regions are left out." : nil,
       matrix.places.allSatisfy { $0.region == nil && $0.zone == nil }
         ? "No member has a tag region or zone; start agents with --tag region=NAME --tag zone=NAME." : nil,

@@ -25,7 +25,7 @@ struct SafeCommand: AsyncParsableCommand {
 
   @Option(
     help: ArgumentHelp("How long to wait; default: 600.", valueName: "seconds"),
-    transform: DurationAndSizeParser.seconds)
+    transform: UnitParser.seconds)
   var timeout = 600.0
 
   /// How long a restart must have been safe before `--wait` ends. Members take a moment to notice a crash.

@@ -27,7 +27,7 @@ struct TraceCommand: AsyncParsableCommand {
     parsing: .unconditional,
     help: ArgumentHelp(
       "How long to wait for members that lack the test update: 1 to 120; default: \(GossipTraceReport.standardTimeout).",
-      valueName: "seconds"), transform: { Int(exactly: try DurationAndSizeParser.seconds($0).rounded(.up)) ?? 0 })
+      valueName: "seconds"), transform: { Int(exactly: try UnitParser.seconds($0).rounded(.up)) ?? 0 })
   var timeout = GossipTraceReport.standardTimeout
 
   @Option(help: ArgumentHelp("Write an HTML page with the convergence curve and the gossip tree.", valueName: "path"))
@@ -57,7 +57,7 @@ struct TraceCommand: AsyncParsableCommand {
         try picture.page(command: "shoal trace --sample \(sample) --timeout \(timeout)").html().write(
           toFile: html, atomically: false, encoding: .utf8)
       } catch {
-        throw CommandFailure("The page \(html) cannot be written: \(FileErrorFormatter.reason(for: error)).")
+        throw CommandFailure("The page \(html) cannot be written: \(FileFailure.reason(for: error)).")
       }
     }
     let missing = report.members.count { $0.gap == .notReached || $0.gap == .noAnswer }
@@ -87,7 +87,7 @@ private struct TraceRenderer {
     able = report.members.count { $0.gap != .olderRelease && $0.gap != .left }
   }
 
-  private var origin: String { TerminalTextSanitizer.line(report.origin) }
+  private var origin: String { TerminalText.line(report.origin) }
   private var title: String { "A test update spreads from \(origin)" }
 
   private var setting: String {
@@ -127,7 +127,7 @@ private struct TraceRenderer {
     case .left: "has left"
     case .olderRelease: "runs a release before 0.4"
     case nil:
-      TerminalTextSanitizer.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown path")")
+      TerminalText.line("from \(member.from ?? "a former member"), by \(member.way ?? "an unknown path")")
     }
   }
 
@@ -136,7 +136,7 @@ private struct TraceRenderer {
     return [["slowest members", "after", "how"]]
       + (Array(missing) + reached.suffix(Self.slowestShown).reversed()).map { member in
         [
-          TerminalTextSanitizer.line(member.name),
+          TerminalText.line(member.name),
           member.seconds.map { ChartTextFormatter.figure($0, unit: "s") } ?? "-", way(to: member),
         ]
       }
@@ -145,7 +145,7 @@ private struct TraceRenderer {
   var text: String {
     let pictures =
       able > 0
-      ? [chart.text, ChartTextFormatter.table(slowest, leftAligned: [2], width: TerminalTextSanitizer.width)] : []
+      ? [chart.text, ChartTextFormatter.table(slowest, leftAligned: [2], width: TerminalText.width)] : []
     return (["\(title): \(setting)"] + pictures + [finding]).joined(separator: "\n\n")
   }
 
@@ -154,7 +154,7 @@ private struct TraceRenderer {
     let places = Dictionary(([report.origin] + reached.map(\.name)).enumerated().map { ($1, $0) }) { first, _ in first }
     let members = reached.map { member in
       InteractiveChartData.Tree.Member(
-        name: TerminalTextSanitizer.line(member.name), time: member.seconds ?? 0,
+        name: TerminalText.line(member.name), time: member.seconds ?? 0,
         teller: member.from.flatMap { places[$0] },
         way: way(to: member))
     }

@@ -38,7 +38,7 @@ struct BroadcastCommand: AsyncParsableCommand {
     let report = try await agent.ask("to send a message", timeout: .seconds(15)) { client in
       try await client.broadcast(text, topic: topic)
     }
-    try StandardOutput.say(report, asJSON: json, or: BroadcastAckTableFormatter.text(report))
+    try StandardOutput.say(report, asJSON: json, or: ReceiptTable.text(report))
     let count = report.acknowledged.count + report.missing.count
     guard report.complete else {
       throw CommandFailure("\(report.missing.count) of \(count) members did not acknowledge the message.")
@@ -47,7 +47,7 @@ struct BroadcastCommand: AsyncParsableCommand {
 }
 
 /// Formats the answer to a broadcast for people: members that have the text, then the others with the reason.
-enum BroadcastAckTableFormatter {
+enum ReceiptTable {
   static func text(_ report: BroadcastReport) -> String {
     let count = report.acknowledged.count + report.missing.count
     guard count > 0 else { return "There is no other member to send it to." }

@@ -80,10 +80,10 @@ struct ListenCommand: AsyncParsableCommand {
       StandardError.say(
         "The agent fell behind on totally ordered topics after \(broken), and resumes at the latest publication.")
     }
-    let topic = report.topic.map { " [\(TerminalTextSanitizer.line($0))]" } ?? ""
+    let topic = report.topic.map { " [\(TerminalText.line($0))]" } ?? ""
     let cut = report.bytes > ReceivedMessageReport.textLimit ? " … (\(report.bytes) bytes)" : ""
     try StandardOutput.say(
-      "\(time(report.time)) \(report.sender.label)\(topic): \(TerminalTextSanitizer.line(report.text))\(cut)")
+      "\(time(report.time)) \(report.sender.label)\(topic): \(TerminalText.line(report.text))\(cut)")
   }
 
   /// Formats a time as in the agent's log: `12:00:00.250Z`.

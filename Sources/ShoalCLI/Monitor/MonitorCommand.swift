@@ -34,7 +34,7 @@ struct MonitorCommand: AsyncParsableCommand {
         if json {
           try StandardOutput.say(jsonLine(event))
         } else if let line = EventLine.text(event) {
-          try StandardOutput.say(TerminalTextSanitizer.line(line))
+          try StandardOutput.say(TerminalText.line(line))
         }
       }
     }
@@ -92,7 +92,7 @@ private struct Monitor {
   private let agent: AdminOptions
   private let inputs: AsyncStream<Input>
   private let sender: AsyncStream<Input>.Continuation
-  private var picture: MonitorModel
+  private var model: MonitorModel
   private var screen = TerminalScreenRenderer()
   private var hasTerminal = false
   private var isDrawingPlanned = false
@@ -101,7 +101,7 @@ private struct Monitor {
   init(agent: AdminOptions) {
     self.agent = agent
     (inputs, sender) = AsyncStream.makeStream()
-    picture = MonitorModel(hasColours: (ProcessInfo.processInfo.environment["NO_COLOR"] ?? "").isEmpty)
+    model = MonitorModel(hasColours: (ProcessInfo.processInfo.environment["NO_COLOR"] ?? "").isEmpty)
   }
 
   mutating func run(until signals: SignalWatch) async throws {
@@ -156,19 +156,19 @@ private struct Monitor {
   private mutating func take(_ input: Input) throws -> Bool {
     switch input {
     case .event(let event):
-      picture.take(event, now: Self.now)
-      if event.kind == "members" { explain(picture.unexplained) }
+      model.take(event, now: Self.now)
+      if event.kind == "members" { explain(model.unexplained) }
       return try takeTerminal()
     case .redraw: isDrawingPlanned = false
     case .keys(let keys):
       for key in keys {
-        guard let request = picture.press(key) else { continue }
+        guard let request = model.press(key) else { continue }
         guard perform(request) else { return false }
       }
-    case .lost(let reason): picture.lose(because: reason)
-    case .explanation(let report): picture.learn(report)
-    case .why(let text, let member): picture.show(text.components(separatedBy: "\n"), of: member)
-    case .notice(let text): picture.notice = text
+    case .lost(let reason): model.lose(because: reason)
+    case .explanation(let report): model.learn(report)
+    case .why(let text, let member): model.show(text.components(separatedBy: "\n"), of: member)
+    case .notice(let text): model.notice = text
     case .failed(let error): throw error
     case .end: return false
     }
@@ -198,11 +198,11 @@ private struct Monitor {
 
   private mutating func draw() throws {
     guard hasTerminal else { return }
-    picture.size = Terminal.size
+    model.size = Terminal.size
     let start = ContinuousClock.now
-    let lines = picture.lines(now: Self.now)
+    let lines = model.lines(now: Self.now)
     drawingTime = ContinuousClock.now - start
-    try screen.draw(lines, size: picture.size)
+    try screen.draw(lines, size: model.size)
   }
 
   // MARK: Requests to the agent

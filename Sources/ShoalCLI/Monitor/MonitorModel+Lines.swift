@@ -70,7 +70,7 @@ extension MonitorModel {
       var text = "last heard \(Self.span(silence(now: now))) ago; trying again"
       let room = size.columns - text.count - 2
       if let loss, room > 16 {
-        text += ": " + TerminalTextSanitizer.shortened(TerminalTextSanitizer.line(loss), width: room)
+        text += ": " + TerminalText.shortened(TerminalText.line(loss), width: room)
       }
       return TerminalColours(hasColours: hasColours)(text, .yellow)
     }
@@ -85,11 +85,11 @@ extension MonitorModel {
         facts.append("sends \(packets) packets/s, \(bytes) B/s")
       }
     }
-    facts = facts.map { TerminalTextSanitizer.line($0) }
-    while facts.count > 1, TerminalTextSanitizer.width(of: facts.joined(separator: ", ")) > size.columns {
+    facts = facts.map { TerminalText.line($0) }
+    while facts.count > 1, TerminalText.width(of: facts.joined(separator: ", ")) > size.columns {
       facts.removeLast()
     }
-    return paint(TerminalTextSanitizer.shortened(facts.joined(separator: ", "), width: size.columns))
+    return paint(TerminalText.shortened(facts.joined(separator: ", "), width: size.columns))
   }
 
   // MARK: Members
@@ -166,14 +166,14 @@ extension MonitorModel {
 
   /// Wraps a text for the width of the terminal. What might control the terminal is escaped.
   func wrapped(_ text: String, indent: Int = 2) -> [String] {
-    TerminalTextSanitizer.wrapped(TerminalTextSanitizer.line(text), width: size.columns, indent: indent)
+    TerminalText.wrapped(TerminalText.line(text), width: size.columns, indent: indent)
   }
 
   /// Wraps a text with a coloured beginning.
   private func block(
     _ beginning: String, _ rest: String, _ paint: TerminalColours, _ tint: TerminalColours.Tint, isChosen: Bool = false
   ) -> [String] {
-    let lines = wrapped(beginning + rest), shown = TerminalTextSanitizer.line(beginning)
+    let lines = wrapped(beginning + rest), shown = TerminalText.line(beginning)
     guard lines[0].hasPrefix(shown) else {
       // The beginning, which should be coloured, takes more than one line. So colour all lines.
       return lines.map { paint($0, tint, isChosen: isChosen) }

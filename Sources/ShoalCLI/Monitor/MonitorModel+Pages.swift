@@ -57,9 +57,9 @@ extension MonitorModel {
     switch mode {
     case .members: return (notice.map { wrapped($0) } ?? []).map { paint($0, .yellow) } + [keys]
     case .typingFilter:
-      let typed = TerminalTextSanitizer.shortened(TerminalTextSanitizer.line("/\(filter)"), width: size.columns - 1)
+      let typed = TerminalText.shortened(TerminalText.line("/\(filter)"), width: size.columns - 1)
       let hint = "  Enter keeps the filter, Esc clears it"
-      let isRoom = TerminalTextSanitizer.width(of: typed) + 1 + TerminalTextSanitizer.width(of: hint) <= size.columns
+      let isRoom = TerminalText.width(of: typed) + 1 + TerminalText.width(of: hint) <= size.columns
       return [typed + paint(" ", isChosen: true) + (isRoom ? hint : "")]
     case .question(let member, true):
       return wrapped("Drain \(member)? Its work moves to other members. y/n").map { paint($0, .yellow) }

@@ -15,8 +15,8 @@ struct TerminalMemberGrid {
   /// - Parameter width: the number of cells of a line.
   init(_ members: [MonitorModel.Process], width: Int) {
     self.members = members
-    names = members.map { TerminalTextSanitizer.line($0.member.name) }
-    let widest = names.map { TerminalTextSanitizer.width(of: $0) }.max() ?? 0
+    names = members.map { TerminalText.line($0.member.name) }
+    let widest = names.map { TerminalText.width(of: $0) }.max() ?? 0
     cell = 2 + max(1, min(widest, width - 2)) + 2
     // The last column needs no space behind it.
     let columns = max(1, (width + 2) / cell)
@@ -32,12 +32,12 @@ struct TerminalMemberGrid {
     guard !members.isEmpty else { return [] }
     return (0..<rows).map { row in
       stride(from: row, to: members.count, by: rows).map { place in
-        let name = TerminalTextSanitizer.shortened(names[place], width: cell - 4)
+        let name = TerminalText.shortened(names[place], width: cell - 4)
         let isCoordinator = members[place].member.name == coordinator
         let text = paint(
           "\(isCoordinator ? "★" : " ") \(name)", isCoordinator ? .green : .plain, isChosen: place == chosen)
         let isLast = place + rows >= members.count
-        return text + String(repeating: " ", count: isLast ? 0 : cell - 2 - TerminalTextSanitizer.width(of: name))
+        return text + String(repeating: " ", count: isLast ? 0 : cell - 2 - TerminalText.width(of: name))
       }.joined()
     }
   }

@@ -96,7 +96,7 @@ struct AuthorityCommand: ParsableCommand {
 
     @Option(
       help: ArgumentHelp("How long the certificate is valid, as in 12h or 365d. Default 90d.", valueName: "time"),
-      transform: DurationAndSizeParser.seconds)
+      transform: UnitParser.seconds)
     var valid: Double?
 
     @Option(help: ArgumentHelp("Certify this key from \"shoal ca keygen\", and create no secret.", valueName: "path"))

@@ -59,7 +59,7 @@ struct ActorTableFormatter {
     let busiest = places.filter { $1.running > 0 }.sorted { ($1.1.running, $0.0) < ($0.1.running, $1.0) }
     let rest = busiest.count > 4 ? [" and \(busiest.count - 4) more"] : []
     return [
-      TerminalTextSanitizer.line(type), "\(places.map(\.1.running).reduce(0, +))",
+      TerminalText.line(type), "\(places.map(\.1.running).reduce(0, +))",
       "\(places.map(\.1.busy).reduce(0, +))",
       busiest.prefix(4).map { "\($0) \($1.running)" }.joined(separator: ", ") + rest.joined(),
     ]
@@ -73,7 +73,7 @@ struct ActorTableFormatter {
     guard !calls.isEmpty else { return nil }
     return calls.sorted { $0.2.longest > $1.2.longest }.prefix(20).map { member, type, method in
       [
-        TerminalTextSanitizer.line("\(type).\(method.name)"), member, "\(method.count)",
+        TerminalText.line("\(type).\(method.name)"), member, "\(method.count)",
         MemberRecordReport.length(milliseconds: UInt64(method.longest * 1_000)),
         MemberRecordReport.length(milliseconds: UInt64(method.age * 1_000)) + " ago",
       ]

@@ -53,7 +53,7 @@ struct PlacementCommand: AsyncParsableCommand {
     let homes = (report.homes ?? []).map { home in
       let place = home.bound ? "bound to \(home.region)" : "with owners in \(home.region)"
       return "\n"
-        + TerminalTextSanitizer.line(
+        + TerminalText.line(
           "\(home.partitions.count) more \(place), for \(home.stores.joined(separator: ", "))")
     }
     try StandardOutput.say(

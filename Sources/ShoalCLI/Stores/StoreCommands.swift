@@ -131,7 +131,7 @@ struct SetCommand: AsyncParsableCommand {
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp("TTL: the entry expires after this time; default: never.", valueName: "seconds"),
-    transform: DurationAndSizeParser.seconds)
+    transform: UnitParser.seconds)
   var ttl: Double?
 
   @OptionGroup var change: StoreWriteOptions

@@ -7,7 +7,7 @@ import ShoalAdmin
 enum StandardError {
   private static let isInteractive = isatty(FileHandle.standardError.fileDescriptor) == 1
 
-  static func say(_ line: String) { write("\(clearing)\(TerminalTextSanitizer.lines(line))\n") }
+  static func say(_ line: String) { write("\(clearing)\(TerminalText.lines(line))\n") }
 
   /// Writes a line for people: on terminals only.
   static func hint(_ line: String) {
@@ -16,7 +16,7 @@ enum StandardError {
 
   /// Writes a line that the next one replaces, on terminals only.
   static func progress(_ line: String) {
-    if isInteractive { write("\(clearing)\(TerminalTextSanitizer.line(line))\r") }
+    if isInteractive { write("\(clearing)\(TerminalText.line(line))\r") }
   }
 
   /// Removes the last line of progress.

@@ -8,7 +8,7 @@ enum StandardOutput {
   private static let closedPipeStatus: Int32 = 141
 
   /// Writes a text for people, and a newline. Control characters are escaped, since names and keys come from others.
-  static func say(_ text: String) throws { try write(Data("\(TerminalTextSanitizer.lines(text))\n".utf8)) }
+  static func say(_ text: String) throws { try write(Data("\(TerminalText.lines(text))\n".utf8)) }
 
   /// Writes JSON unchanged, and a newline.
   static func say(_ json: JSONText) throws { try write(json.bytes + Data("\n".utf8)) }
@@ -48,7 +48,7 @@ struct JSONText {
 /// JSON's own escapes.
 func jsonLine(_ report: some Encodable) throws -> JSONText {
   JSONText(
-    bytes: Data(TerminalTextSanitizer.json(String(decoding: try ReportCoding.encode(report), as: UTF8.self)).utf8))
+    bytes: Data(TerminalText.json(String(decoding: try ReportCoding.encode(report), as: UTF8.self)).utf8))
 }
 
 /// Encodes a report as JSON on several lines, as `--json` prints it.

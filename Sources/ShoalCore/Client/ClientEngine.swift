@@ -55,7 +55,7 @@ package struct ClientEngine {
   package private(set) var failures: [JoinFailure] = []
   /// Whether the last search for a member has failed, and the next has yet to begin.
   package private(set) var isBetweenSearches = false
-  private var roster = ClientMemberList()
+  private var memberList = ClientMemberList()
   private var seeds: [SeedAddress] = []
   private var resolving: [(id: DNSLookupID, seed: String)] = []
   private var queue = DialQueue()
@@ -101,15 +101,15 @@ package struct ClientEngine {
 
   package var nextDeadline: Instant? { timers.nextDeadline }
   /// Members in the latest list that the client has received, sorted by NodeID.
-  package var members: [Member] { roster.members }
+  package var members: [Member] { memberList.members }
 
   /// Rises with each change of `members`.
-  package var membersRevision: UInt64 { roster.revision }
+  package var membersRevision: UInt64 { memberList.revision }
 
   /// Whether the client waits for the list of members.
   package var isRefreshing: Bool { query != nil }
 
-  package func member(_ id: NodeID) -> Member? { roster.member(id) }
+  package func member(_ id: NodeID) -> Member? { memberList.member(id) }
 
   /// Whether messages may be sent to a process.
   package func canSend(to peer: NodeID) -> Bool { phase != .stopped && (peer == home || member(peer) != nil) }
@@ -124,7 +124,7 @@ package struct ClientEngine {
 
   // MARK: Commands to the client
 
-  package mutating func start(seeds: [SeedAddress], now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func start(seeds: [SeedAddress], now: Instant, into outbox: inout Outbox) {
     guard case .idle = phase else { return }
     phase = .searching
     self.seeds = seeds
@@ -132,9 +132,9 @@ package struct ClientEngine {
     search(now: now, into: &outbox)
   }
 
-  /// Connects to a member, in order to exchange messages with it. `NodeIOOutbox.handovers` gets the connection, or its
+  /// Connects to a member, in order to exchange messages with it. `Outbox.handovers` gets the connection, or its
   /// failure.
-  package mutating func openChannel(to peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func openChannel(to peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard phase != .stopped, let member = member(peer) else {
       outbox.handovers.append(.failed(peer))
       return
@@ -146,13 +146,13 @@ package struct ClientEngine {
   package mutating func refresh() {
     guard home != nil else { return }
     if query == nil {
-      ask(MemberListPageRequest(cursor: 0, fingerprint: 0, position: roster.position))
+      ask(MemberListPageRequest(cursor: 0, fingerprint: 0, position: memberList.position))
     } else {
       isStale = true
     }
   }
 
-  package mutating func stop(into outbox: inout NodeIOOutbox) {
+  package mutating func stop(into outbox: inout Outbox) {
     phase = .stopped
     home = nil
     for stream in streams { outbox.streamActions.append(.close(stream.id)) }
@@ -172,7 +172,7 @@ package struct ClientEngine {
     timers.set(.homeless, at: now + clientTimeout)
   }
 
-  private mutating func search(now: Instant, into outbox: inout NodeIOOutbox) {
+  private mutating func search(now: Instant, into outbox: inout Outbox) {
     isBetweenSearches = false
     failures = []
     queue.removeAll()
@@ -186,14 +186,14 @@ package struct ClientEngine {
         outbox.streamActions.append(.resolve(id, host: host, port: port))
       }
     }
-    for _ in 0..<min(roster.members.count, DialQueue.batch) {
-      let endpoint = roster.members[random.below(roster.members.count)].endpoint
+    for _ in 0..<min(memberList.members.count, DialQueue.batch) {
+      let endpoint = memberList.members[random.below(memberList.members.count)].endpoint
       seek(endpoint, named: endpoint.description, now: now, into: &outbox)
     }
     endSearchIfOver(now: now)
   }
 
-  private mutating func seek(_ endpoint: Endpoint, named seed: String, now: Instant, into outbox: inout NodeIOOutbox) {
+  private mutating func seek(_ endpoint: Endpoint, named seed: String, now: Instant, into outbox: inout Outbox) {
     guard queue.insert(endpoint) else { return }
     let wasEmpty = queue.isEmpty
     if !queue.postpones(DialledSeed(address: seed, endpoint: endpoint), now: now) {
@@ -203,7 +203,7 @@ package struct ClientEngine {
   }
 
   /// Dials further addresses of a long list.
-  private mutating func dialBatch(now: Instant, into outbox: inout NodeIOOutbox) {
+  private mutating func dialBatch(now: Instant, into outbox: inout Outbox) {
     for seed in queue.nextBatch(thenAt: now + DialQueue.interval, random: &random) {
       dial(seed.endpoint, expected: .unknown, for: .home(seed: seed.address), now: now, into: &outbox)
     }
@@ -215,7 +215,7 @@ package struct ClientEngine {
 
   /// Handles the result of looking up a seed's host name. Without endpoints, the look-up has failed.
   package mutating func resolved(
-    _ id: DNSLookupID, endpoints: [Endpoint], now: Instant, into outbox: inout NodeIOOutbox
+    _ id: DNSLookupID, endpoints: [Endpoint], now: Instant, into outbox: inout Outbox
   ) {
     guard let position = resolving.firstIndex(where: { $0.id == id }) else { return }
     let seed = resolving.remove(at: position).seed
@@ -238,7 +238,7 @@ package struct ClientEngine {
     timers.set(.search, at: due)
   }
 
-  private mutating func note(_ failure: JoinFailure, into outbox: inout NodeIOOutbox) {
+  private mutating func note(_ failure: JoinFailure, into outbox: inout Outbox) {
     // Of a long list, only the first silent addresses are reported.
     if failures.count >= DialQueue.batch, case .stream(let cause) = failure.cause, cause.mayBeFirewall { return }
     failures.insert(failure, at: failures.count < DialQueue.batch ? failures.count : 0)
@@ -249,7 +249,7 @@ package struct ClientEngine {
   // MARK: Connections to members
 
   private mutating func dial(
-    _ endpoint: Endpoint, expected: NodeID, for purpose: Purpose, now: Instant, into outbox: inout NodeIOOutbox
+    _ endpoint: Endpoint, expected: NodeID, for purpose: Purpose, now: Instant, into outbox: inout Outbox
   ) {
     let id = StreamID(nextStream)
     nextStream += 2
@@ -259,7 +259,7 @@ package struct ClientEngine {
   }
 
   /// Handles a new connection to a member. `peer` has been authenticated.
-  package mutating func streamOpened(_ id: StreamID, peer: NodeID, into outbox: inout NodeIOOutbox) {
+  package mutating func streamOpened(_ id: StreamID, peer: NodeID, into outbox: inout Outbox) {
     guard let position = streams.firstIndex(where: { $0.id == id }) else { return }
     streams[position].peer = peer
     let start = outbox.bytes.count
@@ -269,7 +269,7 @@ package struct ClientEngine {
   }
 
   /// Handles a member's answer to this client's request for admission: the member lets the client in, or refuses it.
-  package mutating func streamReceived(_ id: StreamID, frame: RawSpan, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func streamReceived(_ id: StreamID, frame: RawSpan, now: Instant, into outbox: inout Outbox) {
     guard let stream = streams.first(where: { $0.id == id }), let peer = stream.peer else { return }
     do throws(WireError) {
       var reader = ByteReader(frame)
@@ -293,7 +293,7 @@ package struct ClientEngine {
     }
   }
 
-  private mutating func admitted(_ stream: ClientStream, by peer: NodeID, into outbox: inout NodeIOOutbox) {
+  private mutating func admitted(_ stream: ClientStream, by peer: NodeID, into outbox: inout Outbox) {
     streams.removeAll { $0.id == stream.id }
     outbox.handovers.append(.opened(stream.id, peer))
     guard case .home = stream.purpose else { return }
@@ -308,7 +308,7 @@ package struct ClientEngine {
 
   /// Handles the end of a connection, or a failed dial.
   package mutating func streamClosed(
-    _ id: StreamID, failure: StreamFailure, now: Instant, into outbox: inout NodeIOOutbox
+    _ id: StreamID, failure: StreamFailure, now: Instant, into outbox: inout Outbox
   ) {
     guard let stream = streams.first(where: { $0.id == id }) else { return }
     streams.removeAll { $0.id == id }
@@ -316,7 +316,7 @@ package struct ClientEngine {
   }
 
   private mutating func ended(
-    _ stream: ClientStream, cause: JoinFailure.Cause, now: Instant, into outbox: inout NodeIOOutbox
+    _ stream: ClientStream, cause: JoinFailure.Cause, now: Instant, into outbox: inout Outbox
   ) {
     switch stream.purpose {
     case .channel(let peer):
@@ -335,7 +335,7 @@ package struct ClientEngine {
     }
   }
 
-  private mutating func drop(_ id: StreamID, into outbox: inout NodeIOOutbox) {
+  private mutating func drop(_ id: StreamID, into outbox: inout Outbox) {
     streams.removeAll { $0.id == id }
     outbox.streamActions.append(.close(id))
   }
@@ -349,10 +349,10 @@ package struct ClientEngine {
 
   /// Handles an answer with the list of members. Answers count only from `home`, the member that the client asks at
   /// present.
-  package mutating func answered(_ answer: RawSpan, from peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func answered(_ answer: RawSpan, from peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard phase != .stopped, peer == home, let query else { return }
     do throws(WireError) {
-      switch try roster.take(answer, to: query, from: peer) {
+      switch try memberList.take(answer, to: query, from: peer) {
       case .more(let cursor): ask(MemberListPageRequest(cursor: cursor, fingerprint: 0))
       case .taken(let gone, let isLeaving, let isBehind):
         isStale = isStale || isBehind
@@ -374,7 +374,7 @@ package struct ClientEngine {
     backoff = retryInterval
     if isStale {
       isStale = false
-      ask(MemberListPageRequest(cursor: 0, fingerprint: 0, position: roster.position))
+      ask(MemberListPageRequest(cursor: 0, fingerprint: 0, position: memberList.position))
       return
     }
     nextRefresh = now + refreshInterval
@@ -383,7 +383,7 @@ package struct ClientEngine {
 
   /// Handles a missing or malformed answer of `home`, the member that lists all members for the client. The client then
   /// looks for another member to do this.
-  package mutating func unanswered(by peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func unanswered(by peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard phase != .stopped, peer == home else { return }
     // This member is not in the client's list, so a later list could not show that it is gone. Report it now.
     if member(peer) == nil { outbox.handovers.append(.gone(peer)) }
@@ -399,7 +399,7 @@ package struct ClientEngine {
   // MARK: Handling timeouts
 
   /// Does all that is due at `now`, such as handling timeouts. A call that comes early or late does no harm.
-  package mutating func advance(to now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func advance(to now: Instant, into outbox: inout Outbox) {
     while let timer = timers.popDue(at: now) {
       switch timer.kind {
       case .stream:
@@ -412,10 +412,10 @@ package struct ClientEngine {
       case .batch: if queue.due == timer.deadline { dialBatch(now: now, into: &outbox) }
       case .refresh:
         guard home != nil, query == nil, nextRefresh == timer.deadline else { continue }
-        ask(MemberListPageRequest(cursor: 0, fingerprint: roster.fingerprint, position: roster.position))
+        ask(MemberListPageRequest(cursor: 0, fingerprint: memberList.fingerprint, position: memberList.position))
       case .homeless:
         guard let since = homelessSince, since + clientTimeout <= now else { continue }
-        for id in roster.removeAll() { outbox.handovers.append(.gone(id)) }
+        for id in memberList.removeAll() { outbox.handovers.append(.gone(id)) }
       }
     }
   }

@@ -20,7 +20,7 @@ struct ClusterUIDGuard {
   }
 }
 
-extension ProtocolEngineContext {
+extension EngineContext {
   /// Whether a process belongs to another cluster. Reports the process if it does.
   mutating func reportsForeign(_ other: ClusterUID?, at endpoint: Endpoint?) -> Bool {
     guard let other, cluster.isForeign(other) else { return false }
@@ -30,7 +30,7 @@ extension ProtocolEngineContext {
 
   mutating func report(_ contact: ForeignClusterContact) {
     cluster.note(contact)
-    outbox.notices.append(.otherCluster(contact))
+    outbox.warnings.append(.otherCluster(contact))
   }
 
   /// Refuses the process at the other end of a stream if it belongs to another cluster. Returns whether it does.

@@ -8,7 +8,7 @@
 /// removed.
 struct DisseminationQueue {
   private struct Entry: BitwiseCopyable {
-    var index: MemberSlotIndex
+    var index: SlotIndex
     var token: UInt32
   }
 
@@ -21,7 +21,7 @@ struct DisseminationQueue {
   var isEmpty: Bool { count == 0 }
 
   /// Adds an update about a member. It counts as sent `sends` times already, for updates that need fewer repeats.
-  mutating func enqueue(_ index: MemberSlotIndex, sends: Int = 0, in members: inout Members) {
+  mutating func enqueue(_ index: SlotIndex, sends: Int = 0, in members: inout Members) {
     let entry = Entry(index: index, token: members.nextUpdateToken(index))
     append(entry, bucket: 2 * sends + (members.status(index) == .alive ? 1 : 0))
     if count > 2 * members.table.slotCount + 64 { compact(members.table) }
@@ -31,7 +31,7 @@ struct DisseminationQueue {
   ///
   /// - Parameter sendLimit: the number of sends after which an update leaves the queue.
   mutating func fill(
-    _ bytes: inout [UInt8], limitBytes: Int, sendLimit: Int, skipping receiver: MemberSlotIndex?,
+    _ bytes: inout [UInt8], limitBytes: Int, sendLimit: Int, skipping receiver: SlotIndex?,
     in table: borrowing MemberTable
   ) -> Int {
     guard count > 0 else { return 0 }

@@ -17,7 +17,7 @@ struct RemoteRegions {
   }
 
   /// Drops the regions that have no living member, once there are many of them.
-  mutating func prune(keeping locations: MembersByRegionAndZone) {
+  mutating func prune(keeping locations: LocationIndex) {
     guard entries.count > 2 * locations.regions.count + 16 else { return }
     entries = entries.filter { locations.count(inRegion: $0.key) > 0 }
   }

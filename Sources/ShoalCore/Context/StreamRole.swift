@@ -41,7 +41,7 @@ enum StreamRole {
   /// A process that asks this member for admission. `JoinAcceptor` knows how far the request has come.
   case applying(peer: NodeID)
   /// A joiner that waits for the member list, which this member is still downloading itself.
-  case awaitingList(joiner: MemberRecord, admitter: NodeID, followsFeed: Bool)
+  case awaitingList(joiner: MemberRecord, acceptor: NodeID, followsFeed: Bool)
   /// A connection is being made to a member from which this joiner downloads the member list.
   case dialingSource(peer: NodeID)
   /// A connection is being made to subscribe to a feed.

@@ -36,7 +36,7 @@ struct ElectionMessageRoutes {
 
   /// Sends the datagram that begins at `start` in the outbox: directly, and through a helper where that seems needed.
   mutating func send(
-    from start: Int, to index: MemberSlotIndex, isRequest: Bool, in context: inout ProtocolEngineContext
+    from start: Int, to index: SlotIndex, isRequest: Bool, in context: inout EngineContext
   ) {
     guard let endpoint = context.members.endpoint(index) else { return context.outbox.bytes.removeSubrange(start...) }
     let (id, range) = (context.members.id(index), start..<context.outbox.bytes.count)
@@ -68,7 +68,7 @@ struct ElectionMessageRoutes {
   }
 
   /// Draws a helper, and prefers members that answer directly.
-  private func drawHelper(for target: MemberSlotIndex, in context: inout ProtocolEngineContext) -> NodeID? {
+  private func drawHelper(for target: SlotIndex, in context: inout EngineContext) -> NodeID? {
     var best: NodeID?
     for _ in 0..<8 {
       guard let helper = context.drawHelper(for: target) else { continue }

@@ -21,7 +21,7 @@ struct PartitionSummaryPublisher {
   init(storesEpoch: UInt64?) { self.storesEpoch = storesEpoch }
 
   /// Compares the coordinator's summary with what this member has seen before. Called once a probe period.
-  mutating func follow(_ reign: Reign?, in context: inout ProtocolEngineContext) {
+  mutating func follow(_ reign: Reign?, in context: inout EngineContext) {
     guard let reign, let index = context.members.find(reign.coordinator), context.members.me.lacksPlacement else {
       return
     }
@@ -41,7 +41,7 @@ struct PartitionSummaryPublisher {
     (own, coordinator, storesEpoch) = (nil, reign.coordinator, max(storesEpoch ?? reign.epoch, summary.firstEpoch))
   }
 
-  func publish(in context: inout ProtocolEngineContext) {
+  func publish(in context: inout EngineContext) {
     let me = context.members.me
     guard context.phase == .admitted, own != me.partitions else { return }
     let newer = me.with(incarnation: me.incarnation + 1).with(partitions: own)
@@ -49,13 +49,13 @@ struct PartitionSummaryPublisher {
   }
 }
 
-extension CoordinatorElectionState {
+extension Coordination {
   mutating func take(_ summary: PartitionMapSummary?) { partitions.own = summary }
 
-  func publishPartitions(in context: inout ProtocolEngineContext) { partitions.publish(in: &context) }
+  func publishPartitions(in context: inout EngineContext) { partitions.publish(in: &context) }
 
   /// Follows the coordinator's summary of the partitions, and saves what a restart must not lose.
-  mutating func watchPartitions(in context: inout ProtocolEngineContext) {
+  mutating func watchPartitions(in context: inout EngineContext) {
     let before = partitions.storesEpoch
     partitions.follow(reign, in: &context)
     if partitions.storesEpoch != before, context.settings.remembers { remember(in: &context) }

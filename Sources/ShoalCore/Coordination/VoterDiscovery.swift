@@ -12,7 +12,7 @@ struct VoterDiscovery {
   private var periodsAsSuccessor = 0
 
   /// Returns the pending question for the list of voters, or a new one when its time has come.
-  mutating func askForVoters(in context: inout ProtocolEngineContext) -> (
+  mutating func askForVoters(in context: inout EngineContext) -> (
     sequence: UInt32, againAt: Instant, isNew: Bool
   ) {
     if let voters, context.now < voters.againAt { return (voters.sequence, voters.againAt, false) }
@@ -24,7 +24,7 @@ struct VoterDiscovery {
   func asksForVoters(_ sequence: UInt32) -> Bool { voters?.sequence == sequence }
   mutating func votersAnswered() { voters = nil }
 
-  mutating func askForPast(in context: inout ProtocolEngineContext) -> UInt32 {
+  mutating func askForPast(in context: inout EngineContext) -> UInt32 {
     let sequence = context.drawSequence()
     past = sequence
     return sequence

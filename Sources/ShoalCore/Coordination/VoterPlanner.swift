@@ -15,7 +15,7 @@ struct VoterPlanner {
   /// The version of the members' coordination data for which the list last needed no change.
   private var checkedVersion: UInt64?
 
-  func isDue(in context: borrowing ProtocolEngineContext) -> Bool {
+  func isDue(in context: borrowing EngineContext) -> Bool {
     checkedVersion != context.members.table.coordination.version || due.map { context.now >= $0 } ?? false
   }
 
@@ -25,19 +25,19 @@ struct VoterPlanner {
   mutating func beginTerm() { (missingSince, checkedVersion) = ([:], nil) }
 
   /// Notes that the list needs no change now, and plans the next look for better voters. A look passes over all members, so there is at most one a second.
-  mutating func planImprovement(of seats: VoterSet, in context: borrowing ProtocolEngineContext) {
+  mutating func planImprovement(of seats: VoterSet, in context: borrowing EngineContext) {
     checkedVersion = context.members.table.coordination.version
     guard case .expectedSize = context.settings.quorum else { return }
     if context.now >= nextImprovement {
       nextImprovement = context.now + .seconds(1)
-      guard ZoneAwareVoterSelector(seats, in: context).awaitsStableMember(in: context) else { return }
+      guard VoterZones(seats, in: context).awaitsStableMember(in: context) else { return }
     }
     due = .earlier(due, nextImprovement)
   }
 
   /// Records which voters are not running, and since when. A voter that this coordinator has not seen die
   /// counts as missing from now on.
-  mutating func noteMissingVoters(of lease: CoordinatorLease, in context: borrowing ProtocolEngineContext) {
+  mutating func noteMissingVoters(of lease: CoordinatorLease, in context: borrowing EngineContext) {
     var missing: [UInt64: Instant] = [:]
     for name in lease.seats.names
     where name != context.members.me.nameHash && context.members.table.livingHolder(ofName: name) == nil {
@@ -47,7 +47,7 @@ struct VoterPlanner {
     missingSince = missing
     due = missing.values.min().map { max($0 + context.settings.voterTimeout, context.now + VoterDiscovery.interval) }
     let hasLeft = departuresSince != nil && context.members.table.departedName(among: lease.seats.names) != nil
-    let isAnyLeaving = hasLeft || ZoneAwareVoterSelector(lease.seats, in: context).isAnyLeaving
+    let isAnyLeaving = hasLeft || VoterZones(lease.seats, in: context).isAnyLeaving
     departuresSince = isAnyLeaving ? departuresSince ?? context.now : nil
     if let end = departuresSince.map({ $0 + Self.departurePatience }), context.now < end {
       due = .earlier(due, end)
@@ -55,14 +55,14 @@ struct VoterPlanner {
   }
 
   /// Returns a voter that has been missing for `voterTimeout`.
-  private func lateVoter(of seats: VoterSet, in context: borrowing ProtocolEngineContext) -> UInt64? {
+  private func lateVoter(of seats: VoterSet, in context: borrowing EngineContext) -> UInt64? {
     seats.names.first { name in missingSince[name].map { context.now >= $0 + context.settings.voterTimeout } ?? false
     }
   }
 
   /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
   /// possible now.
-  func nextVoters(after seats: VoterSet, in context: borrowing ProtocolEngineContext) -> (names: [UInt64], size: Int)? {
+  func nextVoters(after seats: VoterSet, in context: borrowing EngineContext) -> (names: [UInt64], size: Int)? {
     switch context.settings.quorum {
     case .none: return nil
     case .voters: return nextVoters(after: seats, towards: context.settings.voters ?? [], in: context)
@@ -72,7 +72,7 @@ struct VoterPlanner {
 
   /// Moves the list of voters towards the configured voters. Adds a configured voter that is missing, with an
   /// additional vote. Removes a name that is no longer configured, with its vote.
-  private func nextVoters(after seats: VoterSet, towards voters: [UInt64], in context: borrowing ProtocolEngineContext)
+  private func nextVoters(after seats: VoterSet, towards voters: [UInt64], in context: borrowing EngineContext)
     -> (
       names: [UInt64], size: Int
     )?
@@ -97,13 +97,13 @@ struct VoterPlanner {
   /// Moves the list of voters towards the members that were admitted first. The next member gets a free vote, or
   /// replaces a voter that drains, leaves, has left, has been missing for `voterTimeout`, is less fit, or is in a
   /// crowded zone. Only one name changes at a time, and only if a member can take the vote.
-  private func nextVoters(after seats: VoterSet, towards size: Int, in context: borrowing ProtocolEngineContext) -> (
+  private func nextVoters(after seats: VoterSet, towards size: Int, in context: borrowing EngineContext) -> (
     names: [UInt64], size: Int
   )? {
     if seats.size < size {
       if seats.livingCount(in: context) > (seats.size + 1) / 2 { return (seats.names, seats.size + 1) }
       // With one more free vote the living voters would be no majority, so a member must take a vote first.
-      guard let next = ZoneAwareVoterSelector(seats, in: context).next(in: context), !next.isLeaving else { return nil }
+      guard let next = VoterZones(seats, in: context).next(in: context), !next.isLeaving else { return nil }
       return (seats.names + [next.name], max(seats.size, seats.names.count + 1))
     }
     if seats.size > size, seats.names.count < seats.size { return (seats.names, seats.size - 1) }
@@ -113,7 +113,7 @@ struct VoterPlanner {
       guard let given = missing ?? seats.names.first(where: { $0 != context.members.me.nameHash }) else { return nil }
       return (seats.names.filter { $0 != given }, seats.size)
     }
-    let zones = ZoneAwareVoterSelector(seats, in: context)
+    let zones = VoterZones(seats, in: context)
     if seats.names.count < size { return zones.next(in: context).map { (seats.names + [$0.name], seats.size) } }
     let departed = missingSince.isEmpty ? nil : context.members.table.departedName(among: seats.names)
     let (late, retiring) = (lateVoter(of: seats, in: context), zones.retiring)

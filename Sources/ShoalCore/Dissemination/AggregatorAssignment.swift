@@ -12,10 +12,10 @@ struct AggregatorAssignment {
   static let handoverLimit = 2
 
   let epoch: UInt64
-  let index: MemberSlotIndex
+  let index: SlotIndex
   let id: NodeID
 
-  static func epoch(at now: CurrentClockReadings) -> UInt64 { now.wallMilliseconds / epochMilliseconds }
+  static func epoch(at now: Now) -> UInt64 { now.wallMilliseconds / epochMilliseconds }
 
   static func weight(of id: NodeID, epoch: UInt64) -> UInt64 {
     StableHash.combine(StableHash.combine(StableHash.finalize(epoch), id.high), id.low)

@@ -12,20 +12,20 @@ extension Dissemination {
 
   /// Sends updates to the head of each branch. That member forwards the updates to the others in its branch.
   mutating func forward(
-    _ parcel: BufferID, to range: RingRange, of scope: BroadcastTreeZoneRange?, in context: inout ProtocolEngineContext
+    _ parcel: BufferID, to range: RingRange, of scope: TreeScope?, in context: inout EngineContext
   ) {
     // A member that has missed the cluster's first tags knows no zones.
     guard let scope, !context.members.locations.zones.isEmpty else {
       return forward(parcel, to: range, ofZone: nil, in: &context)
     }
     let zones = context.members.locations.places(in: scope)
-    guard range == BroadcastTreeZoneRange.allMembers else {
+    guard range == TreeScope.allMembers else {
       if zones.count == 1 { forward(parcel, to: range, ofZone: zones.lowerBound, in: &context) }
       return
     }
-    let region = context.members.locations.places(in: BroadcastTreeZoneRange(region: context.myRegion)).clamped(
+    let region = context.members.locations.places(in: TreeScope(region: context.myRegion)).clamped(
       to: zones)
-    let own = context.members.locations.places(in: BroadcastTreeZoneRange(zone: context.members.myLocation)).clamped(
+    let own = context.members.locations.places(in: TreeScope(zone: context.members.myLocation)).clamped(
       to: region)
     branch(parcel, to: zones.lowerBound..<region.lowerBound, byRegion: true, in: &context)
     branch(parcel, to: region.upperBound..<zones.upperBound, byRegion: true, in: &context)
@@ -36,14 +36,14 @@ extension Dissemination {
     forward(parcel, to: RingRange(from: position, to: position), ofZone: zone, in: &context)
   }
 
-  /// Sends updates to one member of each region, or of each zone, among the zones at these places in `MembersByRegionAndZone`.
+  /// Sends updates to one member of each region, or of each zone, among the zones at these places in `LocationIndex`.
   private mutating func branch(
-    _ parcel: BufferID, to zones: Range<Int>, byRegion: Bool, in context: inout ProtocolEngineContext
+    _ parcel: BufferID, to zones: Range<Int>, byRegion: Bool, in context: inout EngineContext
   ) {
     let locations = context.members.locations
-    func scope(at place: Int) -> BroadcastTreeZoneRange {
+    func scope(at place: Int) -> TreeScope {
       let location = locations.zones[place].location
-      return byRegion ? BroadcastTreeZoneRange(region: location.region) : BroadcastTreeZoneRange(zone: location)
+      return byRegion ? TreeScope(region: location.region) : TreeScope(zone: location)
     }
     var groups = zones.count { $0 == zones.lowerBound || scope(at: $0) != scope(at: $0 - 1) }
     var start = zones.lowerBound
@@ -55,9 +55,9 @@ extension Dissemination {
       groups -= groups / branchesLeft
       let members = locations.count(in: start..<end)
       if let head = pickHead(among: members, besides: nil, in: &context, { locations.member($0, in: start..<end) }) {
-        let part = PendingBroadcastTreeSend(
-          head: context.members.id(head), range: BroadcastTreeZoneRange.allMembers,
-          scope: BroadcastTreeZoneRange(first: scope(at: start).first, last: scope(at: end - 1).last), members: members,
+        let part = TreeForward(
+          head: context.members.id(head), range: TreeScope.allMembers,
+          scope: TreeScope(first: scope(at: start).first, last: scope(at: end - 1).last), members: members,
           parcel: parcel)
         begin(part, to: head, in: &context)
       }
@@ -67,12 +67,12 @@ extension Dissemination {
 
   /// Cuts a range of a hash ring into parts, and sends updates to one member of each.
   ///
-  /// - Parameter zone: the place in `MembersByRegionAndZone` of the zone whose ring is meant; nil for the ring of all members.
+  /// - Parameter zone: the place in `LocationIndex` of the zone whose ring is meant; nil for the ring of all members.
   private mutating func forward(
-    _ parcel: BufferID, to range: RingRange, ofZone zone: Int?, in context: inout ProtocolEngineContext
+    _ parcel: BufferID, to range: RingRange, ofZone zone: Int?, in context: inout EngineContext
   ) {
     let ring = context.members.settledRing(ofZone: zone)
-    let scope = zone.map { BroadcastTreeZoneRange(zone: context.members.locations.zones[$0].location) }
+    let scope = zone.map { TreeScope(zone: context.members.locations.zones[$0].location) }
     let stretch = ring.stretch(range, in: context.members.table)
     let own = ring.offset(of: context.members.me.id, in: stretch, of: context.members.table)
     let parts = RingBroadcastTree.cut(range, count: stretch.count, own: own) {
@@ -83,16 +83,16 @@ extension Dissemination {
         ring.member(part.places.lowerBound + $0, of: stretch)
       }
       guard let head else { continue }
-      let forward = PendingBroadcastTreeSend(
+      let forward = TreeForward(
         head: context.members.id(head), range: part.range, scope: scope, members: part.places.count, parcel: parcel)
       begin(forward, to: head, in: &context)
     }
   }
 
   /// Chooses another head for a branch whose head is silent or gone.
-  func nextHead(for forward: PendingBroadcastTreeSend, in context: inout ProtocolEngineContext) -> MemberSlotIndex? {
+  func nextHead(for forward: TreeForward, in context: inout EngineContext) -> SlotIndex? {
     let zones = forward.scope.map(context.members.locations.places(in:))
-    if let zones, forward.range == BroadcastTreeZoneRange.allMembers || zones.count != 1 {
+    if let zones, forward.range == TreeScope.allMembers || zones.count != 1 {
       let locations = context.members.locations
       return pickHead(among: locations.count(in: zones), besides: forward.head, in: &context) {
         locations.member($0, in: zones)
@@ -108,12 +108,12 @@ extension Dissemination {
   ///
   /// - Parameter member: returns the member at an offset below `count`.
   private func pickHead(
-    among count: Int, besides last: NodeID?, in context: inout ProtocolEngineContext,
-    _ member: (Int) -> MemberSlotIndex?
-  ) -> MemberSlotIndex? {
+    among count: Int, besides last: NodeID?, in context: inout EngineContext,
+    _ member: (Int) -> SlotIndex?
+  ) -> SlotIndex? {
     guard count > 0 else { return nil }
     let start = context.random.below(count)
-    var pick: MemberSlotIndex?
+    var pick: SlotIndex?
     for step in 0..<min(count, RingBroadcastTree.headCandidates) {
       guard let candidate = member((start + step) % count), count == 1 || context.members.id(candidate) != last,
         candidate != context.members.myIndex

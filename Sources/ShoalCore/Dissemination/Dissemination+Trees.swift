@@ -3,7 +3,7 @@ extension Dissemination {
   // MARK: Sending updates down a broadcast tree
 
   /// Sends updates to all members, by a new broadcast tree.
-  mutating func startTree(_ fields: RawSpan, in context: inout ProtocolEngineContext) {
+  mutating func startTree(_ fields: RawSpan, in context: inout EngineContext) {
     let isByZones =
       context.members.locations.zones.count > 1 && context.members.locations.unawareCount == 0 && context.uses(.regions)
     startTree(fields, in: isByZones ? .everywhere : nil, in: &context)
@@ -12,7 +12,7 @@ extension Dissemination {
   /// Tells the members of some zones whether a region answers. Does nothing beside members that ignore locations: then
   /// each member finds out by its own probes.
   mutating func tell(
-    _ report: RegionReachabilityReport, to scope: BroadcastTreeZoneRange, in context: inout ProtocolEngineContext
+    _ report: RegionReachabilityReport, to scope: TreeScope, in context: inout EngineContext
   ) {
     guard context.phase == .admitted, context.members.locations.unawareCount == 0, treeAllowance.take(at: context.now)
     else { return }
@@ -22,20 +22,20 @@ extension Dissemination {
   }
 
   private mutating func startTree(
-    _ fields: RawSpan, in scope: BroadcastTreeZoneRange?, in context: inout ProtocolEngineContext
+    _ fields: RawSpan, in scope: TreeScope?, in context: inout EngineContext
   ) {
     context.counters.treesStarted += 1
     let own = RingRange.position(of: context.members.me.id)
     let parcel = tree.hold(fields)
     forward(
-      parcel, to: scope == nil ? RingRange(from: own, to: own) : BroadcastTreeZoneRange.allMembers, of: scope,
+      parcel, to: scope == nil ? RingRange(from: own, to: own) : TreeScope.allMembers, of: scope,
       in: &context)
     tree.release(parcel)
   }
 
   /// Sends updates to the first receiver of a part of the tree, and waits for its acknowledgement.
   mutating func begin(
-    _ part: PendingBroadcastTreeSend, to head: MemberSlotIndex, in context: inout ProtocolEngineContext
+    _ part: TreeForward, to head: SlotIndex, in context: inout EngineContext
   ) {
     var forward = part
     let sequence = context.drawSequence()
@@ -52,10 +52,10 @@ extension Dissemination {
   }
 
   /// Hands updates to the member that gathers them for a busy cluster.
-  mutating func handOver(_ fields: RawSpan, to root: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func handOver(_ fields: RawSpan, to root: SlotIndex, in context: inout EngineContext) {
     let own = RingRange.position(of: context.members.me.id)
     let parcel = tree.hold(fields)
-    var forward = PendingBroadcastTreeSend(
+    var forward = TreeForward(
       head: context.members.id(root), range: RingRange(from: own, to: own), members: 1, parcel: parcel)
     forward.noteSend(at: context.now)
     let sequence = context.drawSequence()
@@ -65,8 +65,8 @@ extension Dissemination {
   }
 
   private mutating func send(
-    _ forward: PendingBroadcastTreeSend, sequence: UInt32, to head: MemberSlotIndex,
-    in context: inout ProtocolEngineContext
+    _ forward: TreeForward, sequence: UInt32, to head: SlotIndex,
+    in context: inout EngineContext
   ) {
     guard let endpoint = context.members.endpoint(head) else { return }
     let region = context.farRegion(of: head)
@@ -94,7 +94,7 @@ extension Dissemination {
   /// timeout. So a member sends two copies where timeouts are long and datagrams get lost, as QUIC does after a timeout
   /// (RFC 9002 §6.2.4). A delayed process sends one, since more datagrams would add to the overload.
   private func copies(
-    of forward: PendingBroadcastTreeSend, to region: UInt32?, in context: borrowing ProtocolEngineContext
+    of forward: TreeForward, to region: UInt32?, in context: borrowing EngineContext
   ) -> Int {
     let roundTrip = context.roundTrip(to: region)
     guard roundTrip.isSlow, context.patience == 0 else { return 1 }
@@ -105,7 +105,7 @@ extension Dissemination {
 
   /// Resends updates that were not acknowledged: once to the same member, then to other members in its part of the
   /// ring. If this process is delayed, it resends them only to the first member, as long as that one is alive.
-  mutating func forwardExpired(_ sequence: UInt32, in context: inout ProtocolEngineContext) {
+  mutating func forwardExpired(_ sequence: UInt32, in context: inout EngineContext) {
     guard context.phase == .admitted || context.phase == .leaving, var forward = tree[sequence] else { return }
     if forward.range.isWhole, forward.sends >= AggregatorAssignment.handoverLimit {
       guard treeAllowance.take(at: context.now) else {
@@ -140,7 +140,7 @@ extension Dissemination {
   }
 
   private func sendLimit(
-    of forward: PendingBroadcastTreeSend, to head: MemberSlotIndex, in context: borrowing ProtocolEngineContext
+    of forward: TreeForward, to head: SlotIndex, in context: borrowing EngineContext
   ) -> Int {
     guard forward.isLeaf else { return RingBroadcastTree.sendLimit }
     return context.members.status(head) == .alive ? RingBroadcastTree.leafSendLimit : RingBroadcastTree.suspectSendLimit
@@ -151,7 +151,7 @@ extension Dissemination {
   /// Handles acks, and updates of broadcast trees that were received before and only need another ack. Returns true
   /// when the datagram must be processed further.
   mutating func isFresh(
-    _ header: DatagramHeader, from sender: NodeID, in context: inout ProtocolEngineContext
+    _ header: DatagramHeader, from sender: NodeID, in context: inout EngineContext
   ) -> Bool {
     guard header.type == .tree else {
       acknowledged(header.sequence, from: context.farRegion(of: sender), in: &context)
@@ -167,8 +167,7 @@ extension Dissemination {
   }
 
   /// Ends the repeats of updates to a part of a broadcast tree, because a member there has acknowledged them.
-  private mutating func acknowledged(_ sequence: UInt32, from region: UInt32?, in context: inout ProtocolEngineContext)
-  {
+  private mutating func acknowledged(_ sequence: UInt32, from region: UInt32?, in context: inout EngineContext) {
     let exchange = DatagramAttemptNumbering.number(of: sequence)
     guard let forward = tree[exchange], forward.sends > 0 else { return }
     repeatBudget.earn()
@@ -189,13 +188,13 @@ extension Dissemination {
   /// updates already, that other member is forwarding them and only answers late. Then this member does not forward
   /// them a second time.
   mutating func passOn(
-    _ fields: RawSpan, header: DatagramHeader, from sender: NodeID, in context: inout ProtocolEngineContext
+    _ fields: RawSpan, header: DatagramHeader, from sender: NodeID, in context: inout EngineContext
   ) {
     guard answersFor(header, in: context) else { return }
     acknowledge(header.sequence, to: sender, in: &context)
     guard !header.range.isWhole else { return }
-    let scope = BroadcastTreeZoneRange(beginning: fields)
-    let updates = fields.extracting((scope == nil ? 0 : BroadcastTreeZoneRange.fieldBytes)...)
+    let scope = TreeScope(beginning: fields)
+    let updates = fields.extracting((scope == nil ? 0 : TreeScope.fieldBytes)...)
     let isUpdate = tree.noteUpdate(updates, at: context.now)
     let isReplacement = Int(DatagramAttemptNumbering.attempt(of: header.sequence)) >= RingBroadcastTree.sendsToOneHead
     // A member that has just moved may get updates for its former zone. It forwards them once only, so that they cannot
@@ -209,11 +208,11 @@ extension Dissemination {
 
   /// Whether this member may acknowledge updates that it should forward. A newcomer without the member list cannot
   /// forward them, so the sender must try another member.
-  private func answersFor(_ header: DatagramHeader, in context: borrowing ProtocolEngineContext) -> Bool {
+  private func answersFor(_ header: DatagramHeader, in context: borrowing EngineContext) -> Bool {
     header.members <= 1 || !context.isDownloading
   }
 
-  private mutating func acknowledge(_ sequence: UInt32, to sender: NodeID, in context: inout ProtocolEngineContext) {
+  private mutating func acknowledge(_ sequence: UInt32, to sender: NodeID, in context: inout EngineContext) {
     guard let index = context.members.find(sender), let endpoint = context.members.endpoint(index) else {
       context.counters.rejectedUnknownSender += 1
       return

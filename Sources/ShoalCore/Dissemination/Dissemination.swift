@@ -8,7 +8,7 @@
 /// came by tree ──▶ passed on to this member's part     came otherwise ──▶ piggybacked on pings and acks
 /// ```
 struct Dissemination {
-  var tree = BroadcastTreeAckTable()
+  var tree = TreeTable()
   /// Membership updates that wait until this member starts its next broadcast tree.
   var news = UpdateBatch()
   var batchDue: Instant?
@@ -36,7 +36,7 @@ struct Dissemination {
 
   /// Passes a change of the member list on to other members, if needed. Changes that came by a broadcast tree spread
   /// without help; changes that begin at this member need a new tree.
-  mutating func follow(_ change: MemberChange, in context: inout ProtocolEngineContext) {
+  mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
     let index = change.index
     if change.kind == .joined, change.origin.source == .admission || change.origin.source == .tree { feed.close() }
     if change.kind == .left {
@@ -69,7 +69,7 @@ struct Dissemination {
 
   /// Whether this member has declared a death because of another member's accusation. That accuser declares it too, and
   /// tells all members.
-  private func isVerdictOfOthers(_ index: MemberSlotIndex, in context: borrowing ProtocolEngineContext) -> Bool {
+  private func isVerdictOfOthers(_ index: SlotIndex, in context: borrowing EngineContext) -> Bool {
     context.members.status(index) == .dead && context.members.evidence(index)?.accuser != context.members.me.id
   }
 }

@@ -48,18 +48,18 @@ struct MemberRecordFeedTree {
   private(set) var hasJoined = false
   private var links: [Link] = []
   /// The members whose records or goodbyes have entered the feed here.
-  private var log: [MemberSlotIndex] = []
+  private var log: [SlotIndex] = []
   /// The senders of invitations that are being dialled.
   private var dials: [StreamID] = []
 
   /// Whether records that this member adds now reach the others.
-  func isOpen(in context: borrowing ProtocolEngineContext) -> Bool {
+  func isOpen(in context: borrowing EngineContext) -> Bool {
     startedAt != nil && context.now < activeAt + Self.freshTime + context.patience
       && context.now < openUntil && (isOrigin || links.contains { $0.isUpstream })
   }
 
   /// The time until which more records are expected.
-  func expectedUntil(in context: borrowing ProtocolEngineContext) -> Instant {
+  func expectedUntil(in context: borrowing EngineContext) -> Instant {
     let quiet = min(Self.idleTime, max(Self.quietTime, .milliseconds(UInt64(context.members.livingCount))))
     return min(activeAt + quiet + context.patience, (startedAt ?? .zero) + Self.lifetime)
   }
@@ -81,7 +81,7 @@ struct MemberRecordFeedTree {
   mutating func close() { openUntil = .zero }
 
   /// Subscribes at the member that has passed an invitation on, unless this member is linked already.
-  mutating func invited(by sender: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func invited(by sender: SlotIndex, in context: inout EngineContext) {
     let peer = context.members.id(sender)
     let upstream = links.filter(\.isUpstream).map(\.id) + dials
     let isRace = context.now < (startedAt ?? context.now) + Self.raceTime && !context.isDownloading
@@ -97,7 +97,7 @@ struct MemberRecordFeedTree {
   }
 
   /// Subscribes on a connection to the sender of an invitation.
-  mutating func subscribe(on id: StreamID, peer: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func subscribe(on id: StreamID, peer: NodeID, in context: inout EngineContext) {
     guard startedAt != nil else { return context.drop(id) }
     dials.removeAll { $0 == id }
     context.streams[id] = .feeding(peer: peer)
@@ -125,7 +125,7 @@ struct MemberRecordFeedTree {
   }
 
   /// Notes where the next page for a subscriber begins; 0 after the last page.
-  mutating func served(on id: StreamID, nextSlot: UInt32, in context: inout ProtocolEngineContext) {
+  mutating func served(on id: StreamID, nextSlot: UInt32, in context: inout EngineContext) {
     guard let place = links.firstIndex(where: { $0.id == id }), let peer = context.streams[id]?.peer else { return }
     links[place].nextSlot = nextSlot == 0 ? nil : nextSlot
     if nextSlot == 0 { context.streams[id] = .feeding(peer: peer) }
@@ -134,7 +134,7 @@ struct MemberRecordFeedTree {
   func isLink(_ id: StreamID) -> Bool { links.contains { $0.id == id } }
 
   /// Closes an idle link, or sets its timer again.
-  func linkDue(_ id: StreamID, in context: inout ProtocolEngineContext) {
+  func linkDue(_ id: StreamID, in context: inout EngineContext) {
     let end = activeAt + Self.idleTime + context.patience
     if context.now < end { context.timers.set(.stream, key: id.raw, at: end) } else { context.drop(id) }
   }
@@ -142,7 +142,7 @@ struct MemberRecordFeedTree {
   // MARK: Passing records on
 
   /// Adds a member's record or goodbye. `now` is nil for an entry that does not keep the feed open.
-  mutating func append(_ index: MemberSlotIndex, at now: Instant?) {
+  mutating func append(_ index: SlotIndex, at now: Instant?) {
     guard startedAt != nil else { return }
     log.append(index)
     activeAt = now ?? activeAt
@@ -154,7 +154,7 @@ struct MemberRecordFeedTree {
   }
 
   /// Sends the new records to all links. Ends the feed when it is idle and has no links.
-  mutating func flush(in context: inout ProtocolEngineContext) {
+  mutating func flush(in context: inout EngineContext) {
     guard startedAt != nil else { return }
     links.removeAll { context.streams[$0.id] == nil }
     dials.removeAll { context.streams[$0].map { if case .dialingFeed = $0 { false } else { true } } ?? true }
@@ -169,7 +169,7 @@ struct MemberRecordFeedTree {
     if links.isEmpty, context.now >= activeAt + Self.idleTime + context.patience { self = MemberRecordFeedTree() }
   }
 
-  private func send(_ entries: ArraySlice<MemberSlotIndex>, to link: Link, in context: inout ProtocolEngineContext) {
+  private func send(_ entries: ArraySlice<SlotIndex>, to link: Link, in context: inout EngineContext) {
     var rest = entries
     while !rest.isEmpty {
       let start = context.outbox.bytes.count
@@ -197,7 +197,7 @@ extension Dissemination {
   /// Returns whether records go by a feed: the open one, or a new one if they are many and all members can take part.
   ///
   /// - Parameter isCheap: whether the members to invite are so few that a feed pays for fewer bytes too.
-  mutating func opensFeed(forBytes bytes: Int, isCheap: Bool = false, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func opensFeed(forBytes bytes: Int, isCheap: Bool = false, in context: inout EngineContext) -> Bool {
     guard context.uses([.rangeTree, .joinRedirect, .batchedAnnouncements]) else { return false }
     guard !feed.isOpen(in: context) else { return true }
     guard isCheap || isWorthFeed(bytes, in: context),
@@ -212,7 +212,7 @@ extension Dissemination {
     return true
   }
 
-  func isWorthFeed(_ bytes: Int, in context: borrowing ProtocolEngineContext) -> Bool {
+  func isWorthFeed(_ bytes: Int, in context: borrowing EngineContext) -> Bool {
     bytes >= Self.datagramsForFeed * context.settings.datagramBytes
   }
 }

@@ -5,35 +5,35 @@ struct UpdateBatch {
   static let byteLimit = 131_072
 
   private(set) var bytes: [UInt8] = []
-  private(set) var entries: [(index: MemberSlotIndex, end: Int)] = []
+  private(set) var entries: [(index: SlotIndex, end: Int)] = []
 
   var isEmpty: Bool { entries.isEmpty }
   var isFull: Bool { bytes.count >= Self.byteLimit }
 
-  mutating func append(_ index: MemberSlotIndex, from table: borrowing MemberTable) {
+  mutating func append(_ index: SlotIndex, from table: borrowing MemberTable) {
     bytes.writeField(FieldTag.update) { table.writeUpdate(about: index, to: &$0) }
     entries.append((index, bytes.count))
   }
 
   /// Adds a member's newer record to the batch, encoded as its differences from the older one.
-  mutating func append(_ index: MemberSlotIndex, from older: MemberRecord, to newer: MemberRecord) {
+  mutating func append(_ index: SlotIndex, from older: MemberRecord, to newer: MemberRecord) {
     bytes.writeField(FieldTag.change) { MemberRecordDelta.write(from: older, to: newer, into: &$0) }
     entries.append((index, bytes.count))
   }
 
   /// Adds an update that another member has handed over for all members. `index` is nil when the updated member is
   /// unknown here.
-  mutating func append(_ field: borrowing ReceivedField, about index: MemberSlotIndex?) {
+  mutating func append(_ field: borrowing ReceivedField, about index: SlotIndex?) {
     let content = field.bytes
     bytes.writeField(field.tag) { $0.write(content) }
-    entries.append((index ?? MemberSlotIndex(-1), bytes.count))
+    entries.append((index ?? SlotIndex(-1), bytes.count))
   }
 
   /// Removes the whole records of members that are alive in `table`, and returns these members.
-  mutating func removeRecords(in table: borrowing MemberTable) -> [MemberSlotIndex] {
+  mutating func removeRecords(in table: borrowing MemberTable) -> [SlotIndex] {
     let all = self
     self = UpdateBatch()
-    var (removed, start) = ([MemberSlotIndex](), 0)
+    var (removed, start) = ([SlotIndex](), 0)
     for (index, end) in all.entries {
       if all.bytes[start] == FieldTag.update, table.isOccupied(index), table.status(index) == .alive {
         removed.append(index)
@@ -70,6 +70,6 @@ struct UpdateBatch {
   /// Encoded updates that fit in one datagram, and the members that they are about.
   struct Piece {
     var news: [UInt8] = []
-    var indices: [MemberSlotIndex] = []
+    var indices: [SlotIndex] = []
   }
 }

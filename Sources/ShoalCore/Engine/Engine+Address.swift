@@ -23,7 +23,8 @@ extension Engine {
   mutating func watchAddress() {
     guard context.followsSeenAddress else { return }
     let isInDoubt =
-      detector.hearing.silence(at: context.now) > context.settings.probeInterval / 2 * 3 || !context.tunnels.isEmpty
+      detector.recentContacts.silence(at: context.now) > context.settings.probeInterval / 2 * 3
+      || !context.tunnels.isEmpty
     guard isInDoubt || context.members.me.endpoint.isLoopback, let peer = context.members.randomLiving(&context.random),
       let endpoint = context.members.endpoint(peer),
       isInDoubt || !endpoint.isLoopback

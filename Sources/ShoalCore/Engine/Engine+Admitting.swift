@@ -4,12 +4,12 @@ extension Engine {
   mutating func admit(
     _ id: StreamID, peer: NodeID, versions: WireVersionRange, reader: inout ByteReader
   ) throws(WireError) {
-    guard let applicant = try JoinCandidate.read(on: id, peer: peer, versions: versions, reader: &reader, in: &context)
+    guard let candidate = try JoinCandidate.read(on: id, peer: peer, versions: versions, reader: &reader, in: &context)
     else { return }
     if context.phase == .joining {
       // This process is searching for a cluster itself. The process that asks it may be one of its seeds, and searching
       // too. Then only one of the two may found a cluster.
-      for endpoint in [applicant.record.endpoint, applicant.ownEndpoint] {
+      for endpoint in [candidate.record.endpoint, candidate.ownEndpoint] {
         seeds.asksUs(endpoint, defers: context.members.me.id < peer)
       }
       if seeds.resolving.isEmpty, seeds.leaveFoundingToUs { foundCluster() }
@@ -18,16 +18,16 @@ extension Engine {
       return context.refuse(id, .notAdmitted) { [endpoint = context.members.me.endpoint] in $0.writeField(endpoint) }
     }
     if let path = context.streams.path(of: id) { reached(at: path.local) }
-    admitter.add(applicant, in: &context)
+    acceptor.add(candidate, in: &context)
   }
 
-  /// Admits the applicants that have answered at their addresses, and announces them together.
+  /// Admits the candidates that have answered at their addresses, and announces them together.
   mutating func admitCohort() {
-    guard context.phase == .admitted, !admitter.keepsGathering(in: &context) else { return }
-    let isFed = feeds(admitter.waiting)
+    guard context.phase == .admitted, !acceptor.keepsGathering(in: &context) else { return }
+    let isFed = feeds(acceptor.waiting)
     let room = isFed ? .max : dissemination.announcementRoom(in: &context)
-    for applicant in admitter.takeCohort(isFed: isFed, byteLimit: room, in: &context) where context.phase == .admitted {
-      if let grant = admitter.decide(on: applicant, in: &context) { admit(grant, isFed: isFed) }
+    for candidate in acceptor.takeCohort(isFed: isFed, byteLimit: room, in: &context) where context.phase == .admitted {
+      if let grant = acceptor.decide(on: candidate, in: &context) { admit(grant, isFed: isFed) }
       if !context.uses(.batchedAnnouncements) { dissemination.announce(in: &context) }
     }
     dissemination.announce(in: &context)
@@ -39,7 +39,7 @@ extension Engine {
     guard let first = cohort.first, cohort.allSatisfy({ $0.isCurrent }) else {
       return false
     }
-    let demand = admitter.applicants.count
+    let demand = acceptor.candidates.count
     let isMass = demand >= RecentJoiners.burst
     let recent = context.areNewcomersArriving ? context.members.newcomers.inRow : 0
     return dissemination.opensFeed(
@@ -47,17 +47,17 @@ extension Engine {
       isCheap: isMass && demand + recent >= context.members.livingCount / 2, in: &context)
   }
 
-  /// Admits an applicant that wants the name of another member, because that member has not answered a ping.
+  /// Admits a candidate that wants the name of another member, because that member has not answered a ping.
   mutating func nameHolderSilent(_ id: StreamID) {
-    guard let grant = admitter.nameHolderSilent(id, in: &context) else { return }
-    admit(grant, isFed: feeds([grant.applicant]))
+    guard let grant = acceptor.nameHolderSilent(id, in: &context) else { return }
+    admit(grant, isFed: feeds([grant.candidate]))
     dissemination.announce(in: &context)
   }
 
   private mutating func admit(_ grant: JoinAcceptor.Grant, isFed: Bool) {
-    let (id, wanted) = (grant.applicant.stream, grant.applicant.record)
+    let (id, wanted) = (grant.candidate.stream, grant.candidate.record)
     guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return }
-    for former in grant.applicant.predecessors { bury(former, replacedBy: wanted) }
+    for former in grant.candidate.predecessors { bury(former, replacedBy: wanted) }
     // A UID in the first record saves the newcomer a second announcement. Earlier releases would remove it again.
     let takesUID =
       context.settings.keepsClusterUID && coordination.vote.seats != nil && wanted.cluster == nil
@@ -75,8 +75,8 @@ extension Engine {
     }
     detector.heard(granted.id, in: &context)
     coordination.chooseFirstVotersAsFounder(in: &context)
-    admitter.tell(
-      grant.applicant, granted: granted, voters: coordination.vote.seats,
+    acceptor.tell(
+      grant.candidate, granted: granted, voters: coordination.vote.seats,
       feed: isFed ? dissemination.feed.startedAt : nil, in: &context)
   }
 
@@ -85,7 +85,7 @@ extension Engine {
     guard let former = context.members.find(id), context.members.status(former).isLiving,
       context.members.endpoint(former) == newcomer.endpoint, !context.members.record(former).hasName(of: newcomer)
     else { return }
-    context.outbox.notices.append(.addressTaken(context.members.member(former), by: newcomer.name))
+    context.outbox.warnings.append(.addressTaken(context.members.member(former), by: newcomer.name))
     context.die(
       former, incarnation: context.members.incarnation(former),
       evidence: Evidence(accuser: context.members.me.id, paths: [.direct, .refused]), isDecidedHere: false, from: .here)

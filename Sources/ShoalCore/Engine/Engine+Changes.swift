@@ -23,7 +23,7 @@ extension Engine {
       context.members.record(change.index).reign != nil, let own = coordination.reign,
       own.coordinator == context.members.me.id || isLivingPeer(own.coordinator)
     else { return }
-    context.outbox.notices.append(.clustersMet(ours: own.name, theirs: context.members.member(change.index)))
+    context.outbox.warnings.append(.clustersMet(ours: own.name, theirs: context.members.member(change.index)))
   }
 
   // MARK: Tombstones of members that have died or left
@@ -42,7 +42,7 @@ extension Engine {
   mutating func reap() {
     let lifetime = context.settings.tombstoneLifetime
     while let first = context.members.burials.first, context.now.since(first.buriedAt) >= lifetime { forgetOldest() }
-    context.members.forgottenDead.expire(at: context.now)
+    context.members.droppedTombstones.expire(at: context.now)
     if let next = context.members.burials.first { context.timers.set(.reap, at: next.buriedAt + lifetime) }
   }
 
@@ -54,7 +54,7 @@ extension Engine {
     if context.now < expiry, context.members.status(index) == .dead,
       context.members.table.livingNamesake(of: record) == nil, context.members.table.deadNamesake(of: record) == nil
     {
-      context.members.forgottenDead.insert(record, until: expiry, limit: context.settings.memberLimit)
+      context.members.droppedTombstones.insert(record, until: expiry, limit: context.settings.memberLimit)
     }
     context.outbox.events.append(.reaped(context.members.member(index)))
     metadata.forget(context.members.id(index))

@@ -3,7 +3,7 @@
 extension Engine {
   /// Starts to connect to a member for application messages. Later, `outbox.handovers` reports the connection, or a
   /// failure.
-  package mutating func openChannel(to peer: NodeID, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func openChannel(to peer: NodeID, now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     guard context.streams.channelDial(to: peer) == nil else { return }
@@ -60,7 +60,7 @@ extension Engine {
 
   // MARK: Connections through helpers
 
-  package mutating func perform(_ request: RouteRequest, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     switch request {
@@ -81,7 +81,7 @@ extension Engine {
   /// Takes a connection that a helper relays, after its origin has proved its identity through it. Where identities are
   /// required, a helper's word about the origin is not enough.
   package mutating func relayProved(
-    _ id: StreamID, origin: NodeID, hello: [UInt8], now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ id: StreamID, origin: NodeID, hello: [UInt8], now: Now, into outbox: inout Outbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }

@@ -2,8 +2,7 @@
 extension Engine {
   package var candidacy: Candidacy? { context.settings.election == nil ? nil : coordination.candidacy(in: context) }
 
-  package mutating func perform(_ request: ComponentRequest, now: CurrentClockReadings, into outbox: inout NodeIOOutbox)
-  {
+  package mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     switch request {

@@ -65,7 +65,7 @@ extension Engine {
     coordination.publishUID(in: &context)
     var detoured = 0
     for index in coordination.doubtedVoters(in: context) {
-      if detector.detours[context.members.id(index)]?.helper != nil { detoured += 1 }
+      if detector.indirectRoutes[context.members.id(index)]?.helper != nil { detoured += 1 }
       detector.probeNow(index, in: &context)
     }
     coordination.stepAsideIfCutOff(from: detoured, in: &context)

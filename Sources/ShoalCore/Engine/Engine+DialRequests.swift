@@ -26,7 +26,7 @@ extension Engine {
 
   /// Connects to a member at its request, because that member could not connect to this one. Requests over the limit
   /// are ignored.
-  mutating func dialRequested(_ request: UInt32, by index: MemberSlotIndex) {
+  mutating func dialRequested(_ request: UInt32, by index: SlotIndex) {
     let peer = context.members.id(index)
     guard context.phase == .admitted, context.members.status(index).isLiving,
       let endpoint = context.members.endpoint(index),
@@ -56,7 +56,7 @@ extension Engine {
       context.drop(id)
       return
     }
-    reversals.note(peer, via: nil, wallMilliseconds: context.time.wallMilliseconds)
+    reverseRoutes.note(peer, via: nil, wallMilliseconds: context.time.wallMilliseconds)
     context.counters.dialsReversed += 1
     context.streams[attempt.id] = .overtaken(peer: peer)
     context.streams[id] = attempt.role

@@ -2,7 +2,7 @@
 extension Engine {
   /// Handles a subscription. A joiner's request for the list waits while this member downloads the list itself.
   mutating func subscribed(
-    _ wanted: MemberFeedSubscribeFrame, on id: StreamID, peer: NodeID, reader: inout ByteReader
+    _ wanted: FeedSubscription, on id: StreamID, peer: NodeID, reader: inout ByteReader
   ) throws(WireError) {
     guard context.isTalking || context.phase == .joining else { return context.drop(id) }
     guard wanted.contains(.list) else {
@@ -12,9 +12,9 @@ extension Engine {
       context.streams[id] = .feeding(peer: peer)
       return
     }
-    guard case .alive(let joiner)? = try reader.nextUpdate(), joiner.id == peer, let admitter = try reader.nextTarget()
+    guard case .alive(let joiner)? = try reader.nextUpdate(), joiner.id == peer, let acceptor = try reader.nextTarget()
     else { throw .malformed }
-    context.streams[id] = .awaitingList(joiner: joiner, admitter: admitter.id, followsFeed: wanted.contains(.feed))
+    context.streams[id] = .awaitingList(joiner: joiner, acceptor: acceptor.id, followsFeed: wanted.contains(.feed))
     // A joiner may be faster than the admission of its source.
     if context.phase != .joining, !context.isDownloading || self.joiner.isWaitingForList { serveList(on: id) }
   }
@@ -26,10 +26,10 @@ extension Engine {
   }
 
   private mutating func serveList(on id: StreamID) {
-    guard case .awaitingList(let joiner, let admitter, let followsFeed) = context.streams[id] else { return }
+    guard case .awaitingList(let joiner, let acceptor, let followsFeed) = context.streams[id] else { return }
     // A list without the admitting member is of another cluster: this process has missed its own admission, and has
     // then joined a restarted seed node.
-    guard !self.joiner.isWaitingForList, context.members.find(admitter) != nil else { return context.drop(id) }
+    guard !self.joiner.isWaitingForList, context.members.find(acceptor) != nil else { return context.drop(id) }
     guard !context.refusesForeign(joiner.cluster, at: joiner.endpoint, on: id) else { return }
     context.streams[id] = .serving(peer: joiner.id)
     if followsFeed, !dissemination.feed.add(subscriber: id, isDownloading: true, at: context.now) {

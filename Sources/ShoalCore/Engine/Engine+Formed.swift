@@ -5,15 +5,15 @@ package struct PrebuiltMemberList: ~Copyable {
   /// The order of probes for each region.
   let rings: [ProbeRing]
   let hashRing: MemberRing
-  let locations: MembersByRegionAndZone
+  let locations: LocationIndex
 
   /// - Parameters:
   ///   - records: the records of all members of the simulated cluster. O(N log N).
   ///   - features: those of the members, which decide whether they probe their own region or all members.
-  package init(_ records: [MemberRecord], features: Features = .all, now: CurrentClockReadings) {
+  package init(_ records: [MemberRecord], features: Features = .all, now: Now) {
     var table = MemberTable()
     var rings: [ProbeRing] = []
-    var locations = MembersByRegionAndZone()
+    var locations = LocationIndex()
     var hashRing = MemberRing()
     for record in records {
       let index = table.insert(record, now: now)
@@ -38,7 +38,7 @@ package struct PrebuiltMemberList: ~Copyable {
 
 extension Engine {
   /// Adds members as if a page of the member list had brought them, for tests of large clusters.
-  package mutating func add(_ records: [MemberRecord], now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func add(_ records: [MemberRecord], now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     for record in records { _ = merge(.alive(record), from: UpdateOrigin(source: .page)) }
@@ -52,8 +52,8 @@ extension Engine {
   ///
   /// - Parameter addresses: the seeds that are searched for when they are no longer members.
   package mutating func adopt(
-    _ view: borrowing PrebuiltMemberList, seeds addresses: [SeedAddress], now: CurrentClockReadings,
-    into outbox: inout NodeIOOutbox
+    _ view: borrowing PrebuiltMemberList, seeds addresses: [SeedAddress], now: Now,
+    into outbox: inout Outbox
   ) {
     guard context.phase == .idle, let index = view.table.find(context.members.me.id) else { return }
     begin(at: now, &outbox)

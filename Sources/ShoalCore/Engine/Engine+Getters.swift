@@ -4,7 +4,7 @@ extension Engine {
   package var isIsolated: Bool { context.isIsolated }
   /// When the driver must call `advance(to:)` next; nil when no timer is set.
   package var nextDeadline: Instant? { context.timers.nextDeadline }
-  package var counters: ProtocolEngineCounters { context.counters }
+  package var counters: EngineCounters { context.counters }
   package var fingerprint: UInt64 { context.members.fingerprint }
   package var livingCount: Int { context.members.livingCount }
   /// The memory of the member table in bytes. The members' records are not counted, because several engines in one
@@ -62,15 +62,15 @@ extension Engine {
 
   /// Visits every known member, dead and left ones included. O(N); not for hot paths.
   package func forEachMember(_ body: (Member) -> Void) {
-    for position in 0..<context.members.table.slotCount where context.members.isOccupied(MemberSlotIndex(position)) {
-      body(context.members.member(MemberSlotIndex(position)))
+    for position in 0..<context.members.table.slotCount where context.members.isOccupied(SlotIndex(position)) {
+      body(context.members.member(SlotIndex(position)))
     }
   }
 
   /// The NodeIDs of all members, living or not, in no particular order. O(members).
   package var knownIDs: [NodeID] {
     (0..<context.members.table.slotCount).compactMap {
-      context.members.isOccupied(MemberSlotIndex($0)) ? context.members.id(MemberSlotIndex($0)) : nil
+      context.members.isOccupied(SlotIndex($0)) ? context.members.id(SlotIndex($0)) : nil
     }
   }
 
@@ -103,7 +103,7 @@ extension Engine {
   /// members of regions that it cannot reach.
   package var suspects: [NodeID] {
     var silent = detector.suspicions.subjects
-    for cut in detector.cuts.entries where !cut.isBypassed {
+    for cut in detector.unreachableRegions.entries where !cut.isBypassed {
       context.members.locations.forEachMember(ofRegion: cut.region) {
         if detector.suspicions[context.members.id($0)] == nil { silent.append(context.members.id($0)) }
       }
@@ -112,11 +112,11 @@ extension Engine {
   }
 
   /// A version number that rises when the list `suspects` changes.
-  package var suspectsRevision: UInt64 { detector.suspicions.revision + detector.cuts.revision }
+  package var suspectsRevision: UInt64 { detector.suspicions.revision + detector.unreachableRegions.revision }
 
   /// The other regions that have not answered this member's probes.
   package var regionCuts: [UnreachableRegion] {
-    detector.cuts.entries.filter(\.isConfirmed).map { detector.summary(of: $0, in: context) }.filter {
+    detector.unreachableRegions.entries.filter(\.isConfirmed).map { detector.summary(of: $0, in: context) }.filter {
       $0.memberCount > 0
     }
   }
@@ -156,14 +156,14 @@ extension Engine {
       statusSince: context.members.table.statusSince(index), suspectedAt: suspectedAt == 0 ? nil : suspectedAt,
       decidedHere: context.members.status(index) == .dead ? context.members.table.isDecidedHere(index) : nil,
       isSuspectedHere: detector.suspicions[id] != nil, cut: cut(of: index),
-      detour: detector.detours[id].map { .init(helper: $0.helper, since: $0.since) },
-      connectsItselfSince: reversals[id]?.since)
+      detour: detector.indirectRoutes[id].map { .init(helper: $0.helper, since: $0.since) },
+      connectsItselfSince: reverseRoutes[id]?.since)
   }
 
-  private func cut(of index: MemberSlotIndex) -> UnreachableRegion? {
+  private func cut(of index: SlotIndex) -> UnreachableRegion? {
     guard let region = context.farRegion(of: index) else { return nil }
     if context.members.status(index).isLiving {
-      return detector.cuts[region].map { detector.summary(of: $0, in: context) }
+      return detector.unreachableRegions[region].map { detector.summary(of: $0, in: context) }
     }
     guard context.members.status(index) == .dead, context.members.evidence(index)?.paths.contains(.regionLost) == true
     else { return nil }
@@ -193,14 +193,14 @@ extension Engine {
   }
 
   /// The number of dead members that are no longer listed, because more have died than `tombstoneLimit`.
-  package var forgottenDeadCount: Int { context.members.forgottenDead.count }
+  package var forgottenDeadCount: Int { context.members.droppedTombstones.count }
 
   /// The records of all living members.
   package var livingRecords: [MemberRecord] { context.members.living.map { context.members.record($0) } }
 
   /// Returns the record of the other side of an admission in progress.
   private func introducedRecord(handle: UInt64) -> MemberRecord? {
-    if let applicant = admitter.applicant(handle: handle) { return applicant.record }
+    if let candidate = acceptor.candidate(handle: handle) { return candidate.record }
     guard context.phase == .joining, let checker = joiner.checker, checker.id.handle == handle else { return nil }
     return checker
   }

@@ -18,7 +18,7 @@ extension Engine {
   /// stays silent, the death is confirmed. When too many other pings wait for acks, nothing is sent until the next
   /// comparison of member lists.
   mutating func askAccused(
-    _ index: MemberSlotIndex, claim: MembershipUpdate.Claim, evidence: Evidence
+    _ index: SlotIndex, claim: MembershipUpdate.Claim, evidence: Evidence
   ) {
     guard !context.pings.isFull, !context.pings.isAsking(claim.id),
       let sequence = context.expectAck(
@@ -32,7 +32,7 @@ extension Engine {
   private static var accusedRetries: Int { 4 }
 
   mutating func tellAccused(
-    _ index: MemberSlotIndex, claim: MembershipUpdate.Claim, evidence: Evidence, sequence: UInt32
+    _ index: SlotIndex, claim: MembershipUpdate.Claim, evidence: Evidence, sequence: UInt32
   ) {
     guard let endpoint = context.members.endpoint(index) else { return }
     let start = context.beginDatagram(.ping, sequence: sequence)

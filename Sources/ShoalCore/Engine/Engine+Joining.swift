@@ -3,7 +3,7 @@ extension Engine {
   /// Takes the result of looking up the host name of a seed. If `endpoints` is nil, the look-up has failed, and a later
   /// one may still find the seed.
   package mutating func resolved(
-    _ id: DNSLookupID, endpoints: [Endpoint]?, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ id: DNSLookupID, endpoints: [Endpoint]?, now: Now, into outbox: inout Outbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -38,11 +38,11 @@ extension Engine {
     guard context.phase == .joining else { return context.drop(id) }
     guard !context.cluster.isForeign(granted.cluster) else { throw .malformed }
     let (fields, sources) = (try FrameFields(from: reader), try reader.targets(besides: granted))
-    var admitter = joiner.checker
-    if case .alive(let record)? = try reader.nextUpdate() { admitter = record }
-    guard let admitter, admitter.id == peer else { throw .malformed }
+    var acceptor = joiner.checker
+    if case .alive(let record)? = try reader.nextUpdate() { acceptor = record }
+    guard let acceptor, acceptor.id == peer else { throw .malformed }
     // Seeds of earlier releases admit a process whatever its election strategy is.
-    guard context.settings.election == nil || admitter.election != nil else {
+    guard context.settings.election == nil || acceptor.election != nil else {
       return stop(because: seed, electsBy: nil)
     }
     let own = context.members.me.with(
@@ -57,11 +57,11 @@ extension Engine {
     if let older = granted.supersedes { context.members.noteSuperseded(older) }
     seeds.close(except: id, in: &context)
     joiner.admitted(
-      on: id, by: RedirectTarget(id: peer, endpoint: admitter.endpoint), sources: sources, followsFeed: fields.hasFeed,
+      on: id, by: RedirectTarget(id: peer, endpoint: acceptor.endpoint), sources: sources, followsFeed: fields.hasFeed,
       in: &context)
     if fields.hasFeed { dissemination.feed.begin(at: context.now) }
     leaveIfPostponed()
-    _ = merge(.alive(admitter), from: UpdateOrigin(source: .page))
+    _ = merge(.alive(acceptor), from: UpdateOrigin(source: .page))
   }
 
   /// Merges a page of the member list, and asks for the next one or completes the join.
@@ -142,7 +142,7 @@ extension Engine {
     }
     if refusal != .notAdmitted { seeds.noteRefusal() }
     if refusal == .nameTaken, fields.holderOrigin == context.members.me.origin {
-      context.outbox.notices.append(.copiedState)
+      context.outbox.warnings.append(.copiedState)
     }
     let cause: JoinFailure.Cause =
       if refusal == .unreachable, let endpoint = fields.endpoint { .notReached(endpoint) } else { .refused(refusal) }

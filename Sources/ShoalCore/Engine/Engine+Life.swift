@@ -9,7 +9,7 @@ extension Engine {
 
   /// Starts the failure detector and the other parts of the engine for this member, whose slot in the member table is
   /// `index`.
-  mutating func begin(at index: MemberSlotIndex) {
+  mutating func begin(at index: SlotIndex) {
     context.phase = .admitted
     context.outbox.events.append(.joined(context.members.member(index)))
     metadata.begin(at: index, in: &context)
@@ -88,13 +88,13 @@ extension Engine {
     detector.stop()
     dissemination.stop()
     metadata.stop()
-    admitter = JoinAcceptor()
+    acceptor = JoinAcceptor()
     channelRelay.stop(in: &context)
     context.changes = Fifo()
     context.pings.removeAll()
     context.timers.removeAll()
     context.queue.removeAll()
-    context.tunnels = UDPOverTCPTunnels()
+    context.tunnels = Tunnels()
     for id in context.streams.removeAll() { context.outbox.streamActions.append(.close(id)) }
     context.outbox.events.append(.stopped(reason))
   }

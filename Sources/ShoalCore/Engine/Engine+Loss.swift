@@ -11,9 +11,9 @@ extension Engine {
     if verdict == .cleared { flags.remove(.losesPackets) } else { flags.insert(.losesPackets) }
     coordination.change(flags: flags, in: &context)
     if verdict == .confirmed, !isLastCandidate, !isLossWidespread {
-      if coordination.drain(because: .packetLoss, in: &context) { context.outbox.notices.append(.losesPackets) }
+      if coordination.drain(because: .packetLoss, in: &context) { context.outbox.warnings.append(.losesPackets) }
     } else if coordination.undrain(after: .packetLoss, in: &context) {
-      context.outbox.notices.append(.packetLossEnded)
+      context.outbox.warnings.append(.packetLossEnded)
     }
   }
 
@@ -35,9 +35,9 @@ extension Engine {
       $0 != context.members.myIndex && context.members.record($0).lacksStreams
     }
     if watch.isConfirmed, !isLastCandidate, 2 * flagged < context.members.livingCount - 1 {
-      if coordination.drain(because: .noStreams, in: &context) { context.outbox.notices.append(.streamsLost) }
+      if coordination.drain(because: .noStreams, in: &context) { context.outbox.warnings.append(.streamsLost) }
     } else if coordination.undrain(after: .noStreams, in: &context) {
-      context.outbox.notices.append(.streamsRestored)
+      context.outbox.warnings.append(.streamsRestored)
     }
   }
 

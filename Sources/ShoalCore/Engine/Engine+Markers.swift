@@ -4,7 +4,7 @@ extension Engine {
   /// Spreads a new marker.
   ///
   /// - Returns: the marker's number; nil while this process is not a member, is cut off, or must not refute its death yet.
-  package mutating func spreadMarker(now: CurrentClockReadings, into outbox: inout NodeIOOutbox) -> UInt64? {
+  package mutating func spreadMarker(now: Now, into outbox: inout Outbox) -> UInt64? {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     guard context.phase == .admitted, mayChangeRecord else { return nil }
@@ -15,6 +15,6 @@ extension Engine {
 
   /// When and how another member's marker arrived; nil when it has not arrived, or is no longer remembered.
   package func arrival(ofMarker marker: UInt64, from origin: NodeID) -> GossipTraceArrival? {
-    context.markers.arrival(of: marker, from: origin)
+    context.traceArrivals.arrival(of: marker, from: origin)
   }
 }

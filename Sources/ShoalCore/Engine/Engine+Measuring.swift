@@ -12,7 +12,7 @@ extension Engine {
   ///
   /// - Parameter timeout: the wait after which the answer counts as lost. A stall of this process extends it.
   package mutating func measure(
-    _ peer: NodeID, token: UInt64, timeout: Nanoseconds, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ peer: NodeID, token: UInt64, timeout: Nanoseconds, now: Now, into outbox: inout Outbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -45,7 +45,7 @@ extension Engine {
   /// of a member whose machine accepts connections.
   package var nextTimer: (kind: TimerKind, order: UInt64, isAboutPause: Bool)? {
     guard let timer = context.timers.first else { return nil }
-    let slot = MemberSlotIndex(Int32(truncatingIfNeeded: timer.key))
+    let slot = SlotIndex(Int32(truncatingIfNeeded: timer.key))
     let isAboutPause =
       timer.kind == .suspicion && context.members.isOccupied(slot)
       && detector.suspicions[context.members.id(slot)]?.evidence.paths.contains(.stalled) == true

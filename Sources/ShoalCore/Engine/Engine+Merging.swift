@@ -93,7 +93,7 @@ extension Engine {
       evidence.paths.contains(.alone)
     {
       asDead = false
-      context.outbox.notices.append(.returnedFromDeath)
+      context.outbox.warnings.append(.returnedFromDeath)
     }
     refute(accused: received.claim.incarnation, asDead: asDead)
     followChanges()
@@ -165,8 +165,7 @@ extension Engine {
   /// Handles a record that does not change its member's status, because its incarnation is too low. The record may
   /// still be new here, if this member knew its incarnation only from an accusation. A record that contradicts the
   /// stored one is counted.
-  private mutating func mergeOlderRecord(_ offered: MemberRecord, at index: MemberSlotIndex, from origin: UpdateOrigin)
-  {
+  private mutating func mergeOlderRecord(_ offered: MemberRecord, at index: SlotIndex, from origin: UpdateOrigin) {
     let known = context.members.record(index)
     if offered.incarnation > known.incarnation, offered.incarnation == context.members.incarnation(index),
       context.members.status(index).isLiving
@@ -213,8 +212,8 @@ extension Engine {
     let isLiving = context.members.status(index).isLiving
     // A report of a death is not believed if the accuser heard no other member at all. This member probes the accused
     // one itself.
-    let isMadeUp = status == .dead && evidence.paths.contains(.alone) && isLiving
-    guard !isMadeUp,
+    let isUntrustedVerdict = status == .dead && evidence.paths.contains(.alone) && isLiving
+    guard !isUntrustedVerdict,
       UpdatePrecedence(status: status, incarnation: claim.incarnation) > context.members.table.precedence(index)
     else {
       if status == .suspect, context.members.status(index) == .suspect, claim.incarnation == known {
@@ -246,13 +245,13 @@ extension Engine {
 
   // MARK: Comparing updates with the member table
 
-  private func isBuriedAlone(_ index: MemberSlotIndex) -> Bool {
+  private func isBuriedAlone(_ index: SlotIndex) -> Bool {
     context.members.status(index) == .dead && context.members.evidence(index)?.paths.contains(.alone) == true
   }
 
   /// Whether an update says only what the member table has already. Also counts records that contradict the stored
   /// record of their member.
-  private mutating func isStale(_ received: borrowing ReceivedUpdate, at index: MemberSlotIndex) -> Bool {
+  private mutating func isStale(_ received: borrowing ReceivedUpdate, at index: SlotIndex) -> Bool {
     let incarnation = received.claim.incarnation
     let known = context.members.incarnation(index)
     guard IncarnationJumpLimit.isAcceptable(from: known, to: incarnation),

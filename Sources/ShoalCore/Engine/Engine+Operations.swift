@@ -2,7 +2,7 @@ extension Engine {
   /// Carries out an operator's request, such as to drain this member. If that is impossible, changes nothing and throws
   /// the reason.
   package mutating func perform(
-    _ operation: OperatorRequest, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ operation: OperatorRequest, now: Now, into outbox: inout Outbox
   ) throws(OperationRefusal) {
     guard context.phase == .admitted else { throw .notMember }
     begin(at: now, &outbox)
@@ -25,7 +25,7 @@ extension Engine {
 
   /// Drains this member because its disk or its health check fails, if another member could coordinate instead.
   /// A member that may not coordinate anyway begins no such drain. With `isFailing` false, ends that drain.
-  package mutating func standAside(isFailing: Bool, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func standAside(isFailing: Bool, now: Now, into outbox: inout Outbox) {
     guard context.phase == .admitted else { return }
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -37,7 +37,7 @@ extension Engine {
   }
 
   /// Records how many fencing tokens this member has issued as coordinator and not got back.
-  package mutating func setOpenTokens(_ count: Int, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func setOpenTokens(_ count: Int, now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     coordination.tokensChanged(to: count)

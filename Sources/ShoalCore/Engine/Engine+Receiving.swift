@@ -4,7 +4,7 @@ extension Engine {
   /// Updates are applied before the answer is written. So if a ping accuses this member, the ack already refutes that.
   /// From unknown senders, only updates about themselves are accepted.
   package mutating func receive(
-    _ bytes: RawSpan, from sender: NodeID, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ bytes: RawSpan, from sender: NodeID, now: Now, into outbox: inout Outbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -98,7 +98,7 @@ extension Engine {
     _ header: DatagramHeader, from sender: NodeID
   ) -> Bool {
     switch header.type {
-    case .ping, .ack: return admitter.heard(header, from: sender, in: &context)
+    case .ping, .ack: return acceptor.heard(header, from: sender, in: &context)
     case .gossip, .nack, .pingRequest, .digest: return false
     case .tree, .treeAck, .entries, .coordinationQuery, .coordinationAnswer, .coordinationElection, .leaseRequest,
       .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
@@ -132,7 +132,7 @@ extension Engine {
   }
 
   private mutating func answer(
-    _ header: DatagramHeader, from index: MemberSlotIndex, by way: DatagramPath, hasRefuted: Bool
+    _ header: DatagramHeader, from index: SlotIndex, by way: DatagramPath, hasRefuted: Bool
   ) {
     switch header.type {
     case .ping:
@@ -150,7 +150,7 @@ extension Engine {
       return
     case .ack: break
     }
-    if context.isOfFirstRelease(header) { context.outbox.notices.append(.firstRelease(context.members.id(index))) }
+    if context.isOfFirstRelease(header) { context.outbox.warnings.append(.firstRelease(context.members.id(index))) }
     // Compare and repair member lists only after an ack, because an ack shows that datagrams get through both ways.
     if observe(header), header.type == .ack, context.members.status(index).isLiving {
       antiEntropy.startRepair(with: index, in: &context)
@@ -171,7 +171,7 @@ extension Engine {
     _ head: AntiEntropyHeader, _ reader: inout ByteReader, sequence: UInt32, from sender: NodeID
   ) throws(WireError) {
     var offered: [MembershipUpdate.Claim] = []
-    var contradicted: [MemberSlotIndex] = []
+    var contradicted: [SlotIndex] = []
     while let update = try reader.nextReceivedUpdate() {
       let isContradicted = try merge(update, from: UpdateOrigin(source: .repair, teller: sender))
       guard context.phase != .stopped else { return }
@@ -195,7 +195,7 @@ extension Engine {
     guard let ping else {
       // No ping waits for this ack. It may come from a process that is a member already, but asks to join once more
       // because it has not heard of its admission. Then the ping has checked its address.
-      admitter.answered(sequence, by: sender, in: &context)
+      acceptor.answered(sequence, by: sender, in: &context)
       // An ack that is too late for its probe still shows that the sender lives, and hears this member.
       if context.members.find(sender) != nil { detector.answered(sender, in: &context) }
       return false
@@ -203,7 +203,7 @@ extension Engine {
     switch ping.purpose {
     case .relay(let requester, let theirs):
       if let index = context.members.find(requester) { context.send(.ack, sequence: theirs, to: index) }
-    case .nameHolder(let stream): admitter.nameHolderAnswered(stream, in: &context)
+    case .nameHolder(let stream): acceptor.nameHolderAnswered(stream, in: &context)
     case .hearsay(let record):
       _ = merge(.alive(record), from: UpdateOrigin(source: .here, teller: sender))
     case .rival:

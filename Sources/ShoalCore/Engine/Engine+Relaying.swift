@@ -2,7 +2,7 @@
 extension Engine {
   /// Pings a target because another member has asked for help with its probe: three pings, one timeout apart. If the
   /// target answers none, the other member gets a nack.
-  mutating func relay(_ header: DatagramHeader, requester: MemberSlotIndex) {
+  mutating func relay(_ header: DatagramHeader, requester: SlotIndex) {
     guard let target = context.members.find(header.target), target != context.members.myIndex, !context.pings.isFull
     else {
       context.send(.nack, sequence: header.sequence, to: requester)

@@ -4,8 +4,8 @@ extension Engine {
   ///
   /// - Parameter path: the two ends of an inbound stream, where they are known.
   package mutating func streamOpened(
-    _ id: StreamID, peer: NodeID, inbound: Bool, path: StreamEndpoints? = nil, now: CurrentClockReadings,
-    into outbox: inout NodeIOOutbox
+    _ id: StreamID, peer: NodeID, inbound: Bool, path: StreamEndpoints? = nil, now: Now,
+    into outbox: inout Outbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -27,7 +27,7 @@ extension Engine {
       return
     }
     if channelRelay.opened(id, in: &context) { return }
-    reversals.remove(peer)
+    reverseRoutes.remove(peer)
     dialled(id, peer: peer)
   }
 
@@ -56,7 +56,7 @@ extension Engine {
     case .dialingChannel: channelOpened(id, peer: peer)
     case .dialingTunnel:
       context.useTunnel(id, to: peer)
-      admitter.dialled(peer, isPortOpen: true, isReady: true, in: &context)
+      acceptor.dialled(peer, isPortOpen: true, isReady: true, in: &context)
     case .answeringRequest(let request, _): requestAnswered(id, request, peer: peer)
     case .standby, .asking, .pulling, .comparing, .repairing, .accepted, .applying, .awaitingList, .feeding,
       .serving, .pullingMetadata, .servingMetadata, .awaitingMetadata, .client, .tunnel, .overtaken, nil:
@@ -65,7 +65,7 @@ extension Engine {
   }
 
   package mutating func streamReceived(
-    _ id: StreamID, frame: RawSpan, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -106,16 +106,16 @@ extension Engine {
 
   /// Reports that the remote kernel has accepted a dialled connection. Whether a process answers there is not known
   /// yet.
-  package mutating func streamConnected(_ id: StreamID, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func streamConnected(_ id: StreamID, now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     switch context.streams[id] {
-    case .dialingTunnel(let peer): admitter.dialled(peer, isPortOpen: true, in: &context)
+    case .dialingTunnel(let peer): acceptor.dialled(peer, isPortOpen: true, in: &context)
     case .probing: detector.streamConnected(id)
     case .dialing(let seed): seeds.connected(id, seed: seed, in: &context)
     case .dialingSource: joiner.connected(id)
     case .overtaken(let peer):
-      reversals.remove(peer)
+      reverseRoutes.remove(peer)
       context.drop(id)
     default: break
     }
@@ -126,7 +126,7 @@ extension Engine {
 
   /// Handles the end of a stream, or a failed attempt to connect.
   package mutating func streamClosed(
-    _ id: StreamID, failure: StreamFailure, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ id: StreamID, failure: StreamFailure, now: Now, into outbox: inout Outbox
   ) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
@@ -240,7 +240,7 @@ extension Engine {
   mutating func takeUpdates(
     _ reader: inout ByteReader, on id: StreamID, from origin: UpdateOrigin
   ) throws(WireError) {
-    var contradicted: [MemberSlotIndex] = []
+    var contradicted: [SlotIndex] = []
     var evicted: [MembershipUpdate.Claim] = []
     while let update = try reader.nextReceivedUpdate() {
       let isContradicted = try merge(update, from: origin)
@@ -272,7 +272,7 @@ extension Engine {
     case .dialing(let seed), .standby(let seed, _), .asking(let seed, _):
       seedFailed(seed, failure: failure)
     case .pulling, .dialingSource: if joiner.failed(id, in: &context) { downloadFailed() }
-    case .applying: admitter.remove(id)
+    case .applying: acceptor.remove(id)
     case .dialingRepair, .comparing, .repairing:
       seeds.dialEnded(id, hasAnswered: false)
       antiEntropy.repairEnded(id, in: &context)
@@ -286,12 +286,12 @@ extension Engine {
     case .dialingChannel(let peer): channelFailed(to: peer, failure)
     case .tunnel: context.tunnels.remove(id)
     case .overtaken(let peer):
-      if failure.mayBeFirewall, reversals[peer] != nil, let index = context.members.find(peer) {
-        context.outbox.notices.append(.connectionsBlocked(context.members.member(index)))
+      if failure.mayBeFirewall, reverseRoutes[peer] != nil, let index = context.members.find(peer) {
+        context.outbox.warnings.append(.connectionsBlocked(context.members.member(index)))
       }
     // If the connection timed out, the newcomer's port may still be open, because a busy process accepts connections
     // but answers late.
-    case .dialingTunnel(let peer): if failure != .timedOut { admitter.dialled(peer, isPortOpen: false, in: &context) }
+    case .dialingTunnel(let peer): if failure != .timedOut { acceptor.dialled(peer, isPortOpen: false, in: &context) }
     case .answeringRequest(_, let peer): detector.streams.noteTrouble(with: peer, at: context.now)
     case .feeding(let peer): feedEnded(with: peer)
     case .accepted, .awaitingList, .dialingFeed, .serving, .servingMetadata, .awaitingMetadata, .client: break

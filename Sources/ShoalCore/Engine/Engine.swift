@@ -12,17 +12,17 @@
 ///
 /// Every call but the getters may append to the outbox, which the driver then carries out and empties.
 package struct Engine: ~Copyable {
-  var context: ProtocolEngineContext
+  var context: EngineContext
   var detector: FailureDetector
   var dissemination = Dissemination()
   var antiEntropy: AntiEntropy
   var metadata: MetadataExchange
-  var coordination: CoordinatorElectionState
+  var coordination: Coordination
 
   /// Searches for a cluster to join, and later for seeds that are not among the members.
   var seeds: SeedSearch
   var joiner = Joiner()
-  var admitter = JoinAcceptor()
+  var acceptor = JoinAcceptor()
   var channelRelay = ChannelRelay()
   var clients = ClientRegistry()
 
@@ -33,7 +33,7 @@ package struct Engine: ~Copyable {
   var rival: NodeID?
 
   /// Members to which this member cannot connect, and which connect to it on request instead.
-  var reversals = IndirectRoutes()
+  var reverseRoutes = IndirectRoutes()
   /// Rate limit on the connections that this member opens at another member's request. Further requests are ignored.
   var dialRequestLimit = TokenBucket(perSecond: Engine.dialRequestsPerSecond, burst: Engine.dialRequestsPerSecond)
   /// Rate limit on the answers to members that report an evicted member as living. Further reports get no answer.
@@ -52,9 +52,9 @@ package struct Engine: ~Copyable {
     identity: LocalMemberInfo, configuration: CoreConfiguration, randomSeed: UInt64,
     interner: MemberRecordInterner? = nil,
     memory: DurableVoteState? = nil, proofs: (any MemberAuthenticator)? = nil, election: String? = nil,
-    now: CurrentClockReadings
+    now: Now
   ) {
-    let settings = ProtocolEngineSettings(configuration, remembers: memory != nil, election: election)
+    let settings = EngineSettings(configuration, remembers: memory != nil, election: election)
     let instant = now.monotonic
     let metadataStamp = identity.metadata.isEmpty ? nil : MetadataStamp(version: 1, of: identity.metadata)
     var flags: MemberFlags = configuration.coordination.isEligible ? [] : .notEligible
@@ -70,7 +70,7 @@ package struct Engine: ~Copyable {
     let cluster = settings.keepsClusterUID ? memory?.cluster : nil
     me = me.with(cluster: cluster)
     if let origin = memory?.origin { me = me.with(origin: origin) }
-    context = ProtocolEngineContext(
+    context = EngineContext(
       settings: settings, me: me, followsSeenAddress: identity.followsSeenAddress, interner: interner,
       proofs: proofs, randomSeed: randomSeed, time: now)
     context.cluster.uid = cluster
@@ -82,7 +82,7 @@ package struct Engine: ~Copyable {
       quietTime: Nanoseconds(configuration.membership.repairQuietTime),
       patience: Nanoseconds(configuration.membership.repairPatience), now: instant)
     seeds = SeedSearch(retryInterval: settings.joinRetryInterval, retryLimit: settings.joinRetryLimit)
-    coordination = CoordinatorElectionState(
+    coordination = Coordination(
       memory: memory, hasQuorum: settings.quorum != .none,
       abstainsUntil: instant + CoordinatorLease.promise(max(settings.leaseTime, memory?.leaseTime ?? 0)),
       wallMilliseconds: now.wallMilliseconds)
@@ -94,17 +94,17 @@ package struct Engine: ~Copyable {
   // MARK: Begin and end of a call
 
   /// Begins a call of the engine by the driver. `end` completes it.
-  mutating func begin(at now: CurrentClockReadings, _ outbox: inout NodeIOOutbox) {
+  mutating func begin(at now: Now, _ outbox: inout Outbox) {
     context.begin(at: now, lending: &outbox)
   }
 
-  mutating func end(_ outbox: inout NodeIOOutbox) {
+  mutating func end(_ outbox: inout Outbox) {
     followChanges()
     coordination.settle(in: &context)
     followChanges()
-    if !detector.cuts.reports.isEmpty {
-      for (report, scope) in detector.cuts.reports { dissemination.tell(report, to: scope, in: &context) }
-      detector.cuts.reports.removeAll()
+    if !detector.unreachableRegions.reports.isEmpty {
+      for (report, scope) in detector.unreachableRegions.reports { dissemination.tell(report, to: scope, in: &context) }
+      detector.unreachableRegions.reports.removeAll()
     }
     dissemination.feed.flush(in: &context)
     context.end(returning: &outbox)
@@ -112,7 +112,7 @@ package struct Engine: ~Copyable {
 
   // MARK: Commands of the user
 
-  package mutating func perform(_ command: NodeCommand, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func perform(_ command: NodeCommand, now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     let me = context.members.me
@@ -146,7 +146,7 @@ package struct Engine: ~Copyable {
   // MARK: Timers and stalls
 
   /// Handles all timers that are due. Safe to call early or late.
-  package mutating func advance(to now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func advance(to now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     while let timer = context.timers.popDue(at: context.now) {
@@ -154,7 +154,7 @@ package struct Engine: ~Copyable {
       case .probe: probePeriod()
       case .probeStep: detector.probeStep(sequence: UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .pendingPing: pingExpired(sequence: UInt32(truncatingIfNeeded: timer.key))
-      case .suspicion: detector.suspicionDue(MemberSlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
+      case .suspicion: detector.suspicionDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .gossip: dissemination.gossip(in: &context)
       case .seeds: if seeds.searchIfDue(in: &context) { foundCluster() }
       case .stream: streamExpired(StreamID(timer.key))
@@ -169,13 +169,13 @@ package struct Engine: ~Copyable {
         if context.isDownloading, !joiner.isWaitingForList { downloadFailed() }
       case .joiner: if joiner.timerDue(key: timer.key, in: &context) { downloadFailed() }
       case .compare: antiEntropy.compareAgain(in: &context)
-      case .metadata: metadata.metadataDue(MemberSlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
+      case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .news: dissemination.flushBatch(in: &context)
       case .treeForward: dissemination.forwardExpired(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .coordination: coordination.coordinationDue(in: &context)
-      case .standIn: detector.standIn(for: MemberSlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
-      case .check: admitter.checkDue(StreamID(timer.key), in: &context)
-      case .checkRound: admitter.beginRoundOfChecks(in: &context)
+      case .standIn: detector.standIn(for: SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
+      case .check: acceptor.checkDue(StreamID(timer.key), in: &context)
+      case .checkRound: acceptor.beginRoundOfChecks(in: &context)
       case .cohort: admitCohort()
       case .sweep: detector.sweepDue(in: &context)
       case .cut: detector.cutDue(UInt32(truncatingIfNeeded: timer.key), in: &context)
@@ -195,7 +195,7 @@ package struct Engine: ~Copyable {
       if joiner.isWaitingForList { _ = seeds.searchIfDue(in: &context) }
       return detector.skipPeriod(in: &context)
     }
-    if dissemination.feed.startedAt == nil { admitter.sources.endFeed() }
+    if dissemination.feed.startedAt == nil { acceptor.sources.endFeed() }
     if !context.uses(.adaptiveTimeout) { detector.concludePeriodic(in: &context) }
     checkRival()
     detector.watchIsolation(in: &context)
@@ -220,13 +220,13 @@ package struct Engine: ~Copyable {
   /// are due to be repeated wait for the length of the stall, at most half a probe interval, because their answers may
   /// have arrived meanwhile. On an overloaded machine, broadcasts are repeated even later, so that there is time to
   /// read the answers.
-  package mutating func stalled(by span: Nanoseconds, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func stalled(by span: Nanoseconds, now: Now, into outbox: inout Outbox) {
     begin(at: now, &outbox)
     defer { end(&outbox) }
     guard context.uses(.stallGuard), context.phase == .admitted || context.phase == .joining else { return }
     context.counters.stallsNoticed += 1
     detector.excuse(span, in: &context)
-    context.lateness.note(stall: span, now: context.now)
+    context.stallMeter.note(stall: span, now: context.now)
     let respite = min(span, context.settings.probeInterval / 2)
     context.timers.postpone(Self.patientTimers, dueBy: context.now, to: context.now + respite)
     context.timers.postpone([.treeForward], dueBy: context.now, to: context.now + max(respite, context.patience))
@@ -251,10 +251,10 @@ package struct Engine: ~Copyable {
     case .pendingPing: !context.pings.contains(sequence: UInt32(truncatingIfNeeded: timer.key))
     case .treeForward: dissemination.tree[UInt32(truncatingIfNeeded: timer.key)] == nil
     case .stream, .redirect, .redial: context.streams[StreamID(timer.key)] == nil
-    case .check: admitter.applicants[StreamID(timer.key)] == nil
+    case .check: acceptor.candidates[StreamID(timer.key)] == nil
     case .joiner: context.phase != .joining && !context.isDownloading
     case .dialRequest: context.streams[StreamID(timer.key)]?.isReversible != true
-    case .cut: detector.cuts[UInt32(truncatingIfNeeded: timer.key)] == nil
+    case .cut: detector.unreachableRegions[UInt32(truncatingIfNeeded: timer.key)] == nil
     case .probe, .suspicion, .gossip, .seeds, .heal, .reap, .comeback, .farewell, .sweep, .compare, .metadata,
       .news, .coordination, .standIn, .checkRound, .cohort:
       false

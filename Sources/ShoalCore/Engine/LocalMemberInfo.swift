@@ -44,13 +44,13 @@ package struct LocalMemberInfo: Sendable {
   /// Throws when the name, tags, metadata or endpoint are not valid for a member.
   package func validate() throws(ConfigurationError) {
     try ConfigurationError.require(
-      (1...MemberRecordSizeLimits.nameBytes).contains(name.utf8.count), "name",
+      (1...RecordLimits.nameBytes).contains(name.utf8.count), "name",
       "\"\(name)\" (\(name.utf8.count) bytes)",
-      "1 to \(MemberRecordSizeLimits.nameBytes) bytes of UTF-8")
+      "1 to \(RecordLimits.nameBytes) bytes of UTF-8")
     try ConfigurationError.require(
       WireTextValidator.isValid(name), "name", name.debugDescription,
       "without control characters")
-    try MemberRecordSizeLimits.validate(tags, hasIdentity: credential != nil)
+    try RecordLimits.validate(tags, hasIdentity: credential != nil)
     try MetadataLimits.validate(metadata)
     try ConfigurationError.require(
       endpoint.canBeMembers, "advertise", endpoint,

@@ -3,10 +3,12 @@ extension FailureDetector {
   /// How many members of a far target's region are asked in each of two steps of a probe.
   private static let helpersNearTarget = 2
 
-  mutating func askHelpers(_ position: Int, _ target: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func askHelpers(_ position: Int, _ target: SlotIndex, in context: inout EngineContext) {
     let wanted = context.settings.indirectProbeCount
     // The helper that reached the target last time may be the only member that can.
-    let known = detours[probes[position].target]?.helper ?? probes[position].region.flatMap { cuts[$0]?.helper }
+    let known =
+      indirectRoutes[probes[position].target]?.helper
+      ?? probes[position].region.flatMap { unreachableRegions[$0]?.helper }
     if let known, wanted > 1, context.members.isLiving(known), let helper = context.members.find(known) {
       recruit(helper, for: position, target, in: &context)
     }
@@ -35,14 +37,16 @@ extension FailureDetector {
       // Draw more random members than helpers are wanted, because a draw may repeat or hit the target.
       for _ in 0..<4 * wanted where probes[position].helpers.count < wanted {
         guard let helper = context.members.randomLiving(&context.random) else { break }
-        if !cuts.isUnreachable(context.farRegion(of: helper)) { recruit(helper, for: position, target, in: &context) }
+        if !unreachableRegions.isUnreachable(context.farRegion(of: helper)) {
+          recruit(helper, for: position, target, in: &context)
+        }
       }
     }
   }
 
   /// Asks the helpers that have not answered once more to ping the target, because a request may have been lost. If a
   /// far target's region has not answered, further members of it are asked, because the first ones may be dead too.
-  mutating func askSilentHelpers(_ position: Int, _ target: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func askSilentHelpers(_ position: Int, _ target: SlotIndex, in context: inout EngineContext) {
     for helper in probes[position].helpers.indices where !probes[position].hasNacked(helper) {
       guard let index = context.members.find(probes[position].helpers[helper]) else { continue }
       ask(index, for: position, in: &context)
@@ -55,7 +59,7 @@ extension FailureDetector {
 
   /// Asks a member of another region to ping a suspect of this region, without waiting for it. An ack ends the
   /// suspicion, so that a member that other regions reach is not declared dead.
-  mutating func askFarHelper(about suspect: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func askFarHelper(about suspect: SlotIndex, in context: inout EngineContext) {
     guard context.hasRegions, context.settings.indirectProbeCount > 0, context.farRegion(of: suspect) == nil,
       let region = drawReachableRegion(besides: context.myRegion, in: &context),
       let helper = context.members.randomLiving(inRegion: region, &context.random)
@@ -69,26 +73,26 @@ extension FailureDetector {
   }
 
   /// Whether this member's region may have no helper that answers, so that members of other regions are asked too.
-  private func needsFarHelpers(_ probe: Probe, in context: borrowing ProtocolEngineContext) -> Bool {
+  private func needsFarHelpers(_ probe: Probe, in context: borrowing EngineContext) -> Bool {
     context.homeCount < 3 || !probe.excluded.isEmpty
       || suspicions[probe.target].map { $0.confirmations == 0 || $0.inconclusiveTries > 0 } == true
   }
 
   /// Draws another region that answers; nil when a few draws find none.
-  private func drawReachableRegion(besides excluded: UInt32, in context: inout ProtocolEngineContext) -> UInt32? {
+  private func drawReachableRegion(besides excluded: UInt32, in context: inout EngineContext) -> UInt32? {
     let others = context.members.locations.regions.count - 1
     guard others > 0 else { return nil }
     let start = context.random.below(others)
     for step in 0..<min(others, 4) {
       let region = context.members.locations.region((start + step) % others, besides: context.myRegion)
-      if region != excluded, cuts[region] == nil { return region }
+      if region != excluded, unreachableRegions[region] == nil { return region }
     }
     return nil
   }
 
   private mutating func recruit(
-    _ count: Int, in region: UInt32, for position: Int, _ target: MemberSlotIndex,
-    in context: inout ProtocolEngineContext
+    _ count: Int, in region: UInt32, for position: Int, _ target: SlotIndex,
+    in context: inout EngineContext
   ) {
     let wanted = probes[position].helpers.count + count
     // Draw more random members than helpers are wanted, because a draw may repeat or hit the target.
@@ -100,7 +104,7 @@ extension FailureDetector {
 
   /// Makes a member a helper of a probe and asks it, unless it is the target or was asked before.
   private mutating func recruit(
-    _ helper: MemberSlotIndex, for position: Int, _ target: MemberSlotIndex, in context: inout ProtocolEngineContext
+    _ helper: SlotIndex, for position: Int, _ target: SlotIndex, in context: inout EngineContext
   ) {
     let id = context.members.id(helper)
     guard helper != target, !probes[position].helpers.contains(id), !probes[position].excluded.contains(id) else {
@@ -114,7 +118,7 @@ extension FailureDetector {
     ask(helper, for: position, in: &context)
   }
 
-  private mutating func ask(_ helper: MemberSlotIndex, for position: Int, in context: inout ProtocolEngineContext) {
+  private mutating func ask(_ helper: SlotIndex, for position: Int, in context: inout EngineContext) {
     context.counters.indirectProbesRequested += 1
     context.send(.pingRequest, sequence: probes[position].sequence, to: helper, target: probes[position].target)
   }

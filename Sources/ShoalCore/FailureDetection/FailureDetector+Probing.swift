@@ -5,7 +5,7 @@ extension FailureDetector {
   ///
   /// - Parameter areViewsEqual: whether other members have the same member list. While lists differ, some members may
   ///   not get a probe. So this member also makes a random probe in every second period.
-  mutating func beginPeriod(areViewsEqual: Bool, in context: inout ProtocolEngineContext) {
+  mutating func beginPeriod(areViewsEqual: Bool, in context: inout EngineContext) {
     guard let myIndex = context.members.myIndex else { return }
     let aligned = alignedTarget(myself: myIndex, in: &context)
     let isShuffled = aligned == nil || !areViewsEqual && probeEpoch % 2 == 1
@@ -16,13 +16,13 @@ extension FailureDetector {
     if let shuffled { probePeriodically(shuffled, in: &context) }
   }
 
-  private func shuffledTarget(in context: inout ProtocolEngineContext) -> MemberSlotIndex? {
+  private func shuffledTarget(in context: inout EngineContext) -> SlotIndex? {
     guard context.hasRegions else { return context.members.nextInRound(&context.random) }
     return context.members.randomLiving(inRegion: context.myRegion, &context.random)
   }
 
   /// Makes the regular probe of a member in this probe period, unless the member is already being probed.
-  mutating func probePeriodically(_ target: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func probePeriodically(_ target: SlotIndex, in context: inout EngineContext) {
     guard !probes.isProbing(context.members.id(target)) else { return }
     context.counters.probesStarted += 1
     startProbe(target, for: .periodic, in: &context)
@@ -30,9 +30,10 @@ extension FailureDetector {
 
   /// Probes a member out of turn, because it does not answer something else. Does nothing while the member is being
   /// probed or suspected, or when there were many such probes lately.
-  mutating func probeNow(_ target: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func probeNow(_ target: SlotIndex, in context: inout EngineContext) {
     let id = context.members.id(target)
-    guard !probes.isProbing(id), suspicions[id] == nil, !cuts.isUnreachable(context.farRegion(of: target)),
+    guard !probes.isProbing(id), suspicions[id] == nil,
+      !unreachableRegions.isUnreachable(context.farRegion(of: target)),
       extraProbes.take(at: context.now)
     else { return }
     startProbe(target, for: .secondOpinion, in: &context)
@@ -40,8 +41,8 @@ extension FailureDetector {
 
   /// Returns the member that this one must probe in this period. All members compute this from the same ring of
   /// members. Nil while this member is not on the ring.
-  private mutating func alignedTarget(myself: MemberSlotIndex, in context: inout ProtocolEngineContext)
-    -> MemberSlotIndex?
+  private mutating func alignedTarget(myself: SlotIndex, in context: inout EngineContext)
+    -> SlotIndex?
   {
     guard context.uses(.alignedProbing) else { return nil }
     ring.settle(now: context.now, in: context.members.table)
@@ -50,7 +51,7 @@ extension FailureDetector {
     return ring.target(from: position, distance: offset, in: context.members.table)
   }
 
-  private mutating func planNextProbe(myself: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  private mutating func planNextProbe(myself: SlotIndex, in context: inout EngineContext) {
     let interval = context.settings.probeInterval
     guard context.uses(.alignedProbing) else {
       context.timers.set(.probe, at: context.now + health.scaled(interval))
@@ -80,8 +81,8 @@ extension FailureDetector {
   ///
   /// - Parameter excluded: helpers that the previous probe asked in vain.
   mutating func startProbe(
-    _ index: MemberSlotIndex, for purpose: Probe.Purpose, excluding excluded: HelperList = HelperList(),
-    isDirectOnly: Bool = false, in context: inout ProtocolEngineContext
+    _ index: SlotIndex, for purpose: Probe.Purpose, excluding excluded: HelperList = HelperList(),
+    isDirectOnly: Bool = false, in context: inout EngineContext
   ) {
     guard !probes.isFull else { return }
     let timeout: Nanoseconds
@@ -110,7 +111,7 @@ extension FailureDetector {
   }
 
   /// Takes the next step of a probe after a timeout without an answer, or ends the probe.
-  mutating func probeStep(sequence: UInt32, in context: inout ProtocolEngineContext) {
+  mutating func probeStep(sequence: UInt32, in context: inout EngineContext) {
     guard context.phase == .admitted, let position = probes.position(answering: sequence) else { return }
     guard context.now < probes[position].verdictAt, let target = context.members.find(probes[position].target) else {
       conclude(position, in: &context)
@@ -149,7 +150,7 @@ extension FailureDetector {
   }
 
   private mutating func pingAgain(
-    _ position: Int, _ target: MemberSlotIndex, introducingMyself: Bool, in context: inout ProtocolEngineContext
+    _ position: Int, _ target: SlotIndex, introducingMyself: Bool, in context: inout EngineContext
   ) {
     let attempt = min(probes[position].lastAttempt + 1, DatagramAttemptNumbering.attempts - 1)
     probes[position].lastAttempt = attempt
@@ -160,7 +161,7 @@ extension FailureDetector {
   }
 
   /// Records the nack of a helper: like this member, it got no answer from the probed member.
-  mutating func nacked(_ sequence: UInt32, by helper: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func nacked(_ sequence: UInt32, by helper: NodeID, in context: inout EngineContext) {
     answerCame(from: helper, in: &context)
     guard let position = probes.position(answering: sequence), probes[position].nacked(by: helper) else { return }
     context.counters.nacksReceived += 1
@@ -171,7 +172,7 @@ extension FailureDetector {
 
   /// Handles an ack, which may answer a probe. Returns whether a probe was waiting for it.
   mutating func probeAnswered(
-    _ sequence: UInt32, by sender: NodeID, over way: DatagramPath, in context: inout ProtocolEngineContext
+    _ sequence: UInt32, by sender: NodeID, over way: DatagramPath, in context: inout EngineContext
   ) -> Bool {
     guard let position = probes.position(answering: sequence),
       probes[position].target == sender || probes[position].helpers.contains(sender)
@@ -190,7 +191,7 @@ extension FailureDetector {
         context.sample(roundTrip: context.now.since(probe.lastPingAt), to: probe.region)
       }
     }
-    if probe.purpose == .periodic { answerTimes.sample(context.now.since(probe.startedAt)) }
+    if probe.purpose == .periodic { probeLatency.sample(context.now.since(probe.startedAt)) }
     if probe.purpose == .periodic { context.counters.probesAcked += 1 }
     // The only member of a region makes no periodic probes.
     if probe.purpose == .periodic || probe.purpose == .watch && context.homeCount == 1 { health.apply(-1) }
@@ -211,12 +212,12 @@ extension FailureDetector {
 
   /// Ends the probes of a member that has answered. If this member suspects that member, and has not told the cluster
   /// yet, the suspicion ends as well.
-  mutating func answered(_ subject: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func answered(_ subject: NodeID, in context: inout EngineContext) {
     endProbes(of: subject, in: &context)
     clearSuspicion(of: subject, in: &context)
   }
 
-  mutating func endProbes(of subject: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func endProbes(of subject: NodeID, in context: inout EngineContext) {
     guard !probes.entries.isEmpty else { return }
     for position in probes.entries.indices where probes[position].target == subject {
       closeStream(of: probes[position], in: &context)
@@ -229,7 +230,7 @@ extension FailureDetector {
   /// Ends a probe before its time is over, if no further answer is to be expected: its last step was taken, all helpers
   /// have reported that they got no answer either, and no result from TCP is pending. For a far target, the report of
   /// its own region is enough, and so are the reports of all helpers outside of it.
-  mutating func concludeIfDecided(_ position: Int, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func concludeIfDecided(_ position: Int, in context: inout EngineContext) -> Bool {
     let probe = probes[position]
     guard context.uses(.adaptiveTimeout), probe.steps >= 3, !probe.stream.isUndecided,
       probe.isUnanimous || isDecidedFar(probe, in: context)
@@ -238,7 +239,7 @@ extension FailureDetector {
     return true
   }
 
-  private func isDecidedFar(_ probe: Probe, in context: borrowing ProtocolEngineContext) -> Bool {
+  private func isDecidedFar(_ probe: Probe, in context: borrowing EngineContext) -> Bool {
     guard let region = probe.region, probe.nackCount > 0 else { return false }
     // The helpers that were asked last need one timeout to answer, and three of their own for their pings.
     var isOutsideDone = context.now >= probe.lastPingAt + probe.timeout * 3 / 2
@@ -253,14 +254,14 @@ extension FailureDetector {
 
   /// Ends the periodic probes of the last period. Used only without the feature `.adaptiveTimeout`. Then a probe takes
   /// one period at most.
-  mutating func concludePeriodic(in context: inout ProtocolEngineContext) {
+  mutating func concludePeriodic(in context: inout EngineContext) {
     while let position = probes.entries.firstIndex(where: { $0.purpose == .periodic }) {
       conclude(position, in: &context)
     }
   }
 
   /// Ends a probe that got no answer: suspects the target, or has other helpers probe it first.
-  private mutating func conclude(_ position: Int, in context: inout ProtocolEngineContext) {
+  private mutating func conclude(_ position: Int, in context: inout EngineContext) {
     let probe = probes.remove(at: position)
     closeStream(of: probe, in: &context)
     noteForSweep(probe, in: &context)

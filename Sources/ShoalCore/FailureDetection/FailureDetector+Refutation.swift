@@ -6,13 +6,13 @@ extension FailureDetector {
   /// - Parameter endsReign: whether the new record must say that this member no longer coordinates. That is so if it
   ///   has stopped coordinating while others considered it dead.
   mutating func refute(
-    accused incarnation: UInt64, asDead: Bool = false, endsReign: Bool, in context: inout ProtocolEngineContext
+    accused incarnation: UInt64, asDead: Bool = false, endsReign: Bool, in context: inout EngineContext
   ) {
     guard context.phase == .admitted, let myIndex = context.members.myIndex else { return }
     guard incarnation >= context.members.me.incarnation else {
       // This member has refuted the accusation already, but the accuser has not heard of it. Send the record once more.
       context.tellAgain(myIndex)
-      if asDead { context.outbox.notices.append(.returnedFromDeath) }
+      if asDead { context.outbox.warnings.append(.returnedFromDeath) }
       return
     }
     guard IncarnationJumpLimit.isAcceptable(from: context.members.me.incarnation, to: incarnation) else {
@@ -33,7 +33,7 @@ extension FailureDetector {
       damping.returned(at: context.now)
       context.pendingReturn = nil
     }
-    if asDead { context.outbox.notices.append(.returnedFromDeath) }
+    if asDead { context.outbox.warnings.append(.returnedFromDeath) }
     context.counters.refutationsSent += 1
     health.apply(1)
     let reign: TermClaim?? = endsReign ? .some(nil) : nil
@@ -42,15 +42,15 @@ extension FailureDetector {
   }
 
   /// Refutes this member's death without showing a stable connection first, because the quorum needs its vote.
-  mutating func comeBackAtOnce(endsReign: Bool, in context: inout ProtocolEngineContext) {
+  mutating func comeBackAtOnce(endsReign: Bool, in context: inout EngineContext) {
     guard context.isProvingLinks, let incarnation = context.pendingReturn.take() else { return }
     damping.returned(at: context.now)
-    context.outbox.notices.append(.returnedFromDeath)
+    context.outbox.warnings.append(.returnedFromDeath)
     refute(accused: incarnation, endsReign: endsReign, in: &context)
   }
 
   /// Tries to refute this member's death, because its connection may have been stable for long enough now.
-  mutating func comeBack(endsReign: Bool, in context: inout ProtocolEngineContext) {
+  mutating func comeBack(endsReign: Bool, in context: inout EngineContext) {
     guard let incarnation = context.pendingReturn else { return }
     context.pendingReturn = nil
     refute(accused: incarnation, asDead: true, endsReign: endsReign, in: &context)

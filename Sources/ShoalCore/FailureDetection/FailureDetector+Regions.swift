@@ -16,7 +16,7 @@ extension FailureDetector {
   /// each other region once in a period, and no member has more than one turn. So a small region takes several periods.
   ///
   /// - Parameter isCalm: whether there is time for one more probe, to measure a round trip that is still unknown.
-  mutating func watchRegions(myself: MemberSlotIndex, isCalm: Bool, in context: inout ProtocolEngineContext) {
+  mutating func watchRegions(myself: SlotIndex, isCalm: Bool, in context: inout EngineContext) {
     context.farRegions.prune(keeping: context.members.locations)
     guard context.hasRegions else { return }
     let others = context.members.locations.regions.count - 1
@@ -28,11 +28,12 @@ extension FailureDetector {
     }
     if turn < others {
       let region = context.members.locations.region(turn, besides: context.myRegion)
-      if cuts[region] == nil { watch(region, in: &context) }
+      if unreachableRegions[region] == nil { watch(region, in: &context) }
     }
     guard isCalm else { return }
     for region in context.members.locations.regions
-    where region.id != context.myRegion && !context.roundTrip(to: region.id).isSampled && cuts[region.id] == nil
+    where region.id != context.myRegion && !context.roundTrip(to: region.id).isSampled
+      && unreachableRegions[region.id] == nil
       && !probes.entries.contains(where: { $0.region == region.id })
     {
       return watch(region.id, in: &context)
@@ -40,7 +41,7 @@ extension FailureDetector {
   }
 
   /// Probes a random member of another region. Half of the places for probes stay free for this member's own region.
-  private mutating func watch(_ region: UInt32, in context: inout ProtocolEngineContext) {
+  private mutating func watch(_ region: UInt32, in context: inout EngineContext) {
     guard probes.entries.count < ProbeTable.limit / 2,
       let target = context.members.randomLiving(inRegion: region, &context.random)
     else { return }
@@ -52,26 +53,26 @@ extension FailureDetector {
   /// Records that a member has answered a request of this one. If it is in another region, that region is reachable.
   ///
   /// - Parameter isLate: whether the request was given up already.
-  mutating func answerCame(from sender: NodeID, isLate: Bool = false, in context: inout ProtocolEngineContext) {
+  mutating func answerCame(from sender: NodeID, isLate: Bool = false, in context: inout EngineContext) {
     guard let region = context.farRegion(of: sender) else { return }
     // Answers come, but after the end of their probes. So the round trip has grown, and must be measured anew.
-    if isLate, cuts[region] != nil { context.farRegions[region] = RemoteRegions.Entry() }
-    if cuts[region] != nil {
+    if isLate, unreachableRegions[region] != nil { context.farRegions[region] = RemoteRegions.Entry() }
+    if unreachableRegions[region] != nil {
       report(RegionReachabilityReport(from: context.myRegion, region: region, state: .reached), in: &context)
     }
     reached(region, in: &context)
   }
 
   /// Ends the cut to a region, because it has answered this member or another one of this member's region.
-  mutating func reached(_ region: UInt32, in context: inout ProtocolEngineContext) {
+  mutating func reached(_ region: UInt32, in context: inout EngineContext) {
     context.farRegions[region].lastAnswer = context.now
-    guard let cut = cuts[region] else { return }
-    cuts[region] = nil
-    if cut.isConfirmed { context.outbox.notices.append(.regionReached(summary(of: cut, in: context))) }
+    guard let cut = unreachableRegions[region] else { return }
+    unreachableRegions[region] = nil
+    if cut.isConfirmed { context.outbox.warnings.append(.regionReached(summary(of: cut, in: context))) }
   }
 
   /// Whether a failed probe shows that its target is at fault, rather than the way to the target's region.
-  func blamesTarget(_ probe: Probe, in context: borrowing ProtocolEngineContext) -> Bool {
+  func blamesTarget(_ probe: Probe, in context: borrowing EngineContext) -> Bool {
     guard let region = probe.region else { return true }
     // The only member of a region has no neighbour that could speak for it, but its machine may have answered.
     let isAlone = context.members.locations.count(inRegion: region) == 1
@@ -79,7 +80,7 @@ extension FailureDetector {
   }
 
   /// Whether a helper in a region has answered a probe with a nack. Nil is this member's own region.
-  func hasNack(_ probe: Probe, from region: UInt32?, in context: borrowing ProtocolEngineContext) -> Bool {
+  func hasNack(_ probe: Probe, from region: UInt32?, in context: borrowing EngineContext) -> Bool {
     for helper in probe.helpers.indices where probe.hasNacked(helper) {
       if context.farRegion(of: probe.helpers[helper]) == region { return true }
     }
@@ -89,10 +90,10 @@ extension FailureDetector {
   // MARK: Cuts
 
   /// Handles a probe to which no member of the target's region has answered: begins a cut, or goes on with it.
-  mutating func regionSilent(_ region: UInt32, after probe: Probe, in context: inout ProtocolEngineContext) {
+  mutating func regionSilent(_ region: UInt32, after probe: Probe, in context: inout EngineContext) {
     guard context.farRegions[region].lastAnswer < probe.startedAt, !probe.isDirectOnly, region != context.myRegion
     else { return }
-    let known = cuts[region]
+    let known = unreachableRegions[region]
     var cut = known ?? UnreachableRegions.Cut(region: region, since: probe.startedAt, isBypassed: false)
     if cut.isBypassed || probe.bypass != nil { cut.since = max(cut.since, probe.startedAt) }
     cut.isBypassed = probe.bypass != nil
@@ -101,13 +102,13 @@ extension FailureDetector {
     // If this member hears no other one, its own connection is at fault, and not the region.
     let isHearing =
       !context.uses(.isolation) || context.members.livingCount < 3
-      || !context.isIsolated && hearing.silence(at: context.now) <= 2 * context.settings.probeInterval
+      || !context.isIsolated && recentContacts.silence(at: context.now) <= 2 * context.settings.probeInterval
     if isHearing, !cut.isConfirmed || isChanged {
       if !cut.isConfirmed { context.counters.regionCuts += 1 }
       cut.isConfirmed = true
-      context.outbox.notices.append(.regionUnreachable(summary(of: cut, in: context)))
+      context.outbox.warnings.append(.regionUnreachable(summary(of: cut, in: context)))
     }
-    cuts[region] = cut
+    unreachableRegions[region] = cut
     if isHearing, !cut.isBypassed, probe.startedAt >= cut.since + context.settings.crossRegionTimeout {
       return bury(cut, in: &context)
     }
@@ -124,48 +125,50 @@ extension FailureDetector {
 
   /// Sends a report to this member's region. The first report of a silence goes to all regions if some of them are
   /// small, since it may be long until it is their turn to probe the silent one.
-  private mutating func report(_ report: RegionReachabilityReport, in context: inout ProtocolEngineContext) {
+  private mutating func report(_ report: RegionReachabilityReport, in context: inout EngineContext) {
     let locations = context.members.locations
     let isForAll =
       report.state == .silent && context.now >= context.farRegions[report.region].isToldUntil
       && locations.regions.contains { $0.id != report.region && locations.isSmall($0.id) }
     if isForAll { context.farRegions[report.region].isToldUntil = context.now + context.settings.crossRegionTimeout }
     if isForAll || context.homeCount > 1 {
-      cuts.reports.append((report, isForAll ? .everywhere : BroadcastTreeZoneRange(region: context.myRegion)))
+      unreachableRegions.reports.append((report, isForAll ? .everywhere : TreeScope(region: context.myRegion)))
     }
   }
 
   /// Takes a neighbour's word on whether a region answers. A report from another region only makes this member probe.
-  mutating func cutReported(_ report: RegionReachabilityReport, in context: inout ProtocolEngineContext) {
+  mutating func cutReported(_ report: RegionReachabilityReport, in context: inout EngineContext) {
     guard context.phase == .admitted, context.hasRegions, report.region != context.myRegion,
       context.members.locations.count(inRegion: report.region) > 0
     else { return }
     guard report.from == context.myRegion else {
       guard report.state == .silent, context.now >= context.farRegions[report.region].isToldUntil else { return }
       context.farRegions[report.region].isToldUntil = context.now + context.settings.crossRegionTimeout
-      if cuts[report.region] == nil, context.members.locations.isSmall(context.myRegion) {
+      if unreachableRegions[report.region] == nil, context.members.locations.isSmall(context.myRegion) {
         watch(report.region, in: &context)
       }
       return
     }
     guard report.state != .reached else { return reached(report.region, in: &context) }
     let isBypassed = report.state == .bypassed
-    guard cuts[report.region]?.isBypassed != isBypassed else { return }
+    guard unreachableRegions[report.region]?.isBypassed != isBypassed else { return }
     let age = min(.milliseconds(UInt64(report.milliseconds)), context.settings.crossRegionTimeout / 2)
     let since = Instant(nanoseconds: context.now.nanoseconds - min(age, context.now.nanoseconds))
     // An answer from the first half of the silence may have been on its way when the cut began.
     guard context.farRegions[report.region].lastAnswer <= since + age / 2 else { return }
-    var cut = cuts[report.region] ?? UnreachableRegions.Cut(region: report.region, since: since, isBypassed: false)
+    var cut =
+      unreachableRegions[report.region]
+      ?? UnreachableRegions.Cut(region: report.region, since: since, isBypassed: false)
     cut.since = max(cut.since, since)
     cut.isBypassed = isBypassed
-    if cut.isConfirmed { context.outbox.notices.append(.regionUnreachable(summary(of: cut, in: context))) }
-    cuts[report.region] = cut
+    if cut.isConfirmed { context.outbox.warnings.append(.regionUnreachable(summary(of: cut, in: context))) }
+    unreachableRegions[report.region] = cut
     begin(cut: report.region, in: &context)
   }
 
   /// Starts to probe a silent region. Suspicions of its members that were not announced end, since the cut explains
   /// their silence.
-  private mutating func begin(cut region: UInt32, in context: inout ProtocolEngineContext) {
+  private mutating func begin(cut region: UInt32, in context: inout EngineContext) {
     for subject in suspicions.subjects
     where suspicions[subject]?.isPublic == false && context.farRegion(of: subject) == region {
       suspicions[subject] = nil
@@ -175,10 +178,10 @@ extension FailureDetector {
   }
 
   /// Probes a silent region once more, and plans the next probe.
-  mutating func cutDue(_ region: UInt32, in context: inout ProtocolEngineContext) {
-    guard context.phase == .admitted, let cut = cuts[region], context.now >= cut.nextProbe else { return }
+  mutating func cutDue(_ region: UInt32, in context: inout EngineContext) {
+    guard context.phase == .admitted, let cut = unreachableRegions[region], context.now >= cut.nextProbe else { return }
     guard context.members.locations.count(inRegion: region) > 0, region != context.myRegion else {
-      cuts[region] = nil
+      unreachableRegions[region] = nil
       return
     }
     watch(region, in: &context)
@@ -191,16 +194,16 @@ extension FailureDetector {
     planProbe(ofCut: region, at: last > context.now ? min(last, next) : next, in: &context)
   }
 
-  private mutating func planProbe(ofCut region: UInt32, at due: Instant, in context: inout ProtocolEngineContext) {
-    cuts[region]?.nextProbe = due
+  private mutating func planProbe(ofCut region: UInt32, at due: Instant, in context: inout EngineContext) {
+    unreachableRegions[region]?.nextProbe = due
     context.timers.set(.cut, key: UInt64(region), at: due)
   }
 
   /// Declares all members of a region dead. These deaths are not broadcast, since each member decides for itself.
-  private mutating func bury(_ cut: UnreachableRegions.Cut, in context: inout ProtocolEngineContext) {
-    context.outbox.notices.append(.regionLost(summary(of: cut, in: context)))
-    cuts[cut.region] = nil
-    var lost: [MemberSlotIndex] = []
+  private mutating func bury(_ cut: UnreachableRegions.Cut, in context: inout EngineContext) {
+    context.outbox.warnings.append(.regionLost(summary(of: cut, in: context)))
+    unreachableRegions[cut.region] = nil
+    var lost: [SlotIndex] = []
     context.members.locations.forEachMember(ofRegion: cut.region) { lost.append($0) }
     let evidence = Evidence(accuser: context.members.me.id, paths: .regionLost)
     for index in lost {
@@ -212,7 +215,7 @@ extension FailureDetector {
     }
   }
 
-  func summary(of cut: UnreachableRegions.Cut, in context: borrowing ProtocolEngineContext) -> UnreachableRegion {
+  func summary(of cut: UnreachableRegions.Cut, in context: borrowing EngineContext) -> UnreachableRegion {
     UnreachableRegion(
       ours: context.name(ofRegion: context.myRegion), theirs: context.name(ofRegion: cut.region),
       memberCount: context.members.locations.count(inRegion: cut.region), isBypassed: cut.isBypassed)

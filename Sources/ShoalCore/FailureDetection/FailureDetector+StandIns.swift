@@ -11,7 +11,7 @@ extension FailureDetector {
   /// Plans the change of the probe order (the ring) after a member has joined, returned, died or left. The ring changes
   /// at the start of a later period. By then, all members know of the change.
   mutating func noteRingChange(
-    _ index: MemberSlotIndex, hasMoved: Bool = false, in context: inout ProtocolEngineContext
+    _ index: SlotIndex, hasMoved: Bool = false, in context: inout EngineContext
   ) {
     guard hasMoved || context.farRegion(of: index) == nil else { return }
     let interval = context.settings.probeInterval
@@ -28,7 +28,7 @@ extension FailureDetector {
 
   /// Makes a probe that the outdated probe order leaves out, if this member is responsible for it. Then plans the next
   /// one.
-  mutating func standIn(for index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func standIn(for index: SlotIndex, in context: inout EngineContext) {
     guard context.phase == .admitted, context.members.isOccupied(index),
       let target = standInTarget(for: index, period: period(in: context), in: context)
     else { return }
@@ -36,7 +36,7 @@ extension FailureDetector {
     planStandIn(for: index, in: &context)
   }
 
-  private mutating func planStandIn(for index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  private mutating func planStandIn(for index: SlotIndex, in context: inout EngineContext) {
     let period = period(in: context)
     let elapsed = periodElapsed(in: context)
     // Make the missing probe in this period if the moment for probing the target is still ahead, and otherwise in the
@@ -55,8 +55,8 @@ extension FailureDetector {
 
   /// Returns the member that this one must probe in a period, because the outdated probe order leaves it out. Nil when
   /// another member must probe it, or the order is up to date.
-  private func standInTarget(for index: MemberSlotIndex, period: UInt64, in context: borrowing ProtocolEngineContext)
-    -> MemberSlotIndex?
+  private func standInTarget(for index: SlotIndex, period: UInt64, in context: borrowing EngineContext)
+    -> SlotIndex?
   {
     guard ring.changeCount <= Self.standInLimit, ring.isBehind(index, in: context.members.table) else { return nil }
     let offset = AlignedProbing.offset(epoch: period, count: ring.count)
@@ -71,11 +71,11 @@ extension FailureDetector {
   }
 
   /// The number of the present probe period, counted by the wall clock, so that all members agree on it.
-  private func period(in context: borrowing ProtocolEngineContext) -> UInt64 {
+  private func period(in context: borrowing EngineContext) -> UInt64 {
     context.time.wallMilliseconds / max(1, context.settings.probeInterval / .milliseconds(1))
   }
 
-  private func periodElapsed(in context: borrowing ProtocolEngineContext) -> Nanoseconds {
+  private func periodElapsed(in context: borrowing EngineContext) -> Nanoseconds {
     .milliseconds(context.time.wallMilliseconds % max(1, context.settings.probeInterval / .milliseconds(1)))
       + context.time.wallFraction
   }

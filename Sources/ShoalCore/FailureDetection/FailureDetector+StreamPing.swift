@@ -2,7 +2,7 @@
 /// connection is refused, the process is gone. If the connection is accepted but stays silent, the process is paused,
 /// because the kernel accepts connections even then.
 extension FailureDetector {
-  mutating func dialProbe(_ position: Int, _ target: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func dialProbe(_ position: Int, _ target: SlotIndex, in context: inout EngineContext) {
     guard let endpoint = context.members.endpoint(target), context.streams.count < context.settings.streamLimit else {
       return
     }
@@ -19,7 +19,7 @@ extension FailureDetector {
 
   /// Handles a TCP connection that the probed process itself has answered, which counts as an ack. The two members then
   /// send their datagrams over this connection, until UDP works between them.
-  mutating func probeStreamOpened(_ id: StreamID, in context: inout ProtocolEngineContext) {
+  mutating func probeStreamOpened(_ id: StreamID, in context: inout EngineContext) {
     guard let position = probes.position(on: id) else { return context.drop(id) }
     let target = probes[position].target
     probes[position].stream = .inconclusive
@@ -34,7 +34,7 @@ extension FailureDetector {
     context.send(.ping, sequence: context.drawSequence(), to: index, introducingMyself: true, by: .stream)
   }
 
-  mutating func probeStreamClosed(_ id: StreamID, failure: StreamFailure, in context: inout ProtocolEngineContext) {
+  mutating func probeStreamClosed(_ id: StreamID, failure: StreamFailure, in context: inout EngineContext) {
     guard let position = probes.position(on: id) else { return }
     if failure == .refused, context.uses(.streamEvidence) {
       let isSecond = probes[position].stream == .diallingAgain(id)
@@ -52,7 +52,7 @@ extension FailureDetector {
   /// The member that a connection probes.
   func target(probedOn id: StreamID) -> NodeID? { probes.position(on: id).map { probes[$0].target } }
 
-  mutating func closeStream(of probe: Probe, in context: inout ProtocolEngineContext) {
+  mutating func closeStream(of probe: Probe, in context: inout EngineContext) {
     if let id = probe.stream.stream, context.streams[id] != nil { context.drop(id) }
   }
 }

@@ -4,7 +4,7 @@ extension FailureDetector {
   // MARK: Beginning a suspicion
 
   /// Suspects the target of a failed probe, at first without telling other members.
-  mutating func accuse(_ index: MemberSlotIndex, after probe: Probe, in context: inout ProtocolEngineContext) {
+  mutating func accuse(_ index: SlotIndex, after probe: Probe, in context: inout EngineContext) {
     let evidence = evidence(of: probe, in: context)
     let subject = context.members.id(index)
     if suspicions[subject] != nil {
@@ -31,7 +31,7 @@ extension FailureDetector {
 
   /// Reacts to an accusation that was announced to the whole cluster. Begins a suspicion here, or marks an existing one
   /// as announced.
-  mutating func accused(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func accused(_ index: SlotIndex, in context: inout EngineContext) {
     let subject = context.members.id(index)
     let incarnation = context.members.incarnation(index)
     guard let evidence = context.members.evidence(index) else { return }
@@ -55,7 +55,7 @@ extension FailureDetector {
 
   /// Adds evidence to a suspicion, which shortens the time until the member is declared dead. Without the feature
   /// `.privatePhase`, the evidence is also sent to other members.
-  mutating func support(_ index: MemberSlotIndex, evidence: Evidence, in context: inout ProtocolEngineContext) {
+  mutating func support(_ index: SlotIndex, evidence: Evidence, in context: inout EngineContext) {
     let subject = context.members.id(index)
     guard suspicions[subject]?.confirm(by: evidence) == true, let suspicion = suspicions[subject] else { return }
     if suspicion.isPublic { context.members.support(index, evidence: suspicion.evidence) }
@@ -64,7 +64,7 @@ extension FailureDetector {
     if suspicion.isPublic, !context.uses(.privatePhase) { context.tellAgain(index) }
   }
 
-  private func role(in evidence: Evidence, in context: borrowing ProtocolEngineContext) -> Suspicion.Role {
+  private func role(in evidence: Evidence, in context: borrowing EngineContext) -> Suspicion.Role {
     if evidence.accuser == context.members.me.id { return .accuser }
     guard let rank = evidence.witnessList.firstIndex(of: context.members.me.id) else { return .bystander }
     return .witness(rank: rank + 1)
@@ -74,7 +74,7 @@ extension FailureDetector {
 
   /// Reacts to an answer of a suspected member. If the cluster was not told of the suspicion yet, it ends. Otherwise
   /// the member must refute it, and gets the time `publicPhase` to do so.
-  mutating func clearSuspicion(of subject: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func clearSuspicion(of subject: NodeID, in context: inout EngineContext) {
     guard let suspicion = suspicions[subject] else { return }
     if !suspicion.isPublic {
       endMistakenSuspicion(of: subject, now: context.now)
@@ -88,7 +88,7 @@ extension FailureDetector {
   /// Ends the suspicion of a member that has proved to be alive, and notes how long its answer took.
   mutating func endMistakenSuspicion(of subject: NodeID, now: Instant) {
     guard let suspicion = suspicions[subject] else { return }
-    answerTimes.sample(now.since(suspicion.startedAt))
+    probeLatency.sample(now.since(suspicion.startedAt))
     suspicions[subject] = nil
   }
 
@@ -96,7 +96,7 @@ extension FailureDetector {
 
   /// Takes the next step of a suspicion, which is due now: another probe, the announcement to the cluster, the final
   /// probe or the death.
-  mutating func suspicionDue(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func suspicionDue(_ index: SlotIndex, in context: inout EngineContext) {
     guard context.phase == .admitted, context.members.isOccupied(index),
       let suspicion = suspicions[context.members.id(index)]
     else { return }
@@ -131,7 +131,7 @@ extension FailureDetector {
   }
 
   /// Sets the timer for the next step of a suspicion. Timers that were set for it earlier do nothing when they fire.
-  mutating func scheduleSuspicion(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func scheduleSuspicion(_ index: SlotIndex, in context: inout EngineContext) {
     if let policy = context.settings.suspicionPolicy { apply(policy, to: index, in: context) }
     guard let suspicion = suspicions[context.members.id(index)] else { return }
     let next: Instant
@@ -148,7 +148,7 @@ extension FailureDetector {
   }
 
   /// Probes a suspected member once more, before the cluster is told of the suspicion.
-  private mutating func recheck(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  private mutating func recheck(_ index: SlotIndex, in context: inout EngineContext) {
     let subject = context.members.id(index)
     guard var suspicion = suspicions[subject] else { return }
     suspicion.nextLook = context.now + suspicion.lookInterval
@@ -162,7 +162,7 @@ extension FailureDetector {
     )
   }
 
-  mutating func recheckFailed(_ index: MemberSlotIndex, _ probe: Probe, in context: inout ProtocolEngineContext) {
+  mutating func recheckFailed(_ index: SlotIndex, _ probe: Probe, in context: inout EngineContext) {
     support(index, evidence: evidence(of: probe, in: context), in: &context)
   }
 
@@ -171,7 +171,7 @@ extension FailureDetector {
   /// Lets a custom policy set the timeout of a suspicion. After an accuser's private phase, other members only wait for
   /// the refutation.
   private mutating func apply(
-    _ policy: AnySuspicionPolicy, to index: MemberSlotIndex, in context: borrowing ProtocolEngineContext
+    _ policy: AnySuspicionPolicy, to index: SlotIndex, in context: borrowing EngineContext
   ) {
     guard let suspicion = suspicions[context.members.id(index)],
       suspicion.role == .accuser || !context.uses(.privatePhase)
@@ -180,12 +180,12 @@ extension FailureDetector {
       suspect: context.members.member(index),
       defaultTimeout: .nanoseconds(suspicion.window.duration(confirmations: suspicion.confirmations)))
     (evidence.paths, evidence.witnesses) = (suspicion.evidence.paths, suspicion.confirmations)
-    (evidence.meanAnswerTime, evidence.answerTimeDeviation) = (answerTimes.mean, answerTimes.deviation)
+    (evidence.meanAnswerTime, evidence.answerTimeDeviation) = (probeLatency.mean, probeLatency.deviation)
     evidence.memberCount = context.members.livingCount
     suspicions[suspicion.subject]?.customTimeout = policy.boundedTimeout(for: evidence)
   }
 
-  private func publication(of suspicion: Suspicion, in context: borrowing ProtocolEngineContext) -> Instant {
+  private func publication(of suspicion: Suspicion, in context: borrowing EngineContext) -> Instant {
     let deadline = suspicion.deadline
     let lead = context.settings.publicPhase
     return deadline.nanoseconds > lead ? Instant(nanoseconds: deadline.nanoseconds - lead) : deadline
@@ -194,7 +194,7 @@ extension FailureDetector {
   /// Whether a suspicion may be announced to the cluster. A member that has heard no other member for a period must not
   /// accuse. If no other member confirms that the suspect is silent, the accuser has to wait for `isolationPatience`,
   /// because the fault may be in its own connection.
-  private func mayPublish(_ suspicion: Suspicion, in context: borrowing ProtocolEngineContext) -> Bool {
+  private func mayPublish(_ suspicion: Suspicion, in context: borrowing EngineContext) -> Bool {
     guard context.members.livingCount >= 3 else { return true }
     if context.uses(.nackWitnesses), suspicion.evidence.witnessList.isEmpty,
       context.now < suspicion.deadline + context.settings.isolationPatience
@@ -202,11 +202,11 @@ extension FailureDetector {
       return false
     }
     return !context.uses(.isolation)
-      || !context.isIsolated && hearing.silence(at: context.now) <= context.settings.probeInterval
+      || !context.isIsolated && recentContacts.silence(at: context.now) <= context.settings.probeInterval
   }
 
   /// Returns how long a suspicion with this evidence lasts before the member is declared dead.
-  func window(for evidence: Evidence, of subject: NodeID, in context: borrowing ProtocolEngineContext)
+  func window(for evidence: Evidence, of subject: NodeID, in context: borrowing EngineContext)
     -> SuspicionWindow
   {
     guard context.uses(.shortWindow) else {
@@ -225,13 +225,13 @@ extension FailureDetector {
     // Helpers come from the suspect's region, if that has any.
     let neighbours = context.farRegion(of: subject).map(context.members.locations.count(inRegion:)) ?? context.homeCount
     let possible = (neighbours >= 3 ? neighbours : context.members.livingCount) - 2
-    let heard = hearing.others(than: subject, within: 2 * context.settings.probeInterval, now: context.now)
+    let heard = recentContacts.others(than: subject, within: 2 * context.settings.probeInterval, now: context.now)
     return .short(
       toleratedFreeze: context.settings.toleratedFreeze,
       possibleWitnesses: possible > 0 ? max(1, min(possible, heard)) : 0)
   }
 
-  private func evidence(of probe: Probe, in context: borrowing ProtocolEngineContext) -> Evidence {
+  private func evidence(of probe: Probe, in context: borrowing EngineContext) -> Evidence {
     var evidence = Evidence(
       accuser: context.members.me.id, paths: probe.helpers.isEmpty ? .direct : [.direct, .indirect])
     switch probe.stream {

@@ -1,5 +1,5 @@
 /// A member's search for further victims after a failure that may have hit most of the cluster.
-struct MassFailureProbeSweep {
+struct ProbeSweep {
   /// The members that were heard lately, as helpers for probes.
   struct Survivors {
     /// Capacity. When it is full, the oldest entry is dropped.
@@ -54,7 +54,7 @@ struct MassFailureProbeSweep {
 /// member's own view: a firewall on its own machine would look the same.
 extension FailureDetector {
   /// Counts a failed probe for the sweep, or begins a sweep if the probe points to a mass failure.
-  mutating func noteForSweep(_ probe: Probe, in context: inout ProtocolEngineContext) {
+  mutating func noteForSweep(_ probe: Probe, in context: inout EngineContext) {
     let isRefusal = probe.stream == .refusedTwice
     guard isRefusal || probe.region == nil else { return }
     if probe.purpose == .sweep, isRefusal || sweep?.isRefusal == false { sweep?.failures += 1 }
@@ -73,19 +73,19 @@ extension FailureDetector {
     context.random.shuffle(&near)
     context.random.shuffle(&far)
     let others = far + near
-    sweep = MassFailureProbeSweep(remaining: others, isRefusal: isRefusal)
+    sweep = ProbeSweep(remaining: others, isRefusal: isRefusal)
     for helper in probe.helpers.indices where probe.hasNacked(helper) { sweep?.survivors.note(probe.helpers[helper]) }
     context.timers.set(.sweep, at: context.now)
   }
 
   /// Suspects the target of a sweep's failed probe, if the probe is evidence against it.
-  mutating func sweepFailed(_ index: MemberSlotIndex, _ probe: Probe, in context: inout ProtocolEngineContext) {
+  mutating func sweepFailed(_ index: SlotIndex, _ probe: Probe, in context: inout EngineContext) {
     guard probe.stream == .refusedTwice || sweep?.isRefusal == false && sweep?.isMassFailure == true else { return }
     accuse(index, after: probe, in: &context)
   }
 
   /// Starts the next probes of the sweep, or ends it.
-  mutating func sweepDue(in context: inout ProtocolEngineContext) {
+  mutating func sweepDue(in context: inout EngineContext) {
     guard var current = sweep.take(), !current.isOver, context.phase == .admitted else { return }
     let running = probes.entries.count { $0.purpose == .sweep }
     if !current.isMassFailure, current.showsMassFailure(running: running) {
@@ -97,8 +97,8 @@ extension FailureDetector {
     if current.isMassFailure, current.started - running > 4 * current.failures { current.remaining = [] }
     var room =
       current.isMassFailure
-      ? MassFailureProbeSweep.probeLimit - running : MassFailureProbeSweep.sampleSize - current.started
-    var targets: [MemberSlotIndex] = []
+      ? ProbeSweep.probeLimit - running : ProbeSweep.sampleSize - current.started
+    var targets: [SlotIndex] = []
     while room > 0, probes.entries.count + targets.count < ProbeTable.limit, let id = current.remaining.popLast() {
       guard let index = context.members.find(id), context.members.status(index).isLiving else { continue }
       targets.append(index)
@@ -113,13 +113,13 @@ extension FailureDetector {
     if current.isOver, current.isMassFailure, current.survivors.latest.isEmpty { buryRefusing(in: &context) }
     // The suspicions that the sweep has raised need its survivors as witnesses.
     let memory =
-      MassFailureProbeSweep.memory
+      ProbeSweep.memory
       + (current.isMassFailure && !current.isRefusal ? 3 * context.settings.toleratedFreeze : 0)
-    context.timers.set(.sweep, at: context.now + (current.isOver ? memory : MassFailureProbeSweep.interval))
+    context.timers.set(.sweep, at: context.now + (current.isOver ? memory : ProbeSweep.interval))
   }
 
   /// Declares the members dead that refuse connections, when no witness is left. Other members do not believe this.
-  private mutating func buryRefusing(in context: inout ProtocolEngineContext) {
+  private mutating func buryRefusing(in context: inout EngineContext) {
     for subject in suspicions.subjects {
       guard var evidence = suspicions[subject]?.evidence, suspicions[subject]?.role == .accuser,
         evidence.paths.contains(.refused), let index = context.members.find(subject)

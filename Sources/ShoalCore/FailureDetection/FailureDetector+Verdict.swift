@@ -2,7 +2,7 @@
 extension FailureDetector {
   /// Returns when the final probe of a suspect begins, so that it ends at the deadline. Members that confirm the
   /// suspicion probe one after the other. A delayed process begins earlier, because its probe takes longer.
-  func finalProbeStart(of suspicion: Suspicion, in context: borrowing ProtocolEngineContext) -> Instant {
+  func finalProbeStart(of suspicion: Suspicion, in context: borrowing EngineContext) -> Instant {
     let deadline = suspicion.deadline
     let lead = min(
       5 * context.roundTripTimeout(to: nil) + context.probePatience,
@@ -13,7 +13,7 @@ extension FailureDetector {
   }
 
   /// Probes a suspect for the last time before it is declared dead.
-  mutating func startFinalProbe(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func startFinalProbe(_ index: SlotIndex, in context: inout EngineContext) {
     let subject = context.members.id(index)
     suspicions[subject]?.nextLook = context.now + context.settings.finalProbeInterval
     guard !probes.entries.contains(where: { $0.target == subject && $0.purpose == .final }),
@@ -22,12 +22,12 @@ extension FailureDetector {
     startProbe(index, for: .final, in: &context)
   }
 
-  mutating func finalProbeFailed(_ index: MemberSlotIndex, _ probe: Probe, in context: inout ProtocolEngineContext) {
+  mutating func finalProbeFailed(_ index: SlotIndex, _ probe: Probe, in context: inout EngineContext) {
     let subject = context.members.id(index)
     guard var suspicion = suspicions[subject], suspicion.isPublic else { return }
     // Without the feature `.isolation`, ignore how long other members have been silent. Otherwise a member that hears
     // no other one could never end this suspicion.
-    let silence = context.uses(.isolation) ? hearing.silence(at: context.now) : 0
+    let silence = context.uses(.isolation) ? recentContacts.silence(at: context.now) : 0
     if probe.nackCount == 0 { suspicion.inconclusiveTries += 1 }
     if silence > 2 * DeathConfirmation.hearing { suspicion.inconclusiveTries = 0 }
     if context.uses(.nackWitnesses) { suspicion.evidence.add(nacksOf: probe) }
@@ -46,7 +46,7 @@ extension FailureDetector {
 
   /// Declares a suspected member dead at once if it refused two connections, and another member got no answer from it
   /// either.
-  mutating func buryIfProven(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func buryIfProven(_ index: SlotIndex, in context: inout EngineContext) -> Bool {
     guard context.uses(.streamEvidence), context.uses(.shortWindow),
       let suspicion = suspicions[context.members.id(index)],
       suspicion.role == .accuser, suspicion.evidence.paths.contains(.refused), !suspicion.evidence.witnessList.isEmpty
@@ -57,7 +57,7 @@ extension FailureDetector {
   /// Declares a suspected member dead. Returns false when this member has declared too many deaths lately. Then it
   /// tries again soon.
   @discardableResult
-  mutating func declareDead(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func declareDead(_ index: SlotIndex, in context: inout EngineContext) -> Bool {
     let subject = context.members.id(index)
     guard let suspicion = suspicions[subject] else { return false }
     // In a mass failure, few members have to declare many deaths. A witness shows that these are no sick member's errors.

@@ -18,15 +18,15 @@ struct FailureDetector {
   var suspicions = SuspicionTable()
   var health: LocalHealth
   var accusationBudget: TokenBucket
-  var hearing: RecentContacts
+  var recentContacts: RecentContacts
   var damping: FlapDamping
-  var detours = IndirectRoutes()
-  var cuts = UnreachableRegions()
+  var indirectRoutes = IndirectRoutes()
+  var unreachableRegions = UnreachableRegions()
   var loss = PacketLossDetector()
   var streams = TCPOutageDetector()
   /// The latest search for further victims of a mass failure; nil when there was none lately.
-  var sweep: MassFailureProbeSweep?
-  var answerTimes = ProbeLatencyStats()
+  var sweep: ProbeSweep?
+  var probeLatency = ProbeLatencyStats()
   /// Limits the probes that are made outside of the probe period; see `probeNow`.
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)
 
@@ -35,31 +35,31 @@ struct FailureDetector {
     ring = ProbeRing(region: region)
     health = LocalHealth(limit: healthLimit)
     accusationBudget = DeathDeclarationLimiter.bucket(interval: probeInterval, now: now)
-    hearing = RecentContacts(now: now)
+    recentContacts = RecentContacts(now: now)
     damping = FlapDamping(now: now)
   }
 
   /// Begins to probe other members, once this process is a member itself.
-  mutating func begin(in context: inout ProtocolEngineContext) {
-    hearing = RecentContacts(now: context.now)
+  mutating func begin(in context: inout EngineContext) {
+    recentContacts = RecentContacts(now: context.now)
     damping = FlapDamping(now: context.now)
     settleRegion(in: &context)
     context.timers.set(.probe, at: context.now + context.random.jitter(context.settings.probeInterval))
   }
 
   /// Lets a probe period pass without a probe. Silence in that period does not count as isolation.
-  mutating func skipPeriod(in context: inout ProtocolEngineContext) {
-    hearing.excuse(context.settings.probeInterval, now: context.now)
+  mutating func skipPeriod(in context: inout EngineContext) {
+    recentContacts.excuse(context.settings.probeInterval, now: context.now)
     context.timers.set(.probe, at: context.now + context.settings.probeInterval)
   }
 
   /// Makes the probe order anew if it is not that of this member's region.
-  private mutating func settleRegion(in context: inout ProtocolEngineContext) {
+  private mutating func settleRegion(in context: inout EngineContext) {
     let region = context.uses(.regions) ? context.myRegion : nil
     guard ring.region != region else { return }
     ring = ProbeRing(region: region)
     for index in context.members.living { ring.note(index, due: context.now, in: context.members.table) }
-    cuts.removeAll()
+    unreachableRegions.removeAll()
     context.farRegions = RemoteRegions()
   }
 
@@ -69,19 +69,19 @@ struct FailureDetector {
   mutating func stop() {
     probes.removeAll()
     suspicions.removeAll()
-    cuts.removeAll()
+    unreachableRegions.removeAll()
     sweep = nil
   }
 
   /// Removes a member from the probe order before its slot is used for another one.
-  mutating func forget(_ index: MemberSlotIndex, in context: borrowing ProtocolEngineContext) {
+  mutating func forget(_ index: SlotIndex, in context: borrowing EngineContext) {
     ring.forget(index, in: context.members.table)
   }
 
   /// Updates the suspicions and the probe order after a change of the member list.
-  mutating func follow(_ change: MemberChange, in context: inout ProtocolEngineContext) {
+  mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
     if change.hasMoved, change.index == context.members.myIndex { settleRegion(in: &context) }
-    if change.hasMoved || !change.wasLiving { cuts.noteMembersChanged() }
+    if change.hasMoved || !change.wasLiving { unreachableRegions.noteMembersChanged() }
     if change.hasMoved { noteRingChange(change.index, hasMoved: true, in: &context) }
     switch change.kind {
     case .joined: noteRingChange(change.index, in: &context)
@@ -102,15 +102,15 @@ struct FailureDetector {
   ///
   /// Probes that would have ended during the stall are dropped. The deadline of a suspicion moves, by at most
   /// `toleratedFreeze` in all.
-  mutating func excuse(_ span: Nanoseconds, in context: inout ProtocolEngineContext) {
+  mutating func excuse(_ span: Nanoseconds, in context: inout EngineContext) {
     for position in probes.entries.indices where probes[position].verdictAt <= context.now {
       closeStream(of: probes[position], in: &context)
     }
     probes.removeAll(dueBy: context.now)
     let interval = context.settings.probeInterval
     probes.postponeVerdicts(by: min(span, interval / 2), limit: interval)
-    hearing.excuse(span, now: context.now)
-    cuts.excuse(span, now: context.now)
+    recentContacts.excuse(span, now: context.now)
+    unreachableRegions.excuse(span, now: context.now)
     // The timers of the suspicions need no change: when one fires, it is set again if the deadline has moved.
     for subject in suspicions.subjects { suspicions[subject]?.excuse(span, limit: context.settings.toleratedFreeze) }
   }
@@ -118,7 +118,7 @@ struct FailureDetector {
   func isProbing(sequence: UInt32) -> Bool { probes.position(answering: sequence) != nil }
 
   /// Whether a member is suspected, by the cluster or so far only by this member.
-  func suspects(_ id: NodeID, in context: borrowing ProtocolEngineContext) -> Bool {
+  func suspects(_ id: NodeID, in context: borrowing EngineContext) -> Bool {
     suspicions[id] != nil || context.members.find(id).map { context.members.status($0) == .suspect } == true
   }
 }

@@ -80,7 +80,7 @@ struct PacketLossDetector {
   /// Sends the pings of this probe period, if a test is due or running.
   ///
   /// - Returns: the result of a test that has ended now; nil when there is nothing to do.
-  mutating func beginPeriod(in context: inout ProtocolEngineContext) -> Verdict? {
+  mutating func beginPeriod(in context: inout EngineContext) -> Verdict? {
     // Two members cannot tell which of them loses packets.
     guard context.homeCount >= 3 else { return clear() }
     // A process that runs late reads its answers late, although none is lost.
@@ -98,7 +98,7 @@ struct PacketLossDetector {
     return result
   }
 
-  private mutating func ping(in context: inout ProtocolEngineContext) {
+  private mutating func ping(in context: inout EngineContext) {
     periods += 1
     for target in targets {
       guard let index = context.members.find(target.id), context.members.status(index).isLiving,

@@ -11,10 +11,10 @@
 struct ProbeRing {
   /// The region whose members are on the ring; nil for all members.
   let region: UInt32?
-  private var order: [MemberSlotIndex] = []
+  private var order: [SlotIndex] = []
   /// Members that have joined, come back, died or left, while the ring does not show this yet. They are in the order in
   /// which this member learned of the changes.
-  private var changes: [MemberSlotIndex] = []
+  private var changes: [SlotIndex] = []
   /// The times at which `changes` are to be made to the ring, with the number of changes for each time.
   private var batches: [(due: Instant, count: Int)] = []
   /// The last result of `position(of:in:)`, which is called only for this member itself.
@@ -36,18 +36,18 @@ struct ProbeRing {
   var count: Int { order.count }
 
   /// Whether a member should be on the ring: it is living, and in the ring's region.
-  func belongs(_ index: MemberSlotIndex, in table: borrowing MemberTable) -> Bool {
+  func belongs(_ index: SlotIndex, in table: borrowing MemberTable) -> Bool {
     table.status(index).isLiving && (region == nil || table.record(index).location.region == region)
   }
 
   var byteCount: Int {
-    (order.capacity + changes.capacity) * MemoryLayout<MemberSlotIndex>.stride
+    (order.capacity + changes.capacity) * MemoryLayout<SlotIndex>.stride
       + batches.capacity * MemoryLayout<(due: Instant, count: Int)>.stride
   }
 
   /// Records that a member has become living, or has died or left. The ring changes accordingly at `due`. Later calls
   /// never name an earlier `due`.
-  mutating func note(_ index: MemberSlotIndex, due: Instant, in table: borrowing MemberTable) {
+  mutating func note(_ index: SlotIndex, due: Instant, in table: borrowing MemberTable) {
     changes.append(index)
     if let last = batches.last, last.due >= due {
       batches[batches.count - 1].count += 1
@@ -61,7 +61,7 @@ struct ProbeRing {
   }
 
   /// Removes a member from the ring, before its slot in the member table is used for another one.
-  mutating func forget(_ index: MemberSlotIndex, in table: borrowing MemberTable) {
+  mutating func forget(_ index: SlotIndex, in table: borrowing MemberTable) {
     let place = lowerBound(table.id(index), in: table)
     if place < order.count, order[place] == index { order.remove(at: place) }
   }
@@ -85,7 +85,7 @@ struct ProbeRing {
 
   /// Whether the ring is out of date about a member: the member is living but not on the ring, or it is on the ring but
   /// dead or left.
-  func isBehind(_ index: MemberSlotIndex, in table: borrowing MemberTable) -> Bool {
+  func isBehind(_ index: SlotIndex, in table: borrowing MemberTable) -> Bool {
     let place = lowerBound(table.id(index), in: table)
     let isPresent = place < order.count && order[place] == index
     return isPresent != belongs(index, in: table)
@@ -93,8 +93,8 @@ struct ProbeRing {
 
   /// Returns the nearest living member before the place on the ring that the member `index` has, or will have. Nil when
   /// there is none besides `target`.
-  func neighbour(of index: MemberSlotIndex, besides target: MemberSlotIndex, in table: borrowing MemberTable)
-    -> MemberSlotIndex?
+  func neighbour(of index: SlotIndex, besides target: SlotIndex, in table: borrowing MemberTable)
+    -> SlotIndex?
   {
     let place = lowerBound(table.id(index), in: table)
     for step in 0..<order.count {
@@ -107,7 +107,7 @@ struct ProbeRing {
   // MARK: Finding members on the ring
 
   /// Returns the position of a member on the ring; nil when the member is not on the ring yet.
-  mutating func position(of index: MemberSlotIndex, in table: borrowing MemberTable) -> Int? {
+  mutating func position(of index: SlotIndex, in table: borrowing MemberTable) -> Int? {
     if lastPosition < order.count, order[lastPosition] == index { return lastPosition }
     let place = lowerBound(table.id(index), in: table)
     guard place < order.count, order[place] == index else { return nil }
@@ -117,7 +117,7 @@ struct ProbeRing {
 
   /// Returns the member that the member `index` must probe, or would have to probe if it were still living. Nil when
   /// the member `index` is not on the ring.
-  func target(of index: MemberSlotIndex, distance: Int, in table: borrowing MemberTable) -> MemberSlotIndex? {
+  func target(of index: SlotIndex, distance: Int, in table: borrowing MemberTable) -> SlotIndex? {
     let place = lowerBound(table.id(index), in: table)
     guard place < order.count, order[place] == index else { return nil }
     return target(from: place, distance: distance, in: table)
@@ -125,7 +125,7 @@ struct ProbeRing {
 
   /// Returns the first living member that is at least `distance` places after a position on the ring; nil when there is
   /// no other.
-  func target(from position: Int, distance: Int, in table: borrowing MemberTable) -> MemberSlotIndex? {
+  func target(from position: Int, distance: Int, in table: borrowing MemberTable) -> SlotIndex? {
     for step in 0..<order.count {
       let candidate = order[(position + distance + step) % order.count]
       if candidate != order[position], table.status(candidate).isLiving { return candidate }
@@ -161,7 +161,7 @@ struct ProbeRing {
     }
   }
 
-  private mutating func update(_ index: MemberSlotIndex, in table: borrowing MemberTable) {
+  private mutating func update(_ index: SlotIndex, in table: borrowing MemberTable) {
     guard table.isOccupied(index) else { return }
     let place = lowerBound(table.id(index), in: table)
     let isPresent = place < order.count && order[place] == index
@@ -175,9 +175,9 @@ struct ProbeRing {
     }
   }
 
-  private mutating func merge(_ changed: ArraySlice<MemberSlotIndex>, in table: borrowing MemberTable) {
+  private mutating func merge(_ changed: ArraySlice<SlotIndex>, in table: borrowing MemberTable) {
     let keys = table.sortedByID(changed)
-    var merged: [MemberSlotIndex] = []
+    var merged: [SlotIndex] = []
     merged.reserveCapacity(order.count + keys.count)
     var from = 0
     for key in keys {

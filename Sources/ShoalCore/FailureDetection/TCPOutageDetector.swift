@@ -30,8 +30,8 @@ struct TCPOutageDetector {
   ///
   /// - Parameter answers: whether a member answers datagrams. The others prove nothing about TCP.
   mutating func nextTest(
-    in context: inout ProtocolEngineContext, answers: (NodeID, borrowing ProtocolEngineContext) -> Bool
-  ) -> [MemberSlotIndex] {
+    in context: inout EngineContext, answers: (NodeID, borrowing EngineContext) -> Bool
+  ) -> [SlotIndex] {
     guard let doubt, context.now >= max(testEnd, doubt.since + Self.testTime / 2) else { return [] }
     let isConclusive = tested.count { answers($0, context) } >= 2
     failedTests = isConclusive ? min(failedTests + 1, Self.testsToDrain) : failedTests
@@ -39,7 +39,7 @@ struct TCPOutageDetector {
       self = TCPOutageDetector()
       return []
     }
-    var targets: [MemberSlotIndex] = []
+    var targets: [SlotIndex] = []
     for _ in 0..<8 * Self.testedLimit where targets.count < Self.testedLimit {
       guard let index = context.members.randomLiving(&context.random) else { break }
       if !targets.contains(index), answers(context.members.id(index), context) { targets.append(index) }
@@ -52,7 +52,7 @@ struct TCPOutageDetector {
 
 extension FailureDetector {
   /// Returns the members to dial, if a test of TCP is due. Probes them too, to see that they answer datagrams.
-  mutating func beginStreamTest(in context: inout ProtocolEngineContext) -> [MemberSlotIndex] {
+  mutating func beginStreamTest(in context: inout EngineContext) -> [SlotIndex] {
     var watch = streams
     let targets = watch.nextTest(in: &context) { $1.members.isLiving($0) && !suspects($0, in: $1) }
     streams = watch

@@ -18,7 +18,7 @@ struct UnreachableRegions {
   /// A version number that rises when a region becomes unreachable or reachable, or its members change.
   private(set) var revision: UInt64 = 0
   /// Reports that are still to be sent: to the other members of this member's region, or to all members.
-  var reports: [(report: RegionReachabilityReport, scope: BroadcastTreeZoneRange)] = []
+  var reports: [(report: RegionReachabilityReport, scope: TreeScope)] = []
 
   /// Notes that members may have come to an unreachable region, or gone from it.
   mutating func noteMembersChanged() { if !entries.isEmpty { revision += 1 } }

@@ -7,7 +7,7 @@ package protocol MemberAuthenticator: AnyObject {
   func accepts(_ record: MemberRecord) -> Bool
   /// Encrypts a datagram that a helper will relay, so that only its receiver can read it. Nil when the receiver has no
   /// valid identity.
-  func seal(relayed datagram: [UInt8], for receiver: MemberRecord, now: CurrentClockReadings) -> [UInt8]?
+  func seal(relayed datagram: [UInt8], for receiver: MemberRecord, now: Now) -> [UInt8]?
   /// Decrypts a relayed datagram. Nil unless `sender` has written it for this member.
-  func open(relayed bytes: [UInt8], from sender: MemberRecord, now: CurrentClockReadings) -> [UInt8]?
+  func open(relayed bytes: [UInt8], from sender: MemberRecord, now: Now) -> [UInt8]?
 }

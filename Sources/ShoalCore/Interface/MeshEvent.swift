@@ -66,7 +66,7 @@ public enum MeshStopReason: Sendable, Hashable {
 extension MeshEvent {
   /// Makes an event for applications. `judged` returns the member with `Member.isResponsive` set, which tells whether
   /// it answers this node. By default, `judged` changes nothing.
-  package init(_ event: MembershipEngineEvent, judged: (Member) -> Member = { $0 }) {
+  package init(_ event: EngineEvent, judged: (Member) -> Member = { $0 }) {
     switch event {
     case .joined(let member): self = .joined(judged(member))
     case .updated(let member): self = .updated(judged(member))

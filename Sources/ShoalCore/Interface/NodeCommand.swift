@@ -32,7 +32,7 @@ package enum NodeCommand: Sendable {
   case setCredential([UInt8])
   /// Stop at once, because the other members have banned this node.
   case expel
-  /// Report that the coordination state from `NodeIOOutbox.memory` is on disk, and survives a crash. The value is the version
+  /// Report that the coordination state from `Outbox.memory` is on disk, and survives a crash. The value is the version
   /// of that state.
   case memoryKept(UInt64)
 }

@@ -11,14 +11,14 @@ package enum PubSubEvent: Sendable {
   /// This member will never get the first publications of a publisher. They may have been made before it joined.
   case lateStart(publisher: NodeID)
   /// The outcome of one of this member's publications is known for every receiver.
-  case settled(message: UInt64, payloadBytes: Int, PublicationDeliveryProgress)
+  case settled(message: UInt64, payloadBytes: Int, BroadcastProgress)
   /// This member missed totally ordered publications that it can no longer get. It has everything up to this position,
   /// and continues with new publications.
   case orderBroken(TopicPosition)
 }
 
 /// Outcome so far of one of this member's publications, by receiver.
-package struct PublicationDeliveryProgress: Sendable {
+package struct BroadcastProgress: Sendable {
   package internal(set) var acknowledged: [NodeID] = []
   package internal(set) var failed: [(id: NodeID, failure: BroadcastFailure)] = []
   /// Members that have not acknowledged the publication yet, and may still get it.

@@ -41,8 +41,8 @@ public enum Quorum: Sendable, Hashable {
         "1 to 31 names")
       for name in names.sorted() {
         try ConfigurationError.require(
-          (1...MemberRecordSizeLimits.nameBytes).contains(name.utf8.count), "coordination.quorum.voters", "\"\(name)\"",
-          "names of 1 to \(MemberRecordSizeLimits.nameBytes) bytes")
+          (1...RecordLimits.nameBytes).contains(name.utf8.count), "coordination.quorum.voters", "\"\(name)\"",
+          "names of 1 to \(RecordLimits.nameBytes) bytes")
       }
     case .expectedSize(let size):
       try ConfigurationError.require(

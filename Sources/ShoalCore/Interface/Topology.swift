@@ -94,8 +94,8 @@ public struct Topology: Sendable, Hashable {
   }
 
   package func tags(at place: Place) -> [String: String] {
-    var tags = [MemberRegionAndZone.regionTag: regions[place.region].name]
-    if regions[place.region].zones > 1 { tags[MemberRegionAndZone.zoneTag] = "zone-\(place.zone)" }
+    var tags = [MemberLocation.regionTag: regions[place.region].name]
+    if regions[place.region].zones > 1 { tags[MemberLocation.zoneTag] = "zone-\(place.zone)" }
     return tags
   }
 

@@ -23,7 +23,7 @@ struct ClientRegistry {
     if clients.isEmpty { changed = Fifo() }
   }
 
-  mutating func follow(_ change: MemberChange, in context: borrowing ProtocolEngineContext) {
+  mutating func follow(_ change: MemberChange, in context: borrowing EngineContext) {
     guard change.kind != .repeated else { return }
     position += 1
     guard !clients.isEmpty else { return }

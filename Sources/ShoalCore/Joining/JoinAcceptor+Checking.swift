@@ -1,4 +1,4 @@
-/// The check of an address: before an applicant is announced, the admitting member makes sure that it can be reached
+/// The check of an address: before a candidate is announced, the admitting member makes sure that it can be reached
 /// where its record says.
 ///
 /// ```
@@ -8,25 +8,25 @@
 /// joiner ◀── ping ──── member          to the address in the record
 /// joiner ── ack ─────▶ member          reachable: it is admitted with the next cohort
 /// ```
-/// Each side repeats its ping after two round trips. Where datagrams are blocked, or the applicant is too busy to answer,
-/// the member connects to the same address. An open port is enough, unless another process answers there. An applicant
+/// Each side repeats its ping after two round trips. Where datagrams are blocked, or the candidate is too busy to answer,
+/// the member connects to the same address. An open port is enough, unless another process answers there. A candidate
 /// that is not reached is refused, and learns which address was tried.
 extension JoinAcceptor {
-  mutating func beginCheck(on id: StreamID, in context: inout ProtocolEngineContext) {
-    guard let applicant = applicants[id] else { return }
-    applicants[id]?.step = .checking(AddressCheck(exchange: context.drawSequence(), startedAt: context.now))
-    context.timers.set(.check, key: applicant.stream.raw, at: context.now + AddressCheck.firstWait)
-    guard applicant.answersChecks else { return }
-    context.write(.check, on: applicant.stream) { [me = context.members.me] bytes in
+  mutating func beginCheck(on id: StreamID, in context: inout EngineContext) {
+    guard let candidate = candidates[id] else { return }
+    candidates[id]?.step = .checking(AddressCheck(exchange: context.drawSequence(), startedAt: context.now))
+    context.timers.set(.check, key: candidate.stream.raw, at: context.now + AddressCheck.firstWait)
+    guard candidate.answersChecks else { return }
+    context.write(.check, on: candidate.stream) { [me = context.members.me] bytes in
       bytes.writeField(FieldTag.update) { me.write(to: &$0) }
     }
   }
 
-  /// Pings an applicant that has not answered yet, and later connects to its address as well. If no ping is answered, an
+  /// Pings a candidate that has not answered yet, and later connects to its address as well. If no ping is answered, an
   /// open TCP port at the address is enough.
-  mutating func checkDue(_ id: StreamID, in context: inout ProtocolEngineContext) {
-    guard let applicant = applicants[id], case .checking(var check) = applicant.step else { return }
-    let record = applicant.record
+  mutating func checkDue(_ id: StreamID, in context: inout EngineContext) {
+    guard let candidate = candidates[id], case .checking(var check) = candidate.step else { return }
+    let record = candidate.record
     guard check.attempts < DatagramAttemptNumbering.attempts else {
       // An open port is enough, unless another member has this address. That member may have opened the port, and be
       // too busy to answer.
@@ -35,56 +35,56 @@ extension JoinAcceptor {
       {
         return enqueue(id, hasAnswered: false, in: &context)
       }
-      context.outbox.notices.append(.newcomerUnreachable(name: record.name, record.endpoint))
+      context.outbox.warnings.append(.newcomerUnreachable(name: record.name, record.endpoint))
       return refuse(id, .unreachable, in: &context) { $0.writeField(record.endpoint) }
     }
     if check.attempts == AddressCheck.attemptsBeforeDial { context.dialTunnel(to: record.id, at: record.endpoint) }
-    if !applicant.isCurrent || check.attempts >= AddressCheck.attemptsBeforeDial
+    if !candidate.isCurrent || check.attempts >= AddressCheck.attemptsBeforeDial
       || check.repeatsAt.map({ $0 <= context.now }) == true
     {
-      ping(applicant, sequence: check.exchange + check.attempts, in: &context)
+      ping(candidate, sequence: check.exchange + check.attempts, in: &context)
     }
     // Wait longer if this process runs late, since it also reads answers late.
     context.timers.set(.check, key: id.raw, at: context.now + check.wait + context.patience)
     check.attempts += 1
-    applicants[id]?.step = .checking(check)
+    candidates[id]?.step = .checking(check)
   }
 
-  private func ping(_ applicant: JoinCandidate, sequence: UInt32, in context: inout ProtocolEngineContext) {
-    guard applicant.answersChecks else { return context.pingNonMember(applicant.record, sequence: sequence) }
+  private func ping(_ candidate: JoinCandidate, sequence: UInt32, in context: inout EngineContext) {
+    guard candidate.answersChecks else { return context.pingNonMember(candidate.record, sequence: sequence) }
     let start = context.beginDatagram(.ping, sequence: sequence)
-    context.endDatagram(from: start, receiver: applicant.record.id, endpoint: applicant.record.endpoint)
+    context.endDatagram(from: start, receiver: candidate.record.id, endpoint: candidate.record.endpoint)
   }
 
-  /// Handles a ping or an ack of a process that is not a member. True when the process is an applicant.
-  mutating func heard(_ header: DatagramHeader, from sender: NodeID, in context: inout ProtocolEngineContext) -> Bool {
-    guard let applicant = applicant(handle: sender.handle), applicant.record.id == sender else { return false }
-    guard case .checking(var check) = applicant.step else { return true }
+  /// Handles a ping or an ack of a process that is not a member. True when the process is a candidate.
+  mutating func heard(_ header: DatagramHeader, from sender: NodeID, in context: inout EngineContext) -> Bool {
+    guard let candidate = candidate(handle: sender.handle), candidate.record.id == sender else { return false }
+    guard case .checking(var check) = candidate.step else { return true }
     if header.type == .ack {
       answered(header.sequence, by: sender, in: &context)
     } else {
       check.repeatsAt = context.now + 2 * context.now.since(check.startedAt)
-      applicants[applicant.stream]?.step = .checking(check)
-      ping(applicant, sequence: check.exchange, in: &context)
+      candidates[candidate.stream]?.step = .checking(check)
+      ping(candidate, sequence: check.exchange, in: &context)
     }
     return true
   }
 
-  /// Ends the check of an applicant whose ack has arrived.
-  mutating func answered(_ sequence: UInt32, by sender: NodeID, in context: inout ProtocolEngineContext) {
-    guard let applicant = applicant(handle: sender.handle), applicant.record.id == sender,
-      case .checking(let check) = applicant.step, DatagramAttemptNumbering.number(of: sequence) == check.exchange
+  /// Ends the check of a candidate whose ack has arrived.
+  mutating func answered(_ sequence: UInt32, by sender: NodeID, in context: inout EngineContext) {
+    guard let candidate = candidate(handle: sender.handle), candidate.record.id == sender,
+      case .checking(let check) = candidate.step, DatagramAttemptNumbering.number(of: sequence) == check.exchange
     else { return }
-    enqueue(applicant.stream, hasAnswered: true, in: &context)
+    enqueue(candidate.stream, hasAnswered: true, in: &context)
   }
 
-  /// Notes how a connection to an applicant's address goes: accepted by the kernel there, ready, or ended.
+  /// Notes how a connection to a candidate's address goes: accepted by the kernel there, ready, or ended.
   mutating func dialled(
-    _ peer: NodeID, isPortOpen: Bool, isReady: Bool = false, in context: inout ProtocolEngineContext
+    _ peer: NodeID, isPortOpen: Bool, isReady: Bool = false, in context: inout EngineContext
   ) {
-    guard let applicant = applicant(handle: peer.handle), case .checking(var check) = applicant.step else { return }
+    guard let candidate = candidate(handle: peer.handle), case .checking(var check) = candidate.step else { return }
     check.isPortOpen = isPortOpen
-    applicants[applicant.stream]?.step = .checking(check)
-    if isReady { enqueue(applicant.stream, hasAnswered: true, in: &context) }
+    candidates[candidate.stream]?.step = .checking(check)
+    if isReady { enqueue(candidate.stream, hasAnswered: true, in: &context) }
   }
 }

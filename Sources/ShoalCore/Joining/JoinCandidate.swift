@@ -1,49 +1,49 @@
 /// A process that asks this member for admission, and how far its request has come.
 struct JoinCandidate {
   enum Step {
-    /// The applicant waits until its address is checked.
+    /// The candidate waits until its address is checked.
     case queued
-    /// This member checks that the applicant can be reached at its address.
+    /// This member checks that the candidate can be reached at its address.
     case checking(AddressCheck)
-    /// The applicant waits for the next cohort.
+    /// The candidate waits for the next cohort.
     case checked
-    /// Another member has the applicant's name, and is being pinged.
+    /// Another member has the candidate's name, and is being pinged.
     case contested(holder: NodeID)
   }
 
   let stream: StreamID
-  /// The applicant's member record. Its seniority is set at admission.
+  /// The candidate's member record. Its seniority is set at admission.
   let record: MemberRecord
-  /// The address that the applicant believes to have. `record` may have the address that this member sees instead.
+  /// The address that the candidate believes to have. `record` may have the address that this member sees instead.
   let ownEndpoint: Endpoint
-  /// The protocol version that the applicant and this member use.
+  /// The protocol version that the candidate and this member use.
   let version: UInt8
   let answersChecks: Bool
   var step: Step
-  /// The members that had the applicant's address when the applicant answered there. Two processes cannot share a port,
-  /// so they are gone. A member that has joined there since may be the applicant's successor instead.
+  /// The members that had the candidate's address when the candidate answered there. Two processes cannot share a port,
+  /// so they are gone. A member that has joined there since may be the candidate's successor instead.
   var predecessors: [NodeID] = []
 
-  /// Whether the applicant runs release 0.5 or later: it repeats its own pings, and takes sources of the member list.
+  /// Whether the candidate runs release 0.5 or later: it repeats its own pings, and takes sources of the member list.
   var isCurrent: Bool { answersChecks && !record.predatesFeeds }
 }
 
-/// The progress of the check that an applicant can be reached at its address.
+/// The progress of the check that a candidate can be reached at its address.
 struct AddressCheck {
   /// The sequence number of the first ping. Further pings use the next numbers.
   let exchange: UInt32
   let startedAt: Instant
   /// How often the check's timer has fired.
   var attempts: UInt32 = 0
-  /// When a ping is overdue for its answer; nil until the applicant's first datagram has shown the round trip.
+  /// When a ping is overdue for its answer; nil until the candidate's first datagram has shown the round trip.
   var repeatsAt: Instant?
-  /// Whether the applicant's port accepts connections, and no other process has answered there.
+  /// Whether the candidate's port accepts connections, and no other process has answered there.
   var isPortOpen = false
 
   static let firstWait = Nanoseconds.milliseconds(20)
-  /// How many times the wait doubles from attempt to attempt. In all, an applicant has two and a half seconds to answer.
+  /// How many times the wait doubles from attempt to attempt. In all, a candidate has two and a half seconds to answer.
   private static let doublings: UInt32 = 5
-  /// The number of attempts after which this member also tries a TCP connection to the applicant, 320 ms after the start.
+  /// The number of attempts after which this member also tries a TCP connection to the candidate, 320 ms after the start.
   static let attemptsBeforeDial: UInt32 = 4
 
   /// How long to wait until the next attempt.
@@ -54,7 +54,7 @@ extension JoinCandidate {
   /// Reads a request for admission. Refuses an invalid request, and returns nil.
   static func read(
     on id: StreamID, peer: NodeID, versions: WireVersionRange, reader: inout ByteReader,
-    in context: inout ProtocolEngineContext
+    in context: inout EngineContext
   ) throws(WireError) -> JoinCandidate? {
     guard let version = versions.common(with: context.members.me.versions) else {
       context.refuse(id, .noCommonVersion)
@@ -84,28 +84,28 @@ extension JoinCandidate {
       step: .queued)
   }
 
-  /// The address of an applicant that does not know its own: the one from which it has connected.
+  /// The address of a candidate that does not know its own: the one from which it has connected.
   ///
-  /// An applicant that connects over loopback runs on this machine, so it gets this member's address.
+  /// A candidate that connects over loopback runs on this machine, so it gets this member's address.
   ///
-  /// - Returns: nil when the connection comes from a proxy: from the load balancer that the applicant has dialled, or
-  ///   from a sidecar on this machine. The applicant's own guess is better then.
+  /// - Returns: nil when the connection comes from a proxy: from the load balancer that the candidate has dialled, or
+  ///   from a sidecar on this machine. The candidate's own guess is better then.
   private static func seenEndpoint(
-    of applicant: MemberRecord, dialling dialled: Endpoint?, on id: StreamID,
-    in context: borrowing ProtocolEngineContext
+    of candidate: MemberRecord, dialling dialled: Endpoint?, on id: StreamID,
+    in context: borrowing EngineContext
   ) -> Endpoint? {
     guard let path = context.streams.path(of: id) else { return nil }
     let host =
       path.remote.isLoopback && !context.members.me.endpoint.isLoopback ? context.members.me.endpoint : path.remote
-    let seen = host.with(port: applicant.endpoint.port)
+    let seen = host.with(port: candidate.endpoint.port)
     return seen.canBeMembers && seen != dialled && seen != context.members.me.endpoint ? seen : nil
   }
 }
 
-/// Options in a request for admission, besides the applicant's record.
+/// Options in a request for admission, besides the candidate's record.
 private struct JoinRequestOptions {
   var isAddressSeen = false
-  /// The address at which the applicant has dialled this member.
+  /// The address at which the candidate has dialled this member.
   var dialled: Endpoint?
   var answersChecks = false
 

@@ -32,8 +32,8 @@ struct Joiner {
     var sources: [RedirectTarget]
     /// The connection to the admitting member, kept until another source answers.
     var spare: StreamID?
-    let admitter: RedirectTarget
-    var hasTriedAdmitter = false
+    let acceptor: RedirectTarget
+    var hasTriedAcceptor = false
     /// The connections that are being made, and whether the source's kernel has accepted each.
     var dials: [(id: StreamID, isConnected: Bool)] = []
     /// The connection that brings the pages.
@@ -75,7 +75,7 @@ struct Joiner {
   // MARK: Asking for admission
 
   /// Asks for admission on the connection that `SeedSearch` has chosen, unless that was done.
-  mutating func ask(on id: StreamID, usesGuessedAddress: Bool, in context: inout ProtocolEngineContext) {
+  mutating func ask(on id: StreamID, usesGuessedAddress: Bool, in context: inout EngineContext) {
     guard case .asking(let seed, _) = context.streams[id] else { return }
     if case .asking(let request) = state, request.stream == id { return }
     state = .asking(Request(stream: id, askedAt: context.now))
@@ -90,7 +90,7 @@ struct Joiner {
   }
 
   /// Pings the member that is about to check this process's address, so that this machine's firewall lets its pings in.
-  mutating func checkAnnounced(by member: NodeID, reader: inout ByteReader, in context: inout ProtocolEngineContext)
+  mutating func checkAnnounced(by member: NodeID, reader: inout ByteReader, in context: inout EngineContext)
     throws(WireError)
   {
     guard context.phase == .joining, case .asking(var request) = state, request.checker == nil,
@@ -108,7 +108,7 @@ struct Joiner {
     return request.askedAt + request.roundTrip + timeout
   }
 
-  private mutating func pingChecker(in context: inout ProtocolEngineContext) {
+  private mutating func pingChecker(in context: inout EngineContext) {
     guard case .asking(var request) = state, let checker = request.checker, request.pingsLeft > 0 else { return }
     let start = context.beginDatagram(.ping, sequence: context.drawSequence())
     context.endDatagram(from: start, receiver: checker.id, endpoint: checker.endpoint)
@@ -120,7 +120,7 @@ struct Joiner {
 
   /// Answers the pings of the member that checks this joiner's address, and nothing else.
   mutating func answerCheck(
-    _ bytes: RawSpan, from sender: NodeID, by way: DatagramPath, in context: inout ProtocolEngineContext
+    _ bytes: RawSpan, from sender: NodeID, by way: DatagramPath, in context: inout EngineContext
   ) {
     guard case .asking(var request) = state, let checker = request.checker, checker.id == sender,
       context.streams[request.stream] != nil
@@ -140,15 +140,15 @@ struct Joiner {
 
   /// Begins the download after admission on the connection `id`.
   mutating func admitted(
-    on id: StreamID, by admitter: RedirectTarget, sources: [RedirectTarget], followsFeed: Bool,
-    in context: inout ProtocolEngineContext
+    on id: StreamID, by acceptor: RedirectTarget, sources: [RedirectTarget], followsFeed: Bool,
+    in context: inout EngineContext
   ) {
     guard case .asking(let request) = state else { return }
     state = .downloading(
       Download(
-        sources: sources, spare: id, admitter: admitter, followsFeed: followsFeed, roundTrip: request.roundTrip,
+        sources: sources, spare: id, acceptor: acceptor, followsFeed: followsFeed, roundTrip: request.roundTrip,
         admissionTime: context.now.since(request.askedAt)))
-    context.streams[id] = .pulling(peer: admitter.id)
+    context.streams[id] = .pulling(peer: acceptor.id)
     context.isDownloading = true
     if followsFeed || !context.uses(.batchedAnnouncements) {
       _ = tryNextSource(in: &context)
@@ -158,7 +158,7 @@ struct Joiner {
   }
 
   /// Handles the joiner's timer: pings the checker again, or turns to the next source of the list.
-  mutating func timerDue(key: UInt64, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func timerDue(key: UInt64, in context: inout EngineContext) -> Bool {
     switch state {
     case .idle, .waiting: return false
     case .asking(let request):
@@ -177,15 +177,15 @@ struct Joiner {
     }
   }
 
-  private mutating func tryNextSource(in context: inout ProtocolEngineContext) -> Bool {
+  private mutating func tryNextSource(in context: inout EngineContext) -> Bool {
     guard case .downloading(var download) = state else { return false }
-    if download.sources.isEmpty, !exchange(&download.hasTriedAdmitter, with: true) {
+    if download.sources.isEmpty, !exchange(&download.hasTriedAcceptor, with: true) {
       if let spare = download.spare {
         state = .downloading(download)
-        request(on: spare, from: download.admitter.id, in: &context)
+        request(on: spare, from: download.acceptor.id, in: &context)
         return false
       }
-      download.sources = [download.admitter]
+      download.sources = [download.acceptor]
     }
     defer { state = .downloading(download) }
     guard !download.sources.isEmpty else { return download.dials.isEmpty }
@@ -209,7 +209,7 @@ struct Joiner {
   }
 
   /// Asks a source for the member list, and closes the connections to all others.
-  mutating func request(on id: StreamID, from peer: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func request(on id: StreamID, from peer: NodeID, in context: inout EngineContext) {
     guard case .downloading(var download) = state else { return context.drop(id) }
     let isOnAdmission = id == download.spare
     close(&download, except: id, in: &context)
@@ -221,7 +221,7 @@ struct Joiner {
     context.write(.subscribe(download.followsFeed ? [.list, .feed] : .list), on: id) {
       [me = context.members.me] bytes in
       bytes.writeField(FieldTag.update) { me.write(to: &$0) }
-      download.admitter.write(to: &bytes)
+      download.acceptor.write(to: &bytes)
     }
   }
 
@@ -229,7 +229,7 @@ struct Joiner {
   var followsFeed: Bool { if case .downloading(let download) = state { download.followsFeed } else { false } }
 
   /// Handles the end of a connection to a source.
-  mutating func failed(_ id: StreamID, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func failed(_ id: StreamID, in context: inout EngineContext) -> Bool {
     guard case .downloading(var download) = state else { return false }
     let wasCurrent = id == download.stream ?? download.dials.last?.id
     download.dials.removeAll { $0.id == id }
@@ -240,16 +240,16 @@ struct Joiner {
   }
 
   /// Reports that all sources have failed, and waits for the list.
-  mutating func awaitList(in context: inout ProtocolEngineContext) {
+  mutating func awaitList(in context: inout EngineContext) {
     guard case .downloading(var download) = state else { return }
     close(&download, except: nil, in: &context)
     state = .waiting
     context.outbox.events.append(
-      .joinFailed(JoinFailure(seed: download.admitter.endpoint.description, cause: .noMemberList)))
+      .joinFailed(JoinFailure(seed: download.acceptor.endpoint.description, cause: .noMemberList)))
   }
 
   /// Tells the source that this process leaves, because the source may still announce this process to others.
-  func sayGoodbye(for reason: LeaveReason, in context: inout ProtocolEngineContext) {
+  func sayGoodbye(for reason: LeaveReason, in context: inout EngineContext) {
     guard case .downloading(let download) = state, let id = download.stream else { return }
     let claim = MembershipUpdate.Claim(id: context.members.me.id, incarnation: context.members.me.incarnation)
     context.write(.updates, on: id) {
@@ -260,24 +260,24 @@ struct Joiner {
   mutating func noteFailedDownload() { hasRetriedDownload = true }
 
   /// Notes that the join is complete, and for how long it counts as unsettled.
-  mutating func noteJoined(amongMany: Bool, in context: borrowing ProtocolEngineContext) {
+  mutating func noteJoined(amongMany: Bool, in context: borrowing EngineContext) {
     guard amongMany || asked > 1 || hasRetriedDownload else { return }
     unsettledUntil = context.now + min(4 * context.settings.probeInterval, .seconds(4))
   }
 
   /// Ends the download after `wait` at the latest.
-  func giveUp(after wait: Nanoseconds, in context: inout ProtocolEngineContext) {
+  func giveUp(after wait: Nanoseconds, in context: inout EngineContext) {
     context.timers.set(.joiner, key: Self.giveUpKey, at: context.now + wait)
   }
 
   /// Ends the join, and closes its connections, except the link to a feed.
-  mutating func end(keeping kept: StreamID? = nil, in context: inout ProtocolEngineContext) {
+  mutating func end(keeping kept: StreamID? = nil, in context: inout EngineContext) {
     if case .downloading(var download) = state { close(&download, except: kept, in: &context) }
     state = .idle
     context.isDownloading = false
   }
 
-  private func close(_ download: inout Download, except kept: StreamID?, in context: inout ProtocolEngineContext) {
+  private func close(_ download: inout Download, except kept: StreamID?, in context: inout EngineContext) {
     for case let id? in download.dials.map(\.id) + [download.spare, download.stream] where id != kept {
       context.drop(id)
     }

@@ -41,7 +41,7 @@ struct SeedRedialTracker {
   func isHurried(at now: Instant) -> Bool { now < hurriedUntil }
 
   /// Whether a living member has an address. O(members), unless the same member had it before.
-  mutating func isHeld(_ endpoint: Endpoint, in context: borrowing ProtocolEngineContext) -> Bool {
+  mutating func isHeld(_ endpoint: Endpoint, in context: borrowing EngineContext) -> Bool {
     // A joiner without the member list probes no member, so it cannot tell which members live.
     guard !context.isDownloading else { return false }
     if let holder = holders[endpoint], let index = context.members.find(holder),
@@ -59,12 +59,12 @@ struct SeedRedialTracker {
     return true
   }
 
-  mutating func isAbsent(_ endpoint: Endpoint, in context: borrowing ProtocolEngineContext) -> Bool {
+  mutating func isAbsent(_ endpoint: Endpoint, in context: borrowing EngineContext) -> Bool {
     !isHeld(endpoint, in: context) && !answering.contains(endpoint)
   }
 
   /// Dials a seed's address, unless a living member has it.
-  mutating func look(for endpoint: Endpoint, in context: inout ProtocolEngineContext) {
+  mutating func look(for endpoint: Endpoint, in context: inout EngineContext) {
     guard !isHeld(endpoint, in: context), context.streams.count < context.settings.streamLimit / 2 else { return }
     if dials.count >= Self.capacity { dials = dials.filter { context.streams[$0.key] != nil } }
     dials[context.dialRepair(endpoint, peer: .unknown)] = endpoint
@@ -80,7 +80,7 @@ struct SeedRedialTracker {
 
   /// Draws the shortest wait between two rounds: up to a second, or half a lease. It is longer in large clusters, so
   /// that all members together dial a seed about ten times a second.
-  static func drawWait(in context: inout ProtocolEngineContext) -> Nanoseconds {
+  static func drawWait(in context: inout EngineContext) -> Nanoseconds {
     let second = Nanoseconds.seconds(1)
     let shortest = (context.settings.quorum == .none ? second : min(second, context.settings.leaseTime / 2)) / 2
     let longest = max(2 * shortest, UInt64(max(0, context.members.livingCount - 3)) * shortest * 2 / 5)

@@ -4,7 +4,7 @@
 extension SeedSearch {
   /// Begins a round of the search for a cluster: resolves and dials all seeds at once, and asks the first that answers
   /// for admission.
-  mutating func search(in context: inout ProtocolEngineContext) -> Bool {
+  mutating func search(in context: inout EngineContext) -> Bool {
     planRound(at: nil)
     guard context.phase == .joining || context.phase == .admitted, !isInRound(context) else { return false }
     beginRound(now: context.now)
@@ -17,12 +17,12 @@ extension SeedSearch {
   }
 
   /// Returns all seeds for a joiner. A member takes the first and a few random ones in each round.
-  private func sample<Seed>(of seeds: [Seed], in context: inout ProtocolEngineContext) -> [Seed] {
+  private func sample<Seed>(of seeds: [Seed], in context: inout EngineContext) -> [Seed] {
     guard context.phase == .admitted, seeds.count > DialQueue.batch else { return seeds }
     return [seeds[0]] + (1..<DialQueue.batch).map { _ in seeds[context.random.below(seeds.count)] }
   }
 
-  private mutating func look(for address: SeedAddress, in context: inout ProtocolEngineContext) {
+  private mutating func look(for address: SeedAddress, in context: inout EngineContext) {
     switch address {
     case .endpoint(let endpoint): found(endpoint, seed: address.description, in: &context)
     case .host(let host, let port):
@@ -37,7 +37,7 @@ extension SeedSearch {
   }
 
   /// Adds a seed, and asks it at once: in the round that is under way, or in a new round.
-  mutating func add(_ address: SeedAddress, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func add(_ address: SeedAddress, in context: inout EngineContext) -> Bool {
     guard context.phase == .joining || context.phase == .admitted else { return false }
     prepend(address)
     guard isInRound(context) else { return search(in: &context) }
@@ -46,7 +46,7 @@ extension SeedSearch {
   }
 
   /// Looks for a seed soon after its member has died or left.
-  mutating func follow(_ change: MemberChange, in context: inout ProtocolEngineContext) {
+  mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
     guard change.kind == .died || change.kind == .left, change.wasLiving, context.phase == .admitted,
       let endpoint = context.members.endpoint(change.index), found.contains(endpoint)
     else { return }
@@ -58,7 +58,7 @@ extension SeedSearch {
   /// Looks for a seed at once, because another process has answered at its member's address. That process may have no
   /// disk, and found a second quorum before the member is declared dead. In a mass join, it would take the remaining
   /// joiners.
-  mutating func isReplaced(_ id: NodeID, inMassJoin: Bool, in context: inout ProtocolEngineContext) {
+  mutating func isReplaced(_ id: NodeID, inMassJoin: Bool, in context: inout EngineContext) {
     guard context.phase == .admitted, context.settings.keepsClusterUID || inMassJoin, nextRound != nil,
       let endpoint = context.members.find(id).flatMap({ context.members.endpoint($0) }), found.contains(endpoint),
       watch.isHeld(endpoint, in: context)
@@ -75,14 +75,14 @@ extension SeedSearch {
 
   /// Begins the next round of the search if it is due. A member checks this in its probe period, so that no timer needs
   /// to wake it.
-  mutating func searchIfDue(in context: inout ProtocolEngineContext) -> Bool {
+  mutating func searchIfDue(in context: inout EngineContext) -> Bool {
     if let due = queue.due, due <= context.now { dialBatch(in: &context) }
     guard let due = nextRound, due <= context.now else { return false }
     return search(in: &context)
   }
 
   /// Dials further addresses of a long list, unless a seed is being asked.
-  private mutating func dialBatch(in context: inout ProtocolEngineContext) {
+  private mutating func dialBatch(in context: inout EngineContext) {
     let next = context.now + patience(DialQueue.interval) + context.patience
     if context.streams.isAskingSeed {
       queue.postponeBatch(to: next)
@@ -101,7 +101,7 @@ extension SeedSearch {
 
   /// Handles the result of a DNS look-up. If `endpoints` is nil, the look-up has failed, and a later one may still find
   /// the seed.
-  mutating func resolved(_ id: DNSLookupID, endpoints: [Endpoint]?, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func resolved(_ id: DNSLookupID, endpoints: [Endpoint]?, in context: inout EngineContext) -> Bool {
     guard let seed = endLookUp(id, isResolved: endpoints != nil) else { return false }
     if endpoints == nil, context.phase == .joining {
       context.outbox.events.append(.joinFailed(JoinFailure(seed: seed, cause: .unresolvable)))
@@ -119,7 +119,7 @@ extension SeedSearch {
   /// Dials an address of a seed, unless that was done already. `seed` is the address as the user wrote it; evaluated
   /// only for a dial.
   private mutating func found(
-    _ endpoint: Endpoint, seed: @autoclosure () -> String, in context: inout ProtocolEngineContext
+    _ endpoint: Endpoint, seed: @autoclosure () -> String, in context: inout EngineContext
   ) {
     guard endpoint != context.members.me.endpoint else { return findsItself() }
     guard finds(endpoint) else { return }
@@ -131,7 +131,7 @@ extension SeedSearch {
 
   @discardableResult
   private func dial(
-    _ seed: DialledSeed, expected: NodeID, earlierDials: Int = 0, in context: inout ProtocolEngineContext
+    _ seed: DialledSeed, expected: NodeID, earlierDials: Int = 0, in context: inout EngineContext
   ) -> StreamID {
     let id = context.streams.drawID()
     let seed = DialledSeed(address: seed.address, endpoint: seed.endpoint, earlierDials: earlierDials)
@@ -147,7 +147,7 @@ extension SeedSearch {
 
   /// Dials a seed once more if no seed has accepted a connection yet, because a packet may be lost. Long lists of seeds
   /// need no second dial.
-  func redial(_ id: StreamID, in context: inout ProtocolEngineContext) {
+  func redial(_ id: StreamID, in context: inout EngineContext) {
     guard case .dialing(let seed) = context.streams[id], found.count <= DialQueue.batch, !context.streams.isAskingSeed,
       !context.streams.entries.contains(where: {
         if case .dialing(let other) = $0.role { other.isConnected } else { false }
@@ -157,13 +157,13 @@ extension SeedSearch {
   }
 
   /// Notes that a seed's kernel has accepted a connection.
-  func connected(_ id: StreamID, seed: DialledSeed, in context: inout ProtocolEngineContext) {
+  func connected(_ id: StreamID, seed: DialledSeed, in context: inout EngineContext) {
     dropDials(of: seed, except: id, in: &context)
     context.streams[id] = .dialing(seed: DialledSeed(address: seed.address, endpoint: seed.endpoint, isConnected: true))
   }
 
   /// Ends the other dials of a seed, because one dial has shown whether the seed answers.
-  private func dropDials(of seed: DialledSeed, except kept: StreamID? = nil, in context: inout ProtocolEngineContext) {
+  private func dropDials(of seed: DialledSeed, except kept: StreamID? = nil, in context: inout EngineContext) {
     for entry in context.streams.entries where entry.id != kept {
       if case .dialing(let other) = entry.role, other.endpoint == seed.endpoint { context.drop(entry.id) }
     }
@@ -172,7 +172,7 @@ extension SeedSearch {
   /// Ends a round of the search once nothing is under way, and plans the next one. Returns true when this process must
   /// found the cluster: other seeds leave this to it, all seeds are this process itself, or it has searched alone for
   /// long enough.
-  mutating func endRound(in context: inout ProtocolEngineContext) -> Bool {
+  mutating func endRound(in context: inout EngineContext) -> Bool {
     if context.phase == .joining, resolving.isEmpty, leaveFoundingToUs { return true }
     guard !isInRound(context) else { return false }
     switch context.phase {
@@ -180,7 +180,7 @@ extension SeedSearch {
       if found.isEmpty, selves > 0 || addresses.isEmpty { return true }
       if isAlone {
         if let patience = context.settings.foundsAloneAfter, duration(at: context.now) >= patience { return true }
-        context.outbox.notices.append(.seedsSilent(foundsAloneAfter: context.settings.foundsAloneAfter))
+        context.outbox.warnings.append(.seedsSilent(foundsAloneAfter: context.settings.foundsAloneAfter))
       }
       planRound(in: nextWait(now: context.now, random: &context.random), isWoken: true, &context)
     case .admitted:
@@ -192,7 +192,7 @@ extension SeedSearch {
   }
 
   /// Plans a member's next look for seeds that are not among the members.
-  private mutating func planWatch(in context: inout ProtocolEngineContext) {
+  private mutating func planWatch(in context: inout EngineContext) {
     var (unheld, absent) = (found.isEmpty && selves == 0 ? 1 : 0, found.isEmpty && selves == 0 ? 1 : 0)
     for endpoint in found where !watch.isHeld(endpoint, in: context) {
       unheld += 1
@@ -216,14 +216,14 @@ extension SeedSearch {
 
   /// Plans the next round of the search for seeds. A member begins the round in one of its probe periods. With
   /// `isWoken`, a timer begins the round, because no probe period comes in time.
-  private mutating func planRound(in wait: Nanoseconds, isWoken: Bool, _ context: inout ProtocolEngineContext) {
+  private mutating func planRound(in wait: Nanoseconds, isWoken: Bool, _ context: inout EngineContext) {
     let due = context.now + wait
     planRound(at: due)
     if isWoken { context.timers.set(.seeds, at: due) }
   }
 
   /// Closes the streams of the search after admission, except the stream that brings the member table.
-  mutating func close(except kept: StreamID?, in context: inout ProtocolEngineContext) {
+  mutating func close(except kept: StreamID?, in context: inout EngineContext) {
     queue.dropWaiting()
     for entry in context.streams.entries where entry.id != kept {
       switch entry.role {
@@ -240,8 +240,7 @@ extension SeedSearch {
   // MARK: Asking seeds for admission in turn
 
   /// Chooses a connected seed as the one to ask for admission, or keeps it in reserve while another one is being asked.
-  mutating func opened(_ id: StreamID, seed: DialledSeed, peer: NodeID, in context: inout ProtocolEngineContext) -> Bool
-  {
+  mutating func opened(_ id: StreamID, seed: DialledSeed, peer: NodeID, in context: inout EngineContext) -> Bool {
     guard peer != context.members.me.id else {
       // The seed's address belongs to this process itself, or to a load balancer with this process behind it.
       context.drop(id)
@@ -259,7 +258,7 @@ extension SeedSearch {
   }
 
   /// Dials an address again that has led to this process, or takes it for this process's own after enough attempts.
-  private mutating func dialAgain(_ seed: DialledSeed, isSlow: Bool = false, in context: inout ProtocolEngineContext) {
+  private mutating func dialAgain(_ seed: DialledSeed, isSlow: Bool = false, in context: inout EngineContext) {
     if context.phase == .joining, balancers.wantsAnotherAttempt(at: seed.endpoint, isSlow: isSlow) {
       dial(seed, expected: .unknown, in: &context)
     } else {
@@ -268,7 +267,7 @@ extension SeedSearch {
   }
 
   /// Handles a connection to a seed that has failed before admission.
-  mutating func failed(_ seed: DialledSeed, _ failure: StreamFailure, in context: inout ProtocolEngineContext) {
+  mutating func failed(_ seed: DialledSeed, _ failure: StreamFailure, in context: inout EngineContext) {
     dropDials(of: seed, in: &context)
     guard balancers.contains(seed.endpoint), failure.mayBeFirewall || failure == .closedByPeer || failure == .reset
     else {
@@ -283,7 +282,7 @@ extension SeedSearch {
   /// - Parameter endpoint: the address at which this process was not reached, or else the seed's own address.
   mutating func refused(
     _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, at endpoint: Endpoint?,
-    in context: inout ProtocolEngineContext
+    in context: inout EngineContext
   ) {
     context.drop(id)
     let defers = refusal == .notAdmitted && context.members.me.id < peer
@@ -310,7 +309,7 @@ extension SeedSearch {
   }
 
   /// Chooses the next seed to ask for admission: a member that a redirect named, or a seed that is connected already.
-  mutating func askNext(in context: inout ProtocolEngineContext) -> Bool {
+  mutating func askNext(in context: inout EngineContext) -> Bool {
     if dialNextTarget(in: &context) { return false }
     if !context.streams.isAskingSeed, context.phase == .joining {
       for entry in context.streams.entries {
@@ -327,7 +326,7 @@ extension SeedSearch {
 
   /// Follows a seed's redirect: the members that it names are tried in turn. After too many redirects, a new round
   /// begins.
-  mutating func redirected(_ id: StreamID, reader: inout ByteReader, in context: inout ProtocolEngineContext)
+  mutating func redirected(_ id: StreamID, reader: inout ByteReader, in context: inout EngineContext)
     throws(WireError)
   {
     let targets = try reader.targets(besides: context.members.me)
@@ -337,7 +336,7 @@ extension SeedSearch {
   }
 
   /// Connects to the next member that a redirect named; false when there is none.
-  private mutating func dialNextTarget(in context: inout ProtocolEngineContext) -> Bool {
+  private mutating func dialNextTarget(in context: inout EngineContext) -> Bool {
     guard context.phase == .joining, let target = nextTarget() else { return false }
     let seed = DialledSeed(address: target.endpoint.description, endpoint: target.endpoint)
     let id = dial(seed, expected: target.id, in: &context)

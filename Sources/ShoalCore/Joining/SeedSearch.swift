@@ -115,7 +115,7 @@ struct SeedSearch {
   }
 
   /// Whether a round of the search for a cluster is under way.
-  func isInRound(_ context: borrowing ProtocolEngineContext) -> Bool {
+  func isInRound(_ context: borrowing EngineContext) -> Bool {
     !resolving.isEmpty || !queue.isEmpty || context.streams.isSearching
   }
 
@@ -255,7 +255,7 @@ struct SeedSearch {
 
   /// Resets the search after admission. From then on, the search for seeds that are not among the members is less
   /// frequent.
-  mutating func admitted(in context: inout ProtocolEngineContext) {
+  mutating func admitted(in context: inout EngineContext) {
     // Other processes behind a load balancer may have founded clusters at the same time.
     if !balancers.isEmpty || found.count == 1 && !watch.isHeld(found[0], in: context) {
       watch.hurry(for: SeedRedialTracker.raceTime, now: context.now)

@@ -12,10 +12,10 @@ struct CoordinatorCandidateIndex {
   /// The fingerprint of the living members that may coordinate, as Shoal 0.1 calculates it.
   private(set) var firstFingerprint = MemberListFingerprint()
   /// The living members whose records say that they coordinate, in the order in which this member learned of it.
-  private(set) var claimants: [MemberSlotIndex] = []
+  private(set) var claimants: [SlotIndex] = []
   /// Members that have become candidates for coordinator since the engine last chose one. If `isCrowd` is set, the
   /// engine compares all members instead.
-  private(set) var newcomers: [MemberSlotIndex] = []
+  private(set) var newcomers: [SlotIndex] = []
   private(set) var isCrowd = false
   /// The highest epoch of a coordinator that was ever seen here.
   private(set) var highestEpoch: UInt64 = 0
@@ -65,7 +65,7 @@ struct CoordinatorCandidateIndex {
     version += 1
   }
 
-  mutating func insert(_ record: MemberRecord, at index: MemberSlotIndex) {
+  mutating func insert(_ record: MemberRecord, at index: SlotIndex) {
     if CoordinatorCandidate.isEligible(record) {
       add(record)
       enter(index)
@@ -75,7 +75,7 @@ struct CoordinatorCandidateIndex {
     if let claim = record.reign { take(claim, at: index) }
   }
 
-  mutating func remove(_ record: MemberRecord, at index: MemberSlotIndex) {
+  mutating func remove(_ record: MemberRecord, at index: SlotIndex) {
     if CoordinatorCandidate.isEligible(record) { withdraw(record) }
     version += 1
     if record.reign != nil { withdrawClaim(at: index) }
@@ -83,7 +83,7 @@ struct CoordinatorCandidateIndex {
 
   /// Updates the data for choosing a coordinator, after a living member has sent a newer record. Most records change
   /// nothing in this data.
-  mutating func replace(_ older: MemberRecord, by newer: MemberRecord, at index: MemberSlotIndex) {
+  mutating func replace(_ older: MemberRecord, by newer: MemberRecord, at index: SlotIndex) {
     let before =
       CoordinatorCandidate.isEligible(older) ? MemberListFingerprint.coordinationContribution(of: older) : nil
     let after = CoordinatorCandidate.isEligible(newer) ? MemberListFingerprint.coordinationContribution(of: newer) : nil
@@ -142,19 +142,19 @@ struct CoordinatorCandidateIndex {
     if ruling != before { isCrowd = true }
   }
 
-  private mutating func enter(_ index: MemberSlotIndex) {
+  private mutating func enter(_ index: SlotIndex) {
     if newcomers.count < Self.newcomerLimit { newcomers.append(index) } else { isCrowd = true }
   }
 
   /// Adds a member that says that it coordinates. Ignores it if its epoch is implausible.
-  private mutating func take(_ claim: TermClaim, at index: MemberSlotIndex) {
+  private mutating func take(_ claim: TermClaim, at index: SlotIndex) {
     note(epoch: claim.epoch)
     guard claim.epoch <= highestEpoch else { return }
     claimants.append(index)
     version += 1
   }
 
-  private mutating func withdrawClaim(at index: MemberSlotIndex) {
+  private mutating func withdrawClaim(at index: SlotIndex) {
     guard let place = claimants.firstIndex(of: index) else { return }
     claimants.remove(at: place)
     version += 1

@@ -73,8 +73,8 @@ extension Member: Codable {
       seniority: try container.decode(UInt64.self, forKey: .seniority),
       role: try named(.role, { "\($0)" }, else: .observer),
       versions: .current, salt: 0, endpoint: try container.decode(Endpoint.self, forKey: .address),
-      name: MemberRecordSizeLimits.cut(try container.decode(String.self, forKey: .name)),
-      tags: MemberRecordSizeLimits.cut(try container.decode([String: String].self, forKey: .tags)), supersedes: nil,
+      name: RecordLimits.cut(try container.decode(String.self, forKey: .name)),
+      tags: RecordLimits.cut(try container.decode([String: String].self, forKey: .tags)), supersedes: nil,
       flags: MemberFlags(names: try container.decode([String].self, forKey: .flags)),
       metadata: metadataVersion == 0 ? nil : MetadataStamp(version: metadataVersion, of: []),
       release: try container.decodeIfPresent(String.self, forKey: .release))

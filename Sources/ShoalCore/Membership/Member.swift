@@ -41,7 +41,7 @@ extension Member {
   ) {
     let record = MemberRecord(
       id: id, incarnation: 1, seniority: 1, role: role, versions: .current, salt: 0, endpoint: endpoint,
-      name: MemberRecordSizeLimits.cut(name), tags: MemberRecordSizeLimits.cut(tags), supersedes: nil, flags: flags)
+      name: RecordLimits.cut(name), tags: RecordLimits.cut(tags), supersedes: nil, flags: flags)
     self.init(record, status: status, leaveReason: status == .left ? .left : nil)
   }
 
@@ -81,11 +81,11 @@ extension Member {
   /// The tags of the member: at most 512 bytes in all, names and values together.
   public var tags: [String: String] { record.tags }
   /// The member's tag `region`; nil when it has none.
-  public var region: String? { tags[MemberRegionAndZone.regionTag].flatMap { $0.isEmpty ? nil : $0 } }
+  public var region: String? { tags[MemberLocation.regionTag].flatMap { $0.isEmpty ? nil : $0 } }
   /// The member's tag `zone`; nil when it has none.
-  public var zone: String? { tags[MemberRegionAndZone.zoneTag].flatMap { $0.isEmpty ? nil : $0 } }
+  public var zone: String? { tags[MemberLocation.zoneTag].flatMap { $0.isEmpty ? nil : $0 } }
   /// Hashes of the member's region and zone, which are cheaper to read than `region` and `zone`.
-  package var location: MemberRegionAndZone { record.location }
+  package var location: MemberLocation { record.location }
   /// Returns whether another member is in this member's zone, in its region, or elsewhere.
   public func distance(to other: Member) -> Distance { Distance(from: location, to: other.location) }
   /// The version of the member's metadata: 0 if it never had any, then raised with each change. The metadata itself may

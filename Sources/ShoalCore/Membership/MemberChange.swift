@@ -18,7 +18,7 @@ struct MemberChange {
   }
 
   let kind: Kind
-  let index: MemberSlotIndex
+  let index: SlotIndex
   /// The member's status before the change; nil for a process that was unknown.
   let before: MemberStatus?
   let origin: UpdateOrigin

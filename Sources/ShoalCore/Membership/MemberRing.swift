@@ -5,26 +5,26 @@
 /// next. Adding or removing a member moves 4 bytes for each member that lies behind it. Packets never cause this work,
 /// unless they bring a member that joins or leaves.
 struct MemberRing {
-  private var sorted: [MemberSlotIndex] = []
+  private var sorted: [SlotIndex] = []
   /// New members that are not merged into `sorted` yet, in the order of their arrival.
-  private var added: [MemberSlotIndex]
+  private var added: [SlotIndex]
 
-  init(_ members: [MemberSlotIndex] = []) { added = members }
+  init(_ members: [SlotIndex] = []) { added = members }
 
   var count: Int { sorted.count + added.count }
 
-  var byteCount: Int { (sorted.capacity + added.capacity) * MemoryLayout<MemberSlotIndex>.stride }
+  var byteCount: Int { (sorted.capacity + added.capacity) * MemoryLayout<SlotIndex>.stride }
 
   /// The member at an offset below `count`, in an arbitrary but reproducible order.
-  func anyMember(_ offset: Int) -> MemberSlotIndex {
+  func anyMember(_ offset: Int) -> SlotIndex {
     offset < sorted.count ? sorted[offset] : added[offset - sorted.count]
   }
 
   /// Adds a member that has become living and is not on the ring.
-  mutating func insert(_ index: MemberSlotIndex) { added.append(index) }
+  mutating func insert(_ index: SlotIndex) { added.append(index) }
 
   /// Removes a member from the ring, since it is no longer living.
-  mutating func remove(_ index: MemberSlotIndex, in table: borrowing MemberTable) {
+  mutating func remove(_ index: SlotIndex, in table: borrowing MemberTable) {
     settle(in: table)
     let place = place(of: table.id(index), in: table)
     if place < sorted.count, sorted[place] == index { sorted.remove(at: place) }
@@ -78,7 +78,7 @@ struct MemberRing {
   }
 
   /// The member at an offset into `stretch`, a range of consecutive members of the ring.
-  func member(_ offset: Int, of stretch: RingSlice) -> MemberSlotIndex {
+  func member(_ offset: Int, of stretch: RingSlice) -> SlotIndex {
     let place = stretch.start + offset
     return sorted[place < sorted.count ? place : place - sorted.count]
   }

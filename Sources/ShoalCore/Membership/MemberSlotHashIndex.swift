@@ -34,7 +34,7 @@ package struct MemberSlotHashIndex {
   }
 
   /// Inserts a slot that is not in the table yet. Returns false when there is no room.
-  package mutating func insert(_ index: MemberSlotIndex, hash: UInt64) -> Bool {
+  package mutating func insert(_ index: SlotIndex, hash: UInt64) -> Bool {
     guard (used + 1) * 5 <= entries.count * 4 else { return false }
     var position = home(of: hash)
     while entries[position] < Self.removed { position = next(after: position) }
@@ -44,7 +44,7 @@ package struct MemberSlotHashIndex {
   }
 
   /// Removes a slot that was inserted under the same hash.
-  package mutating func remove(_ index: MemberSlotIndex, hash: UInt64) {
+  package mutating func remove(_ index: SlotIndex, hash: UInt64) {
     let wanted = Self.entry(index, hash: hash)
     var position = home(of: hash)
     while entries[position] != Self.empty {
@@ -68,14 +68,14 @@ package struct MemberSlotHashIndex {
 
   /// Returns the next slot that probably has the wanted hash. It is not certain, because the table stores only a part
   /// of each hash. Nil when there are no more.
-  package func next(_ walk: inout Walk) -> MemberSlotIndex? {
+  package func next(_ walk: inout Walk) -> SlotIndex? {
     guard !entries.isEmpty else { return nil }
     while true {
       let entry = entries[walk.position]
       if entry == Self.empty { return nil }
       walk.position = next(after: walk.position)
       if entry & ~Self.slotMask == walk.tag, entry != Self.removed {
-        return MemberSlotIndex(Int32(truncatingIfNeeded: entry & Self.slotMask))
+        return SlotIndex(Int32(truncatingIfNeeded: entry & Self.slotMask))
       }
     }
   }
@@ -90,7 +90,7 @@ package struct MemberSlotHashIndex {
 
   private static func tag(of hash: UInt64) -> UInt32 { UInt32(truncatingIfNeeded: hash) & ~slotMask }
 
-  private static func entry(_ index: MemberSlotIndex, hash: UInt64) -> UInt32 {
+  private static func entry(_ index: SlotIndex, hash: UInt64) -> UInt32 {
     tag(of: hash) | UInt32(truncatingIfNeeded: index.raw) & slotMask
   }
 }

@@ -1,10 +1,10 @@
 extension MemberTable {
-  typealias SortKey = (id: NodeID, index: MemberSlotIndex)
+  typealias SortKey = (id: NodeID, index: SlotIndex)
 
   /// Returns the occupied ones of some slots with their NodeIDs, sorted by NodeID.
   ///
   /// NodeIDs are random, so a bucket sort by their first bits takes linear time. A joiner sorts all members at once.
-  func sortedByID(_ indices: ArraySlice<MemberSlotIndex>) -> [SortKey] {
+  func sortedByID(_ indices: ArraySlice<SlotIndex>) -> [SortKey] {
     var keys: [SortKey] = []
     keys.reserveCapacity(indices.count)
     for index in indices where isOccupied(index) { keys.append((id(index), index)) }

@@ -2,7 +2,7 @@
 extension MemberTable {
   /// Whether encoded evidence names only accusers, witnesses and paths that are already known. False when it is
   /// malformed, so that the decoder reads it and reports the error.
-  func knowsEvidence(_ bytes: RawSpan, at index: MemberSlotIndex) -> Bool {
+  func knowsEvidence(_ bytes: RawSpan, at index: SlotIndex) -> Bool {
     guard let held = evidence(index) else { return false }
     var reader = ByteReader(bytes)
     do throws(WireError) {
@@ -17,7 +17,7 @@ extension MemberTable {
   }
 
   /// Writes the present status of a member in the form in which it is sent to others, without copying its record.
-  func writeUpdate(about index: MemberSlotIndex, to bytes: inout [UInt8]) {
+  func writeUpdate(about index: SlotIndex, to bytes: inout [UInt8]) {
     guard isOccupied(index) else { return }
     let record = record(index)
     let claim = MembershipUpdate.Claim(id: record.id, incarnation: incarnation(index))

@@ -21,21 +21,21 @@
 /// `FailedMemberDetails` has the values that only accused, dead and left members need.
 struct MemberTable: ~Copyable {
   private var records: [MemberRecord?] = []
-  private var standings: [PackedStatus] = []
+  private var statuses: [PackedStatus] = []
   /// The position of each member in `living`; -1 if the member is not living.
   private var livingPositions: [Int32] = []
   /// The living members, in an arbitrary but reproducible order. The first `probedCount` of them were already probed in
   /// this round.
-  private(set) var living: [MemberSlotIndex] = []
+  private(set) var living: [SlotIndex] = []
   private var probedCount = 0
-  private var free: [MemberSlotIndex] = []
+  private var free: [SlotIndex] = []
 
   /// Finds members by the hash of the handle, which is the first half of a NodeID. The whole NodeID is then compared.
   private var handles = MemberSlotHashIndex()
   /// Finds members by the hash of the name. Members that have left are not listed, because their names are free again.
   private var names = MemberSlotHashIndex()
   // For look-ups only, never iterated: the order of a dictionary differs from run to run.
-  private var troubles: [MemberSlotIndex: FailedMemberDetails] = [:]
+  private var failureDetails: [SlotIndex: FailedMemberDetails] = [:]
   private var superseded: Set<NodeID> = []
   private var evicted = EvictedIDs()
 
@@ -61,14 +61,14 @@ struct MemberTable: ~Copyable {
   /// Creates a copy of a table. The two share memory until either changes.
   init(sharing other: borrowing MemberTable) {
     records = other.records
-    standings = other.standings
+    statuses = other.statuses
     livingPositions = other.livingPositions
     living = other.living
     probedCount = other.probedCount
     free = other.free
     handles = other.handles
     names = other.names
-    troubles = other.troubles
+    failureDetails = other.failureDetails
     superseded = other.superseded
     evicted = other.evicted
     revision = other.revision
@@ -88,14 +88,14 @@ struct MemberTable: ~Copyable {
 
   /// The memory of the arrays and look-ups, in bytes. Records and `FailedMemberDetails` are not counted.
   var byteCount: Int {
-    records.capacity * MemoryLayout<MemberRecord?>.stride + standings.capacity * MemoryLayout<PackedStatus>.stride
+    records.capacity * MemoryLayout<MemberRecord?>.stride + statuses.capacity * MemoryLayout<PackedStatus>.stride
       + livingPositions.capacity * MemoryLayout<Int32>.stride
-      + (living.capacity + free.capacity) * MemoryLayout<MemberSlotIndex>.stride + handles.byteCount + names.byteCount
+      + (living.capacity + free.capacity) * MemoryLayout<SlotIndex>.stride + handles.byteCount + names.byteCount
   }
 
   // MARK: Finding members
 
-  func find(_ id: NodeID) -> MemberSlotIndex? {
+  func find(_ id: NodeID) -> SlotIndex? {
     var walk = handles.walk(Self.hash(ofHandle: id.handle))
     while let index = handles.next(&walk) {
       if records[index.position]?.id == id { return index }
@@ -103,7 +103,7 @@ struct MemberTable: ~Copyable {
     return nil
   }
 
-  func find(handle: UInt64) -> MemberSlotIndex? {
+  func find(handle: UInt64) -> SlotIndex? {
     var walk = handles.walk(Self.hash(ofHandle: handle))
     while let index = handles.next(&walk) {
       if records[index.position]?.id.handle == handle { return index }
@@ -112,8 +112,8 @@ struct MemberTable: ~Copyable {
   }
 
   /// Returns another living process with the name of `record`; of several, the first in `living`.
-  func livingNamesake(of record: MemberRecord) -> MemberSlotIndex? {
-    var found: MemberSlotIndex?
+  func livingNamesake(of record: MemberRecord) -> SlotIndex? {
+    var found: SlotIndex?
     var walk = names.walk(record.nameHash)
     while let index = names.next(&walk) {
       guard status(index).isLiving, isNamesake(index, of: record) else { continue }
@@ -124,8 +124,8 @@ struct MemberTable: ~Copyable {
   }
 
   /// Returns the dead member with the name of `record`; of several, the one admitted last.
-  func deadNamesake(of record: MemberRecord) -> MemberSlotIndex? {
-    var found: MemberSlotIndex?
+  func deadNamesake(of record: MemberRecord) -> SlotIndex? {
+    var found: SlotIndex?
     var walk = names.walk(record.nameHash)
     while let index = names.next(&walk) {
       guard status(index) == .dead, isNamesake(index, of: record) else { continue }
@@ -136,8 +136,8 @@ struct MemberTable: ~Copyable {
   }
 
   /// Returns the living member whose name has this hash; of several, the most senior one.
-  func livingHolder(ofName hash: UInt64) -> MemberSlotIndex? {
-    var found: MemberSlotIndex?
+  func livingHolder(ofName hash: UInt64) -> SlotIndex? {
+    var found: SlotIndex?
     var walk = names.walk(hash)
     while let index = names.next(&walk) {
       guard status(index).isLiving, record(index).nameHash == hash else { continue }
@@ -149,8 +149,8 @@ struct MemberTable: ~Copyable {
 
   /// Returns one of the given hashes of names, if all members with that name have left or were evicted. O(members).
   func departedName(among hashes: [UInt64]) -> UInt64? {
-    for position in 0..<slotCount where isOccupied(MemberSlotIndex(position)) {
-      let index = MemberSlotIndex(position)
+    for position in 0..<slotCount where isOccupied(SlotIndex(position)) {
+      let index = SlotIndex(position)
       guard status(index) == .left, leaveReason(index) == .left || leaveReason(index) == .evicted else { continue }
       let hash = record(index).nameHash
       if hashes.contains(hash), !isHeld(name: hash) { return hash }
@@ -159,8 +159,8 @@ struct MemberTable: ~Copyable {
   }
 
   /// The dead member with this hash of its name that was admitted last.
-  func deadHolder(ofName hash: UInt64) -> MemberSlotIndex? {
-    var found: MemberSlotIndex?
+  func deadHolder(ofName hash: UInt64) -> SlotIndex? {
+    var found: SlotIndex?
     var walk = names.walk(hash)
     while let index = names.next(&walk) {
       guard record(index).nameHash == hash, status(index) == .dead else { continue }
@@ -178,7 +178,7 @@ struct MemberTable: ~Copyable {
     return false
   }
 
-  private func isNamesake(_ index: MemberSlotIndex, of record: MemberRecord) -> Bool {
+  private func isNamesake(_ index: SlotIndex, of record: MemberRecord) -> Bool {
     records[index.position].map { $0.id != record.id && $0.hasName(of: record) } ?? false
   }
 
@@ -186,42 +186,42 @@ struct MemberTable: ~Copyable {
 
   // MARK: Reading members' data
 
-  func isOccupied(_ index: MemberSlotIndex) -> Bool {
+  func isOccupied(_ index: SlotIndex) -> Bool {
     records.indices.contains(index.position) && records[index.position] != nil
   }
 
   /// Returns the latest known record of a member. The member must be in the table. If it was removed, the engine has a
   /// bug, which no packet can cause.
-  func record(_ index: MemberSlotIndex) -> MemberRecord {
+  func record(_ index: SlotIndex) -> MemberRecord {
     guard let record = records[index.position] else { preconditionFailure("a slot was used after it was forgotten") }
     return record
   }
 
-  func status(_ index: MemberSlotIndex) -> MemberStatus { standings[index.position].status }
-  func statusSince(_ index: MemberSlotIndex) -> UInt64 { standings[index.position].since }
-  func endpoint(_ index: MemberSlotIndex) -> Endpoint? { records[index.position]?.endpoint }
-  func id(_ index: MemberSlotIndex) -> NodeID { records[index.position]?.id ?? .unknown }
-  func salt(_ index: MemberSlotIndex) -> UInt64 { records[index.position]?.salt ?? 0 }
-  func updateToken(_ index: MemberSlotIndex) -> UInt32 { standings[index.position].updateToken }
-  func livingPosition(_ index: MemberSlotIndex) -> Int { Int(livingPositions[index.position]) }
+  func status(_ index: SlotIndex) -> MemberStatus { statuses[index.position].status }
+  func statusSince(_ index: SlotIndex) -> UInt64 { statuses[index.position].since }
+  func endpoint(_ index: SlotIndex) -> Endpoint? { records[index.position]?.endpoint }
+  func id(_ index: SlotIndex) -> NodeID { records[index.position]?.id ?? .unknown }
+  func salt(_ index: SlotIndex) -> UInt64 { records[index.position]?.salt ?? 0 }
+  func updateToken(_ index: SlotIndex) -> UInt32 { statuses[index.position].updateToken }
+  func livingPosition(_ index: SlotIndex) -> Int { Int(livingPositions[index.position]) }
 
   /// The incarnation (version of the member's record) that the member's status refers to. An accusation may name a
   /// higher one than that of the record that is known here.
-  func incarnation(_ index: MemberSlotIndex) -> UInt64 {
+  func incarnation(_ index: SlotIndex) -> UInt64 {
     let own = records[index.position]?.incarnation ?? 0
-    return status(index) == .alive ? own : troubles[index]?.incarnation ?? own
+    return status(index) == .alive ? own : failureDetails[index]?.incarnation ?? own
   }
-  func precedence(_ index: MemberSlotIndex) -> UpdatePrecedence {
+  func precedence(_ index: SlotIndex) -> UpdatePrecedence {
     UpdatePrecedence(status: status(index), incarnation: incarnation(index))
   }
 
-  func evidence(_ index: MemberSlotIndex) -> Evidence? { troubles[index]?.evidence }
-  func leaveReason(_ index: MemberSlotIndex) -> LeaveReason? { troubles[index]?.leaveReason }
-  func suspectedAt(_ index: MemberSlotIndex) -> UInt64 { troubles[index]?.suspectedAt ?? 0 }
-  func isDecidedHere(_ index: MemberSlotIndex) -> Bool { troubles[index]?.decidedHere ?? false }
-  func buriedAt(_ index: MemberSlotIndex) -> Instant { troubles[index]?.buriedAt ?? .zero }
+  func evidence(_ index: SlotIndex) -> Evidence? { failureDetails[index]?.evidence }
+  func leaveReason(_ index: SlotIndex) -> LeaveReason? { failureDetails[index]?.leaveReason }
+  func suspectedAt(_ index: SlotIndex) -> UInt64 { failureDetails[index]?.suspectedAt ?? 0 }
+  func isDecidedHere(_ index: SlotIndex) -> Bool { failureDetails[index]?.decidedHere ?? false }
+  func buriedAt(_ index: SlotIndex) -> Instant { failureDetails[index]?.buriedAt ?? .zero }
 
-  func member(_ index: MemberSlotIndex) -> Member {
+  func member(_ index: SlotIndex) -> Member {
     Member(
       record(index), incarnation: incarnation(index), status: status(index), leaveReason: leaveReason(index))
   }
@@ -242,7 +242,7 @@ struct MemberTable: ~Copyable {
   mutating func reserve(_ count: Int) {
     guard count > records.capacity else { return }
     records.reserveCapacity(count)
-    standings.reserveCapacity(count)
+    statuses.reserveCapacity(count)
     livingPositions.reserveCapacity(count)
     living.reserveCapacity(count)
     rebuildHandles(for: count)
@@ -250,11 +250,11 @@ struct MemberTable: ~Copyable {
   }
 
   /// Adds a process that was unknown. Its status is alive.
-  mutating func insert(_ record: MemberRecord, now: CurrentClockReadings) -> MemberSlotIndex {
+  mutating func insert(_ record: MemberRecord, now: Now) -> SlotIndex {
     revision += 1
     let index = vacantSlot()
     records[index.position] = record
-    standings[index.position].change(to: .alive, since: now.wallMilliseconds)
+    statuses[index.position].change(to: .alive, since: now.wallMilliseconds)
     highestSeniority = max(highestSeniority, record.seniority)
     enterHandle(index)
     enterName(index)
@@ -263,11 +263,11 @@ struct MemberTable: ~Copyable {
   }
 
   /// Stores a newer record of a known process, which is then alive.
-  mutating func adopt(_ record: MemberRecord, at index: MemberSlotIndex, now: CurrentClockReadings) {
+  mutating func adopt(_ record: MemberRecord, at index: SlotIndex, now: Now) {
     let before = status(index)
     if before != .alive {
-      standings[index.position].change(to: .alive, since: now.wallMilliseconds)
-      troubles[index] = nil
+      statuses[index.position].change(to: .alive, since: now.wallMilliseconds)
+      failureDetails[index] = nil
     }
     replace(record, at: index, isLiving: before.isLiving)
     if !before.isLiving { enterLiving(index) }
@@ -275,18 +275,18 @@ struct MemberTable: ~Copyable {
 
   /// Stores a newer record of a member. An accusation has already named the version of this record, so the member's
   /// status stays.
-  mutating func complete(_ record: MemberRecord, at index: MemberSlotIndex) {
+  mutating func complete(_ record: MemberRecord, at index: SlotIndex) {
     replace(record, at: index, isLiving: true)
   }
 
   /// Changes the status of a known process. Its record stays, even if the new status refers to a later version of the
   /// record, which is not known here yet.
   mutating func setStatus(
-    _ status: MemberStatus, at index: MemberSlotIndex, incarnation: UInt64, now: CurrentClockReadings
+    _ status: MemberStatus, at index: SlotIndex, incarnation: UInt64, now: Now
   ) {
     let before = self.status(index)
     if before.isLiving, !status.isLiving { leaveLiving(index) }
-    standings[index.position].change(to: status, since: now.wallMilliseconds)
+    statuses[index.position].change(to: status, since: now.wallMilliseconds)
     amend(index) {
       $0.incarnation = incarnation
       if before.isLiving, !status.isLiving { $0.buriedAt = now.monotonic }
@@ -296,24 +296,24 @@ struct MemberTable: ~Copyable {
     if status == .left, before == .dead { coordination.noteDeparture() }
   }
 
-  mutating func setEvidence(_ evidence: Evidence, at index: MemberSlotIndex) { amend(index) { $0.evidence = evidence } }
+  mutating func setEvidence(_ evidence: Evidence, at index: SlotIndex) { amend(index) { $0.evidence = evidence } }
 
-  mutating func setLeaveReason(_ reason: LeaveReason?, at index: MemberSlotIndex) {
+  mutating func setLeaveReason(_ reason: LeaveReason?, at index: SlotIndex) {
     amend(index) { $0.leaveReason = reason }
   }
 
-  mutating func setSuspectedAt(_ wallMilliseconds: UInt64, at index: MemberSlotIndex) {
+  mutating func setSuspectedAt(_ wallMilliseconds: UInt64, at index: SlotIndex) {
     amend(index) { $0.suspectedAt = wallMilliseconds }
   }
 
-  mutating func setDecidedHere(_ isDecidedHere: Bool, at index: MemberSlotIndex) {
+  mutating func setDecidedHere(_ isDecidedHere: Bool, at index: SlotIndex) {
     amend(index) { $0.decidedHere = isDecidedHere }
   }
 
-  mutating func setBuriedAt(_ instant: Instant, at index: MemberSlotIndex) { amend(index) { $0.buriedAt = instant } }
+  mutating func setBuriedAt(_ instant: Instant, at index: SlotIndex) { amend(index) { $0.buriedAt = instant } }
 
   /// Removes a dead or left process from the table.
-  mutating func reap(_ index: MemberSlotIndex) {
+  mutating func reap(_ index: SlotIndex) {
     revision += 1
     let record = record(index)
     if status(index).isLiving { leaveLiving(index) }
@@ -323,30 +323,30 @@ struct MemberTable: ~Copyable {
     if let older = record.supersedes { superseded.remove(older) }
     if leaveReason(index) == .evicted { evicted.insert(record.id) }
     records[index.position] = nil
-    standings[index.position].vacate()
-    troubles[index] = nil
+    statuses[index.position].vacate()
+    failureDetails[index] = nil
     free.append(index)
   }
 
   /// Returns a new token (number) for the latest update about a member. A queued update with an older token is outdated, and
   /// is not sent.
-  mutating func nextUpdateToken(_ index: MemberSlotIndex) -> UInt32 {
-    standings[index.position].raiseUpdateToken()
-    return standings[index.position].updateToken
+  mutating func nextUpdateToken(_ index: SlotIndex) -> UInt32 {
+    statuses[index.position].raiseUpdateToken()
+    return statuses[index.position].updateToken
   }
 
   // MARK: Helpers
 
-  private mutating func amend(_ index: MemberSlotIndex, _ change: (inout FailedMemberDetails) -> Void) {
+  private mutating func amend(_ index: SlotIndex, _ change: (inout FailedMemberDetails) -> Void) {
     // Take the value out and put it back: a dictionary whose values are changed in place allocates for each change.
-    var trouble = troubles[index] ?? FailedMemberDetails(incarnation: record(index).incarnation)
-    change(&trouble)
-    troubles[index] = trouble
+    var details = failureDetails[index] ?? FailedMemberDetails(incarnation: record(index).incarnation)
+    change(&details)
+    failureDetails[index] = details
     revision += 1
   }
 
   /// - Parameter isLiving: whether the member is living, so that its record counts in the fingerprints.
-  private mutating func replace(_ newer: MemberRecord, at index: MemberSlotIndex, isLiving: Bool) {
+  private mutating func replace(_ newer: MemberRecord, at index: SlotIndex, isLiving: Bool) {
     revision += 1
     let older = record(index)
     let isRenamed = !newer.hasName(of: older)
@@ -362,11 +362,11 @@ struct MemberTable: ~Copyable {
   }
 
   /// Returns a slot that a removed member has freed, or a new one.
-  private mutating func vacantSlot() -> MemberSlotIndex {
+  private mutating func vacantSlot() -> SlotIndex {
     if let reused = free.popLast() { return reused }
-    let index = MemberSlotIndex(records.count)
+    let index = SlotIndex(records.count)
     Self.append(nil, to: &records)
-    Self.append(.unused, to: &standings)
+    Self.append(.unused, to: &statuses)
     Self.append(-1, to: &livingPositions)
     return index
   }
@@ -377,7 +377,7 @@ struct MemberTable: ~Copyable {
     array.append(element)
   }
 
-  private mutating func enterHandle(_ index: MemberSlotIndex) {
+  private mutating func enterHandle(_ index: SlotIndex) {
     if !handles.insert(index, hash: Self.hash(ofHandle: id(index).handle)) { rebuildHandles(for: occupiedCount) }
   }
 
@@ -385,11 +385,11 @@ struct MemberTable: ~Copyable {
     handles.reset(for: count)
     for position in records.indices {
       guard let record = records[position] else { continue }
-      _ = handles.insert(MemberSlotIndex(position), hash: Self.hash(ofHandle: record.id.handle))
+      _ = handles.insert(SlotIndex(position), hash: Self.hash(ofHandle: record.id.handle))
     }
   }
 
-  private mutating func enterName(_ index: MemberSlotIndex) {
+  private mutating func enterName(_ index: SlotIndex) {
     if !names.insert(index, hash: record(index).nameHash) { rebuildNames(for: occupiedCount) }
   }
 
@@ -397,19 +397,19 @@ struct MemberTable: ~Copyable {
     // The extra room makes this look-up grow at other moments than `handles`, so that one step seldom rebuilds both.
     names.reset(for: count * 17 / 16)
     for position in records.indices {
-      guard let record = records[position], standings[position].status != .left else { continue }
-      _ = names.insert(MemberSlotIndex(position), hash: record.nameHash)
+      guard let record = records[position], statuses[position].status != .left else { continue }
+      _ = names.insert(SlotIndex(position), hash: record.nameHash)
     }
   }
 
-  private mutating func enterLiving(_ index: MemberSlotIndex) {
+  private mutating func enterLiving(_ index: SlotIndex) {
     livingPositions[index.position] = Int32(living.count)
     Self.append(index, to: &living)
     contribute(record(index))
     coordination.insert(record(index), at: index)
   }
 
-  private mutating func leaveLiving(_ index: MemberSlotIndex) {
+  private mutating func leaveLiving(_ index: SlotIndex) {
     var position = livingPosition(index)
     // `living` begins with the members that were already probed in this round. To keep it so, move the member to the
     // end of that part first, and then to the end of `living`, where it is removed.
@@ -449,7 +449,7 @@ extension MemberTable {
   ///
   /// Each call makes one step of a Fisher-Yates shuffle in `living` itself, which costs no memory. A member that joins
   /// has its turn in the present round.
-  mutating func nextInRound(besides myself: MemberSlotIndex, random: inout PRNG) -> MemberSlotIndex? {
+  mutating func nextInRound(besides myself: SlotIndex, random: inout PRNG) -> SlotIndex? {
     // `myself` may come up twice, at the end of one round and at the beginning of the next.
     for _ in 0..<3 where !living.isEmpty {
       if probedCount == living.count { probedCount = 0 }

@@ -1,19 +1,19 @@
 extension Members {
-  func find(_ id: NodeID) -> MemberSlotIndex? { table.find(id) }
-  func isOccupied(_ index: MemberSlotIndex) -> Bool { table.isOccupied(index) }
-  func id(_ index: MemberSlotIndex) -> NodeID { table.id(index) }
-  func record(_ index: MemberSlotIndex) -> MemberRecord { table.record(index) }
-  func endpoint(_ index: MemberSlotIndex) -> Endpoint? { table.endpoint(index) }
-  func region(_ index: MemberSlotIndex) -> UInt32 { table.record(index).location.region }
-  func status(_ index: MemberSlotIndex) -> MemberStatus { table.status(index) }
-  func incarnation(_ index: MemberSlotIndex) -> UInt64 { table.incarnation(index) }
-  func evidence(_ index: MemberSlotIndex) -> Evidence? { table.evidence(index) }
-  func member(_ index: MemberSlotIndex) -> Member { table.member(index) }
-  func writeUpdate(about index: MemberSlotIndex, to bytes: inout [UInt8]) {
+  func find(_ id: NodeID) -> SlotIndex? { table.find(id) }
+  func isOccupied(_ index: SlotIndex) -> Bool { table.isOccupied(index) }
+  func id(_ index: SlotIndex) -> NodeID { table.id(index) }
+  func record(_ index: SlotIndex) -> MemberRecord { table.record(index) }
+  func endpoint(_ index: SlotIndex) -> Endpoint? { table.endpoint(index) }
+  func region(_ index: SlotIndex) -> UInt32 { table.record(index).location.region }
+  func status(_ index: SlotIndex) -> MemberStatus { table.status(index) }
+  func incarnation(_ index: SlotIndex) -> UInt64 { table.incarnation(index) }
+  func evidence(_ index: SlotIndex) -> Evidence? { table.evidence(index) }
+  func member(_ index: SlotIndex) -> Member { table.member(index) }
+  func writeUpdate(about index: SlotIndex, to bytes: inout [UInt8]) {
     table.writeUpdate(about: index, to: &bytes)
   }
 
-  var living: [MemberSlotIndex] { table.living }
+  var living: [SlotIndex] { table.living }
   var livingCount: Int { table.livingCount }
   var fingerprint: UInt64 { table.fingerprint.value }
 
@@ -21,7 +21,7 @@ extension Members {
   func forEachLivingRecord(_ body: (MemberRecord) -> Void) {
     // In the order of the slots, the records lie in memory much as they are read.
     for position in 0..<table.slotCount {
-      let index = MemberSlotIndex(position)
+      let index = SlotIndex(position)
       if isOccupied(index), status(index).isLiving { body(record(index)) }
     }
   }
@@ -46,12 +46,12 @@ extension Members {
   }
 
   /// Returns a random living member of a region, other than this one.
-  func randomLiving(inRegion region: UInt32, _ random: inout PRNG) -> MemberSlotIndex? {
-    locations.draw(in: BroadcastTreeZoneRange(region: region), besides: myIndex, &random)
+  func randomLiving(inRegion region: UInt32, _ random: inout PRNG) -> SlotIndex? {
+    locations.draw(in: TreeScope(region: region), besides: myIndex, &random)
   }
 
   /// Returns a random living member other than this one. Calls may return the same member again.
-  func randomLiving(_ random: inout PRNG) -> MemberSlotIndex? {
+  func randomLiving(_ random: inout PRNG) -> SlotIndex? {
     let others = livingCount - (myIndex.map { status($0).isLiving } == true ? 1 : 0)
     guard others > 0 else { return nil }
     let pick = table.living[random.below(livingCount)]

@@ -6,7 +6,7 @@ extension Members {
   private static let countedFrom = 256
 
   /// Writes a living member as one or two updates: its record, and the accusation if it is suspected.
-  func writeEntry(_ index: MemberSlotIndex, to bytes: inout [UInt8]) {
+  func writeEntry(_ index: SlotIndex, to bytes: inout [UInt8]) {
     guard isOccupied(index), status(index).isLiving else { return }
     bytes.writeField(FieldTag.update) { record(index).write(to: &$0) }
     if status(index) == .suspect { bytes.writeField(FieldTag.update) { writeUpdate(about: index, to: &$0) } }
@@ -24,7 +24,7 @@ extension Members {
     }
     var position = Int(cursor)
     while position < table.slotCount, bytes.count - start < Self.pageBytes {
-      let index = MemberSlotIndex(position)
+      let index = SlotIndex(position)
       if groups?.contains(id(index)) ?? true { writeEntry(index, to: &bytes) }
       position += 1
     }

@@ -1,21 +1,21 @@
 /// All members that this member knows, itself included. Only this type changes the member table and what depends on it.
 ///
-/// Changes go through `ProtocolEngineContext`, which reports each one to the other parts of the engine.
+/// Changes go through `EngineContext`, which reports each one to the other parts of the engine.
 struct Members: ~Copyable {
   private(set) var table = MemberTable()
   /// The latest version of this member's own record. The member table has it too, once this member has joined.
   private(set) var me: MemberRecord
   /// The index of this member in the table; nil until it has joined.
-  private(set) var myIndex: MemberSlotIndex?
+  private(set) var myIndex: SlotIndex?
   /// The hash ring of all living members; nil until it is needed, and while the rings of the zones take its place.
   private(set) var ring: MemberRing?
   /// The living members by region and zone.
-  private(set) var locations = MembersByRegionAndZone()
+  private(set) var locations = LocationIndex()
   /// The region and the zone of this member.
-  private(set) var myLocation: MemberRegionAndZone
+  private(set) var myLocation: MemberLocation
   /// The dead and left members, in the order in which they died or left.
   private(set) var burials = Fifo<Tombstone>()
-  var forgottenDead = DroppedTombstones()
+  var droppedTombstones = DroppedTombstones()
   /// The members that were admitted a moment ago.
   private(set) var newcomers = RecentJoiners()
   /// When the view last changed.
@@ -36,7 +36,7 @@ struct Members: ~Copyable {
   }
 
   /// Adds this process as a member. `granted` is its record, as the member that let it join has written it.
-  mutating func enter(as granted: MemberRecord, now: CurrentClockReadings) -> MemberSlotIndex {
+  mutating func enter(as granted: MemberRecord, now: Now) -> SlotIndex {
     let index = table.insert(granted, now: now)
     enterRings(index)
     begin(at: index, now: now)
@@ -45,8 +45,8 @@ struct Members: ~Copyable {
 
   /// Takes over the member table of an existing cluster, in which this member is at `index`. Only simulations do this.
   mutating func adopt(
-    _ table: consuming MemberTable, _ ring: MemberRing?, _ locations: MembersByRegionAndZone, at index: MemberSlotIndex,
-    now: CurrentClockReadings
+    _ table: consuming MemberTable, _ ring: MemberRing?, _ locations: LocationIndex, at index: SlotIndex,
+    now: Now
   ) {
     self.table = table
     self.ring = ring
@@ -54,14 +54,14 @@ struct Members: ~Copyable {
     begin(at: index, now: now)
   }
 
-  private mutating func begin(at index: MemberSlotIndex, now: CurrentClockReadings) {
+  private mutating func begin(at index: SlotIndex, now: Now) {
     draft(record(index))
     myIndex = index
     lastChange = now.monotonic
   }
 
   /// Replaces this member's own record by a newer version, also in the table.
-  mutating func publish(_ newer: MemberRecord, now: CurrentClockReadings) {
+  mutating func publish(_ newer: MemberRecord, now: Now) {
     draft(newer)
     if let myIndex { adopt(newer, at: myIndex, now: now) }
   }
@@ -72,16 +72,16 @@ struct Members: ~Copyable {
   mutating func reserve(_ count: Int) { table.reserve(count) }
 
   /// Adds a process that was unknown. Its status is alive.
-  mutating func insert(_ record: MemberRecord, now: CurrentClockReadings) -> MemberSlotIndex {
+  mutating func insert(_ record: MemberRecord, now: Now) -> SlotIndex {
     let index = table.insert(record, now: now)
     enterRings(index)
-    forgottenDead.remove(record)
+    droppedTombstones.remove(record)
     lastChange = now.monotonic
     return index
   }
 
   /// Stores a newer record of a known process, which is then alive.
-  mutating func adopt(_ record: MemberRecord, at index: MemberSlotIndex, now: CurrentClockReadings) {
+  mutating func adopt(_ record: MemberRecord, at index: SlotIndex, now: Now) {
     let wasLiving = status(index).isLiving
     let older = table.record(index)
     table.adopt(record, at: index, now: now)
@@ -91,7 +91,7 @@ struct Members: ~Copyable {
 
   /// Stores a newer record of a member. An accusation has already named the version of this record, so the member's
   /// status stays.
-  mutating func complete(_ record: MemberRecord, at index: MemberSlotIndex, now: CurrentClockReadings) {
+  mutating func complete(_ record: MemberRecord, at index: SlotIndex, now: Now) {
     let older = table.record(index)
     table.complete(record, at: index)
     locations.update(index, from: older, in: table)
@@ -100,7 +100,7 @@ struct Members: ~Copyable {
 
   /// Records an accusation. Returns whether it changes the view: the member was considered dead, or the accusation
   /// names a newer version of its record.
-  mutating func suspect(_ index: MemberSlotIndex, incarnation: UInt64, evidence: Evidence, now: CurrentClockReadings)
+  mutating func suspect(_ index: SlotIndex, incarnation: UInt64, evidence: Evidence, now: Now)
     -> Bool
   {
     let wasLiving = status(index).isLiving
@@ -115,11 +115,11 @@ struct Members: ~Copyable {
   }
 
   /// Records more evidence that an accused member is dead.
-  mutating func support(_ index: MemberSlotIndex, evidence: Evidence) { table.setEvidence(evidence, at: index) }
+  mutating func support(_ index: SlotIndex, evidence: Evidence) { table.setEvidence(evidence, at: index) }
 
   /// Records a death, with its evidence and whether this member declared it.
   mutating func die(
-    _ index: MemberSlotIndex, incarnation: UInt64, evidence: Evidence, isDecidedHere: Bool, now: CurrentClockReadings
+    _ index: SlotIndex, incarnation: UInt64, evidence: Evidence, isDecidedHere: Bool, now: Now
   ) {
     if isDecidedHere, status(index) == .alive { table.setSuspectedAt(now.wallMilliseconds, at: index) }
     table.setEvidence(evidence, at: index)
@@ -128,13 +128,13 @@ struct Members: ~Copyable {
   }
 
   /// Records that a member has left.
-  mutating func leave(_ index: MemberSlotIndex, for reason: LeaveReason, now: CurrentClockReadings) {
+  mutating func leave(_ index: SlotIndex, for reason: LeaveReason, now: Now) {
     end(index, as: .left, reason: reason, incarnation: index == myIndex ? me.incarnation : incarnation(index), now: now)
   }
 
   private mutating func end(
-    _ index: MemberSlotIndex, as status: MemberStatus, reason: LeaveReason?, incarnation: UInt64,
-    now: CurrentClockReadings
+    _ index: SlotIndex, as status: MemberStatus, reason: LeaveReason?, incarnation: UInt64,
+    now: Now
   ) {
     if self.status(index).isLiving {
       ring?.remove(index, in: table)
@@ -145,7 +145,7 @@ struct Members: ~Copyable {
     lastChange = now.monotonic
   }
 
-  private mutating func enterRings(_ index: MemberSlotIndex) {
+  private mutating func enterRings(_ index: SlotIndex) {
     ring?.insert(index)
     locations.insert(index, in: table)
   }
@@ -155,14 +155,14 @@ struct Members: ~Copyable {
   // MARK: Tombstones
 
   /// Adds a member that has just died or left to the tombstones.
-  mutating func bury(_ index: MemberSlotIndex, now: Instant) {
+  mutating func bury(_ index: SlotIndex, now: Instant) {
     table.setBuriedAt(now, at: index)
     burials.append(Tombstone(index: index, buriedAt: now))
   }
 
   /// Removes the oldest tombstone, and returns its member. Returns nil if the member has come back since, or has died
   /// again and has a newer tombstone.
-  mutating func popBurial() -> MemberSlotIndex? {
+  mutating func popBurial() -> SlotIndex? {
     guard let burial = burials.popFirst(), burial.index != myIndex, isBuried(burial) else { return nil }
     return burial.index
   }
@@ -178,18 +178,18 @@ struct Members: ~Copyable {
     isOccupied(burial.index) && !status(burial.index).isLiving && table.buriedAt(burial.index) == burial.buriedAt
   }
 
-  mutating func forget(_ index: MemberSlotIndex) { table.reap(index) }
+  mutating func forget(_ index: SlotIndex) { table.reap(index) }
 
   // MARK: Newcomers
 
-  mutating func noteNewcomer(_ index: MemberSlotIndex, delay: Nanoseconds, now: Instant) {
+  mutating func noteNewcomer(_ index: SlotIndex, delay: Nanoseconds, now: Instant) {
     newcomers.note(index, at: now, delay: delay)
   }
 
   mutating func expireNewcomers(now: Instant) { newcomers.expire(at: now) }
 
   /// Whether a member is alive and joined long enough ago to know the other members.
-  func isSettled(_ index: MemberSlotIndex, at now: Instant) -> Bool {
+  func isSettled(_ index: SlotIndex, at now: Instant) -> Bool {
     status(index) == .alive && !newcomers.contains(index, at: now)
   }
 
@@ -211,11 +211,11 @@ struct Members: ~Copyable {
     return all
   }
 
-  mutating func nextInRound(_ random: inout PRNG) -> MemberSlotIndex? {
+  mutating func nextInRound(_ random: inout PRNG) -> SlotIndex? {
     myIndex.flatMap { table.nextInRound(besides: $0, random: &random) }
   }
 
-  mutating func nextUpdateToken(_ index: MemberSlotIndex) -> UInt32 { table.nextUpdateToken(index) }
+  mutating func nextUpdateToken(_ index: SlotIndex) -> UInt32 { table.nextUpdateToken(index) }
 
   // MARK: Coordination
 
@@ -227,6 +227,6 @@ struct Members: ~Copyable {
 
 /// The tombstone of a member that is dead or has left, until the member is forgotten.
 struct Tombstone: BitwiseCopyable {
-  let index: MemberSlotIndex
+  let index: SlotIndex
   let buriedAt: Instant
 }

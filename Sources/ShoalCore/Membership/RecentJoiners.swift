@@ -29,12 +29,12 @@ struct RecentJoiners {
 
   private var latest = Instant.zero
   // For look-ups only, never iterated: the order of a dictionary differs from run to run.
-  private var since: [MemberSlotIndex: Instant] = [:]
-  private var order = Fifo<MemberSlotIndex>()
+  private var since: [SlotIndex: Instant] = [:]
+  private var order = Fifo<SlotIndex>()
   /// How many newcomers have come in quick succession, each while more were still expected.
   private(set) var inRow = 0
 
-  mutating func note(_ index: MemberSlotIndex, at now: Instant, delay: Nanoseconds) {
+  mutating func note(_ index: SlotIndex, at now: Instant, delay: Nanoseconds) {
     inRow = areArriving(at: now, delay: delay) ? inRow + 1 : 1
     latest = now
     expire(at: now)
@@ -43,7 +43,7 @@ struct RecentJoiners {
     order.append(index)
   }
 
-  func contains(_ index: MemberSlotIndex, at now: Instant) -> Bool {
+  func contains(_ index: SlotIndex, at now: Instant) -> Bool {
     guard !since.isEmpty, let noted = since[index] else { return false }
     return now.since(noted) < Self.time
   }

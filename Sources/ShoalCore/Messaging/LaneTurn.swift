@@ -5,7 +5,7 @@ struct LaneTurn {
   var isUnfinished = false
 }
 
-extension PerMessageLaneValues<SendLane> {
+extension PerLane<SendLane> {
   /// Fills a frame with messages of all lanes by deficit round robin (Shreedhar and Varghese 1995), until it is full or
   /// nothing more may be sent. Returns whether anything was written.
   mutating func fill(_ bytes: inout [UInt8], frameStart: Int, turn: inout LaneTurn) -> Bool {

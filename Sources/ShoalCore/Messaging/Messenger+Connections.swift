@@ -10,7 +10,7 @@ extension Messenger {
   ///
   /// - Parameter helper: the member that relays the connection; nil for a direct one, which replaces a relayed one.
   package mutating func opened(
-    _ stream: StreamID, peer: NodeID, via helper: NodeID? = nil, now: Instant, into outbox: inout NodeIOOutbox
+    _ stream: StreamID, peer: NodeID, via helper: NodeID? = nil, now: Instant, into outbox: inout Outbox
   ) {
     let slot = place(of: peer)
     guard let session = sessions[slot] else { return }
@@ -27,7 +27,7 @@ extension Messenger {
     mark(slot)
   }
 
-  package mutating func dialFailed(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func dialFailed(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
     let slot = place(of: peer)
     guard sessions[slot]?.isDialling == true else { return }
     sessions[slot]?.isDialling = false
@@ -41,7 +41,7 @@ extension Messenger {
   package mutating func accepted(
     _ stream: StreamID, peer: NodeID, hello frame: RawSpan, isClient: Bool = false, via helper: NodeID? = nil,
     now: Instant,
-    into outbox: inout NodeIOOutbox
+    into outbox: inout Outbox
   ) {
     let hello: ChannelHello
     do throws(WireError) {
@@ -77,7 +77,7 @@ extension Messenger {
   }
 
   /// Handles the end of a stream that this side did not close.
-  package mutating func closed(_ stream: StreamID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func closed(_ stream: StreamID, now: Instant, into outbox: inout Outbox) {
     guard let slot = slotByStream.removeValue(forKey: stream), let session = sessions[slot] else { return }
     if session.standby?.stream == stream {
       sessions[slot]?.standby = nil
@@ -103,7 +103,7 @@ extension Messenger {
   /// Accepts a connection that the peer has dialled, and answers its hello.
   private mutating func take(
     _ stream: StreamID, hello: ChannelHello, via helper: NodeID?, slot: Int, now: Instant,
-    into outbox: inout NodeIOOutbox
+    into outbox: inout Outbox
   ) {
     if let standby = sessions[slot]?.standby, standby.stream == stream {
       sessions[slot]?.standby = nil
@@ -126,7 +126,7 @@ extension Messenger {
   }
 
   /// Handles the peer's answer to this node's hello, and opens the connection.
-  mutating func answered(_ frame: RawSpan, slot: Int, now: Instant, into outbox: inout NodeIOOutbox)
+  mutating func answered(_ frame: RawSpan, slot: Int, now: Instant, into outbox: inout Outbox)
     throws(ChannelFault)
   {
     let hello: ChannelHello
@@ -156,7 +156,7 @@ extension Messenger {
   /// Continues the session: sends everything that the peer lacks. If the peer's hello names a newer session (a higher
   /// generation), the old session ends first.
   private mutating func agree(
-    on hello: ChannelHello, slot: Int, now: Instant, into outbox: inout NodeIOOutbox
+    on hello: ChannelHello, slot: Int, now: Instant, into outbox: inout Outbox
   ) throws(ChannelFault) {
     guard let session = sessions[slot] else { return }
     guard IncarnationJumpLimit.isAcceptable(from: session.generation, to: hello.generation),
@@ -184,7 +184,7 @@ extension Messenger {
     sessions[slot]?.turn.isUnfinished = false
   }
 
-  private mutating func sayHello(_ slot: Int, isAnswer: Bool, into outbox: inout NodeIOOutbox) {
+  private mutating func sayHello(_ slot: Int, isAnswer: Bool, into outbox: inout Outbox) {
     guard let session = sessions[slot], let connection = session.connection else { return }
     let share = settings.share(connections: openConnections + 1)
     let start = outbox.bytes.count
@@ -195,7 +195,7 @@ extension Messenger {
   }
 
   /// Marks a session's connection as open for messages, because both sides have said hello.
-  private mutating func ready(_ slot: Int, into outbox: inout NodeIOOutbox) {
+  private mutating func ready(_ slot: Int, into outbox: inout Outbox) {
     sessions[slot]?.connection?.isOpen = true
     sessions[slot]?.redialAt = nil
     openConnections += 1
@@ -221,7 +221,7 @@ extension Messenger {
   // MARK: Lost connections, and dialling again
 
   /// Dials the peer if messages wait, unless there is a connection already, a dial, or a wait before the next dial.
-  mutating func dialIfNeeded(_ session: PeerMessageSession, now: Instant, into outbox: inout NodeIOOutbox) {
+  mutating func dialIfNeeded(_ session: PeerMessageSession, now: Instant, into outbox: inout Outbox) {
     guard session.needsConnection, session.connection == nil, !session.isDialling, !session.isWithClient,
       session.redialAt.map({ $0 <= now }) ?? true
     else { return }
@@ -237,7 +237,7 @@ extension Messenger {
 
   /// Handles a lost connection or a failed dial. Uses the connection that the peer has dialled meanwhile, if there is
   /// one. Otherwise, dials again later.
-  mutating func connectionLost(_ slot: Int, now: Instant, into outbox: inout NodeIOOutbox) {
+  mutating func connectionLost(_ slot: Int, now: Instant, into outbox: inout Outbox) {
     // The peer is leaving and has closed the connection, so no more answers will come.
     if sessions[slot]?.farewellEndsAt != nil { return endFarewell(slot, now: now, into: &outbox) }
     // Only the client can dial. It does so even without messages of its own, because the member may have some for it.
@@ -255,7 +255,7 @@ extension Messenger {
 
   /// Closes a connection because the peer is silent or has broken the protocol. The session continues on the next
   /// connection.
-  mutating func fail(_ slot: Int, _ fault: ChannelFault, now: Instant, into outbox: inout NodeIOOutbox) {
+  mutating func fail(_ slot: Int, _ fault: ChannelFault, now: Instant, into outbox: inout Outbox) {
     guard let connection = sessions[slot]?.connection else { return }
     counters.count(fault)
     dropConnection(slot)
@@ -264,7 +264,7 @@ extension Messenger {
   }
 
   /// Closes all connections of a session.
-  mutating func disconnect(_ slot: Int, fault: ChannelFault?, into outbox: inout NodeIOOutbox) {
+  mutating func disconnect(_ slot: Int, fault: ChannelFault?, into outbox: inout Outbox) {
     if let connection = sessions[slot]?.connection {
       dropConnection(slot)
       forget(connection.stream, fault: fault, into: &outbox)
@@ -280,12 +280,12 @@ extension Messenger {
     sessions[slot]?.connection = nil
   }
 
-  private mutating func forget(_ stream: StreamID, fault: ChannelFault?, into outbox: inout NodeIOOutbox) {
+  private mutating func forget(_ stream: StreamID, fault: ChannelFault?, into outbox: inout Outbox) {
     slotByStream[stream] = nil
     outbox.close(stream, fault: fault)
   }
 
-  mutating func refuse(_ stream: StreamID, _ fault: ChannelFault, into outbox: inout NodeIOOutbox) {
+  mutating func refuse(_ stream: StreamID, _ fault: ChannelFault, into outbox: inout Outbox) {
     counters.count(fault)
     slotByStream[stream] = nil
     outbox.close(stream, fault: fault)

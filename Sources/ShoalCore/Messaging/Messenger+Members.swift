@@ -1,7 +1,7 @@
 /// Starting and ending sessions as members come and go.
 extension Messenger {
   /// Handles a membership event. Sessions end when members leave or die, and may begin again when members return.
-  package mutating func follow(_ event: MembershipEngineEvent, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func follow(_ event: EngineEvent, now: Instant, into outbox: inout Outbox) {
     switch event {
     case .joined(let member), .recovered(let member):
       // A process that is a member now may have been a client before. End its session as a client.

@@ -2,7 +2,7 @@
 extension Messenger {
   /// Handles a frame from a peer.
   package mutating func received(
-    _ frame: RawSpan, on stream: StreamID, now: Instant, into outbox: inout NodeIOOutbox
+    _ frame: RawSpan, on stream: StreamID, now: Instant, into outbox: inout Outbox
   ) {
     guard let slot = slotByStream[stream], let session = sessions[slot], let connection = session.connection,
       connection.stream == stream
@@ -40,7 +40,7 @@ extension Messenger {
   }
 
   private mutating func takeRecords(
-    _ frame: RawSpan, _ session: PeerMessageSession, slot: Int, now: Instant, into outbox: inout NodeIOOutbox
+    _ frame: RawSpan, _ session: PeerMessageSession, slot: Int, now: Instant, into outbox: inout Outbox
   ) throws(ChannelFault) {
     var reader = ByteReader(frame)
     do {
@@ -103,7 +103,7 @@ extension Messenger {
   private mutating func settle(
     _ session: PeerMessageSession, _ slot: Int, _ lane: MessageLane, _ taken: ReceiveLane.Taken, bytes: Int,
     now: Instant,
-    into outbox: inout NodeIOOutbox
+    into outbox: inout Outbox
   ) {
     switch taken {
     case .duplicate: counters.duplicateChunks += 1
@@ -122,7 +122,7 @@ extension Messenger {
   }
 
   private func hand(
-    over message: Message, _ session: PeerMessageSession, lane: MessageLane, into outbox: inout NodeIOOutbox
+    over message: Message, _ session: PeerMessageSession, lane: MessageLane, into outbox: inout Outbox
   ) {
     if message.kind == .reply || message.kind == .failure { session.awaitedReplies.remove(message.request) }
     let event = MessengerEvent.received(
@@ -142,7 +142,7 @@ extension Messenger {
 
   private mutating func acknowledged(
     _ session: PeerMessageSession, _ lane: MessageLane, _ expected: UInt64, window: UInt64,
-    into outbox: inout NodeIOOutbox
+    into outbox: inout Outbox
   ) throws(ChannelFault) {
     session.peerLimit.learn(nil, of: session.peer, counters: &counters, into: &outbox)
     let before = session.sending[lane].cost
@@ -157,7 +157,7 @@ extension Messenger {
   // MARK: Writing to a connection
 
   /// Writes waiting messages and acknowledgements, until the connection takes no more or `burstBytes` are written.
-  mutating func pump(_ session: PeerMessageSession, _ slot: Int, now: Instant, into outbox: inout NodeIOOutbox) {
+  mutating func pump(_ session: PeerMessageSession, _ slot: Int, now: Instant, into outbox: inout Outbox) {
     var budget = MessagingSettings.burstBytes
     while let connection = session.connection, connection.isOpen, connection.isWritable {
       let start = outbox.bytes.count
@@ -187,7 +187,7 @@ extension Messenger {
 
   private mutating func writeControl(
     _ session: PeerMessageSession, _ slot: Int, _ connection: PeerMessageSession.Connection,
-    into outbox: inout NodeIOOutbox
+    into outbox: inout Outbox
   ) {
     if connection.owesLimit {
       outbox.bytes.write(MessageConnectionRecord.pong.tag())
@@ -204,7 +204,7 @@ extension Messenger {
 
   /// Tells each client what this member has received, and that it takes nothing more. A client learns of a leave up to
   /// a second late, and can then send its latest messages elsewhere.
-  mutating func sendLastAcknowledgements(into outbox: inout NodeIOOutbox) {
+  mutating func sendLastAcknowledgements(into outbox: inout Outbox) {
     for slot in sessions.indices {
       guard let session = sessions[slot], session.isWithClient, let connection = session.connection, connection.isOpen
       else { continue }
@@ -220,7 +220,7 @@ extension Messenger {
 
   /// Acknowledges received chunks, and tells the peer how many more bytes it may send.
   private mutating func acknowledge(
-    _ session: PeerMessageSession, _ slot: Int, onlyIfOwed: Bool, into outbox: inout NodeIOOutbox
+    _ session: PeerMessageSession, _ slot: Int, onlyIfOwed: Bool, into outbox: inout Outbox
   ) {
     let share = settings.share(connections: openConnections)
     for lane in MessageLane.allCases {
@@ -265,7 +265,7 @@ extension Messenger {
   // MARK: Timeouts of a session
 
   /// Handles a timeout of a session, such as for a silent peer or an unused connection.
-  mutating func expire(_ slot: Int, now: Instant, into outbox: inout NodeIOOutbox) {
+  mutating func expire(_ slot: Int, now: Instant, into outbox: inout Outbox) {
     guard let session = sessions[slot] else { return }
     if let due = session.farewellEndsAt, due <= now { return endFarewell(slot, now: now, into: &outbox) }
     if let due = session.silenceDeadline(settings), due <= now {
@@ -298,7 +298,7 @@ extension Messenger {
 
   /// Pings the peer, to find out whether it still answers.
   mutating func ping(
-    _ slot: Int, _ connection: PeerMessageSession.Connection, now: Instant, into outbox: inout NodeIOOutbox
+    _ slot: Int, _ connection: PeerMessageSession.Connection, now: Instant, into outbox: inout Outbox
   ) {
     sessions[slot]?.connection?.pingedAt = now
     counters.pingsSent += 1

@@ -8,7 +8,7 @@ extension Messenger {
 
   /// Handles the report that a helper may reach a peer which this node does not.
   package mutating func relayFound(
-    to peer: NodeID, via helper: NodeID, isGuess: Bool, now: Instant, into outbox: inout NodeIOOutbox
+    to peer: NodeID, via helper: NodeID, isGuess: Bool, now: Instant, into outbox: inout Outbox
   ) {
     guard let slot = slotByPeer[peer], let session = sessions[slot], !session.isGone, !session.isWithClient else {
       return
@@ -26,7 +26,7 @@ extension Messenger {
   }
 
   /// Checks the way to a silent peer, and tries the direct way for a relayed session, when these are due.
-  mutating func advanceRoute(of session: PeerMessageSession, now: Instant, into outbox: inout NodeIOOutbox) {
+  mutating func advanceRoute(of session: PeerMessageSession, now: Instant, into outbox: inout Outbox) {
     if let due = session.route.checkDeadline(waitsSince: session.waitsSince), due <= now {
       session.route.beginCheck(now: now)
       outbox.routeRequests.append(.check(session.peer))
@@ -39,7 +39,7 @@ extension Messenger {
   }
 
   /// Forgets that a session needed a helper.
-  mutating func resetRoute(of session: PeerMessageSession, into outbox: inout NodeIOOutbox) {
+  mutating func resetRoute(of session: PeerMessageSession, into outbox: inout Outbox) {
     let wasBroken = session.route.isBroken
     session.route = SessionRoute()
     if wasBroken { outbox.routeRequests.append(.report(hasBrokenLink: !brokenLinks.isEmpty)) }

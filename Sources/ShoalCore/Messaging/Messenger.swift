@@ -49,7 +49,7 @@ package struct Messenger: ~Copyable {
   /// because their peers may remember them.
   private var generationFloor: UInt64 = 0
   /// Bytes of all messages that peers have yet to acknowledge, for each message lane, including overhead.
-  var laneCosts = PerMessageLaneValues { _ in 0 }
+  var laneCosts = PerLane { _ in 0 }
   /// The part of `laneCosts` that the messages of components take.
   var componentCost = 0
   var openConnections = 0
@@ -155,7 +155,7 @@ package struct Messenger: ~Copyable {
   // MARK: Members and clients that come and go
 
   /// Ends the session with a peer that died, left or was replaced by a new process.
-  package mutating func peerGone(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func peerGone(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard let slot = slotByPeer[peer], sessions[slot]?.isGone == false else { return }
     sessions[slot]?.isGone = true
     end(slot, .peerGone, now: now, into: &outbox)
@@ -164,7 +164,7 @@ package struct Messenger: ~Copyable {
 
   /// Handles a member that is leaving. It still answers what it has received, so an open connection is used until the
   /// member closes it, or for `farewellTime`. Then the session ends.
-  package mutating func peerLeft(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func peerLeft(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard let slot = slotByPeer[peer], let session = sessions[slot], !session.isGone else { return }
     guard session.connection?.isOpen == true else { return peerGone(peer, now: now, into: &outbox) }
     session.isGone = true
@@ -174,7 +174,7 @@ package struct Messenger: ~Copyable {
 
   /// Handles a member that a client's list no longer has. The member may be leaving, and then still answers. So messages
   /// that are on their way get `unlistedTime` before the session is forgotten.
-  package mutating func peerUnlisted(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func peerUnlisted(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard let slot = slotByPeer[peer], let session = sessions[slot] else { return }
     guard session.connection?.isOpen == true, session.isBusy, !session.isSilent else {
       peerGone(peer, now: now, into: &outbox)
@@ -186,7 +186,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// Ends the session with a peer that can give no more answers after its leave.
-  mutating func endFarewell(_ slot: Int, now: Instant, into outbox: inout NodeIOOutbox) {
+  mutating func endFarewell(_ slot: Int, now: Instant, into outbox: inout Outbox) {
     guard isClient, let peer = sessions[slot]?.peer else { return end(slot, .peerGone, now: now, into: &outbox) }
     peerForgotten(peer, now: now, into: &outbox)
   }
@@ -203,7 +203,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// Forgets the session with a peer that is gone.
-  package mutating func peerForgotten(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func peerForgotten(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard let slot = slotByPeer[peer], let session = sessions[slot], session.isGone else { return }
     if session.farewellEndsAt != nil { end(slot, .peerGone, now: now, into: &outbox) }
     generationFloor = max(generationFloor, session.generation &+ 1)
@@ -213,7 +213,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// For clients: the dialled member refuses this client. The messages that wait for that member get their outcome.
-  package mutating func peerRefused(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func peerRefused(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard let slot = slotByPeer[peer], sessions[slot]?.isDialling == true else { return }
     sessions[slot]?.isDialling = false
     sessions[slot]?.owesGreeting = false
@@ -223,7 +223,7 @@ package struct Messenger: ~Copyable {
 
   /// For members: a client has said goodbye, was away for too long, or has become a member. Its session ends and is
   /// forgotten.
-  package mutating func clientGone(_ peer: NodeID, now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func clientGone(_ peer: NodeID, now: Instant, into outbox: inout Outbox) {
     guard let slot = slotByPeer[peer], sessions[slot]?.isWithClient == true else { return }
     peerGone(peer, now: now, into: &outbox)
     peerForgotten(peer, now: now, into: &outbox)
@@ -231,7 +231,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// Ends all sessions. After that, no message is sent or accepted.
-  package mutating func stop(now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func stop(now: Instant, into outbox: inout Outbox) {
     guard !isStopped else { return }
     isStopped = true
     for slot in sessions.indices where sessions[slot] != nil { end(slot, .stopped, now: now, into: &outbox) }
@@ -241,7 +241,7 @@ package struct Messenger: ~Copyable {
   // MARK: Handling timeouts, and sending what waits
 
   /// Does all that is due at `now`, such as handling timeouts. A call that comes early or late does no harm.
-  package mutating func advance(to now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func advance(to now: Instant, into outbox: inout Outbox) {
     while let timer = timers.popDue(at: now) {
       let slot = Int(truncatingIfNeeded: timer.key)
       // Only the session's earliest timer counts; others are outdated.
@@ -253,7 +253,7 @@ package struct Messenger: ~Copyable {
   }
 
   /// Sends messages and dials peers, for all sessions that have changed since the last `flush`.
-  package mutating func flush(now: Instant, into outbox: inout NodeIOOutbox) {
+  package mutating func flush(now: Instant, into outbox: inout Outbox) {
     offerReleasedMemory()
     // The indexes stay valid, because nothing in this loop appends to `dirty`.
     for position in dirty.indices {
@@ -307,7 +307,7 @@ package struct Messenger: ~Copyable {
   /// session was used, the next one gets a higher number (generation).
   ///
   /// - Parameter reason: nil when nothing was under way, so that no event is needed.
-  mutating func end(_ slot: Int, _ reason: SessionEnd?, now: Instant, into outbox: inout NodeIOOutbox) {
+  mutating func end(_ slot: Int, _ reason: SessionEnd?, now: Instant, into outbox: inout Outbox) {
     guard let session = sessions[slot] else { return }
     for message in session.peerLimit.takeUndecided().flatMap(\.unpacked) {
       Self.finish(message, to: session.peer, .unknown, counters: &counters, into: &outbox)
@@ -327,7 +327,7 @@ package struct Messenger: ~Copyable {
       counters.sessionsBroken += 1
       outbox.messages.append(.broken(session.peer, generation: session.generation, reason))
     }
-    sessions[slot]?.receiving = PerMessageLaneValues { _ in ReceiveLane() }
+    sessions[slot]?.receiving = PerLane { _ in ReceiveLane() }
     sessions[slot]?.isEstablished = false
     sessions[slot]?.farewellEndsAt = nil
     sessions[slot]?.waitsSince = nil
@@ -343,7 +343,7 @@ package struct Messenger: ~Copyable {
 
   static func finish(
     _ message: Message, to peer: NodeID, _ outcome: MessageOutcome, counters: inout MessagingCounters,
-    into outbox: inout NodeIOOutbox
+    into outbox: inout Outbox
   ) {
     switch outcome {
     case .delivered: counters.messagesDelivered += UInt64(message.count)

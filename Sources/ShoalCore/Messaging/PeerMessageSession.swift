@@ -32,8 +32,8 @@ final class PeerMessageSession {
   /// Whether the peer has said that it stops, and has acknowledged all that it has received.
   var hasPeerStopped = false
 
-  var sending = PerMessageLaneValues { SendLane($0) }
-  var receiving = PerMessageLaneValues { _ in ReceiveLane() }
+  var sending = PerLane { SendLane($0) }
+  var receiving = PerLane { _ in ReceiveLane() }
   var turn = LaneTurn()
 
   var connection: Connection?

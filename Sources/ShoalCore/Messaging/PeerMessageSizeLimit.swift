@@ -16,7 +16,7 @@ struct PeerMessageSizeLimit {
   /// The peer has dropped a message over its limit, so that message is refused. For a request or reply, the peer
   /// reports the failure itself.
   mutating func acknowledged(
-    _ message: Message, by peer: NodeID, counters: inout MessagingCounters, into outbox: inout NodeIOOutbox
+    _ message: Message, by peer: NodeID, counters: inout MessagingCounters, into outbox: inout Outbox
   ) {
     let (length, limit) = (message.payload.count, bytes ?? MessagingConfiguration.lowestMessageLimit)
     let isTooLong =
@@ -33,7 +33,7 @@ struct PeerMessageSizeLimit {
   ///
   /// - Parameter announced: nil if the peer has answered without an announcement, as releases before 0.5 do.
   mutating func learn(
-    _ announced: Int?, of peer: NodeID, counters: inout MessagingCounters, into outbox: inout NodeIOOutbox
+    _ announced: Int?, of peer: NodeID, counters: inout MessagingCounters, into outbox: inout Outbox
   ) {
     bytes = announced ?? bytes ?? Int(Int32.max)
     guard isAwaited else { return }

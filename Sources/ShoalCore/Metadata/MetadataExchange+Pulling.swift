@@ -6,17 +6,17 @@
 /// After a failure, the pull is tried again later. If the hash is wrong, the owner of the metadata is asked next.
 extension MetadataExchange {
   /// Plans a pull of metadata, or changes its time.
-  mutating func want(_ pull: MetadataPull, in context: inout ProtocolEngineContext) {
+  mutating func want(_ pull: MetadataPull, in context: inout EngineContext) {
     pulls[pull.owner] = pull
     if let index = context.members.find(pull.owner) { armMetadata(index, at: pull.due, in: &context) }
   }
 
   /// Sets the timer for a member's metadata: to start a pull, or to publish this member's own.
-  mutating func armMetadata(_ index: MemberSlotIndex, at instant: Instant, in context: inout ProtocolEngineContext) {
+  mutating func armMetadata(_ index: SlotIndex, at instant: Instant, in context: inout EngineContext) {
     context.timers.set(.metadata, key: UInt64(index.position), at: instant)
   }
 
-  mutating func metadataDue(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func metadataDue(_ index: SlotIndex, in context: inout EngineContext) {
     guard context.members.isOccupied(index) else { return }
     if index == context.members.myIndex { publishMetadata(in: &context) }
     guard let pull = pulls[context.members.id(index)], pull.stream == nil, pull.due <= context.now else { return }
@@ -25,14 +25,14 @@ extension MetadataExchange {
   }
 
   /// Starts the pulls of metadata that are due, up to the limit of concurrent ones.
-  mutating func startPulls(in context: inout ProtocolEngineContext) {
+  mutating func startPulls(in context: inout EngineContext) {
     guard context.phase == .admitted else { return }
     while pulls.activeCount < MetadataLimits.pulls, let pull = pulls.popReady() {
       start(pull, in: &context)
     }
   }
 
-  private mutating func start(_ pull: MetadataPull, in context: inout ProtocolEngineContext) {
+  private mutating func start(_ pull: MetadataPull, in context: inout EngineContext) {
     var pull = pull
     guard hasRoom(for: pull, in: &context) else {
       context.counters.metadataOverLimit += 1
@@ -56,7 +56,7 @@ extension MetadataExchange {
 
   /// Whether there is room for a new version of metadata. Forgets the metadata of dead members first if necessary. The
   /// replaced version makes room as well.
-  private mutating func hasRoom(for pull: MetadataPull, in context: inout ProtocolEngineContext) -> Bool {
+  private mutating func hasRoom(for pull: MetadataPull, in context: inout EngineContext) -> Bool {
     let needed = Int(pull.stamp.length) - store.byteCount(of: pull.owner) + pulls.expectedBytes
     let limit = context.settings.metadataByteLimit + store.byteCount(of: context.members.me.id) - needed
     guard store.byteCount > limit, context.now >= pulls.nextSweep else { return store.byteCount <= limit }
@@ -70,7 +70,7 @@ extension MetadataExchange {
     return store.byteCount <= limit
   }
 
-  private mutating func source(of pull: MetadataPull, in context: inout ProtocolEngineContext) -> MemberSlotIndex? {
+  private mutating func source(of pull: MetadataPull, in context: inout EngineContext) -> SlotIndex? {
     let owner = context.members.find(pull.owner)
     guard context.uses(.metadataFromHolders) else { return owner }
     switch pull.source {
@@ -88,8 +88,8 @@ extension MetadataExchange {
 
   /// Returns a random member that may have a copy of the metadata, or its owner where there is hardly any other member.
   /// The first attempts stay in this member's region.
-  private mutating func holder(besides owner: MemberSlotIndex?, attempts: Int, in context: inout ProtocolEngineContext)
-    -> MemberSlotIndex?
+  private mutating func holder(besides owner: SlotIndex?, attempts: Int, in context: inout EngineContext)
+    -> SlotIndex?
   {
     for _ in 0..<8 {
       let drawn = attempts < 3 ? context.randomNear() : context.members.randomLiving(&context.random)
@@ -105,7 +105,7 @@ extension MetadataExchange {
 
   /// Requests the bytes of a member's metadata that have not arrived yet.
   mutating func requestMetadata(
-    of owner: NodeID, from peer: NodeID, on id: StreamID, in context: inout ProtocolEngineContext
+    of owner: NodeID, from peer: NodeID, on id: StreamID, in context: inout EngineContext
   ) {
     guard let pull = pulls[owner], pull.stream == id else {
       context.drop(id)
@@ -122,7 +122,7 @@ extension MetadataExchange {
   /// Adds a received chunk to a member's metadata. After the last chunk, all bytes are checked against the hash.
   mutating func takeChunk(
     _ head: MetadataChunk, of owner: NodeID, from peer: NodeID, on id: StreamID, reader: inout ByteReader,
-    in context: inout ProtocolEngineContext
+    in context: inout EngineContext
   ) throws(WireError) {
     guard let (stamp, received) = pulls.progress(of: owner, on: id) else {
       context.drop(id)
@@ -142,7 +142,7 @@ extension MetadataExchange {
     }
   }
 
-  private mutating func pulled(_ owner: NodeID, from peer: NodeID, in context: inout ProtocolEngineContext) {
+  private mutating func pulled(_ owner: NodeID, from peer: NodeID, in context: inout EngineContext) {
     guard let pull = pulls[owner], let index = context.members.find(owner) else { return }
     guard pull.stamp.matches(pull.received) else {
       context.counters.metadataCorrupt += 1
@@ -161,7 +161,7 @@ extension MetadataExchange {
 
   /// Handles a failed pull of metadata. Another attempt follows for as long as this version is wanted.
   mutating func pullFailed(
-    _ owner: NodeID, on id: StreamID? = nil, isAtOnce: Bool = false, in context: inout ProtocolEngineContext
+    _ owner: NodeID, on id: StreamID? = nil, isAtOnce: Bool = false, in context: inout EngineContext
   ) {
     guard var pull = pulls[owner], id == nil || pull.stream == id else { return }
     context.counters.metadataPullsFailed += 1
@@ -171,14 +171,13 @@ extension MetadataExchange {
     if let index = context.members.find(owner), context.members.status(index).isLiving,
       pull.attempts >= MetadataPull.noticeAttempts
     {
-      context.outbox.notices.append(.metadataUnavailable(context.members.member(index), attempts: pull.attempts + 1))
+      context.outbox.warnings.append(.metadataUnavailable(context.members.member(index), attempts: pull.attempts + 1))
     }
     dismissWaiting(for: owner, in: &context)
     startPulls(in: &context)
   }
 
-  private mutating func postpone(_ pull: MetadataPull, isAtOnce: Bool = false, in context: inout ProtocolEngineContext)
-  {
+  private mutating func postpone(_ pull: MetadataPull, isAtOnce: Bool = false, in context: inout EngineContext) {
     var pull = pull
     pull.attempts += 1
     let wait = MetadataPull.wait(afterAttempts: pull.attempts)

@@ -3,7 +3,7 @@ extension MetadataExchange {
 
   /// Sets this member's metadata, and publishes it once this member is admitted. Metadata that is too long is counted,
   /// and changes nothing.
-  mutating func setMetadata(_ bytes: [UInt8], in context: inout ProtocolEngineContext) {
+  mutating func setMetadata(_ bytes: [UInt8], in context: inout EngineContext) {
     guard bytes.count <= MetadataLimits.bytes else {
       context.counters.rejectedOverLimit += 1
       return
@@ -16,7 +16,7 @@ extension MetadataExchange {
   }
 
   /// Publishes the newest version of this member's metadata, unless its record names that version already.
-  mutating func publishMetadata(in context: inout ProtocolEngineContext) {
+  mutating func publishMetadata(in context: inout EngineContext) {
     guard context.phase == .admitted, let myIndex = context.members.myIndex,
       let stamp = store.stamp(of: context.members.me.id),
       context.members.me.metadata != stamp
@@ -29,7 +29,7 @@ extension MetadataExchange {
   // MARK: Reacting to changes of members
 
   /// Reacts to a change of a member: pulls new metadata, and ends pulls that are no longer wanted.
-  mutating func follow(_ change: MemberChange, in context: inout ProtocolEngineContext) {
+  mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
     switch change.kind {
     case .joined, .updated, .completed, .recovered: learn(of: change.index, from: change.origin.teller, in: &context)
     case .died, .left: ownerGone(change.index, in: &context)
@@ -37,7 +37,7 @@ extension MetadataExchange {
     }
   }
 
-  private mutating func learn(of index: MemberSlotIndex, from teller: NodeID, in context: inout ProtocolEngineContext) {
+  private mutating func learn(of index: SlotIndex, from teller: NodeID, in context: inout EngineContext) {
     let record = context.members.record(index)
     guard let stamp = record.metadata, index != context.members.myIndex else { return }
     guard store.stamp(of: record.id) != stamp, pulls[record.id]?.stamp != stamp else { return }
@@ -59,7 +59,7 @@ extension MetadataExchange {
 
   /// Ends the pull of metadata whose owner has died or left. A dead owner's metadata is kept while there is room, in
   /// case the owner comes back.
-  private mutating func ownerGone(_ index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  private mutating func ownerGone(_ index: SlotIndex, in context: inout EngineContext) {
     guard context.members.record(index).metadata != nil else { return }
     endPull(of: context.members.id(index), in: &context)
     if context.members.status(index) == .left { store.remove(context.members.id(index)) }
@@ -67,7 +67,7 @@ extension MetadataExchange {
   }
 
   /// Ends the pull of metadata that is no longer wanted. Members that wait here for the metadata ask elsewhere.
-  private mutating func endPull(of owner: NodeID, in context: inout ProtocolEngineContext) {
+  private mutating func endPull(of owner: NodeID, in context: inout EngineContext) {
     guard let pull = pulls[owner] else { return }
     pulls[owner] = nil
     if let stream = pull.stream { context.drop(stream) }
@@ -78,7 +78,7 @@ extension MetadataExchange {
 
   /// Answers a request for metadata: with a chunk, once this member has the version, or with a refusal.
   mutating func serveMetadata(
-    _ request: MetadataRequest, to peer: NodeID, on id: StreamID, in context: inout ProtocolEngineContext
+    _ request: MetadataRequest, to peer: NodeID, on id: StreamID, in context: inout EngineContext
   ) {
     let isNew = if case .accepted = context.streams[id] { true } else { false }
     let load = context.streams.servedMetadata
@@ -98,13 +98,13 @@ extension MetadataExchange {
     }
   }
 
-  private mutating func refuseMetadata(on id: StreamID, in context: inout ProtocolEngineContext) {
+  private mutating func refuseMetadata(on id: StreamID, in context: inout EngineContext) {
     context.write(.metadataAbsent, on: id)
     context.drop(id)
   }
 
   private mutating func writeChunk(
-    of owner: NodeID, from offset: Int, on id: StreamID, in context: inout ProtocolEngineContext
+    of owner: NodeID, from offset: Int, on id: StreamID, in context: inout EngineContext
   ) {
     guard let stamp = store.stamp(of: owner), let bytes = store.bytes(of: owner), offset < bytes.count else {
       refuseMetadata(on: id, in: &context)
@@ -118,7 +118,7 @@ extension MetadataExchange {
   }
 
   /// Sends metadata that has just arrived to the members that wait for it.
-  mutating func serveWaiting(for owner: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func serveWaiting(for owner: NodeID, in context: inout EngineContext) {
     for (id, peer) in context.streams.waiting(for: owner) {
       context.streams[id] = .servingMetadata(peer: peer)
       writeChunk(of: owner, from: 0, on: id, in: &context)
@@ -126,7 +126,7 @@ extension MetadataExchange {
   }
 
   /// Tells the members that wait here for metadata that it will not arrive, so that they ask other members.
-  mutating func dismissWaiting(for owner: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func dismissWaiting(for owner: NodeID, in context: inout EngineContext) {
     for (id, _) in context.streams.waiting(for: owner) { refuseMetadata(on: id, in: &context) }
   }
 }

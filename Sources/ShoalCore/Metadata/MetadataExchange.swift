@@ -17,7 +17,7 @@ struct MetadataExchange {
   }
 
   /// Publishes this member's metadata after admission.
-  mutating func begin(at index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func begin(at index: SlotIndex, in context: inout EngineContext) {
     guard let stamp = store.stamp(of: context.members.me.id) else { return }
     // Metadata that was set after the request for admission is published right away.
     if context.members.me.metadata == stamp {
@@ -34,7 +34,7 @@ struct MetadataExchange {
 
   /// The newest metadata of a member that has arrived here. Empty when the member has none. Nil when none has arrived
   /// yet, or the member is unknown.
-  func bytes(of id: NodeID, in context: borrowing ProtocolEngineContext) -> [UInt8]? {
+  func bytes(of id: NodeID, in context: borrowing EngineContext) -> [UInt8]? {
     if let bytes = store.bytes(of: id) { return bytes }
     if id == context.members.me.id { return [] }
     guard let index = context.members.find(id), context.members.record(index).metadata == nil else { return nil }

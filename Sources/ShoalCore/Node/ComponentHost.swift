@@ -105,7 +105,7 @@ struct ComponentHost {
 
   var nextDeadline: Instant? { residents.reduce(nil) { .earlier($0, $1.context.wakeTime) } }
 
-  mutating func follow(_ event: MembershipEngineEvent, peers: [NodeID], seats: SeatHolders?, now: Instant) {
+  mutating func follow(_ event: EngineEvent, peers: [NodeID], seats: SeatHolders?, now: Instant) {
     let event = MeshEvent(event)
     for index in residents.indices {
       residents[index].context.peers = peers
@@ -170,8 +170,7 @@ struct ComponentHost {
   }
 
   /// Lets the components that had input finish their step. Returns what they ask of the membership engine.
-  mutating func finishStep(_ candidacy: Candidacy?, now: Instant, into outbox: inout NodeIOOutbox) -> [ComponentRequest]
-  {
+  mutating func finishStep(_ candidacy: Candidacy?, now: Instant, into outbox: inout Outbox) -> [ComponentRequest] {
     var requests: [ComponentRequest] = []
     for index in residents.indices where residents[index].hasStep || index == election?.index && isNew(candidacy) {
       residents[index].call(now: now, isCoordinating: isCoordinating) { $0.finishStep(in: &$1) }
@@ -189,7 +188,7 @@ struct ComponentHost {
         outbox.results.append(ComponentResult(component: name, value: value))
       }
       for warning in exchange(&residents[index].context.warnings, with: []) {
-        outbox.notices.append(.component(name: name, warning: warning))
+        outbox.warnings.append(.component(name: name, warning: warning))
       }
     }
     return requests

@@ -13,7 +13,7 @@
 package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   package var engine: Membership
   package private(set) var messenger: Messenger
-  package private(set) var broadcaster: PubSubBroadcaster
+  package private(set) var broadcaster: Broadcaster
   private var broadcasts = BroadcastOutbox()
   private var components: ComponentHost
   private var peers = PeerList()
@@ -30,7 +30,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     self.engine = engine
     messenger = Messenger(
       identity: identity, configuration: configuration, randomSeed: randomSeed, isClient: isClient)
-    broadcaster = PubSubBroadcaster(identity: identity, configuration: configuration)
+    broadcaster = Broadcaster(identity: identity, configuration: configuration)
     self.components = ComponentHost(
       components, at: identity, randomSeed: randomSeed, states: states, messageLimit: configuration.messageLimit)
   }
@@ -51,7 +51,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Passes a received frame to the messenger or the engine, whichever uses the connection.
   package mutating func streamReceived(
-    _ id: StreamID, frame: RawSpan, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox
   ) {
     if messenger.uses(id) {
       if engine.doubtsStreams, messenger.isWithMember(id) { engine.noteWorkingStream() }
@@ -63,7 +63,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Handles a failed dial, or the end of a connection that this node did not close.
   package mutating func streamClosed(
-    _ id: StreamID, failure: StreamFailure, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ id: StreamID, failure: StreamFailure, now: Now, into outbox: inout Outbox
   ) {
     if messenger.uses(id) {
       messenger.closed(id, now: now.monotonic, into: &outbox)
@@ -80,7 +80,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   // MARK: Commands of the application
 
-  package mutating func perform(_ command: MessageCommand, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func perform(_ command: MessageCommand, now: Now, into outbox: inout Outbox) {
     switch command {
     case .send(let message, let peer, let lane, let isPressing):
       do throws(SendRefusal) {
@@ -107,8 +107,8 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   ///
   /// - Returns: the progress so far, and whether the publication was taken back before any member got it. Nil when its
   ///   outcome was reported or it never existed.
-  package mutating func giveUp(publication message: UInt64, now: CurrentClockReadings) -> (
-    progress: PublicationDeliveryProgress, isTakenBack: Bool
+  package mutating func giveUp(publication message: UInt64, now: Now) -> (
+    progress: BroadcastProgress, isTakenBack: Bool
   )? {
     guard let progress = broadcaster.progress(ofMessage: message) else { return nil }
     return (progress, broadcaster.withdraw(message: message, now: noteTerm(at: now), into: &broadcasts))
@@ -118,20 +118,20 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   ///
   /// - Returns: what `body` returns; nil when the node has no component of that type.
   package mutating func withComponent<Kind: Component, Result>(
-    _ type: Kind.Type, now: CurrentClockReadings, _ body: (inout Kind, inout ComponentContext) -> Result
+    _ type: Kind.Type, now: Now, _ body: (inout Kind, inout ComponentContext) -> Result
   ) -> Result? {
     components.call(type, now: noteTerm(at: now), body)
   }
 
   /// Notes that the state of a component is on disk, up to this version.
-  package mutating func written(_ version: UInt64, of component: String, now: CurrentClockReadings) {
+  package mutating func written(_ version: UInt64, of component: String, now: Now) {
     components.written(version, of: component, now: noteTerm(at: now))
   }
 
   // MARK: Handling timeouts, and stopping
 
   /// Does all that is due at `now`, such as handling timeouts. A call that comes early or late does no harm.
-  package mutating func advance(to now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func advance(to now: Now, into outbox: inout Outbox) {
     engine.advance(to: now, into: &outbox)
     messenger.advance(to: now.monotonic, into: &outbox)
     broadcaster.advance(to: noteTerm(at: now), into: &broadcasts)
@@ -140,7 +140,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Ends all sessions: each waiting message gets its outcome, and nothing is sent any more. Waiting publications get
   /// no outcome.
-  package mutating func stop(now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func stop(now: Now, into outbox: inout Outbox) {
     broadcaster.stop()
     components.stop()
     messenger.stop(now: now.monotonic, into: &outbox)
@@ -152,10 +152,10 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Whether `settle` has to be called, or the outbox has actions to carry out. The outbox does not change; `inout`
   /// avoids a copy.
-  package mutating func hasMore(in outbox: inout NodeIOOutbox) -> Bool { hasWork || !outbox.isEmpty }
+  package mutating func hasMore(in outbox: inout Outbox) -> Bool { hasWork || !outbox.isEmpty }
 
   /// Passes events between the parts of the node until none is left, and writes waiting messages.
-  package mutating func settle(now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func settle(now: Now, into outbox: inout Outbox) {
     while outbox.hasOutput || hasWork {
       followEngine(now: now, into: &outbox)
       followMessages(now: now, into: &outbox)
@@ -174,7 +174,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Tells messenger, broadcaster and components which members have come and gone. Gives the messenger its new
   /// connections.
-  private mutating func followEngine(now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  private mutating func followEngine(now: Now, into outbox: inout Outbox) {
     guard outbox.hasEngineOutput else { return }
     let instant = noteTerm(at: now)
     for event in outbox.newEvents { peers.follow(event) }
@@ -202,7 +202,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   }
 
   /// Passes messages and outcomes to the components and the broadcaster, except those for the application.
-  private mutating func followMessages(now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  private mutating func followMessages(now: Now, into outbox: inout Outbox) {
     let events = outbox.takeForNode()
     guard !events.isEmpty else { return }
     let instant = noteTerm(at: now)
@@ -237,7 +237,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     }
   }
 
-  private mutating func carryOutBroadcasts(now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  private mutating func carryOutBroadcasts(now: Now, into outbox: inout Outbox) {
     guard !broadcasts.isEmpty else { return }
     let instant = noteTerm(at: now)
     let (actions, events) = broadcasts.takeAll()
@@ -255,7 +255,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     outbox.publications += events
   }
 
-  private mutating func sendForComponents(now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  private mutating func sendForComponents(now: Now, into outbox: inout Outbox) {
     guard !components.isEmpty else { return }
     for request in components.finishStep(engine.candidacy, now: now.monotonic, into: &outbox) {
       engine.perform(request, now: now, into: &outbox)
@@ -273,7 +273,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   private mutating func livingPeers() -> [NodeID] { peers.current(in: engine) }
 
   /// Tells components and the broadcaster whether this member is the coordinator now. Returns the monotonic time.
-  private mutating func noteTerm(at now: CurrentClockReadings) -> Instant {
+  private mutating func noteTerm(at now: Now) -> Instant {
     let instant = now.monotonic
     if !components.isEmpty {
       components.isCoordinating = engine.ownEpoch(at: instant) != nil

@@ -21,15 +21,15 @@ package protocol NodeEngine: ~Copyable {
   /// What this member asks of its election strategy; nil with the built-in rule.
   var candidacy: Candidacy? { get }
 
-  mutating func advance(to now: CurrentClockReadings, into outbox: inout NodeIOOutbox)
+  mutating func advance(to now: Now, into outbox: inout Outbox)
   mutating func streamReceived(
-    _ id: StreamID, frame: RawSpan, now: CurrentClockReadings, into outbox: inout NodeIOOutbox)
+    _ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox)
   mutating func streamClosed(
-    _ id: StreamID, failure: StreamFailure, now: CurrentClockReadings, into outbox: inout NodeIOOutbox)
-  /// Connects to a member for messages. `NodeIOOutbox.handovers` gets the result.
-  mutating func openChannel(to peer: NodeID, now: CurrentClockReadings, into outbox: inout NodeIOOutbox)
-  mutating func perform(_ request: RouteRequest, now: CurrentClockReadings, into outbox: inout NodeIOOutbox)
-  mutating func perform(_ request: ComponentRequest, now: CurrentClockReadings, into outbox: inout NodeIOOutbox)
+    _ id: StreamID, failure: StreamFailure, now: Now, into outbox: inout Outbox)
+  /// Connects to a member for messages. `Outbox.handovers` gets the result.
+  mutating func openChannel(to peer: NodeID, now: Now, into outbox: inout Outbox)
+  mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox)
+  mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox)
   mutating func streamWritable(_ id: StreamID, _ isWritable: Bool)
   /// Whether this member suspects that it has lost TCP.
   var doubtsStreams: Bool { get }
@@ -73,31 +73,30 @@ extension ClientEngine: NodeEngine {
   package var seatHolders: SeatHolders? { nil }
   package var voterChanges: UInt32 { 0 }
   package var candidacy: Candidacy? { nil }
-  package mutating func perform(_ request: ComponentRequest, now: CurrentClockReadings, into outbox: inout NodeIOOutbox)
-  {}
+  package mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func clientGone(_ peer: NodeID) {}
   package var doubtsStreams: Bool { false }
   package mutating func noteWorkingStream() {}
-  package mutating func perform(_ request: RouteRequest, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {}
+  package mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) {}
 
-  package mutating func advance(to now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func advance(to now: Now, into outbox: inout Outbox) {
     advance(to: now.monotonic, into: &outbox)
   }
 
   package mutating func streamReceived(
-    _ id: StreamID, frame: RawSpan, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox
   ) {
     streamReceived(id, frame: frame, now: now.monotonic, into: &outbox)
   }
 
   package mutating func streamClosed(
-    _ id: StreamID, failure: StreamFailure, now: CurrentClockReadings, into outbox: inout NodeIOOutbox
+    _ id: StreamID, failure: StreamFailure, now: Now, into outbox: inout Outbox
   ) {
     streamClosed(id, failure: failure, now: now.monotonic, into: &outbox)
   }
 
-  package mutating func openChannel(to peer: NodeID, now: CurrentClockReadings, into outbox: inout NodeIOOutbox) {
+  package mutating func openChannel(to peer: NodeID, now: Now, into outbox: inout Outbox) {
     openChannel(to: peer, now: now.monotonic, into: &outbox)
   }
 }

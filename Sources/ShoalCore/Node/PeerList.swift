@@ -10,7 +10,7 @@ struct PeerList {
   /// The list is dropped, until it is needed again, when the pending changes exceed its length by this number.
   private static let spareChanges = 4_096
 
-  mutating func follow(_ event: MembershipEngineEvent) {
+  mutating func follow(_ event: EngineEvent) {
     guard let count = sorted?.count else { return }
     switch event {
     // A dead member that is suspected under a newer incarnation is living again.

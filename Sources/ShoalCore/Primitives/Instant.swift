@@ -61,7 +61,7 @@ extension Nanoseconds {
 
 /// The present time, which the caller passes with every call. Deadlines use `monotonic`. The wall clock is for times
 /// that people read or other members compare.
-package struct CurrentClockReadings: Sendable, BitwiseCopyable {
+package struct Now: Sendable, BitwiseCopyable {
   package var monotonic: Instant
   /// Milliseconds since 1970, UTC. This clock may jump, so no guarantee may depend on it.
   package var wallMilliseconds: UInt64

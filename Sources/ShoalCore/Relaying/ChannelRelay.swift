@@ -56,8 +56,8 @@ struct ChannelRelay {
 
   // MARK: Reaching a member through a helper
 
-  /// Connects to a helper. `NodeIOOutbox.handovers` reports the connection to the target, or a failure.
-  mutating func dial(_ target: NodeID, via helper: NodeID, in context: inout ProtocolEngineContext) {
+  /// Connects to a helper. `Outbox.handovers` reports the connection to the target, or a failure.
+  mutating func dial(_ target: NodeID, via helper: NodeID, in context: inout EngineContext) {
     dials.removeAll { dial in
       if dial.target == target { context.drop(dial.id) }
       return dial.target == target
@@ -66,7 +66,7 @@ struct ChannelRelay {
     dials.append(Dial(id: id, helper: helper, target: target))
   }
 
-  private func connect(to peer: NodeID, in context: inout ProtocolEngineContext) -> StreamID? {
+  private func connect(to peer: NodeID, in context: inout EngineContext) -> StreamID? {
     guard peer != context.members.me.id, context.members.isLiving(peer),
       let endpoint = context.members.find(peer).flatMap({ context.members.endpoint($0) })
     else { return nil }
@@ -78,7 +78,7 @@ struct ChannelRelay {
   mutating func note(hasBrokenLink: Bool) { self.hasBrokenLink = hasBrokenLink }
 
   /// Tells all members through this member's record whether it has a broken link, so that each can report it.
-  func publishBrokenLink(in context: inout ProtocolEngineContext) {
+  func publishBrokenLink(in context: inout EngineContext) {
     let me = context.members.me
     guard hasBrokenLink != me.flags.contains(.hasBrokenLink) else { return }
     context.publish(
@@ -88,7 +88,7 @@ struct ChannelRelay {
   // MARK: Helping two other members
 
   /// Handles a member's request to connect it to a target.
-  mutating func serve(_ id: StreamID, of dialler: NodeID, to target: NodeID, in context: inout ProtocolEngineContext) {
+  mutating func serve(_ id: StreamID, of dialler: NodeID, to target: NodeID, in context: inout EngineContext) {
     guard context.phase == .admitted, splices.count < Self.spliceLimit, context.members.isLiving(dialler),
       target != dialler, let onward = connect(to: target, in: &context)
     else {
@@ -102,7 +102,7 @@ struct ChannelRelay {
   }
 
   /// Passes the dialler's hello on, once it has arrived and the connection to the target is ready.
-  private mutating func introduce(_ position: Int, in context: inout ProtocolEngineContext) {
+  private mutating func introduce(_ position: Int, in context: inout EngineContext) {
     let splice = splices[position]
     guard splice.isOpen, let hello = splice.hello else { return }
     context.write(.relayed(from: splice.inbound.peer), on: splice.onward.id) { $0 += hello }
@@ -110,7 +110,7 @@ struct ChannelRelay {
   }
 
   /// Closes relayed connections that are idle, or whose members are gone.
-  mutating func tidy(in context: inout ProtocolEngineContext) {
+  mutating func tidy(in context: inout EngineContext) {
     for position in splices.indices.reversed() {
       let splice = splices[position]
       let areLiving = context.members.isLiving(splice.inbound.peer) && context.members.isLiving(splice.onward.peer)
@@ -118,12 +118,12 @@ struct ChannelRelay {
     }
   }
 
-  private mutating func end(_ position: Int, besides closed: StreamID? = nil, in context: inout ProtocolEngineContext) {
+  private mutating func end(_ position: Int, besides closed: StreamID? = nil, in context: inout EngineContext) {
     let splice = splices.remove(at: position)
     for id in [splice.inbound.id, splice.onward.id] where id != closed { context.drop(id) }
   }
 
-  mutating func stop(in context: inout ProtocolEngineContext) {
+  mutating func stop(in context: inout EngineContext) {
     for dial in dials { context.drop(dial.id) }
     dials = []
     while !splices.isEmpty { end(0, in: &context) }
@@ -133,7 +133,7 @@ struct ChannelRelay {
   //
   // Each method returns whether the connection belongs to the relay.
 
-  mutating func opened(_ id: StreamID, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func opened(_ id: StreamID, in context: inout EngineContext) -> Bool {
     if let position = dials.firstIndex(where: { $0.id == id }) {
       let dial = dials.remove(at: position)
       context.write(.relay(to: dial.target), on: id)
@@ -146,7 +146,7 @@ struct ChannelRelay {
     return true
   }
 
-  mutating func received(_ frame: RawSpan, on id: StreamID, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func received(_ frame: RawSpan, on id: StreamID, in context: inout EngineContext) -> Bool {
     guard let position = splices.firstIndex(where: { $0.has(id) }) else { return false }
     let isInbound = splices[position].inbound.id == id
     splices[position].usedAt = context.now
@@ -164,7 +164,7 @@ struct ChannelRelay {
   }
 
   private mutating func copy(
-    _ frame: RawSpan, at position: Int, to leg: WritableKeyPath<Splice, Leg>, in context: inout ProtocolEngineContext
+    _ frame: RawSpan, at position: Int, to leg: WritableKeyPath<Splice, Leg>, in context: inout EngineContext
   ) {
     if let backlog = splices[position][keyPath: leg].backlog {
       splices[position][keyPath: leg].backlog = backlog + frame.byteCount
@@ -177,7 +177,7 @@ struct ChannelRelay {
     context.outbox.streamActions.append(.write(splices[position][keyPath: leg].id, start..<context.outbox.bytes.count))
   }
 
-  mutating func closed(_ id: StreamID, in context: inout ProtocolEngineContext) -> Bool {
+  mutating func closed(_ id: StreamID, in context: inout EngineContext) -> Bool {
     if let position = dials.firstIndex(where: { $0.id == id }) {
       context.outbox.handovers.append(.failed(dials.remove(at: position).target))
       return true

@@ -3,8 +3,8 @@
 extension AntiEntropy {
   /// Answers another member's digest of its member list with the members that are known here where the lists differ.
   mutating func answerDigest(
-    differingIn set: DigestBucketBitmap, sequence: UInt32, from index: MemberSlotIndex,
-    in context: inout ProtocolEngineContext
+    differingIn set: DigestBucketBitmap, sequence: UInt32, from index: SlotIndex,
+    in context: inout EngineContext
   ) {
     // Records that are on their way to this member need no repair.
     guard context.phase == .admitted, !context.isDownloading, context.now >= heldUntil,
@@ -28,8 +28,7 @@ extension AntiEntropy {
 
   /// Returns a hash of each member in some buckets (groups by NodeID), or a request for a stream when the hashes do not
   /// fit in a datagram. While many members join, covers as many buckets as fit.
-  private mutating func outline(_ set: DigestBucketBitmap, in context: inout ProtocolEngineContext) -> AntiEntropyHeader
-  {
+  private mutating func outline(_ set: DigestBucketBitmap, in context: inout EngineContext) -> AntiEntropyHeader {
     let headBytes = DatagramHeader.byteCount + 1 + DigestBucketBitmap.byteCount + MemberHashes.headBytes
     let limit = (context.settings.datagramBytes - headBytes) / MemberHashes.bytesPerMember
     let salt = UInt32(truncatingIfNeeded: context.random.next())
@@ -52,20 +51,20 @@ extension AntiEntropy {
   /// Whether many newcomers arrive at a large cluster. All member lists differ then, and a stream for each difference
   /// would keep the cluster busy. Members exchange what fits in a datagram, and the rest when the newcomers have
   /// arrived.
-  private func isMassJoin(in context: borrowing ProtocolEngineContext) -> Bool {
+  private func isMassJoin(in context: borrowing EngineContext) -> Bool {
     context.members.livingCount > Self.fewMembers && context.members.newcomers.inRow >= RecentJoiners.burst
       && context.areNewcomersArriving
   }
 
   private mutating func appendHashes(
-    in bucket: Int, salt: UInt32, to hashes: inout [UInt32], in context: inout ProtocolEngineContext
+    in bucket: Int, salt: UInt32, to hashes: inout [UInt32], in context: inout EngineContext
   ) {
     context.forEachMember(inBucket: bucket) { hashes.append(MemberHashes.hash(of: $1.members.record($0), salt: salt)) }
   }
 
   /// Returns the hashes in a peer's answer that stand for members unknown here.
   private mutating func unknown(
-    of outlines: MemberHashes, in set: DigestBucketBitmap, in context: inout ProtocolEngineContext
+    of outlines: MemberHashes, in set: DigestBucketBitmap, in context: inout EngineContext
   ) -> MemberHashes {
     var hashes: [UInt32] = []
     for bucket in 0..<MemberListDigest.bucketCount where set.contains(bucket) {
@@ -80,9 +79,9 @@ extension AntiEntropy {
   ///   - offered: the members that the peer reports as living.
   ///   - contradicted: the offered members that are dead here, or have left.
   mutating func answerEntries(
-    _ head: AntiEntropyHeader, offered: [MembershipUpdate.Claim], contradicted: [MemberSlotIndex], sequence: UInt32,
+    _ head: AntiEntropyHeader, offered: [MembershipUpdate.Claim], contradicted: [SlotIndex], sequence: UInt32,
     from sender: NodeID,
-    in context: inout ProtocolEngineContext
+    in context: inout EngineContext
   ) {
     guard let index = context.members.find(sender) else { return }
     if head.isAnswer {
@@ -112,7 +111,7 @@ extension AntiEntropy {
 
   /// The most members that are requested in a datagram; more need a stream. Where records are long, as with identities,
   /// fewer fit in the answer. This member's own record stands for the others.
-  private static func wantedLimit(in context: borrowing ProtocolEngineContext) -> Int {
+  private static func wantedLimit(in context: borrowing EngineContext) -> Int {
     let length = context.members.me.body.count
     guard length >= longRecordBytes else { return MemberHashes.wantedLimit }
     return min(MemberHashes.wantedLimit, context.settings.datagramBytes / (length + 24))
@@ -124,8 +123,8 @@ extension AntiEntropy {
   /// Sends the members that the peer lacks, if any, in one datagram. If they do not fit, and this member began the
   /// comparison of lists, it opens a stream for them. Otherwise the rest waits for another comparison.
   private mutating func reply(
-    _ head: AntiEntropyHeader, to peer: MemberSlotIndex, about contradicted: [MemberSlotIndex], _ choice: EntryChoice?,
-    sequence: UInt32, in context: inout ProtocolEngineContext
+    _ head: AntiEntropyHeader, to peer: SlotIndex, about contradicted: [SlotIndex], _ choice: EntryChoice?,
+    sequence: UInt32, in context: inout EngineContext
   ) {
     guard let endpoint = context.members.endpoint(peer) else { return }
     let start = context.beginDatagram(.entries, sequence: sequence)
@@ -150,7 +149,7 @@ extension AntiEntropy {
   }
 
   /// Writes the living members of some buckets (groups by NodeID) to the datagram; false when not all of them fit.
-  private mutating func writeAllEntries(in set: DigestBucketBitmap, limit: Int, in context: inout ProtocolEngineContext)
+  private mutating func writeAllEntries(in set: DigestBucketBitmap, limit: Int, in context: inout EngineContext)
     -> Bool
   {
     var fits = true
@@ -161,8 +160,7 @@ extension AntiEntropy {
   }
 
   /// Writes the members that `choice` selects to the datagram, as many as fit; false when that is not all of them.
-  private mutating func writeEntries(_ choice: EntryChoice, limit: Int, in context: inout ProtocolEngineContext) -> Bool
-  {
+  private mutating func writeEntries(_ choice: EntryChoice, limit: Int, in context: inout EngineContext) -> Bool {
     var fits = true
     for bucket in 0..<MemberListDigest.bucketCount where choice.set.contains(bucket) {
       context.forEachMember(inBucket: bucket) { index, context in
@@ -175,7 +173,7 @@ extension AntiEntropy {
 
   /// Writes a living member, and the accusation against it, if any. Writes nothing and returns false when that does not
   /// fit.
-  private mutating func writeEntry(_ index: MemberSlotIndex, limit: Int, in context: inout ProtocolEngineContext)
+  private mutating func writeEntry(_ index: SlotIndex, limit: Int, in context: inout EngineContext)
     -> Bool
   {
     let end = context.outbox.bytes.count
@@ -184,7 +182,7 @@ extension AntiEntropy {
   }
 
   /// Exchanges member lists over a stream, unless this member has begun such a repair already.
-  mutating func startStreamRepair(with index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func startStreamRepair(with index: SlotIndex, in context: inout EngineContext) {
     guard activeRepair == nil, let endpoint = context.members.endpoint(index),
       context.streams.count < context.settings.streamLimit
     else { return }
@@ -226,10 +224,10 @@ extension [UInt8] {
   }
 }
 
-extension ProtocolEngineContext {
+extension EngineContext {
   /// Calls `body` with each living member of a bucket (a group by NodeID). `body` must not change the member list.
   fileprivate mutating func forEachMember(
-    inBucket bucket: Int, _ body: (MemberSlotIndex, inout ProtocolEngineContext) -> Void
+    inBucket bucket: Int, _ body: (SlotIndex, inout EngineContext) -> Void
   ) {
     let zones = members.locations.zones.count
     for zone in 0..<max(1, zones) {

@@ -2,18 +2,18 @@
 /// considered dead, and the member's answer refutes that.
 extension AntiEntropy {
   /// Begins to ping dead members, once this member is admitted.
-  mutating func begin(in context: inout ProtocolEngineContext) {
+  mutating func begin(in context: inout EngineContext) {
     lastHealTurn = context.now
     if !context.isComparing { armHealing(in: &context) }
   }
 
-  private func armHealing(in context: inout ProtocolEngineContext) {
+  private func armHealing(in context: inout EngineContext) {
     let interval = context.settings.healInterval
     context.timers.set(.heal, at: context.now + interval + context.random.jitter(interval))
   }
 
   /// Pings a random dead member at intervals, in case it has come back. Only used without the feature `.digestRepair`.
-  mutating func heal(in context: inout ProtocolEngineContext) {
+  mutating func heal(in context: inout EngineContext) {
     guard context.phase == .admitted else { return }
     armHealing(in: &context)
     guard let burial = context.members.randomDead(&context.random) else { return }
@@ -22,7 +22,7 @@ extension AntiEntropy {
 
   /// Now and then pings a random dead member, in case it has come back. All members share this work, so that each dead
   /// one is pinged regularly.
-  mutating func healByTurns(in context: inout ProtocolEngineContext) {
+  mutating func healByTurns(in context: inout EngineContext) {
     let elapsed = context.now.since(lastHealTurn)
     guard elapsed >= ReconnectSchedule.pause else { return }
     lastHealTurn = context.now

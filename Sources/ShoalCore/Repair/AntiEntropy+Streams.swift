@@ -1,7 +1,7 @@
 /// Repairs member lists over a stream: two members whose lists stay different fetch each other's, page by page.
 extension AntiEntropy {
   /// Starts to repair the difference between this member's member list and that of another one.
-  mutating func startRepair(with index: MemberSlotIndex, in context: inout ProtocolEngineContext) {
+  mutating func startRepair(with index: SlotIndex, in context: inout EngineContext) {
     guard !context.isComparing else {
       compare(with: index, in: &context)
       return
@@ -17,7 +17,7 @@ extension AntiEntropy {
   ///
   /// - Parameter isWithSeed: whether the peer is only known by a seed address, and may belong to another cluster. It is
   ///   then told this cluster's UID and this member's record first. Earlier releases accept no field behind a digest, so none is sent.
-  mutating func beginRepair(_ id: StreamID, peer: NodeID, isWithSeed: Bool, in context: inout ProtocolEngineContext) {
+  mutating func beginRepair(_ id: StreamID, peer: NodeID, isWithSeed: Bool, in context: inout EngineContext) {
     let introduces = isWithSeed && (context.cluster.uid != nil || context.settings.remembers)
     guard !context.isComparing || introduces else {
       context.streams[id] = .comparing(peer: peer)
@@ -40,7 +40,7 @@ extension AntiEntropy {
 
   /// Exchanges only the members in the groups (by NodeID) that differ, which the peer has named.
   mutating func repairGroups(
-    _ set: DigestGroupBitmap, on id: StreamID, peer: NodeID, in context: inout ProtocolEngineContext
+    _ set: DigestGroupBitmap, on id: StreamID, peer: NodeID, in context: inout EngineContext
   ) {
     context.streams[id] = .repairing(peer: peer, dialled: true, pulled: false, served: false, groups: set)
     context.write(.pageRequest(cursor: 0), on: id)
@@ -50,7 +50,7 @@ extension AntiEntropy {
   /// the buckets (groups of members) that differ are exchanged.
   mutating func serveRepair(
     _ id: StreamID, peer: NodeID, digest: CompactDigest? = nil, fine: BucketDigest? = nil,
-    in context: inout ProtocolEngineContext
+    in context: inout EngineContext
   ) {
     guard context.phase == .admitted, context.streams.servedRepairs < Self.servingLimit else {
       context.drop(id)
@@ -66,7 +66,7 @@ extension AntiEntropy {
   }
 
   /// Notes that this member has received the last page of the peer's member list.
-  mutating func repairPulled(_ id: StreamID, in context: inout ProtocolEngineContext) {
+  mutating func repairPulled(_ id: StreamID, in context: inout EngineContext) {
     guard case .repairing(let peer, let dialled, _, let served, let groups) = context.streams[id] else { return }
     context.streams[id] = .repairing(peer: peer, dialled: dialled, pulled: true, served: served, groups: groups)
     context.write(.done, on: id)
@@ -74,7 +74,7 @@ extension AntiEntropy {
   }
 
   /// Notes that the peer has received the last page of this member's member list.
-  mutating func repairServed(_ id: StreamID, in context: inout ProtocolEngineContext) {
+  mutating func repairServed(_ id: StreamID, in context: inout EngineContext) {
     guard case .repairing(let peer, let dialled, let pulled, _, let groups) = context.streams[id] else { return }
     context.streams[id] = .repairing(peer: peer, dialled: dialled, pulled: pulled, served: true, groups: groups)
     endRepairIfOver(id, in: &context)
@@ -82,7 +82,7 @@ extension AntiEntropy {
 
   /// Closes the stream when both members have each other's list. Only the member that opened the stream does so, which
   /// tells its peer that the repair is over.
-  private mutating func endRepairIfOver(_ id: StreamID, in context: inout ProtocolEngineContext) {
+  private mutating func endRepairIfOver(_ id: StreamID, in context: inout EngineContext) {
     guard case .repairing(_, dialled: true, pulled: true, served: true, _) = context.streams[id] else { return }
     context.drop(id)
     repairEnded(id, in: &context)
@@ -94,7 +94,7 @@ extension AntiEntropy {
     if activeRepair == attempt { activeRepair = id }
   }
 
-  mutating func repairEnded(_ id: StreamID, in context: inout ProtocolEngineContext) {
+  mutating func repairEnded(_ id: StreamID, in context: inout EngineContext) {
     guard activeRepair == id else { return }
     activeRepair = nil
     paceComparison(in: &context)
@@ -104,7 +104,7 @@ extension AntiEntropy {
   /// `cursor` is where the page before ended. Returns where this page ends; 0 after the last one.
   @discardableResult
   func writePage(
-    from cursor: UInt32, on id: StreamID, of groups: DigestGroupBitmap?, in context: inout ProtocolEngineContext
+    from cursor: UInt32, on id: StreamID, of groups: DigestGroupBitmap?, in context: inout EngineContext
   ) -> UInt32 {
     if cursor != 0 { context.streams.noteProgress(on: id) }
     let start = context.outbox.bytes.count
@@ -114,7 +114,7 @@ extension AntiEntropy {
   }
 }
 
-extension ProtocolEngineContext {
+extension EngineContext {
   /// Connects to a member in order to repair member lists. With `.unknown` as `peer`, connects to a seed that is not
   /// among the members.
   @discardableResult

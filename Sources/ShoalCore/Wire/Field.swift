@@ -5,7 +5,7 @@ package enum FieldTag {
   package static let update: UInt8 = 1
   /// Field of a datagram: one `MemberRecordDelta`, which is the difference between two versions of a member's record.
   package static let change: UInt8 = 3
-  /// First field of a broadcast tree's datagram: a `BroadcastTreeZoneRange`, the zones to which the receiver forwards it.
+  /// First field of a broadcast tree's datagram: a `TreeScope`, the zones to which the receiver forwards it.
   package static let scope: UInt8 = 10
   /// Field of a broadcast tree's datagram: a `RegionReachabilityReport`, which says whether another region answers.
   package static let cut: UInt8 = 11
@@ -39,7 +39,7 @@ package enum FieldTag {
   package static let feed: UInt8 = 18
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
-  /// `MemberRecordSizeLimits.tagCount`, sorted by name.
+  /// `RecordLimits.tagCount`, sorted by name.
   package static let recordTag: UInt8 = 1
   /// Field of a member's record: the NodeID of the older process whose name the member has taken over.
   package static let recordSupersedes: UInt8 = 2

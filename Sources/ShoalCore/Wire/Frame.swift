@@ -54,7 +54,7 @@
 /// | 19 | reversed | the number of the `dialRequest` (4) |
 /// | 20 | relay | the member to connect to (16) |
 /// | 21 | relayed | the member that has asked (16), then its `channel` frame |
-/// | 23 | subscribe | `MemberFeedSubscribeFrame` (1); with the list, field 1: the joiner's record |
+/// | 23 | subscribe | `FeedSubscription` (1); with the list, field 1: the joiner's record |
 /// | 24 | feed | field 1 each: updates |
 ///
 /// Type 22 never reaches the engine. Its body is a piece of a stream that the two ends of a relay encrypt themselves.
@@ -107,7 +107,7 @@ package enum FrameHeader: Equatable, Sendable {
   case reversed(request: UInt32)
   case relay(to: NodeID)
   case relayed(from: NodeID)
-  case subscribe(MemberFeedSubscribeFrame)
+  case subscribe(FeedSubscription)
   case feed
 
   package init(from reader: inout ByteReader) throws(WireError) {
@@ -136,7 +136,7 @@ package enum FrameHeader: Equatable, Sendable {
     case .reversed: self = .reversed(request: try reader.readUInt32())
     case .relay: self = .relay(to: try reader.readNodeID())
     case .relayed: self = .relayed(from: try reader.readNodeID())
-    case .subscribe: self = .subscribe(MemberFeedSubscribeFrame(rawValue: try reader.readUInt8()))
+    case .subscribe: self = .subscribe(FeedSubscription(rawValue: try reader.readUInt8()))
     case .feed: self = .feed
     }
   }

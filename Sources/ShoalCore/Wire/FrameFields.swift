@@ -18,7 +18,7 @@ struct FrameFields {
       var content = ByteReader(field.bytes)
       switch field.tag {
       case FieldTag.endpoint: endpoint = try Endpoint(from: &content)
-      case FieldTag.election: election = try content.readString(limit: MemberRecordSizeLimits.nameBytes)
+      case FieldTag.election: election = try content.readString(limit: RecordLimits.nameBytes)
       case FieldTag.voters: voters = try VoterSet(from: &content)
       case FieldTag.holder: holderOrigin = try content.readUInt64()
       case FieldTag.feed: hasFeed = true

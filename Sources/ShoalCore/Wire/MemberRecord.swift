@@ -60,7 +60,7 @@ package struct MemberRecord: Equatable, Sendable {
     guard lowest >= 1, lowest <= highest else { throw .malformed }
     _ = try reader.readUInt64()
     _ = try Endpoint(from: &reader)
-    guard try reader.readText(limit: MemberRecordSizeLimits.nameBytes).byteCount > 0 else { throw .malformed }
+    guard try reader.readText(limit: RecordLimits.nameBytes).byteCount > 0 else { throw .malformed }
     var tags = TagReader()
     var supersedes: NodeID?
     while let field = try reader.nextField() {
@@ -250,15 +250,15 @@ extension MemberRecord {
   package var tags: [String: String] {
     var tags: [String: String] = [:]
     eachField(FieldTag.recordTag) { field throws(WireError) in
-      let name = try field.readString(limit: MemberRecordSizeLimits.tagBytes)
-      tags[name] = try field.readString(limit: MemberRecordSizeLimits.tagBytes)
+      let name = try field.readString(limit: RecordLimits.tagBytes)
+      tags[name] = try field.readString(limit: RecordLimits.tagBytes)
     }
     return tags
   }
 
   /// The region and the zone of the member, read from its tags without an allocation.
-  package var location: MemberRegionAndZone {
-    var location = MemberRegionAndZone()
+  package var location: MemberLocation {
+    var location = MemberLocation()
     eachField(FieldTag.recordTag) { field throws(WireError) in try location.read(tag: &field) }
     return location
   }
@@ -367,7 +367,7 @@ extension MemberRecord {
   var election: String? {
     var found: String?
     eachField(FieldTag.recordElection) { field throws(WireError) in
-      found = try field.readString(limit: MemberRecordSizeLimits.nameBytes)
+      found = try field.readString(limit: RecordLimits.nameBytes)
     }
     return found
   }
@@ -414,7 +414,7 @@ extension MemberRecord {
   private var endpointOffset: Int { fixedOffset + 11 }
   private var isV6: Bool { bytes[endpointOffset] == Endpoint.Family.v6.rawValue }
 
-  /// Where in the record's bytes the member's name is. It has at most `MemberRecordSizeLimits.nameBytes` bytes, so its length
+  /// Where in the record's bytes the member's name is. It has at most `RecordLimits.nameBytes` bytes, so its length
   /// takes one byte.
   @inline(__always) private var nameRange: Range<Int> {
     let offset = Int(bytes[Self.indexOffset + 1])
@@ -454,11 +454,11 @@ private struct TagReader {
   private var bytes = 0
 
   mutating func read(from field: inout ByteReader) throws(WireError) {
-    let name = try field.readString(limit: MemberRecordSizeLimits.tagBytes)
-    let value = try field.readText(limit: MemberRecordSizeLimits.tagBytes)
+    let name = try field.readString(limit: RecordLimits.tagBytes)
+    let value = try field.readText(limit: RecordLimits.tagBytes)
     bytes += name.utf8.count + value.byteCount
     if let last, name <= last { throw .malformed }
-    guard !name.isEmpty, bytes <= MemberRecordSizeLimits.tagBytes, count < MemberRecordSizeLimits.tagCount else {
+    guard !name.isEmpty, bytes <= RecordLimits.tagBytes, count < RecordLimits.tagCount else {
       throw .malformed
     }
     last = name

@@ -24,7 +24,7 @@ public final class MeshGRPCServer: Service {
   package let address: AdminAddress
   private let server: GRPCServer<HTTP2ServerTransport.Custom<GRPCConnectionListener>>
   private let running: Task<(any Error)?, Never>
-  private let gate: GRPCAuthAndLimitGate
+  private let gate: CallGate
 
   /// Serves the mesh of an HTTP API.
   ///
@@ -51,14 +51,14 @@ public final class MeshGRPCServer: Service {
       listenerFactory: GRPCConnectionListener(
         address: address, makeContext: try admin.access.makeContexts(for: ["h2"]), connections: connections),
       config: GRPCConnectionListener.configuration)
-    let gate = GRPCAuthAndLimitGate(
+    let gate = CallGate(
       makeGuard: admin.access.makeGuard(at: address), admin: admin,
       budgets: APIConcurrencyLimits(
         ordinary: callLimit, connections: connections.limit, logger: admin.access.configuration.logger))
     let server = GRPCServer(
       transport: transport,
       services: [
-        ShoalGRPCService(admin: admin, answersRequests: answersRequests), GRPCHealthAndReflection(admin: admin),
+        ShoalGRPCService(admin: admin, answersRequests: answersRequests), StandardServices(admin: admin),
       ],
       interceptors: [gate])
     let running = Task { () -> (any Error)? in
@@ -76,7 +76,7 @@ public final class MeshGRPCServer: Service {
   }
 
   private init(
-    address: AdminAddress, gate: GRPCAuthAndLimitGate,
+    address: AdminAddress, gate: CallGate,
     server: GRPCServer<HTTP2ServerTransport.Custom<GRPCConnectionListener>>,
     running: Task<(any Error)?, Never>
   ) {

@@ -69,7 +69,7 @@ package struct BanEntry: Sendable, Hashable {
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
-    name = try reader.readString(limit: MemberRecordSizeLimits.nameBytes)
+    name = try reader.readString(limit: RecordLimits.nameBytes)
     guard let scope = Scope(rawValue: try reader.readUInt8()) else { throw .malformed }
     (self.scope, since, version) = (scope, try reader.readVarint(), try reader.readVarint())
     let length = Int(try reader.readUInt8())

@@ -77,7 +77,7 @@ public struct MeshAuthority: Sendable, CustomStringConvertible, CustomReflectabl
 
   /// Throws for a name that no member or cluster can have.
   package static func require(_ name: String, as title: String) throws(KeyError) {
-    guard !name.isEmpty, WireTextValidator.isValid(name, limit: MemberRecordSizeLimits.nameBytes) else {
+    guard !name.isEmpty, WireTextValidator.isValid(name, limit: RecordLimits.nameBytes) else {
       throw KeyError(
         message: "the \(title) \(name.debugDescription) must have 1 to 64 bytes, and no control characters")
     }

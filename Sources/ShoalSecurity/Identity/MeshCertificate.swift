@@ -79,7 +79,7 @@ extension MeshCertificate {
     let bytes = try KeyTextEncoding.certificate.last(in: text)
     var reader = ByteReader(bytes.rawSpan)
     do throws(WireError) {
-      let clusterID = try reader.readString(limit: MemberRecordSizeLimits.nameBytes)
+      let clusterID = try reader.readString(limit: RecordLimits.nameBytes)
       try self.init(namedIn: &reader, clusterID: clusterID)
     } catch { throw .damaged }
     guard reader.isAtEnd else { throw .damaged }
@@ -87,7 +87,7 @@ extension MeshCertificate {
 
   /// Reads role, name, terms and signature.
   init(namedIn reader: inout ByteReader, clusterID: String) throws(WireError) {
-    let (role, name) = (try reader.readUInt8(), try reader.readString(limit: MemberRecordSizeLimits.nameBytes))
+    let (role, name) = (try reader.readUInt8(), try reader.readString(limit: RecordLimits.nameBytes))
     guard role == 1 || role == 2, !name.isEmpty else { throw .malformed }
     try self.init(termsIn: &reader, name: name, role: role == 1 ? .member : .client, clusterID: clusterID)
   }

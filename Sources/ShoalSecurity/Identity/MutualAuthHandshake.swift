@@ -45,7 +45,7 @@ package struct MutualAuthHandshake: ~Copyable {
   private let trust: NodeTrustConfiguration
   private let keyring: Keyring
   private let expected: NodeID
-  private let now: CurrentClockReadings
+  private let now: Now
   private var noise: NoiseHandshake
   private var awaited: Awaited
   private var sending: NoiseCipher?
@@ -57,7 +57,7 @@ package struct MutualAuthHandshake: ~Copyable {
 
   init(
     _ role: NoiseHandshake.Role, _ function: NoiseCipher.Function, prologue: [UInt8], key: ClusterKey, keyring: Keyring,
-    trust: NodeTrustConfiguration, expecting expected: NodeID, now: CurrentClockReadings
+    trust: NodeTrustConfiguration, expecting expected: NodeID, now: Now
   ) {
     (self.trust, self.keyring, self.expected, self.now, self.function) = (trust, keyring, expected, now, function)
     noise = NoiseHandshake(

@@ -28,7 +28,7 @@ package struct NodeTrustConfiguration: Sendable {
   var processKeys: KeyPair { KeyPair(secret: processSecret.copy, publicKey: own.processKey) }
 
   /// Whether this process's own certificate has expired.
-  package func hasExpired(at now: CurrentClockReadings) -> Bool {
+  package func hasExpired(at now: Now) -> Bool {
     now.wallSeconds > own.certificate.validity.upperBound
   }
 
@@ -51,7 +51,7 @@ package struct NodeTrustConfiguration: Sendable {
   /// Returns the trust with the later decisions of another policy, which must come from a member.
   ///
   /// - Parameter mayRequire: see `TrustPolicy.merged`.
-  package func adopting(_ other: TrustPolicy, mayRequire: Bool, now: CurrentClockReadings) -> NodeTrustConfiguration {
+  package func adopting(_ other: TrustPolicy, mayRequire: Bool, now: Now) -> NodeTrustConfiguration {
     let latest = now.wallMilliseconds + Self.versionTolerance
     let other = other.version <= latest ? other : other.requiring(false, version: TrustPolicy.configured)
     var trust = self
@@ -65,7 +65,7 @@ package struct NodeTrustConfiguration: Sendable {
 
   /// Checks all but the signatures of a certificate. That is quick, and enough for a certificate that was verified
   /// before.
-  package func problem(withTermsOf certificate: MeshCertificate, now: CurrentClockReadings) -> IdentityProblem? {
+  package func problem(withTermsOf certificate: MeshCertificate, now: Now) -> IdentityProblem? {
     guard authorities.contains(where: { $0.number == certificate.authority }) else { return .unknownAuthority }
     if let ban = policy.ban(of: certificate) { return ban.scope == .everything ? .banned : .issuedBeforeBan }
     guard now.wallSeconds <= certificate.validity.upperBound else { return .expired }
@@ -73,7 +73,7 @@ package struct NodeTrustConfiguration: Sendable {
   }
 
   /// Checks a credential completely; nil when it is valid.
-  package func problem(with credential: Credential, now: CurrentClockReadings) -> IdentityProblem? {
+  package func problem(with credential: Credential, now: Now) -> IdentityProblem? {
     let certificate = credential.certificate
     if let problem = problem(withTermsOf: certificate, now: now) { return problem }
     let isSigned = authorities.contains { authority in
@@ -84,21 +84,21 @@ package struct NodeTrustConfiguration: Sendable {
   }
 
   /// Checks this process's own credential, except for a ban.
-  package func ownProblem(now: CurrentClockReadings) -> IdentityProblem? {
+  package func ownProblem(now: Now) -> IdentityProblem? {
     var trust = self
     trust.policy = TrustPolicy(isRequired: true)
     return trust.problem(with: own, now: now)
   }
 
   /// Says why this process refuses a certificate.
-  package func sentence(_ problem: IdentityProblem, about certificate: MeshCertificate, now: CurrentClockReadings)
+  package func sentence(_ problem: IdentityProblem, about certificate: MeshCertificate, now: Now)
     -> String
   {
     problem.sentence(about: certificate, judge: own.certificate.name, clock: now.wallSeconds)
   }
 }
 
-extension CurrentClockReadings {
+extension Now {
   /// The wall-clock time in seconds since 1970.
   package var wallSeconds: UInt64 { wallMilliseconds / 1_000 }
 }

@@ -42,7 +42,7 @@ package final class PairwisePeerKeys {
   /// Returns what this member shares with a peer; nil when the peer is unknown, or has no valid credential.
   ///
   /// - Parameter record: finds a member's record by its handle.
-  func pair(_ handle: UInt64, now: CurrentClockReadings, record: (UInt64) -> MemberRecord?) -> Pair? {
+  func pair(_ handle: UInt64, now: Now, record: (UInt64) -> MemberRecord?) -> Pair? {
     // Peers may still know an earlier certificate of this member, with a later end.
     guard !trust.hasExpired(at: now) else { return nil }
     if let pair = pairs[handle], now.wallSeconds <= pair.validUntil { return pair }
@@ -54,7 +54,7 @@ package final class PairwisePeerKeys {
   }
 
   /// Takes the credential from an introduction. Returns its sender; nil when the credential is refused.
-  func introduced(_ bytes: RawSpan, handle: UInt64, now: CurrentClockReadings) -> NodeID? {
+  func introduced(_ bytes: RawSpan, handle: UInt64, now: Now) -> NodeID? {
     if let pair = pairs[handle], now.wallSeconds <= pair.validUntil { return pair.id }
     var reader = ByteReader(bytes)
     guard introductions.take(at: now.monotonic),
@@ -78,7 +78,7 @@ package final class PairwisePeerKeys {
     }
   }
 
-  private func verified(_ credential: Credential, now: CurrentClockReadings) -> Pair? {
+  private func verified(_ credential: Credential, now: Now) -> Pair? {
     guard credential.certificate.role == .member, trust.problem(with: credential, now: now) == nil,
       var shared = trust.processKeys.shared(with: credential.processKey)
     else { return nil }
@@ -103,7 +103,7 @@ extension PairwisePeerKeys: MemberAuthenticator {
     !trust.policy.isRequired || Credential.belongs(to: record)
   }
 
-  package func seal(relayed datagram: [UInt8], for receiver: MemberRecord, now: CurrentClockReadings) -> [UInt8]? {
+  package func seal(relayed datagram: [UInt8], for receiver: MemberRecord, now: Now) -> [UInt8]? {
     guard trust.policy.isRequired else { return datagram }
     guard let key = relayKey(for: receiver, sender: trust.own.nodeID, now: now) else { return nil }
     let nonce = Sodium.randomBytes(Self.nonceBytes)
@@ -113,7 +113,7 @@ extension PairwisePeerKeys: MemberAuthenticator {
     return [Self.relayedMark] + nonce + sealed
   }
 
-  package func open(relayed bytes: [UInt8], from sender: MemberRecord, now: CurrentClockReadings) -> [UInt8]? {
+  package func open(relayed bytes: [UInt8], from sender: MemberRecord, now: Now) -> [UInt8]? {
     guard bytes.first == Self.relayedMark else { return trust.policy.isRequired ? nil : bytes }
     let (nonce, sealed) = (
       Array(bytes.dropFirst().prefix(Self.nonceBytes)), Array(bytes.dropFirst(1 + Self.nonceBytes))
@@ -128,7 +128,7 @@ extension PairwisePeerKeys: MemberAuthenticator {
   }
 
   /// Returns the key for relayed datagrams in one direction, so that a helper cannot return a datagram to its sender.
-  private func relayKey(for peer: MemberRecord, sender: NodeID, now: CurrentClockReadings) -> WipedBytes? {
+  private func relayKey(for peer: MemberRecord, sender: NodeID, now: Now) -> WipedBytes? {
     guard let pair = pair(peer.id.handle, now: now, record: { _ in peer }) else { return nil }
     var direction = Array("shoal relayed".utf8)
     direction.write(sender)

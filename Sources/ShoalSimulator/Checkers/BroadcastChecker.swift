@@ -115,7 +115,7 @@ package struct BroadcastChecker {
     excused.insert(Pair(observer: observer, publisher: publisher))
   }
 
-  package mutating func settled(_ message: UInt64, _ progress: PublicationDeliveryProgress, at publisher: NodeID)
+  package mutating func settled(_ message: UInt64, _ progress: BroadcastProgress, at publisher: NodeID)
     -> String?
   {
     guard let key = keyOfMessage[publisher]?[message] else {

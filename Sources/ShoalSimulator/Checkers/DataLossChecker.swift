@@ -38,7 +38,7 @@ struct DataLossChecker {
   private var records: [Record] = []
   private(set) var losses: [Loss] = []
 
-  /// Number of owners after which replicas may have no common history left; see `PartitionOwnerHistory`.
+  /// Number of owners after which replicas may have no common history left; see `Lineage`.
   private static let ownerLimit = 16
 
   /// Takes a map that may never come into force. The next coordinator must assume that its holders have acknowledged

@@ -22,7 +22,7 @@ package struct EventSourcedView {
   ///
   /// - Parameter isGone: whether the process that the event is about ended long ago, so that no member can have heard
   ///   from it since.
-  package mutating func apply(_ event: MembershipEngineEvent, isGone: Bool) -> InvariantViolation? {
+  package mutating func apply(_ event: EngineEvent, isGone: Bool) -> InvariantViolation? {
     guard let member = event.member else { return nil }
     switch event {
     case .joined: return join(member, isGone: isGone)

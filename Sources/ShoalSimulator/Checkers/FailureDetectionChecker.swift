@@ -30,7 +30,7 @@ package enum FailureDetectionChecker {
   ///
   /// Where suspicions outlast packet loss, healthy members and members that left are never declared dead. Without loss,
   /// members that left are not even suspected.
-  package static func check(_ event: MembershipEngineEvent, fate: Fate, expectations: Expectations)
+  package static func check(_ event: EngineEvent, fate: Fate, expectations: Expectations)
     -> InvariantViolation?
   {
     switch (event, fate) {

@@ -5,7 +5,7 @@ struct PublicationOutcome {
   private let hash: UInt64
   let topic: Topic
   let members: Set<NodeID>
-  private var progress: PublicationDeliveryProgress?
+  private var progress: BroadcastProgress?
 
   init(_ payload: [UInt8], to topic: Topic, members: [NodeID]) {
     hash = StableHash.hash(of: payload)
@@ -20,7 +20,7 @@ struct PublicationOutcome {
   }
 
   /// Records the delivery report that the publisher got. Returns what is wrong with it, or nil.
-  mutating func settle(_ progress: PublicationDeliveryProgress, name: String) -> String? {
+  mutating func settle(_ progress: BroadcastProgress, name: String) -> String? {
     defer { self.progress = progress }
     if self.progress != nil { return "it was told twice what became of \(name)" }
     let told = progress.acknowledged + progress.failed.map { $0.id }

@@ -18,7 +18,7 @@ package enum ResourceBoundsCheck {
   package static let metadataPulls = 8
 
   /// Checks that the timers, queues and tables of a node's protocol engine stay within their bounds.
-  package static func check(_ footprint: EngineTableSizes, tombstoneLimit: Int) -> InvariantViolation? {
+  package static func check(_ footprint: Footprint, tombstoneLimit: Int) -> InvariantViolation? {
     let known = footprint.living + footprint.tombstones
     let bounds: [(what: String, size: Int, bound: Int)] = [
       ("timers", footprint.timers, timersOfItsOwn + timersPerMember * known + 2 * footprint.streams),

@@ -101,7 +101,7 @@ package struct TotalOrderChecker {
     return "it was told that it has lost its place behind \(position.number), and has got \(last.number)"
   }
 
-  package mutating func settled(_ message: UInt64, _ progress: PublicationDeliveryProgress, at publisher: NodeID)
+  package mutating func settled(_ message: UInt64, _ progress: BroadcastProgress, at publisher: NodeID)
     -> String?
   {
     let key = Key(publisher: publisher, message: message)

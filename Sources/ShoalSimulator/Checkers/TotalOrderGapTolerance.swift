@@ -31,11 +31,11 @@ struct TotalOrderGapTolerance {
 extension World {
   /// Whether it would be an error if this member missed totally ordered publications now.
   func keepsPlace(_ node: SimulatedNode) -> Bool {
-    orderCalm.since != nil && node.isAdmitted && isUndisturbed
+    gapTolerance.since != nil && node.isAdmitted && isUndisturbed
   }
 
   func lookForCalmOrder() {
-    orderCalm.look(at: clock) {
+    gapTolerance.look(at: clock) {
       isUndisturbed && isOneView && hasOneCoordinator
         && nodes.allSatisfy { !$0.isAdmitted || $0.core.broadcaster.isInPlace }
     }

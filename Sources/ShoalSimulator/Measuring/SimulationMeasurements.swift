@@ -63,7 +63,7 @@ package struct SimulationMeasurements {
 
   /// Records an event that a node has published about `subject`.
   mutating func observe(
-    _ event: MembershipEngineEvent, by node: SimulatedNode, about subject: SimulatedNode?, at now: Duration
+    _ event: EngineEvent, by node: SimulatedNode, about subject: SimulatedNode?, at now: Duration
   ) {
     guard let member = event.member, member.id != node.id else { return }
     switch event.kind {

@@ -126,7 +126,7 @@ package struct SimulationRecording: Sendable {
   mutating func ended(_ node: SimulatedNode, at now: Instant) { changes.append((seconds(now), .ended(node.index))) }
 
   mutating func observe(
-    _ event: MembershipEngineEvent, by node: SimulatedNode, about subject: SimulatedNode, at now: Instant
+    _ event: EngineEvent, by node: SimulatedNode, about subject: SimulatedNode, at now: Instant
   ) {
     guard let member = event.member, event.kind != .metadataChanged, event.kind != .admitted else { return }
     let time = seconds(now)

@@ -35,7 +35,7 @@ extension World {
     measurement?.observe(node, at: now)
   }
 
-  func measure(_ event: MembershipEngineEvent, by node: SimulatedNode, about subject: SimulatedNode?) {
+  func measure(_ event: EngineEvent, by node: SimulatedNode, about subject: SimulatedNode?) {
     if let subject { recording?.observe(event, by: node, about: subject, at: clock) }
     guard measurement != nil else { return }
     measurement?.observe(event, by: node, about: subject, at: now)

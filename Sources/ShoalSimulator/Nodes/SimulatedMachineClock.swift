@@ -11,7 +11,7 @@ struct SimulatedMachineClock: BitwiseCopyable {
   private var wallOffset: Int64 = 0
 
   /// What the machine's clocks show at an instant of simulated time.
-  func now(at world: Instant) -> CurrentClockReadings {
+  func now(at world: Instant) -> Now {
     let monotonic = local(at: world)
     var now = SimulationClock.now(at: monotonic)
     now.wallMilliseconds = UInt64(clamping: Int64(clamping: now.wallMilliseconds) &+ wallOffset)

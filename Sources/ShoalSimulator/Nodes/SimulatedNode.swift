@@ -121,7 +121,7 @@ package final class SimulatedNode {
     return StreamID(nextInbound)
   }
 
-  func now(at instant: Instant) -> CurrentClockReadings { clock.now(at: instant) }
+  func now(at instant: Instant) -> Now { clock.now(at: instant) }
 
   /// Whether the node would act as coordinator if it ran now. It may be paused.
   func holdsTerm(at instant: Instant) -> Bool { engine.isCoordinator(at: clock.now(at: instant).monotonic) }

@@ -32,7 +32,7 @@ struct DeterminismTraceHash {
     add(UInt64(bytes.byteCount))
   }
 
-  mutating func add(_ event: MembershipEngineEvent) {
+  mutating func add(_ event: EngineEvent) {
     add(UInt64(event.kind.rawValue))
     if case .coordinatorChanged(let reign) = event {
       add(reign?.epoch ?? 0)

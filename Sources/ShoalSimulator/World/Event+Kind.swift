@@ -6,7 +6,7 @@ package enum EventKind: UInt8, Sendable, BitwiseCopyable {
     stopped, metadataChanged, coordinatorChanged
 }
 
-extension MembershipEngineEvent {
+extension EngineEvent {
   package var kind: EventKind {
     switch self {
     case .joined: .joined

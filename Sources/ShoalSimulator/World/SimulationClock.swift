@@ -5,8 +5,8 @@ enum SimulationClock {
   static let origin = Instant(nanoseconds: 1_000_000_000)
   private static let wallOrigin: UInt64 = 1_750_000_000_000
 
-  static func now(at instant: Instant) -> CurrentClockReadings {
-    CurrentClockReadings(
+  static func now(at instant: Instant) -> Now {
+    Now(
       monotonic: instant, wallMilliseconds: wallOrigin + (instant.nanoseconds - origin.nanoseconds) / 1_000_000)
   }
 

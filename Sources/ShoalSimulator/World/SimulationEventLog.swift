@@ -17,7 +17,7 @@ package struct SimulationEventLog {
   /// Capacity, in events. When the log is full, the oldest event is dropped.
   package static let limit = 65_536
 
-  mutating func add(_ event: MembershipEngineEvent, by observer: Int32, at instant: Instant) {
+  mutating func add(_ event: EngineEvent, by observer: Int32, at instant: Instant) {
     let member = event.member
     let entry = Entry(
       instant: instant, observer: observer, kind: event.kind, subject: member?.id ?? .unknown,

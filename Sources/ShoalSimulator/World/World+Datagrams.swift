@@ -3,7 +3,7 @@ import ShoalSecurity
 
 /// Datagrams on their way, and what the network does to them.
 extension World {
-  func send(_ transmit: NodeIOOutbox.Transmit, from node: SimulatedNode) {
+  func send(_ transmit: Outbox.Transmit, from node: SimulatedNode) {
     measure(datagram: transmit.range)
     guard node.build == .later else {
       send(outbox.bytes[transmit.range], to: transmit, from: node)
@@ -17,7 +17,7 @@ extension World {
     send(Self.laterDatagram[...], to: transmit, from: node)
   }
 
-  private func send(_ plaintext: ArraySlice<UInt8>, to transmit: NodeIOOutbox.Transmit, from node: SimulatedNode) {
+  private func send(_ plaintext: ArraySlice<UInt8>, to transmit: Outbox.Transmit, from node: SimulatedNode) {
     var header = SimulatedPacketHeader()
     header.sender = node.index
     header.machine = SimulatedMachine.index(of: transmit.endpoint, count: machines.count) ?? -1

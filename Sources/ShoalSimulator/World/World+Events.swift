@@ -32,7 +32,7 @@ extension World {
     }
   }
 
-  func publish(_ event: MembershipEngineEvent, of node: SimulatedNode) {
+  func publish(_ event: EngineEvent, of node: SimulatedNode) {
     viewVersion += 1
     trace.add(UInt64(node.index))
     trace.add(clock.nanoseconds)
@@ -76,7 +76,7 @@ extension World {
     }
   }
 
-  private func count(_ event: MembershipEngineEvent, by node: SimulatedNode, subject: SimulatedNode?) {
+  private func count(_ event: EngineEvent, by node: SimulatedNode, subject: SimulatedNode?) {
     switch event.kind {
     case .suspected: faults.suspicions += 1
     case .recovered: faults.recoveries += 1
@@ -122,9 +122,9 @@ extension World {
     configuration.features.isEmpty || configuration.features == .all
   }
 
-  private func facts(about subject: SimulatedNode?, name: String) -> SimulationInvariantChecks.Subject {
+  private func facts(about subject: SimulatedNode?, name: String) -> SafetyChecks.Subject {
     guard let subject else {
-      return SimulationInvariantChecks.Subject(name: name, ownerIncarnation: nil, fate: .gone, isLongGone: false)
+      return SafetyChecks.Subject(name: name, ownerIncarnation: nil, fate: .gone, isLongGone: false)
     }
     // A member that has left cannot be told from a crashed one once other members may have removed its tombstone, the
     // record of its departure.
@@ -141,7 +141,7 @@ extension World {
       case .running, .stopped: hasLeft && !isForgotten ? .left : .gone
       case .paused, .crashed: .gone
       }
-    return SimulationInvariantChecks.Subject(
+    return SafetyChecks.Subject(
       name: subject.name, ownerIncarnation: subject.engine.ownIncarnation, fate: fate,
       isLongGone: subject.endedAt.map { clock.since($0) > .seconds(5) } ?? false)
   }

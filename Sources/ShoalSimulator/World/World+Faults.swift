@@ -46,7 +46,7 @@ extension World {
     guard let position = active.firstIndex(where: { $0.id == id }) else { return }
     let ended = active.remove(at: position)
     note(ended.fault.kind)
-    orderCalm.disturb(at: clock)
+    gapTolerance.disturb(at: clock)
     network.removeRule(id)
     endRotation(id)
     forgeries.removeAll { $0.id == id }
@@ -98,7 +98,7 @@ extension World {
   // MARK: Faults that happen at one moment
 
   private func happen(_ fault: Fault) {
-    if !fault.kind.leavesPlaces { orderCalm.disturb(at: clock) }
+    if !fault.kind.leavesPlaces { gapTolerance.disturb(at: clock) }
     switch fault {
     case .crash(let nodes): for name in names(nodes) where mayGo(name) { crash(name) }
     case .cutPower(let nodes): for name in names(nodes) where mayGo(name) { crash(name, .power) }
@@ -161,7 +161,7 @@ extension World {
     let id = drawFaultID()
     active.append(ActiveFault(id: id, fault: fault, order: order))
     note(fault.kind)
-    orderCalm.disturb(at: clock)
+    gapTolerance.disturb(at: clock)
     if let rule = rule(fault, id: id) {
       network.add(rule)
       faults.linkFaults += 1

@@ -143,9 +143,9 @@ private struct PlaintextHeader {
 /// The visible state of an engine. It must be the same before and after a datagram that must not change anything, such
 /// as a forged one.
 private struct Standing: Equatable {
-  let footprint: EngineTableSizes
+  let footprint: Footprint
   let fingerprint: UInt64
-  let counters: ProtocolEngineCounters
+  let counters: EngineCounters
   let deadline: Instant?
   let incarnation: UInt64
 

@@ -68,12 +68,12 @@ extension World {
   }
 
   /// Makes one call into a node's protocol engine, and carries out what the node asks for, such as sending datagrams.
-  func call(_ node: SimulatedNode, _ body: (inout Engine, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
+  func call(_ node: SimulatedNode, _ body: (inout Engine, Now, inout Outbox) -> Void) {
     act(node) { core, now, outbox in body(&core.engine, now, &outbox) }
   }
 
   /// Makes one call into a node, and carries out what it asks for, as the driver of a real node does.
-  func act(_ node: SimulatedNode, _ body: (inout Node<Engine>, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
+  func act(_ node: SimulatedNode, _ body: (inout Node<Engine>, Now, inout Outbox) -> Void) {
     let now = node.now(at: clock)
     body(&node.core, now, &outbox)
     repeat {

@@ -266,7 +266,7 @@ extension World {
   public func nodes(in region: String) -> [String] {
     machines.indices.filter {
       machineByName[machines[$0].name] == Int32($0)
-        && network.tags(of: Int32($0))[MemberRegionAndZone.regionTag] == region
+        && network.tags(of: Int32($0))[MemberLocation.regionTag] == region
     }.map { machines[$0].name }
   }
 
@@ -284,7 +284,7 @@ extension World {
   /// Changes how packets travel from now on.
   public func change(to conditions: NetworkConditions) {
     network.change(to: conditions)
-    orderCalm.disturb(at: clock)
+    gapTolerance.disturb(at: clock)
   }
 
   /// How a process dies.

@@ -13,7 +13,7 @@ import ShoalSecurity
 ///   streamOpened ── confirm ─────────────────────────────────────▶  streamOpened
 /// ```
 extension World {
-  func carryOut(_ action: NodeIOOutbox.StreamAction, of node: SimulatedNode) {
+  func carryOut(_ action: Outbox.StreamAction, of node: SimulatedNode) {
     switch action {
     case .dial(let stream, let endpoint, let expected): dial(stream, endpoint, expected: expected, by: node)
     case .write(let stream, let range):

@@ -28,11 +28,11 @@ public final class World {
   var network: SimulatedNetwork
   var pool = SimulatedPacketPool()
   var links = SimulatedConnectionTable()
-  var outbox = NodeIOOutbox()
+  var outbox = Outbox()
   var messageChecker = MessageChecker()
   var broadcastChecker = BroadcastChecker()
   var orderChecker = TotalOrderChecker()
-  var orderCalm = TotalOrderGapTolerance()
+  var gapTolerance = TotalOrderGapTolerance()
   /// The messages that nodes send each other all the time; nil for none.
   var messageTraffic: SimulatedMessageWorkload?
   package var configuration: CoreConfiguration
@@ -62,7 +62,7 @@ public final class World {
 
   var trace = DeterminismTraceHash()
   package var log = SimulationEventLog()
-  var safety = SimulationInvariantChecks()
+  var safety = SafetyChecks()
   var tally = DistinctViewCounter()
   var seals = EncryptionChecker()
   var departures: [Departure] = []
@@ -293,7 +293,7 @@ public final class World {
     nodes.append(node)
     nodeByID[node.id] = node.index
     recording?.started(node, at: clock)
-    orderCalm.disturb(at: clock)
+    gapTolerance.disturb(at: clock)
     node.core.perform(
       .subscribe(SimulatedMessageWorkload.subscribed, gained: []), now: node.now(at: clock), into: &outbox)
     machines[Int(machine)].process = node.index

@@ -76,7 +76,7 @@ public struct PlacementConfiguration: Sendable, Hashable {
 
   private var homeProblem: String? {
     for region in ([home].compactMap(\.self) + storeHomes.values).map(\.region).sorted()
-    where !(1...MemberRecordSizeLimits.tagBytes).contains(region.utf8.count) || !WireTextValidator.isValid(region) {
+    where !(1...RecordLimits.tagBytes).contains(region.utf8.count) || !WireTextValidator.isValid(region) {
       return "a home region in placement is \(region.debugDescription), but must be a value of the tag region"
     }
     for store in storeHomes.keys.sorted()

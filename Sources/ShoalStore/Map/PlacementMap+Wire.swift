@@ -111,7 +111,7 @@ extension PlacementMap {
     for _ in 0..<(try count(&reader, limit: Self.memberLimit)) {
       let id = try reader.readNodeID()
       members.append(id)
-      let name = try reader.readString(limit: MemberRecordSizeLimits.nameBytes)
+      let name = try reader.readString(limit: RecordLimits.nameBytes)
       if !name.isEmpty { names[id] = name }
     }
     func optional(_ reader: inout ByteReader) throws(WireError) -> NodeID? {
@@ -155,7 +155,7 @@ extension PlacementMap {
         if flags & 1 != 0 { partitions[number].eligible = try list(&reader) }
         if flags & 2 != 0 {
           let members = try list(&reader)
-          partitions[number].majority = WriteQuorumReplicaSet(
+          partitions[number].majority = MajoritySet(
             members: members, lag: try count(&reader, limit: Self.listLimit))
         }
         if flags & 4 != 0 { partitions[number].lostAt = try Version(from: &reader) }

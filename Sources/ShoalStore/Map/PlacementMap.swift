@@ -48,7 +48,7 @@ public struct PlacementMap: Sendable, Hashable {
     /// Members that are not in `holders`, but have every acknowledged write; see `InSyncReplicaTracker`.
     package var eligible: [NodeID] = []
     /// The replicas among which writes may be acknowledged by majority; nil when every write is on all holders.
-    package var majority: WriteQuorumReplicaSet?
+    package var majority: MajoritySet?
     /// Version of the last map before the partition restarted without some of its entries; nil if it never has.
     package var lostAt: Version?
 

@@ -104,7 +104,7 @@ package struct StoreHomeRegions: Sendable, Hashable {
     var read: [(home: StoreHome, stores: [String], count: Int)] = []
     for _ in 0..<(try count(&reader, limit: Self.limit)) {
       let isBound = try reader.readUInt8() == 1
-      let region = try reader.readString(limit: MemberRecordSizeLimits.tagBytes)
+      let region = try reader.readString(limit: RecordLimits.tagBytes)
       let partitions = try count(&reader, limit: total)
       var stores: [String] = []
       for _ in 0..<(try count(&reader, limit: Self.limit)) { stores.append(try reader.readString(limit: 128)) }

@@ -2,7 +2,7 @@
 ///
 /// The next owner may be a copy that lacks such a change. Before it sends or answers anything, it therefore asks the
 /// other copies how far they go, and takes over the entries and the results of calls that it lacks. An owner answers by
-/// majority only once all copies have confirmed that they would do so. With a quorum, the `WriteQuorumReplicaSet` in the
+/// majority only once all copies have confirmed that they would do so. With a quorum, the `MajoritySet` in the
 /// partition map tells the next owner from how many replicas it has to hear.
 ///
 /// ```

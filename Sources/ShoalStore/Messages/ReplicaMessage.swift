@@ -43,7 +43,7 @@ enum ReplicaMessage {
 
 /// A member's report on its disk, and on the partitions that it owns. It is sent each second, and when it changes.
 struct ReplicaReport: Hashable {
-  /// What an owner has to say about a partition whose `WriteQuorumReplicaSet` does not match its holders, or is idle.
+  /// What an owner has to say about a partition whose `MajoritySet` does not match its holders, or is idle.
   enum State: UInt8 {
     /// All holders have every acknowledged write.
     case inSync

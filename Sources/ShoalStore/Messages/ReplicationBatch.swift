@@ -29,9 +29,9 @@ package struct ReplicationBatch {
   let isWhole: Bool
   /// The partition's history of owners, when the receiver may not know it yet; otherwise nil. Unless the patch
   /// `isWhole`, it is written last, where members of Shoal 0.3 do not take it for their own history.
-  let lineage: PartitionOwnerHistory?
+  let lineage: Lineage?
   /// Changed entries, with the time left as their `end`. Nil for an entry that the owner does not have.
-  let entries: [(key: EntryKey, entry: StoredKeyValueEntry?)]
+  let entries: [(key: EntryKey, entry: StoredEntry?)]
   let notes: [DeduplicatedCallResult]
   /// Whether the owner has recently lost the results of calls, and refuses repeated calls.
   let isForgetful: Bool
@@ -85,11 +85,11 @@ extension ReplicationBatch {
     isReset = flags & 1 != 0
     isWhole = flags & 2 != 0
     isForgetful = flags & 8 != 0
-    let first = flags & 4 == 0 ? nil : try PartitionOwnerHistory(from: &reader)
-    var entries: [(key: EntryKey, entry: StoredKeyValueEntry?)] = []
+    let first = flags & 4 == 0 ? nil : try Lineage(from: &reader)
+    var entries: [(key: EntryKey, entry: StoredEntry?)] = []
     for _ in 0..<(try reader.readLength()) {
       let key = try readKey(&reader)
-      entries.append((key, try reader.readUInt8() == 0 ? nil : try StoredKeyValueEntry(from: &reader)))
+      entries.append((key, try reader.readUInt8() == 0 ? nil : try StoredEntry(from: &reader)))
     }
     self.entries = entries
     var notes: [DeduplicatedCallResult] = []
@@ -103,7 +103,7 @@ extension ReplicationBatch {
     forgotten = reader.remaining > 0 ? try readEntryVersion(&reader) : nil
     sampleRest = forgotten == nil ? nil : try readRest(&reader)
     last = reader.remaining > 0 ? try readEntryVersion(&reader) : nil
-    lineage = flags & 16 != 0 && reader.remaining > 0 ? try PartitionOwnerHistory(from: &reader) : first
+    lineage = flags & 16 != 0 && reader.remaining > 0 ? try Lineage(from: &reader) : first
   }
 }
 

@@ -103,9 +103,9 @@ extension StoreCall {
     case .list:
       let flags = try reader.readUInt8()
       operation = .list(after: flags & 1 == 0 ? nil : try StoreChangeCursor(from: &reader), waits: flags & 2 != 0)
-    case .compare: operation = .compare(try PartitionOwnerHistory(from: &reader))
+    case .compare: operation = .compare(try Lineage(from: &reader))
     case .merge:
-      let entry = try StoredKeyValueEntry(from: &reader)
+      let entry = try StoredEntry(from: &reader)
       operation = .merge(entry, after: try reader.readVarint())
     }
     sending = reader.remaining > 0 ? try reader.readVarint() : 0

@@ -6,7 +6,7 @@ package struct StoreChangePage: Sendable, Hashable {
   /// removed.
   package struct Item: Sendable, Hashable {
     package let key: EntryKey
-    package let entry: StoredKeyValueEntry
+    package let entry: StoredEntry
   }
 
   /// Approximate size limit of a page, in bytes. Further entries follow on the next page.
@@ -63,7 +63,7 @@ extension StoreChangePage {
     isWhole = flags & 2 != 0
     for _ in 0..<(try reader.readLength()) {
       let key = try readKey(&reader)
-      items.append(Item(key: key, entry: try StoredKeyValueEntry(from: &reader)))
+      items.append(Item(key: key, entry: try StoredEntry(from: &reader)))
     }
   }
 }

@@ -11,7 +11,7 @@ package protocol StoreDelegate: AnyObject, Sendable {
   /// Asks the application to change an entry that this member owns. `PlacementComponent.updated` takes the result.
   func update(_ work: EntryUpdateBatch)
   /// Notifies the application of an entry that is due. Called again each second until the entry has changed.
-  func wake(for key: EntryKey, _ entry: StoredKeyValueEntry, at member: NodeID)
+  func wake(for key: EntryKey, _ entry: StoredEntry, at member: NodeID)
   /// The name of the application's update that resolves a conflict between two sides of a split; nil when the later
   /// change wins.
   func conflictRule(for key: EntryKey) -> String?
@@ -22,7 +22,7 @@ package protocol StoreDelegate: AnyObject, Sendable {
 extension StoreDelegate {
   package func noteUsage(_ bytes: Int) {}
   package func update(_ work: EntryUpdateBatch) {}
-  package func wake(for key: EntryKey, _ entry: StoredKeyValueEntry, at member: NodeID) {}
+  package func wake(for key: EntryKey, _ entry: StoredEntry, at member: NodeID) {}
   package func conflictRule(for key: EntryKey) -> String? { nil }
   package func merged(_ report: SplitBrainMergeReport) {}
 }

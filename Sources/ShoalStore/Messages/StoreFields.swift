@@ -2,7 +2,7 @@ import ShoalCore
 
 // Fields that several store messages share.
 
-extension StoredKeyValueEntry {
+extension StoredEntry {
   private static let hasValue: UInt8 = 1 << 7
 
   func write(to bytes: inout [UInt8]) {
@@ -21,14 +21,14 @@ extension StoredKeyValueEntry {
   }
 
   /// The entry as it is sent to another member: its end becomes the time left.
-  func leaving(at now: Duration) -> StoredKeyValueEntry {
+  func leaving(at now: Duration) -> StoredEntry {
     var entry = self
     entry.end = end.map { max(.zero, $0 - now) }
     return entry
   }
 
   /// The entry as it arrives from another member: the time left becomes its end on this member's clock.
-  func arriving(at now: Duration) -> StoredKeyValueEntry {
+  func arriving(at now: Duration) -> StoredEntry {
     var entry = self
     entry.end = end.map { now + $0 }
     return entry

@@ -18,7 +18,7 @@ package import ShoalCore
 /// ```
 package enum StoreMessage {
   case call(StoreCall)
-  case answer(number: UInt64, StoreOutcome, StoreAnswerAttemptScope)
+  case answer(number: UInt64, StoreOutcome, StoreVerdict)
   case open(partition: Int, ownerEpoch: PlacementMap.Version)
   case state(ReplicaStatus)
   case patch(ReplicationBatch)
@@ -107,7 +107,7 @@ package enum StoreMessage {
       let number = try reader.readVarint()
       let outcome = try Self.readOutcome(&reader)
       self = .answer(
-        number: number, outcome, StoreAnswerAttemptScope(sending: reader.remaining > 0 ? try reader.readVarint() : nil))
+        number: number, outcome, StoreVerdict(sending: reader.remaining > 0 ? try reader.readVarint() : nil))
     case .open:
       let partition = try readPartition(&reader)
       self = .open(partition: partition, ownerEpoch: try PlacementMap.Version(from: &reader))
@@ -135,7 +135,7 @@ package enum StoreMessage {
     var reader = ByteReader(bytes.rawSpan)
     guard let kind = try? reader.readUInt8(), kind != Kind.unread.rawValue else { return nil }
     guard kind == Kind.call.rawValue, let number = try? reader.readVarint() else { return .unread(kind: kind) }
-    return .answer(number: number, .notApplied(.notUnderstood), StoreAnswerAttemptScope(sending: nil))
+    return .answer(number: number, .notApplied(.notUnderstood), StoreVerdict(sending: nil))
   }
 
   private static func write(_ outcome: StoreOutcome, to bytes: inout [UInt8]) {
@@ -164,7 +164,7 @@ package enum StoreMessage {
     guard let kind = OutcomeKind(rawValue: try reader.readUInt8()) else { throw .malformed }
     switch kind {
     case .absent: return .found(nil)
-    case .found: return .found(try StoredKeyValueEntry(from: &reader))
+    case .found: return .found(try StoredEntry(from: &reader))
     case .done: return .done(version: try reader.readVarint())
     case .replied: return .replied(try readBlock(&reader))
     case .listed: return .listed(try StoreChangePage(from: &reader))
@@ -181,13 +181,13 @@ package enum StoreMessage {
 /// A caller without an answer repeats its call, and the owner judges each attempt by the present entry. "The entry is
 /// there already" may be true for the first attempt, while the second one finds no entry and makes the change. Only
 /// answers that were recorded with a change apply to all attempts.
-package struct StoreAnswerAttemptScope: Hashable {
+package struct StoreVerdict: Hashable {
   /// Number of the attempt that the owner has judged; 0 for all attempts. Nil from members of version 0.2, which do not
   /// send it.
   let sending: UInt64?
 
   /// An answer that applies to all attempts of a call, for instance because its result is recorded with the change.
-  static let ofAll = StoreAnswerAttemptScope(sending: 0)
+  static let ofAll = StoreVerdict(sending: 0)
 }
 
 /// A member's report to the new owner of a partition, on which changes its copy has.
@@ -205,7 +205,7 @@ package struct ReplicaStatus {
   /// Keys with changes after `settled`, the version that all copies have.
   let changed: [EntryKey]
   /// The history of the reporting member's copy; nil from members of version 0.2, and while entries are missing.
-  let history: PartitionOwnerHistory?
+  let history: Lineage?
   /// Remaining lifetime of an entry on the reporting member's disk, to compare clocks.
   let sample: TTLClockSkewSample?
   /// How far the copy goes, and the results of calls that it knows, where the former owner has answered changes that
@@ -213,7 +213,7 @@ package struct ReplicaStatus {
   let answered: (reach: LogPosition, isForgetful: Bool, notes: [DeduplicatedCallResult])?
 
   /// How far the reporting member's copy goes in the partition's history; nil when it is not known.
-  var place: PartitionOwnerHistory.Place? { history.map { $0.place(of: answered?.reach.version ?? last) } }
+  var place: Lineage.Place? { history.map { $0.place(of: answered?.reach.version ?? last) } }
 
   func write(to bytes: inout [UInt8]) {
     bytes.writeVarint(UInt64(partition))
@@ -245,7 +245,7 @@ extension ReplicaStatus {
     for _ in 0..<(try reader.readLength()) { changed.append(try readKey(&reader)) }
     self.changed = changed
     let flags = reader.remaining > 0 ? try reader.readUInt8() : 0
-    history = flags & 1 == 0 ? nil : try PartitionOwnerHistory(from: &reader)
+    history = flags & 1 == 0 ? nil : try Lineage(from: &reader)
     sample = flags & 2 == 0 ? nil : try TTLClockSkewSample(from: &reader)
     let reach = flags & 4 == 0 ? nil : LogPosition(version: try readEntryVersion(&reader), isExact: flags & 8 == 0)
     var notes: [DeduplicatedCallResult] = []

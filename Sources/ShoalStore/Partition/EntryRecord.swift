@@ -11,7 +11,7 @@ package import ShoalCore
 /// | varint | time left when the entry was written, in milliseconds plus 1, in case the clock is wrong; 0 for no end |
 ///
 /// This format must not change. A new format needs a `RecordKind` of its own. Optional bytes can be added at the end.
-extension StoredKeyValueEntry {
+extension StoredEntry {
   private static let valueFlag: UInt8 = 1 << 7
 
   /// Encodes the entry for the disk. Its end is stored in wall-clock time, since the node's own clock starts anew with

@@ -95,7 +95,7 @@ struct FollowerProgress {
   /// all were sent.
   mutating func nextPart(of partition: Int, _ replica: PartitionReplica, at now: Duration) -> ReplicationBatch? {
     guard session != nil, !isWhole, lastPart == nil else { return nil }
-    var entries: [(key: EntryKey, entry: StoredKeyValueEntry?)] = []
+    var entries: [(key: EntryKey, entry: StoredEntry?)] = []
     var size = 0
     while size < Self.partBytes, let key = missing.popFirst() {
       let entry = replica.entries[key]
@@ -119,7 +119,7 @@ struct FollowerProgress {
   /// Makes a patch, a message with changed entries, with the next number; nil before the follower has reported its
   /// changes.
   mutating func patch(
-    of partition: Int, _ replica: PartitionReplica, entries: [(key: EntryKey, entry: StoredKeyValueEntry?)],
+    of partition: Int, _ replica: PartitionReplica, entries: [(key: EntryKey, entry: StoredEntry?)],
     notes: [DeduplicatedCallResult], round: UInt64 = 0, at now: Duration
   ) -> ReplicationBatch? {
     guard let session else { return nil }

@@ -114,7 +114,7 @@ extension LocalPartition {
       lineage: position.ownerEpoch,
       last: replica.last, changed: position.changed,
       history: records.hasGaps && replica.reach == nil ? nil : replica.lineage,
-      sample: records.lives.sample(at: context.now),
+      sample: records.restoredTTLs.sample(at: context.now),
       answered: replica.reach.map { ($0, replica.isForgetful(at: context.now), replica.results.all) })
     context.send(.state(state), to: leader.id)
   }
@@ -153,7 +153,7 @@ extension LocalPartition {
     if patch.isWhole, replica.isNaming {
       removeUnnamed(in: &context)
       replica.become(
-        copyOf: patch.lineage ?? PartitionOwnerHistory(), settled: patch.settled,
+        copyOf: patch.lineage ?? Lineage(), settled: patch.settled,
         forgotten: patch.forgotten ?? patch.settled)
     }
     if patch.isWhole {
@@ -165,7 +165,7 @@ extension LocalPartition {
     }
     if patch.lineage != nil { keepState(in: &context) } else { records.noteState(isOutdated: true) }
     holder.confirm(patch, from: sender, at: context.now)
-    // An owner of Shoal 0.3, which has no disk in the map, ignores the `WriteQuorumReplicaSet`. So it has to wait for this copy.
+    // An owner of Shoal 0.3, which has no disk in the map, ignores the `MajoritySet`. So it has to wait for this copy.
     let isPrepared = replica.reach?.isExact == true && (!context.hasQuorum || context.map.disks[sender] != nil)
     context.send(
       .have(partition: number, session: patch.session, number: patch.number, isPrepared: isPrepared), to: sender)
@@ -174,13 +174,13 @@ extension LocalPartition {
   /// Notes that this copy lacks entries, and how far it went before. After a loss of power the copy that goes furthest
   /// counts, and this one may be stopped before it is whole again.
   private mutating func beginGaps(in context: inout StoreContext) {
-    let wasWhole = records.isUnconfirmed || context.hasQuorum && replica.lineage != PartitionOwnerHistory()
+    let wasWhole = records.isUnconfirmed || context.hasQuorum && replica.lineage != Lineage()
     if wasWhole, !records.hasGaps { replica.beginReach(at: replica.end) }
     noteGaps(in: &context)
   }
 
   /// Replaces an entry by another member's version of it; nil removes it.
-  mutating func take(_ entry: StoredKeyValueEntry?, for key: EntryKey, in context: inout StoreContext) {
+  mutating func take(_ entry: StoredEntry?, for key: EntryKey, in context: inout StoreContext) {
     // A member of Shoal 0.3 may pass on the record of its `DiskIdentity`.
     guard number != 0 || key != "" else { return }
     replica.take(entry, for: key)

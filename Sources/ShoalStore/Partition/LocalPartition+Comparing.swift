@@ -51,7 +51,7 @@ extension LocalPartition {
   }
 
   private mutating func fetch(
-    from source: NodeID, after comparison: RestartReplicaComparison, in context: inout StoreContext
+    from source: NodeID, after comparison: DiskComparison, in context: inout StoreContext
   ) {
     // If this process ends before it has all entries, the next process must know that some are missing.
     let place = comparison.place

@@ -21,7 +21,7 @@ extension LocalPartition {
   /// Keeps a replica that the map no longer needs until the owner has proved that other members have its entries.
   mutating func retire(in context: inout StoreContext) {
     // A replica without a history was never complete, so no write was acknowledged on its word.
-    guard context.hasQuorum, replica.lineage != PartitionOwnerHistory() else {
+    guard context.hasQuorum, replica.lineage != Lineage() else {
       return drop(in: &context)
     }
     surplus = surplus ?? .kept
@@ -44,14 +44,14 @@ extension LocalPartition {
   }
 
   /// Sets aside the entries that another history lacks, before that history replaces this replica's.
-  mutating func setAside(missingIn history: PartitionOwnerHistory, in context: inout StoreContext) {
+  mutating func setAside(missingIn history: Lineage, in context: inout StoreContext) {
     setAside(after: history.lastKnownVersion(sharedWith: replica.lineage), in: &context)
   }
 
   /// Sets aside the entries after the last version that the owner shares with this replica, unless it is certain that
   /// none of them was acknowledged. That is so after an ordinary failover, which undoes writes that were under way.
   private mutating func setAside(after common: UInt64, in context: inout StoreContext) {
-    guard context.hasQuorum, common < replica.last, replica.lineage != PartitionOwnerHistory() else { return }
+    guard context.hasQuorum, common < replica.last, replica.lineage != Lineage() else { return }
     // Entries beyond the reach of a copy with gaps have come from a later owner.
     let (now, end) = (context.now, records.hasGaps ? replica.reach?.version ?? replica.last : replica.last)
     let missing = replica.entries.filter { _, entry in
@@ -74,7 +74,7 @@ extension LocalPartition {
   /// ignored: they belong to an old session.
   private mutating func drop(in context: inout StoreContext) {
     surplus = nil
-    guard holder.session != 0 || replica.last > 0 || replica.lineage != PartitionOwnerHistory() else { return }
+    guard holder.session != 0 || replica.last > 0 || replica.lineage != Lineage() else { return }
     eraseRecords(in: &context)
     replica = PartitionReplica()
     holder.drop()

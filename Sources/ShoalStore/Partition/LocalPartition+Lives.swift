@@ -10,7 +10,7 @@ extension LocalPartition {
   /// When an entry that is removed now will be forgotten.
   static func endOfRemoved(at now: Duration) -> Duration { now + memoryOfRemoved }
 
-  mutating func noteEnd(of entry: StoredKeyValueEntry, _ key: EntryKey, in context: inout StoreContext) {
+  mutating func noteEnd(of entry: StoredEntry, _ key: EntryKey, in context: inout StoreContext) {
     guard let end = entry.end else { return }
     context.timers.set(key, in: number, at: end)
     context.wake(at: end)
@@ -35,7 +35,7 @@ extension LocalPartition {
   }
 
   /// Removes an entry that has expired, or notifies the application if the entry asks for that.
-  mutating func finish(_ entry: StoredKeyValueEntry, _ key: EntryKey, in context: inout StoreContext) {
+  mutating func finish(_ entry: StoredEntry, _ key: EntryKey, in context: inout StoreContext) {
     guard entry.traits.contains(.wakesOwner) else { return remove(key, in: &context) }
     context.observer?.wake(for: key, entry.leaving(at: context.now), at: context.nodeID)
     // Notifies the application again, unless it has set another end by then.
@@ -43,7 +43,7 @@ extension LocalPartition {
   }
 
   private mutating func remove(_ key: EntryKey, in context: inout StoreContext) {
-    let entry = StoredKeyValueEntry(
+    let entry = StoredEntry(
       value: nil, version: nextVersion(in: context), end: Self.endOfRemoved(at: context.now), traits: .hasExpired)
     change(key, to: entry, for: [], in: &context)
     // Callers that wait for changes are told when all copies have this removal. If there are no other copies, that is
@@ -75,8 +75,8 @@ extension LocalPartition {
   ///
   /// - Parameter rest: remaining lifetime of the entry at the owner.
   mutating func correctLives(bySample rest: Duration?, in context: inout StoreContext) {
-    guard !records.lives.isEmpty else { return }
-    let sample = records.lives.sample(at: context.now)
+    guard !records.restoredTTLs.isEmpty else { return }
+    let sample = records.restoredTTLs.sample(at: context.now)
     correctLives(by: rest.flatMap { rest in sample.map { rest - $0.rest } } ?? .zero, in: &context)
   }
 }

@@ -38,7 +38,7 @@ extension LocalPartition {
     return isAllowed ? place.majority?.lag : nil
   }
 
-  /// What this owner has to tell the coordinator, so that the partition's `WriteQuorumReplicaSet` follows its holders and
+  /// What this owner has to tell the coordinator, so that the partition's `MajoritySet` follows its holders and
   /// its `MajorityDemand`; nil for nothing.
   mutating func majorityState(in context: borrowing StoreContext) -> ReplicaReport.State? {
     guard context.hasQuorum, owner != nil else { return nil }

@@ -4,7 +4,7 @@ import ShoalCore
 extension LocalPartition {
   mutating func serve(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {
     if tell(call, to: caller, in: &context) { return }
-    let verdict = StoreAnswerAttemptScope(sending: call.sending)
+    let verdict = StoreVerdict(sending: call.sending)
     if call.operation == .getNearest, owner.map({ $0.comparison == nil }) ?? holder.isWhole,
       context.map.partitions[number].holders.contains(context.nodeID)
     {
@@ -75,7 +75,7 @@ extension LocalPartition {
     _ call: StoreCall, to value: [UInt8]?, life: Duration?, traits: EntryFlags, _ condition: StoreCondition,
     for id: StoreCallID, in context: inout StoreContext
   ) {
-    let verdict = StoreAnswerAttemptScope(sending: call.sending)
+    let verdict = StoreVerdict(sending: call.sending)
     guard condition.holds(for: living(call.key, at: context.now)) else {
       return answerRead(call, with: .notApplied(.conditionFailed), for: id, in: &context)
     }
@@ -109,10 +109,10 @@ extension LocalPartition {
   /// Merges a change from another side of a split. If this side has changed the entry as well, the application decides;
   /// without a rule of the application, the later change wins.
   private mutating func merge(
-    _ entry: StoredKeyValueEntry, changedAfter common: UInt64, for call: StoreCall, by id: StoreCallID,
+    _ entry: StoredEntry, changedAfter common: UInt64, for call: StoreCall, by id: StoreCallID,
     in context: inout StoreContext
   ) {
-    let verdict = StoreAnswerAttemptScope(sending: call.sending)
+    let verdict = StoreVerdict(sending: call.sending)
     let stored = replica.entries[call.key]
     let isConflict = stored.map { $0.version > common && !$0.traits.contains(.hasExpired) } ?? false
     // The version in which the entry was last changed, here or on a third side.
@@ -156,7 +156,7 @@ extension LocalPartition {
     in context: inout StoreContext
   ) {
     let end = value == nil ? Self.endOfRemoved(at: context.now) : life.map { context.now + $0 }
-    let entry = StoredKeyValueEntry(value: value, version: nextVersion(in: context), end: end, traits: traits)
+    let entry = StoredEntry(value: value, version: nextVersion(in: context), end: end, traits: traits)
     change(key, to: entry, for: notes, in: &context)
   }
 
@@ -167,7 +167,7 @@ extension LocalPartition {
 
   /// Changes an entry here, and sends the change to all other copies.
   mutating func change(
-    _ key: EntryKey, to entry: StoredKeyValueEntry, for notes: [DeduplicatedCallResult], in context: inout StoreContext
+    _ key: EntryKey, to entry: StoredEntry, for notes: [DeduplicatedCallResult], in context: inout StoreContext
   ) {
     if !context.hasQuorum { replica.keepFormer(key) }
     replica.put(entry, for: key)
@@ -192,7 +192,7 @@ extension LocalPartition {
   func refusal(of value: [UInt8]?, for key: EntryKey, in context: inout StoreContext) -> StoreRefusal? {
     guard owner?.inSyncCount ?? 0 >= context.leastCopies, owner?.isFrozen == false else { return .tooFewCopies }
     let stored = replica.entries[key]
-    let next = StoredKeyValueEntry(value: value, version: 0)
+    let next = StoredEntry(value: value, version: 0)
     let growth = PartitionReplica.size(of: next, key) - (stored.map { PartitionReplica.size(of: $0, key) } ?? 0)
     guard growth > 0, value != nil else { return nil }
     let excess = context.byteCount + growth - context.settings.byteLimit
@@ -218,7 +218,7 @@ extension LocalPartition {
     let isForMajority = call.operation.isAnsweredByMajority
     let version = isForMajority ? replica.entries[call.key]?.version ?? 0 : observed(call.key, in: context)
     answer(
-      id, outcome, StoreAnswerAttemptScope(sending: call.sending), after: version, isReading: true,
+      id, outcome, StoreVerdict(sending: call.sending), after: version, isReading: true,
       isForMajority: isForMajority, in: &context)
   }
 
@@ -226,7 +226,7 @@ extension LocalPartition {
   ///
   /// - Parameter isForMajority: whether a majority of the copies is enough.
   mutating func answer(
-    _ id: StoreCallID, _ outcome: StoreOutcome, _ verdict: StoreAnswerAttemptScope, after version: UInt64,
+    _ id: StoreCallID, _ outcome: StoreOutcome, _ verdict: StoreVerdict, after version: UInt64,
     isReading: Bool,
     isForMajority: Bool = false, in context: inout StoreContext
   ) {
@@ -324,7 +324,7 @@ extension LocalPartition {
   }
 
   mutating func send(
-    _ entries: [(key: EntryKey, entry: StoredKeyValueEntry?)], _ notes: [DeduplicatedCallResult],
+    _ entries: [(key: EntryKey, entry: StoredEntry?)], _ notes: [DeduplicatedCallResult],
     to isMeant: (FollowerProgress) -> Bool = { _ in true },
     in context: inout StoreContext
   ) {

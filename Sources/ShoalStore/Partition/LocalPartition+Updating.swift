@@ -73,7 +73,7 @@ extension LocalPartition {
     let isChanged = result.isChanged || result.value != entry?.value || isLifeChanged
     if isChanged, let refusal = refusal(of: result.value, for: key, in: &context) {
       for item in queue.running {
-        let verdict = StoreAnswerAttemptScope(sending: item.sending)
+        let verdict = StoreVerdict(sending: item.sending)
         answer(item.call, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
       }
       return
@@ -92,7 +92,7 @@ extension LocalPartition {
     }
     for (item, reply) in zip(queue.running, result.replies) {
       let outcome = reply.map { StoreOutcome.replied($0) } ?? .notApplied(.notUnderstood)
-      let verdict = reply != nil && isChanged ? .ofAll : StoreAnswerAttemptScope(sending: item.sending)
+      let verdict = reply != nil && isChanged ? .ofAll : StoreVerdict(sending: item.sending)
       answer(
         item.call, outcome, verdict, after: after, isReading: !isChanged,
         isForMajority: isChanged && item.update.isAnsweredByMajority, in: &context)

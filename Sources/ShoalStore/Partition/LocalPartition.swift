@@ -30,7 +30,7 @@ struct LocalPartition {
 
   init(_ number: Int) { self.number = number }
 
-  // MARK: Methods that `KeyValueStoreEngine` calls
+  // MARK: Methods that `StoreEngine` calls
 
   /// Clears `isBusy` before the stores check again whether this partition has to wait for something.
   mutating func endWait() { isBusy = false }
@@ -50,7 +50,7 @@ struct LocalPartition {
   func isMerging(at now: Duration) -> Bool { mergingUntil.map { now < $0 } ?? false }
 
   /// The entry under a key, unless it is removed or has expired.
-  func living(_ key: EntryKey, at now: Duration) -> StoredKeyValueEntry? {
+  func living(_ key: EntryKey, at now: Duration) -> StoredEntry? {
     replica.entries[key].flatMap { $0.lives(at: now) ? $0 : nil }
   }
 
@@ -101,12 +101,12 @@ struct LocalPartition {
       if records.isUnconfirmed || isAfterLoss, context.hasQuorum {
         let hasGaps = records.hasGaps
         owner?.compare(
-          from: RestartReplicaComparison(
+          from: DiskComparison(
             from: replica.place(hasGaps: hasGaps), hasGaps: hasGaps, isAfterLoss: isAfterLoss, at: context.now))
       } else {
         correctLives(by: .zero, in: &context)
         if let reach = replica.reach, !records.isUnconfirmed {
-          owner?.compare(from: RestartReplicaComparison(from: reach, of: replica.lineage, at: context.now))
+          owner?.compare(from: DiskComparison(from: reach, of: replica.lineage, at: context.now))
         }
       }
       records.noteOrigin(isRestored: false)
@@ -152,7 +152,7 @@ struct LocalPartition {
     guard !context.hasQuorum else { return }
     let entries = replica.takeConfirmed(isConfirmed)
     guard !entries.isEmpty else { return }
-    let divergence = UnmergedSplitBrainWrites(partition: number, begun: context.now, of: replica, entries: entries)
+    let divergence = Divergence(partition: number, begun: context.now, of: replica, entries: entries)
     mergingUntil = divergence.end
     context.requests.divergences.append(divergence)
     context.wake(after: .zero)

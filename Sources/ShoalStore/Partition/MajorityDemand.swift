@@ -1,6 +1,6 @@
 /// Whether the owner of a partition wants to answer by majority.
 ///
-/// A partition with a `WriteQuorumReplicaSet` needs its owner or a majority of its replicas to stay available, and
+/// A partition with a `MajoritySet` needs its owner or a majority of its replicas to stay available, and
 /// otherwise only one replica. So the owner has the set removed when callers no longer need it.
 ///
 /// ```

@@ -14,7 +14,7 @@ struct PartitionDiskState {
   private(set) var hasGaps = false
   /// Whether the entries were restored from disk, and were not confirmed as the latest since.
   private(set) var isUnconfirmed = false
-  private(set) var lives = RestoredTTLs()
+  private(set) var restoredTTLs = RestoredTTLs()
 
   var isEmpty: Bool { unwritten.isEmpty }
 
@@ -38,14 +38,14 @@ struct PartitionDiskState {
 
   mutating func noteOrigin(isRestored: Bool) { self.isRestored = isRestored }
 
-  mutating func noteLife(of entry: StoredKeyValueEntry, _ key: EntryKey, latestEnd: Duration?) {
-    lives.note(entry, key, latestEnd: latestEnd)
+  mutating func noteLife(of entry: StoredEntry, _ key: EntryKey, latestEnd: Duration?) {
+    restoredTTLs.note(entry, key, latestEnd: latestEnd)
   }
 
   /// Takes the corrected expiry times of entries that were restored from disk.
   mutating func takeEnds(in replica: PartitionReplica, movedBy difference: Duration) -> [(EntryKey, Duration)] {
-    defer { lives = RestoredTTLs() }
-    return lives.ends(in: replica, movedBy: difference)
+    defer { restoredTTLs = RestoredTTLs() }
+    return restoredTTLs.ends(in: replica, movedBy: difference)
   }
 
   mutating func restore(hasGaps: Bool) { (isUnconfirmed, self.hasGaps) = (true, hasGaps) }
@@ -59,7 +59,7 @@ struct PartitionDiskState {
 
   mutating func drop() {
     confirm()
-    lives = RestoredTTLs()
+    restoredTTLs = RestoredTTLs()
   }
 }
 
@@ -124,7 +124,7 @@ extension LocalPartition {
   mutating func restoreState(_ value: inout ByteReader) throws(WireError) {
     let settled = try readEntryVersion(&value)
     let forgotten = try readEntryVersion(&value)
-    let lineage = try PartitionOwnerHistory(from: &value)
+    let lineage = try Lineage(from: &value)
     records.restore(hasGaps: value.remaining > 0 ? try value.readUInt8() == 1 : false)
     let complete = value.remaining > 0 ? try readEntryVersion(&value) : nil
     replica = PartitionReplica(
@@ -134,7 +134,7 @@ extension LocalPartition {
 
   /// Takes over an entry from a former partition, since the map of another cluster divides the keys differently.
   mutating func takeOver(
-    _ entry: StoredKeyValueEntry, for key: EntryKey, of former: PartitionReplica, in context: inout StoreContext
+    _ entry: StoredEntry, for key: EntryKey, of former: PartitionReplica, in context: inout StoreContext
   ) {
     if !records.isRestored {
       replica = PartitionReplica(settled: former.settled, forgotten: former.forgotten, lineage: former.lineage)
@@ -144,7 +144,7 @@ extension LocalPartition {
     keep(key, in: &context)
   }
 
-  mutating func restore(_ entry: StoredKeyValueEntry, for key: EntryKey, in context: inout StoreContext) {
+  mutating func restore(_ entry: StoredEntry, for key: EntryKey, in context: inout StoreContext) {
     replica.put(entry, for: key)
     records.noteOrigin(isRestored: true)
     noteEnd(of: entry, key, in: &context)

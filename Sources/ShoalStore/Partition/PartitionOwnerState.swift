@@ -11,7 +11,7 @@ struct PartitionOwnerState {
   let ownerEpoch: PlacementMap.Version
   private(set) var followers: [FollowerProgress] = []
   /// Set while the owner checks whether other members have later entries, before it sends any of its own.
-  private(set) var comparison: RestartReplicaComparison?
+  private(set) var comparison: DiskComparison?
   /// The version with which this owner's term begins; nil while copies still lack entries. It belongs to no change.
   private(set) var firstVersion: UInt64?
   /// Whether calls are answered. This begins once all copies have this member's entries and the term's first version,
@@ -42,7 +42,7 @@ struct PartitionOwnerState {
   struct WaitingAnswer {
     let call: StoreCallID
     let outcome: StoreOutcome
-    let verdict: StoreAnswerAttemptScope
+    let verdict: StoreVerdict
     /// Version of the change that all copies must have before this answer is sent to the caller.
     let after: UInt64
     /// Whether the answer tells the state of an entry. The owner may send it only while no other member can become the
@@ -173,13 +173,13 @@ struct PartitionOwnerState {
 
   // MARK: Comparison with other members' disks
 
-  mutating func compare(from comparison: RestartReplicaComparison) { self.comparison = comparison }
+  mutating func compare(from comparison: DiskComparison) { self.comparison = comparison }
 
   mutating func endComparison() { comparison = nil }
 
   /// Updates the comparison with other members' disks. Does nothing when none is under way.
   @discardableResult
-  mutating func updateComparison<Result>(_ body: (inout RestartReplicaComparison) -> Result) -> Result? {
+  mutating func updateComparison<Result>(_ body: (inout DiskComparison) -> Result) -> Result? {
     guard var changed = comparison else { return nil }
     defer { comparison = changed }
     return body(&changed)
@@ -230,7 +230,7 @@ struct PartitionOwnerState {
 
   /// Sends a patch, a message with changed entries, to each follower that `isMeant` selects.
   mutating func sendPatches(
-    of partition: Int, _ replica: borrowing PartitionReplica, entries: [(key: EntryKey, entry: StoredKeyValueEntry?)],
+    of partition: Int, _ replica: borrowing PartitionReplica, entries: [(key: EntryKey, entry: StoredEntry?)],
     notes: [DeduplicatedCallResult], to isMeant: (FollowerProgress) -> Bool, in context: inout StoreContext
   ) {
     for place in followers.indices where isMeant(followers[place]) {

@@ -6,18 +6,18 @@ import ShoalCore
 /// therefore lacks only changes after its own `settled`. It also needs the entries that it has changed itself after
 /// that version.
 struct PartitionReplica {
-  private(set) var entries: [EntryKey: StoredKeyValueEntry] = [:]
+  private(set) var entries: [EntryKey: StoredEntry] = [:]
   /// The version of the latest change in this copy. Later changes get higher versions.
   private(set) var last: UInt64 = 0
   /// All copies in sync have every change up to this version.
   private(set) var settled: UInt64 = 0
-  private(set) var lineage = PartitionOwnerHistory()
+  private(set) var lineage = Lineage()
   private var log = ChangeLog()
   /// Removals of entries are remembered for a while. This is the highest version of a removal that is forgotten by now.
   private(set) var forgotten: UInt64 = 0
   /// Approximate size of all entries in bytes.
   private(set) var byteCount = 0
-  private(set) var results = CallDeduplicationCache()
+  private(set) var results = CallResults()
   /// While another member sends all of its entries, the keys in this copy that it has not sent yet; nil at other times.
   /// Their entries are removed only at the end, since this member may have to go on alone before.
   private var unnamed: Set<EntryKey>?
@@ -25,7 +25,7 @@ struct PartitionReplica {
   private(set) var forgetsUntil: Duration?
   /// Earlier values of entries that this member has changed as the owner, oldest first. They are kept only without a
   /// quorum, and until all copies have the latest change.
-  private var former: [EntryKey: [StoredKeyValueEntry]] = [:]
+  private var former: [EntryKey: [StoredEntry]] = [:]
   /// Entries that were merged after a split: the version of each, and the version that its change had on the other side.
   private(set) var origins: [UInt64: UInt64] = [:]
   /// How far this copy goes. Nil unless the owner answers some changes when a majority of the copies has them.
@@ -36,7 +36,7 @@ struct PartitionReplica {
   init() {}
 
   /// Creates an empty replica that continues the history of a former one, without its log of changed keys.
-  init(settled: UInt64, forgotten: UInt64, lineage: PartitionOwnerHistory, reach: LogPosition? = nil) {
+  init(settled: UInt64, forgotten: UInt64, lineage: Lineage, reach: LogPosition? = nil) {
     (last, self.settled, self.forgotten, self.lineage, self.reach) = (settled, settled, forgotten, lineage, reach)
     log = ChangeLog(after: settled)
   }
@@ -44,7 +44,7 @@ struct PartitionReplica {
   /// How far this copy goes in the partition's history.
   ///
   /// - Parameter hasGaps: whether this copy may lack entries. Its latest changes then do not count.
-  func place(hasGaps: Bool) -> PartitionOwnerHistory.Place {
+  func place(hasGaps: Bool) -> Lineage.Place {
     lineage.place(of: reach?.version ?? (hasGaps ? settled : last))
   }
 
@@ -58,7 +58,7 @@ struct PartitionReplica {
     (settled, lineage.ownerEpoch(of: settled), log.unsettledKeys)
   }
 
-  mutating func put(_ entry: StoredKeyValueEntry, for key: EntryKey) {
+  mutating func put(_ entry: StoredEntry, for key: EntryKey) {
     let before = entries.updateValue(entry, forKey: key)
     if let end = index?.end, entry.version <= end { index = nil }
     if !origins.isEmpty, let before { origins[before.version] = nil }
@@ -68,10 +68,10 @@ struct PartitionReplica {
   }
 
   /// Replaces an entry to correct its expiry time. Version and value are as before.
-  mutating func correct(_ entry: StoredKeyValueEntry, for key: EntryKey) { entries[key] = entry }
+  mutating func correct(_ entry: StoredEntry, for key: EntryKey) { entries[key] = entry }
 
   /// Replaces an entry by the owner's version of it; nil removes it.
-  mutating func take(_ entry: StoredKeyValueEntry?, for key: EntryKey) {
+  mutating func take(_ entry: StoredEntry?, for key: EntryKey) {
     unnamed?.remove(key)
     if let entry { put(entry, for: key) } else { remove(key) }
   }
@@ -83,14 +83,14 @@ struct PartitionReplica {
   }
 
   /// Takes over the history of another replica, which has every entry that is here now.
-  mutating func become(copyOf lineage: PartitionOwnerHistory, settled: UInt64, forgotten: UInt64) {
+  mutating func become(copyOf lineage: Lineage, settled: UInt64, forgotten: UInt64) {
     (self.lineage, self.settled, self.forgotten) = (lineage, settled, forgotten)
     log = ChangeLog(after: settled)
     let later = entries.filter { $1.version > settled }.sorted { $0.value.version < $1.value.version }
     for (key, entry) in later { noteChange(to: entry, of: key) }
   }
 
-  private mutating func noteChange(to entry: StoredKeyValueEntry, of key: EntryKey) {
+  private mutating func noteChange(to entry: StoredEntry, of key: EntryKey) {
     log.append(key, entry.version, bytes: key.count + (entry.value?.count ?? 0))
   }
 
@@ -99,7 +99,7 @@ struct PartitionReplica {
   /// Drops the results of all calls.
   ///
   /// - Parameter end: until when repeated calls are refused; nil when no results were lost.
-  mutating func forgetResults(until end: Duration?) { (results, forgetsUntil) = (CallDeduplicationCache(), end) }
+  mutating func forgetResults(until end: Duration?) { (results, forgetsUntil) = (CallResults(), end) }
 
   func isForgetful(at now: Duration) -> Bool { forgetsUntil.map { now < $0 } ?? false }
 
@@ -141,7 +141,7 @@ struct PartitionReplica {
   mutating func noteOrigin(_ origin: UInt64, of version: UInt64) { origins[version] = origin }
 
   /// The origins of those of these entries that were merged after a split.
-  func origins(of entries: [(key: EntryKey, entry: StoredKeyValueEntry?)]) -> [(version: UInt64, origin: UInt64)] {
+  func origins(of entries: [(key: EntryKey, entry: StoredEntry?)]) -> [(version: UInt64, origin: UInt64)] {
     guard !origins.isEmpty else { return [] }
     return entries.compactMap { $1.flatMap { entry in origins[entry.version].map { (entry.version, $0) } } }
   }
@@ -149,7 +149,7 @@ struct PartitionReplica {
   /// Returns each entry with its latest value that was confirmed to a caller, and forgets earlier values.
   ///
   /// - Parameter isConfirmed: whether the change with this version was confirmed.
-  mutating func takeConfirmed(_ isConfirmed: (UInt64) -> Bool) -> [EntryKey: StoredKeyValueEntry] {
+  mutating func takeConfirmed(_ isConfirmed: (UInt64) -> Bool) -> [EntryKey: StoredEntry] {
     defer { former = [:] }
     var confirmed = entries.filter { isConfirmed($1.version) }
     for (key, values) in former where confirmed[key] == nil && entries[key] != nil {
@@ -194,7 +194,7 @@ struct PartitionReplica {
     lineage.begin(ownerEpoch, after: complete ?? end)
   }
 
-  mutating func follow(_ lineage: PartitionOwnerHistory) { self.lineage = lineage }
+  mutating func follow(_ lineage: Lineage) { self.lineage = lineage }
 
   /// Forgets a removed entry, which was remembered so that absent members learn of the removal.
   mutating func forget(_ key: EntryKey) {
@@ -253,9 +253,9 @@ struct PartitionReplica {
     }
     let (version, start) = (known?.version ?? 0, known?.start ?? last)
     let logged = hasEnded ? log.versions(after: version) : [:]
-    func item(_ key: EntryKey, in entries: [EntryKey: StoredKeyValueEntry]) -> StoreChangePage.Item? {
-      func evicted() -> StoredKeyValueEntry? {
-        logged[key].map { StoredKeyValueEntry(value: nil, version: $0, end: LocalPartition.endOfRemoved(at: now)) }
+    func item(_ key: EntryKey, in entries: [EntryKey: StoredEntry]) -> StoreChangePage.Item? {
+      func evicted() -> StoredEntry? {
+        logged[key].map { StoredEntry(value: nil, version: $0, end: LocalPartition.endOfRemoved(at: now)) }
       }
       guard key.hasPrefix(prefix), let entry = entries[key] ?? evicted(), entry.version > version,
         hasEnded && entry.value != nil || entry.lives(at: now) || entry.value == nil && entry.version > start
@@ -307,7 +307,7 @@ struct PartitionReplica {
   /// Overhead of an entry besides its key and value, in bytes, as measured in processes with many entries.
   private static let entrySize = 160
 
-  static func size(of entry: StoredKeyValueEntry, _ key: EntryKey) -> Int {
+  static func size(of entry: StoredEntry, _ key: EntryKey) -> Int {
     entrySize + key.count + (entry.value?.count ?? 0)
   }
 }

@@ -20,7 +20,7 @@ package struct QuarantinedEntry: Sendable, Hashable {
     return bytes
   }()
 
-  init(key: EntryKey, _ entry: StoredKeyValueEntry, in context: borrowing ComponentContext) {
+  init(key: EntryKey, _ entry: StoredEntry, in context: borrowing ComponentContext) {
     (self.key, version, value) = (key, entry.version, entry.value ?? [])
     let offset = Duration.milliseconds(Int64(clamping: context.wallMilliseconds)) - context.now
     (end, isDue) = (entry.end.map { max(.zero, $0 + offset) }, entry.traits.contains(.wakesOwner))

@@ -19,7 +19,7 @@ struct RestoredTTLs {
 
   var isEmpty: Bool { entries.isEmpty }
 
-  mutating func note(_ entry: StoredKeyValueEntry, _ key: EntryKey, latestEnd: Duration?) {
+  mutating func note(_ entry: StoredEntry, _ key: EntryKey, latestEnd: Duration?) {
     guard let end = entry.end else { return }
     if isEmpty { fraction = end - .milliseconds(milliseconds(end)) }
     entries.append((entry.version, milliseconds(end), latestEnd.map(milliseconds) ?? 1 << 50))

@@ -11,7 +11,7 @@ struct StoreContext {
   /// Until when to expect a new partition map that keeps more copies of each partition than the present one, since a
   /// member has joined.
   private var awaitsMapUntil = Duration.zero
-  var permission = OwnerLease()
+  var ownerLease = OwnerLease()
   /// Size of the entries of all partitions, in bytes.
   private(set) var byteCount = 0
   /// When the stores have something to do; nil while nothing waits.
@@ -19,12 +19,12 @@ struct StoreContext {
   var timers = EntryExpiryTimers()
   var evictables = EvictionQueue()
   var hotKeys = HotKeyWatch()
-  var echoes = ChannelBarriers()
+  var barriers = ChannelBarriers()
   var parts = CatchUpWindow()
   private(set) var gathered = GatheredPatches()
   /// Whether the patches that are sent now may wait, because no caller waits for them.
   var isGathering = false
-  /// Work that a partition leaves to `KeyValueStoreEngine`.
+  /// Work that a partition leaves to `StoreEngine`.
   var requests = DeferredPartitionWork()
   private var lastSession: UInt64 = 0
   private var lastTicket: UInt64 = 0
@@ -43,12 +43,12 @@ struct StoreContext {
   var hasQuorum: Bool { node.seats != nil }
 
   /// Whether this member may answer calls as the owner of partitions.
-  var isPermitted: Bool { permission.holds(at: now) }
+  var isPermitted: Bool { ownerLease.holds(at: now) }
 
   /// Number of members that must have a change before it is confirmed to the caller.
   var leastCopies: Int { now < awaitsMapUntil ? StoreSettings.leastCopies : min(StoreSettings.leastCopies, map.copies) }
 
-  // MARK: Methods that `KeyValueStoreEngine` calls
+  // MARK: Methods that `StoreEngine` calls
 
   mutating func use(_ next: PlacementMap) { (map, awaitsMapUntil) = (next, .zero) }
 
@@ -93,12 +93,12 @@ struct StoreContext {
 
   /// Whether a member has handled all messages that were sent to it up to a time, so that they may be repeated.
   mutating func hasHandled(_ member: NodeID, allSentBy time: Duration) -> Bool {
-    echoes.hasHandled(member, allSentBy: time, in: &node)
+    barriers.hasHandled(member, allSentBy: time, in: &node)
   }
 
   /// Runs `body` with the parts of this context that calls need.
   mutating func withEchoes<Result>(_ body: (inout ChannelBarriers, inout ComponentContext) -> Result) -> Result {
-    body(&echoes, &node)
+    body(&barriers, &node)
   }
 
   /// Whether another message with missing entries may be sent to a member; see `CatchUpWindow`.
@@ -111,8 +111,7 @@ struct StoreContext {
   }
 
   /// Answers a call of another member, or of this one.
-  mutating func answer(_ number: UInt64, of caller: NodeID, _ outcome: StoreOutcome, _ verdict: StoreAnswerAttemptScope)
-  {
+  mutating func answer(_ number: UInt64, of caller: NodeID, _ outcome: StoreOutcome, _ verdict: StoreVerdict) {
     if caller == nodeID {
       requests.answers.append((number, outcome, verdict))
     } else {
@@ -121,7 +120,7 @@ struct StoreContext {
   }
 
   /// Keeps entries for an operator that are about to be deleted, although no other member may have them.
-  mutating func setAside(_ entries: [(key: EntryKey, value: StoredKeyValueEntry)], of partition: Int) {
+  mutating func setAside(_ entries: [(key: EntryKey, value: StoredEntry)], of partition: Int) {
     guard !entries.isEmpty else { return }
     for (key, entry) in entries {
       let kept = QuarantinedEntry(key: key, entry, in: node)
@@ -186,15 +185,15 @@ struct StoreSettings {
 /// carry it out when the partition has finished.
 struct DeferredPartitionWork {
   /// Answers to calls of this member.
-  var answers: [(call: UInt64, outcome: StoreOutcome, verdict: StoreAnswerAttemptScope)] = []
+  var answers: [(call: UInt64, outcome: StoreOutcome, verdict: StoreVerdict)] = []
   /// Entries to remove, to make room.
   var evictions: [(partition: Int, key: EntryKey)] = []
   /// Changes that this member made as an owner, and that the next owner may lack.
-  var divergences: [UnmergedSplitBrainWrites] = []
+  var divergences: [Divergence] = []
   /// Request for later entries of a partition, to the member `source`.
   var fetch: Fetch?
   /// Request to the owner of a partition for the proof that other members have this member's entries.
-  var proof: (partition: Int, ticket: EntryKey, history: PartitionOwnerHistory)?
+  var proof: (partition: Int, ticket: EntryKey, history: Lineage)?
 
   struct Fetch {
     let partition: Int

@@ -6,7 +6,7 @@ struct VersionIndex {
   private let start: UInt64
   private let keys: [(version: UInt64, key: EntryKey)]
 
-  init(of entries: [EntryKey: StoredKeyValueEntry], after start: UInt64) {
+  init(of entries: [EntryKey: StoredEntry], after start: UInt64) {
     self.start = start
     keys = entries.compactMap { $1.version > start ? ($1.version, $0) : nil }.sorted { $0.version < $1.version }
   }

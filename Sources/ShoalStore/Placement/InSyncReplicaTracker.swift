@@ -8,7 +8,7 @@ package import ShoalCore
 ///                          writes wait       a may still answer reads      either may start
 /// ```
 /// An owner with fewer than two holders acknowledges nothing. So the replicas that were lost last stay complete, and
-/// are *eligible* to start the partition again, as in Kafka's KIP-966. `WriteQuorumReplicaSet` covers writes that a minority lacks.
+/// are *eligible* to start the partition again, as in Kafka's KIP-966. `MajoritySet` covers writes that a minority lacks.
 package struct InSyncReplicaTracker {
   /// What the coordinator knows about a member that the map names.
   package enum Standing: Sendable {
@@ -45,7 +45,7 @@ package struct InSyncReplicaTracker {
       partition.majority?.members.removeAll(where: holders.contains)
     } else {
       let lag = wantsMajority ? (min(copies, holders.count) - 1) / 2 : 0
-      partition.majority = lag > 0 ? WriteQuorumReplicaSet(members: holders, lag: lag) : nil
+      partition.majority = lag > 0 ? MajoritySet(members: holders, lag: lag) : nil
     }
   }
 
@@ -69,7 +69,7 @@ package struct InSyncReplicaTracker {
       absent.allSatisfy({ standing($0) == .lost }), let members = partition.majority?.members
     else { return }
     let living = members.filter { standing($0) == .living }
-    partition.majority = WriteQuorumReplicaSet(members: living, lag: max(0, living.count - 1))
+    partition.majority = MajoritySet(members: living, lag: max(0, living.count - 1))
     partition.eligible = []
     partition.lostAt = version
   }

@@ -40,7 +40,7 @@ package struct PlacementComponent: RecordPersisting {
   /// The summary of the partitions in this member's record.
   private var summary: PartitionMapSummary?
   /// The stores of this member; nil before this node is a member, and in clusters without stores.
-  private var stores: KeyValueStoreEngine?
+  private var stores: StoreEngine?
   /// Tells from the partition maps when partitions move; nil when the observer does not want to hear of it.
   private var rebalancings: RebalancingWatch?
 
@@ -68,7 +68,7 @@ package struct PlacementComponent: RecordPersisting {
 
   package mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {
     if stores == nil, configuration.hasStores {
-      stores = KeyValueStoreEngine(map: map, configuration, observer: observer, in: context)
+      stores = StoreEngine(map: map, configuration, observer: observer, in: context)
       if stores?.restore(&records, in: &context) == false { observer?.fail(.damagedRecords) }
       register.claim(stores?.recordedPartitions ?? [], at: context.nodeID)
     }
@@ -378,7 +378,7 @@ package struct PlacementComponent: RecordPersisting {
 
   // MARK: Calls to stores
 
-  /// Begins a call to a store; see `KeyValueStoreEngine.begin`. Without stores it ends at once.
+  /// Begins a call to a store; see `StoreEngine.begin`. Without stores it ends at once.
   package mutating func begin(
     _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, at replica: NodeID? = nil, timeout: Duration,
     token: UInt64,

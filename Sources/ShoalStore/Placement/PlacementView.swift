@@ -261,7 +261,7 @@ package final class PlacementView: PlacementObserver {
   package func conflictRule(for key: EntryKey) -> String? { application?.conflictRule(of: key.store) }
   package func merged(_ report: SplitBrainMergeReport) { application?.note(report) }
 
-  package func wake(for key: EntryKey, _ entry: StoredKeyValueEntry, at member: NodeID) {
+  package func wake(for key: EntryKey, _ entry: StoredEntry, at member: NodeID) {
     let woken = DueScheduledEntry(key: key.name, entry: entry)
     _ = state.withLock { $0.woken[EntryKey(key.store)]?.yield(woken) }
   }
@@ -314,7 +314,7 @@ package final class PlacementView: PlacementObserver {
 package struct DueScheduledEntry: Sendable {
   /// The entry's key in its store.
   package let key: String
-  package let entry: StoredKeyValueEntry
+  package let entry: StoredEntry
 }
 
 /// A call to a store that a task has requested.

@@ -8,13 +8,13 @@ enum DiskIdentity {
   static let recordKey: [UInt8] = [0, LocalPartition.RecordKind.entry.rawValue]
 
   static func record(of identity: UInt64, in context: borrowing ComponentContext) -> [UInt8] {
-    var bytes = StoredKeyValueEntry(value: nil, version: 0, end: context.now).record(in: context)
+    var bytes = StoredEntry(value: nil, version: 0, end: context.now).record(in: context)
     bytes.writeVarint(identity)
     return bytes
   }
 
   static func read(_ record: inout ByteReader, in context: borrowing ComponentContext) throws(WireError) -> UInt64 {
-    _ = try StoredKeyValueEntry(record: &record, in: context)
+    _ = try StoredEntry(record: &record, in: context)
     _ = try readRest(&record)
     return try record.readVarint()
   }

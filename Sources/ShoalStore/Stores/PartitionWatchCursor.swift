@@ -19,10 +19,10 @@ package struct PartitionWatchCursor: Sendable {
   /// Takes the next page of changed entries.
   ///
   /// - Returns: what has changed since the page before. An entry without a value was removed.
-  package mutating func take(_ page: StoreChangePage) -> [(key: EntryKey, entry: StoredKeyValueEntry?)] {
+  package mutating func take(_ page: StoreChangePage) -> [(key: EntryKey, entry: StoredEntry?)] {
     if page.isReset { unseen = known }
     position = page.position
-    var changes: [(key: EntryKey, entry: StoredKeyValueEntry?)] = []
+    var changes: [(key: EntryKey, entry: StoredEntry?)] = []
     for item in page.items {
       unseen?.remove(item.key)
       if item.entry.value != nil {

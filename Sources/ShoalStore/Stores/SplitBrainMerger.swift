@@ -12,7 +12,7 @@ struct SplitBrainMerger {
   private static let callsAtOnce = 256
 
   /// Changes to merge, the oldest first. Changes of one partition are merged one after the other.
-  private var divergences: [UnmergedSplitBrainWrites] = []
+  private var divergences: [Divergence] = []
   private var callsUnderWay = 0
   private var report = SplitBrainMergeReport()
 
@@ -23,7 +23,7 @@ struct SplitBrainMerger {
     case release(partition: Int)
   }
 
-  mutating func append(_ divergence: UnmergedSplitBrainWrites) { divergences.append(divergence) }
+  mutating func append(_ divergence: Divergence) { divergences.append(divergence) }
 
   /// Until when this member keeps its copy of a partition unchanged; nil when none of its changes are left to merge.
   func end(of partition: Int) -> Duration? { divergences.filter { $0.partition == partition }.map(\.end).max() }
@@ -75,7 +75,7 @@ struct SplitBrainMerger {
     case (.compare, .done(let common)): divergences[place].begin(after: common, at: now)
     case (.compare, _): divergences[place].noteQuestion(isAsked: false)
     case (.merge(let entry, _), _):
-      var again: StoredKeyValueEntry?
+      var again: StoredEntry?
       switch outcome {
       case .notApplied(.full): report.refused += 1
       case .notApplied(.notUnderstood): report.conflicts += 1

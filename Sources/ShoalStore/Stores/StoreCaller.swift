@@ -16,7 +16,7 @@ struct StoreCaller {
   /// The homes of stores in this member's own settings.
   private let homes: StoreHomeRegions
   private let observer: (any StoreDelegate)?
-  private var calls = PendingStoreCallTable()
+  private var calls = CallTable()
   private var endedMerges: [(call: OutgoingStoreCall, outcome: StoreOutcome)] = []
 
   init(at nodeID: NodeID, homes: StoreHomeRegions, observer: (any StoreDelegate)?) {
@@ -46,7 +46,7 @@ struct StoreCaller {
 
   /// Takes an owner's answer. A call that was refused only for now is sent again later.
   mutating func answered(
-    _ number: UInt64, by owner: NodeID, _ outcome: StoreOutcome, _ verdict: StoreAnswerAttemptScope, at now: Duration
+    _ number: UInt64, by owner: NodeID, _ outcome: StoreOutcome, _ verdict: StoreVerdict, at now: Duration
   ) {
     guard var call = calls[number] else { return }
     // Answers to earlier attempts of this call do not count: a later attempt is on its way, and may still make the
@@ -76,7 +76,7 @@ struct StoreCaller {
   /// Repeats calls that were not accepted or not answered, and ends calls that have timed out.
   ///
   /// - Returns: calls whose keys this member owns itself.
-  mutating func pursue(with map: PlacementMap, _ echoes: inout ChannelBarriers, in context: inout ComponentContext)
+  mutating func pursue(with map: PlacementMap, _ barriers: inout ChannelBarriers, in context: inout ComponentContext)
     -> [StoreCall]
   {
     // Without a majority of the voters, this side of a split gets no new owners, so its calls end early.
@@ -92,7 +92,7 @@ struct StoreCaller {
         end(number, call.lastOutcome)
       } else if context.now >= call.againAt || call.asked != nil && call.asked != Self.owner(of: call, in: map) {
         if let owner = call.asked, let askedAt = call.askedAt, owner != nodeID, owner == Self.owner(of: call, in: map),
-          !echoes.hasHandled(owner, allSentBy: askedAt, in: &context)
+          !barriers.hasHandled(owner, allSentBy: askedAt, in: &context)
         {
           note(min(Self.echoPause, call.deadline - context.now), in: context)
         } else if let call = ask(number, with: map, in: &context) {

@@ -4,13 +4,13 @@ import ShoalCore
 import Synchronization
 
 /// The clock, tasks, random numbers and disk of one process of a test cluster.
-final class VirtualTimeRuntime: ClockTaskDiskProvider, TaskExecutor {
+final class VirtualTimeRuntime: NodeRuntime, TaskExecutor {
   /// The wall-clock time at which every test cluster starts: 1 January 2026, 00:00 UTC.
   private static let startMilliseconds: UInt64 = 1_767_225_600_000
 
   let loop: VirtualTimeEventLoop
   let disk: any StateFileSystem
-  let activity = ProcessPauseDetector()
+  let pauseDetector = ProcessPauseDetector()
   private let random: Mutex<PRNG>
   /// How far the wall clock is ahead of virtual time, in milliseconds.
   private let clockOffset = Atomic<Int64>(0)
@@ -25,11 +25,11 @@ final class VirtualTimeRuntime: ClockTaskDiskProvider, TaskExecutor {
 
   func setClock(offset: Duration) { clockOffset.store(Int64(offset / .milliseconds(1)), ordering: .relaxed) }
 
-  var now: CurrentClockReadings {
+  var now: Now {
     let time = loop.scheduler.now
     let (milliseconds, fraction) = (time - VirtualTimeScheduler.start).quotientAndRemainder(dividingBy: 1_000_000)
     let wall = Int64(Self.startMilliseconds + milliseconds) + clockOffset.load(ordering: .relaxed)
-    return CurrentClockReadings(
+    return Now(
       monotonic: Instant(nanoseconds: time), wallMilliseconds: UInt64(wall), wallFraction: fraction)
   }
 

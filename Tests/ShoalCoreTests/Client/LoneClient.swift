@@ -8,7 +8,7 @@ struct LoneClient {
   private(set) var written: [StreamID: [[UInt8]]] = [:]
   private(set) var closed: [StreamID] = []
   private(set) var handovers: [StreamHandover] = []
-  private var outbox = NodeIOOutbox()
+  private var outbox = Outbox()
 
   init(seeds ports: [UInt16], configuration: ClientConfiguration = .init(), messaging: MessagingConfiguration = .init())
   {
@@ -19,7 +19,7 @@ struct LoneClient {
     }
   }
 
-  mutating func act(_ body: (inout ClientEngine, Instant, inout NodeIOOutbox) -> Void) {
+  mutating func act(_ body: (inout ClientEngine, Instant, inout Outbox) -> Void) {
     body(&engine, now, &outbox)
     for action in outbox.streamActions {
       switch action {

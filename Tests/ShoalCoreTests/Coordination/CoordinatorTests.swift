@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  private static func changes(_ events: [MembershipEngineEvent]) -> [Reign?] {
+  private static func changes(_ events: [EngineEvent]) -> [Reign?] {
     events.compactMap { if case .coordinatorChanged(let reign) = $0 { .some(reign) } else { nil } }
   }
 

@@ -389,7 +389,7 @@ struct EngineTests {
 
   @Test("every counter has a name of its own")
   func counterNames() {
-    let names = ProtocolEngineCounters().all.map(\.name)
+    let names = EngineCounters().all.map(\.name)
     #expect(Set(names).count == names.count)
   }
 }

@@ -3,17 +3,17 @@ import ShoalCore
 /// The engine of one member. The test controls its clock, and sees what it sends.
 struct LoneNode: ~Copyable {
   var engine: Engine
-  private(set) var now: CurrentClockReadings
+  private(set) var now: Now
   private(set) var transmits: [(receiver: NodeID, bytes: [UInt8])] = []
   private(set) var frames: [[UInt8]] = []
-  private(set) var actions: [NodeIOOutbox.StreamAction] = []
-  private(set) var events: [MembershipEngineEvent] = []
+  private(set) var actions: [Outbox.StreamAction] = []
+  private(set) var events: [EngineEvent] = []
   private(set) var pingResults: [PingResult] = []
   /// The states that the engine has asked to write down.
   private(set) var written: [(version: UInt64, content: DurableVoteState)] = []
   private(set) var handovers: [StreamHandover] = []
-  private(set) var notices: [OperatorWarning] = []
-  private var outbox = NodeIOOutbox()
+  private(set) var warnings: [OperatorWarning] = []
+  private var outbox = Outbox()
   private var nextStream: UInt64 = 2
 
   /// Founds a cluster of its own.
@@ -22,7 +22,7 @@ struct LoneNode: ~Copyable {
     followsSeenAddress: Bool = false,
     configuration: CoreConfiguration = .lan, seeds: [SeedAddress] = [],
     memory: DurableVoteState? = nil,
-    now: CurrentClockReadings = CurrentClockReadings(monotonic: Instant(nanoseconds: 1), wallMilliseconds: 1_000)
+    now: Now = Now(monotonic: Instant(nanoseconds: 1), wallMilliseconds: 1_000)
   ) {
     self.now = now
     let identity = LocalMemberInfo(
@@ -219,7 +219,7 @@ struct LoneNode: ~Copyable {
     pingResults.append(contentsOf: outbox.pingResults)
     if let memory = outbox.memory { written.append(memory) }
     handovers.append(contentsOf: outbox.handovers)
-    notices.append(contentsOf: outbox.notices)
+    warnings.append(contentsOf: outbox.warnings)
     outbox.removeAll()
   }
 }

@@ -36,10 +36,10 @@ struct ProbeRoundTests {
   func fractions() {
     var early = LoneNode(
       name: "me", seed: 1,
-      now: CurrentClockReadings(monotonic: Instant(nanoseconds: 1_000_000), wallMilliseconds: 1_000))
+      now: Now(monotonic: Instant(nanoseconds: 1_000_000), wallMilliseconds: 1_000))
     var late = LoneNode(
       name: "me", seed: 1,
-      now: CurrentClockReadings(
+      now: Now(
         monotonic: Instant(nanoseconds: 1_700_000), wallMilliseconds: 1_000, wallFraction: 700_000))
     for _ in 0..<5 {
       early.advance(by: .seconds(1))
@@ -88,7 +88,7 @@ private final class Ensemble {
 
   private var nodes: [Node] = []
   private var configuration = CoreConfiguration.lan
-  private var now = CurrentClockReadings(monotonic: Instant(nanoseconds: 5_000_000_000), wallMilliseconds: 5_000)
+  private var now = Now(monotonic: Instant(nanoseconds: 5_000_000_000), wallMilliseconds: 5_000)
   private var next = 0
   /// The first pings of all probes in the present run, in the order in which they were sent.
   private var probes: [(prober: NodeID, target: NodeID)] = []
@@ -155,7 +155,7 @@ private final class Ensemble {
       id: record.id, name: record.name, endpoint: record.endpoint, salt: record.salt)
     var engine = Engine(
       identity: identity, configuration: configuration, randomSeed: record.seniority, now: now)
-    var outbox = NodeIOOutbox()
+    var outbox = Outbox()
     engine.adopt(PrebuiltMemberList(records, now: now), seeds: [], now: now, into: &outbox)
     nodes.append(Node(record, engine))
   }
@@ -182,8 +182,8 @@ private final class Ensemble {
     now.wallMilliseconds += 1
   }
 
-  private func call(_ node: Node, _ body: (inout Engine, CurrentClockReadings, inout NodeIOOutbox) -> Void) {
-    var outbox = NodeIOOutbox()
+  private func call(_ node: Node, _ body: (inout Engine, Now, inout Outbox) -> Void) {
+    var outbox = Outbox()
     body(&node.engine, now, &outbox)
     for transmit in outbox.transmits {
       let bytes = Array(outbox.bytes[transmit.range])

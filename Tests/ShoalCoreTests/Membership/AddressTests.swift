@@ -47,7 +47,7 @@ import Testing
     var refusal = WireSamples.bytes(of: .refused(.unreachable))
     refusal.writeField(FieldTag.endpoint) { Self.alice.endpoint.write(to: &$0) }
     #expect(node.frames.last == refusal)
-    #expect(node.notices == [.newcomerUnreachable(name: "alice", Self.alice.endpoint)])
+    #expect(node.warnings == [.newcomerUnreachable(name: "alice", Self.alice.endpoint)])
     // The address was also tried over a connection.
     #expect(node.dialled.map(\.peer) == [Self.alice.id])
   }

@@ -40,7 +40,7 @@ import Testing
 
   /// The number of publications that a broadcaster counts as missed after these messages.
   private static func missed(after payloads: [[UInt8]], kind: MessageKind = .publication) -> UInt64 {
-    var broadcaster = PubSubBroadcaster(identity: WireSamples.carol, configuration: MessagingConfiguration())
+    var broadcaster = Broadcaster(identity: WireSamples.carol, configuration: MessagingConfiguration())
     var outbox = BroadcastOutbox()
     let topics: Set<Topic> = [Topic("plain"), Topic("causal", order: .causal), Topic("total", order: .total)]
     var now = Instant(nanoseconds: 1)
@@ -98,7 +98,7 @@ import Testing
       bytes.write(WireSamples.bob)
       bytes.writeVarint(0)
     }
-    var broadcaster = PubSubBroadcaster(identity: WireSamples.carol, configuration: MessagingConfiguration())
+    var broadcaster = Broadcaster(identity: WireSamples.carol, configuration: MessagingConfiguration())
     var outbox = BroadcastOutbox()
     broadcaster.received(
       Message(.publication, number: 1, correlation: CorrelationID(high: 0, low: 1), payload: bytes), from: Self.origin,

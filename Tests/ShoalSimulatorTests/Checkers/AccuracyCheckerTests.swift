@@ -7,8 +7,8 @@ import Testing
   private let lossy = FailureDetectionChecker.Expectations(isLossless: false, isAccurate: true)
   private let hopeless = FailureDetectionChecker.Expectations(isLossless: false, isAccurate: false)
 
-  private let died = MembershipEngineEvent.died(Planted.member(.dead, at: 1))
-  private let suspected = MembershipEngineEvent.suspected(Planted.member(.suspect, at: 1))
+  private let died = EngineEvent.died(Planted.member(.dead, at: 1))
+  private let suspected = EngineEvent.suspected(Planted.member(.suspect, at: 1))
 
   @Test("a healthy member that is declared dead is found, where that must not happen")
   func accuracy() {

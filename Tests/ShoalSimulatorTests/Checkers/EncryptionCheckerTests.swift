@@ -33,7 +33,7 @@ import Testing
 
   @Test("an engine over its bounds is found")
   func bounds() {
-    let small = EngineTableSizes(
+    let small = Footprint(
       living: 3, tombstones: 1, timers: 10, pendingPings: 2, queuedUpdates: 4, streams: 1, suspicions: 1)
     #expect(ResourceBoundsCheck.check(small, tombstoneLimit: 16) == nil)
     var broken = small

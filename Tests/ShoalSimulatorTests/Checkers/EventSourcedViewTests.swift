@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct EventSourcedViewTests {
   /// The invariant that the last of some events breaks. The events before it must break none.
-  private func finding(_ events: [MembershipEngineEvent], isGone: Bool = false) -> Invariant? {
+  private func finding(_ events: [EngineEvent], isGone: Bool = false) -> Invariant? {
     var view = EventSourcedView()
     for event in events.dropLast() { #expect(view.apply(event, isGone: isGone) == nil) }
     return events.last.flatMap { view.apply($0, isGone: isGone) }?.invariant
@@ -17,7 +17,7 @@ import Testing
 
   @Test("a life with everything in it breaks nothing")
   func legal() {
-    let life: [MembershipEngineEvent] = [
+    let life: [EngineEvent] = [
       .joined(alive(1)), .suspected(suspect(1)), .recovered(alive(2)), .updated(alive(3)), .suspected(suspect(3)),
       .died(dead(3)), .recovered(alive(4)), .left(left(4)), .reaped(left(4)),
     ]
@@ -45,7 +45,7 @@ import Testing
 
   @Test("a ghost of a process that is gone is found, also after it was forgotten")
   func ghost() {
-    let events: [MembershipEngineEvent] = [.joined(alive(1)), .died(dead(1)), .reaped(dead(1)), .joined(alive(1))]
+    let events: [EngineEvent] = [.joined(alive(1)), .died(dead(1)), .reaped(dead(1)), .joined(alive(1))]
     #expect(finding(events, isGone: true) == .noResurrection)
     #expect(finding(events, isGone: false) == nil)
   }

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 @Suite struct MassJoinTests {
-  private static func sum(_ counter: KeyPath<ProtocolEngineCounters, UInt64>, in world: World) -> UInt64 {
+  private static func sum(_ counter: KeyPath<EngineCounters, UInt64>, in world: World) -> UInt64 {
     world.nodes.reduce(0) { $0 + $1.engine.counters[keyPath: counter] }
   }
 

@@ -19,7 +19,7 @@ import Testing
       world.setTags(["news": "\(round)"], of: "node-3")
       world.run(for: .milliseconds(5))
     }
-    let counters = world.node(named: "node-3")?.engine.counters ?? ProtocolEngineCounters()
+    let counters = world.node(named: "node-3")?.engine.counters ?? EngineCounters()
     #expect(counters.treesStarted <= 61)
     #expect(counters.gossipSent > 0)
     #expect(world.run(until: \.isOneView, limit: .seconds(5)) != nil)

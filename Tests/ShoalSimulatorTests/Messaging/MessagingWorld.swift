@@ -130,7 +130,7 @@ final class MessagingWorld {
   }
 
   /// Makes one call into a messenger and carries out what it wants.
-  func act(_ node: MessagingNode, _ body: (inout Messenger, Instant, inout NodeIOOutbox) -> Void) {
+  func act(_ node: MessagingNode, _ body: (inout Messenger, Instant, inout Outbox) -> Void) {
     guard node.isAlive else { return }
     body(&node.messenger, clock, &node.outbox)
     node.messenger.flush(now: clock, into: &node.outbox)
@@ -363,7 +363,7 @@ final class MessagingNode {
   /// Number of this member's messages that their receivers have dropped.
   var refusals = 0
   var messenger: Messenger
-  var outbox = NodeIOOutbox()
+  var outbox = Outbox()
   var isAlive = true
   /// The members that this one holds alive.
   var living: Set<NodeID> = []

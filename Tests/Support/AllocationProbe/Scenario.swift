@@ -11,7 +11,7 @@ struct Scenario {
   /// The allocations that each step may make for news that the engine has to keep.
   var allowance = Allowance.nothing
   /// A counter of the engine that shows whether the intended traffic has taken place, and its smallest rise per step.
-  let proof: (counter: (ProtocolEngineCounters) -> UInt64, perStep: Double)
+  let proof: (counter: (EngineCounters) -> UInt64, perStep: Double)
   /// Prepares the batch of steps with this number. Its allocations are not counted.
   let prepare: (Subject, Int) -> Void
   /// Makes the step with this number in its batch, and may allocate within `allowance`.
@@ -62,7 +62,7 @@ struct Scenario {
 
   /// Delivers a datagram once in each step, from changing members.
   private static func exchange(
-    _ name: String, _ bytes: [UInt8], _ proof: (counter: (ProtocolEngineCounters) -> UInt64, perStep: Double)
+    _ name: String, _ bytes: [UInt8], _ proof: (counter: (EngineCounters) -> UInt64, perStep: Double)
   ) -> Scenario {
     Scenario(name: name, steps: 20_000, proof: proof) { subject, _ in
       subject.script = .answer

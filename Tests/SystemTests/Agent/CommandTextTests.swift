@@ -50,7 +50,7 @@ import Testing
         try await machine.agent.client.setEntry(key, of: "files", to: [], life: nil)
       }
       let rows = try await shoal(["entries", "files"], on: machine).text.split(separator: "\n").dropFirst()
-      #expect(rows.count == 4 && Set(rows.map { TerminalTextSanitizer.width(of: String($0)) }).count == 1, "\(rows)")
+      #expect(rows.count == 4 && Set(rows.map { TerminalText.width(of: String($0)) }).count == 1, "\(rows)")
     }
   }
 

@@ -14,7 +14,7 @@ struct IdentityAttackTests {
     static let secret = Array("a secret between two members".utf8)
     let hasSeen = Atomic(false)
 
-    func stepped(_ events: [MembershipEngineEvent], _ engine: borrowing Engine) {}
+    func stepped(_ events: [EngineEvent], _ engine: borrowing Engine) {}
     func sends(datagram: RawSpan) {}
 
     func sends(frame: RawSpan) {

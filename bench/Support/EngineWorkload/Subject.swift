@@ -9,8 +9,8 @@ package final class Subject {
   package let crowd: Crowd
   package private(set) var engine: Engine
   package private(set) var now = Subject.origin
-  private var outbox = NodeIOOutbox()
-  private var outgoing = NodeIOOutbox()
+  private var outbox = Outbox()
+  private var outgoing = Outbox()
   private var answer: [UInt8] = []
   /// Number of datagrams that the engine has received or sent.
   package private(set) var packets = 0
@@ -36,7 +36,7 @@ package final class Subject {
   /// The sequence number of the engine's last ping.
   private var lastPing: UInt32?
 
-  private static let origin = CurrentClockReadings(
+  private static let origin = Now(
     monotonic: Instant(nanoseconds: 1_000_000_000), wallMilliseconds: 1_700_000_000_000)
 
   package init(crowd: Crowd, interner: MemberRecordInterner?) {
@@ -132,7 +132,7 @@ package final class Subject {
   }
 
   /// Lets time pass in small steps until `condition` holds, for `limit` at most.
-  package func advance(until condition: (ProtocolEngineCounters) -> Bool, limit: Nanoseconds) {
+  package func advance(until condition: (EngineCounters) -> Bool, limit: Nanoseconds) {
     let end = now.monotonic + limit
     while now.monotonic < end, !condition(engine.counters) { advance(by: .milliseconds(20)) }
   }
@@ -145,8 +145,8 @@ package final class Subject {
 
   /// Frees the buffers of this class, so that memory measurements count only the engine.
   package func releaseBuffers() {
-    outbox = NodeIOOutbox()
-    outgoing = NodeIOOutbox()
+    outbox = Outbox()
+    outgoing = Outbox()
     answer = []
   }
 
@@ -168,7 +168,7 @@ package final class Subject {
     outbox.removeAll()
   }
 
-  private func respond(to transmit: NodeIOOutbox.Transmit) {
+  private func respond(to transmit: Outbox.Transmit) {
     let start = transmit.range.lowerBound
     var sequence: UInt32 = 0
     for position in 1...4 { sequence = sequence << 8 | UInt32(outgoing.bytes[start + position]) }

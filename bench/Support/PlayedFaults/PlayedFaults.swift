@@ -5,12 +5,12 @@ import Synchronization
 
 /// Plays faults on a member with real sockets and a real clock, for benchmarks and tests. It wraps the member's
 /// transport and runtime, so the library has no code for it.
-final class PlayedFaults: Transport, ClockTaskDiskProvider {
+final class PlayedFaults: Transport, NodeRuntime {
   private let transport: any Transport
-  private let runtime: any ClockTaskDiskProvider
+  private let runtime: any NodeRuntime
   private let latest = Mutex<FaultyPort?>(nil)
 
-  init(transport: any Transport, runtime: any ClockTaskDiskProvider) {
+  init(transport: any Transport, runtime: any NodeRuntime) {
     (self.transport, self.runtime) = (transport, runtime)
   }
 
@@ -27,11 +27,11 @@ final class PlayedFaults: Transport, ClockTaskDiskProvider {
     runtime.timer(for: HeldTimer(owner: owner, port: port), on: eventLoop)
   }
 
-  var now: CurrentClockReadings { runtime.now }
+  var now: Now { runtime.now }
   var monotonic: Instant { runtime.monotonic }
   var executor: (any TaskExecutor)? { runtime.executor }
   var disk: any StateFileSystem { runtime.disk }
-  var activity: ProcessPauseDetector { runtime.activity }
+  var pauseDetector: ProcessPauseDetector { runtime.pauseDetector }
   func stopwatch(isExact: Bool) -> Duration { runtime.stopwatch(isExact: isExact) }
   func sleep(until deadline: Instant) async throws { try await runtime.sleep(until: deadline) }
   func randomNumber() -> UInt64 { runtime.randomNumber() }

@@ -71,7 +71,7 @@ struct BackupDecoder {
     case (.end(let entries, let version, let epoch), let head?) where entries == progress.entries:
       summary = BackupSummary(
         cluster: head.cluster, time: .milliseconds(head.time), entries: progress.entries, bytes: byteCount,
-        mark: BackupIDAndVersions(id: head.id, version: version, epoch: epoch))
+        mark: BackupMark(id: head.id, version: version, epoch: epoch))
     case (.failure(let reason), _): throw BackupError(.invalidFile, "\(source) is not complete: \(reason)")
     default: throw damage("a block cannot be read")
     }

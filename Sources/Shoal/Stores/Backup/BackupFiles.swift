@@ -82,7 +82,7 @@ package final class BackupWriter {
   private static func failure(_ error: any Error, at path: String?) -> BackupError {
     let error = (error as? DiskFailure)?.posixError ?? error
     return BackupError(
-      .fileFailed, "\(path ?? "the backup") cannot be written: \(FileErrorFormatter.reason(for: error))")
+      .fileFailed, "\(path ?? "the backup") cannot be written: \(FileFailure.reason(for: error))")
   }
 }
 
@@ -124,7 +124,7 @@ package final class BackupReader {
   private static func failure(copying error: any Error) -> BackupError {
     BackupError(
       .fileFailed,
-      "the backup cannot be copied to a temporary file: \(FileErrorFormatter.reason(for: error)); set TMPDIR, or name a file"
+      "the backup cannot be copied to a temporary file: \(FileFailure.reason(for: error)); set TMPDIR, or name a file"
     )
   }
 
@@ -153,6 +153,6 @@ package final class BackupReader {
   }
 
   private static func failure(_ error: any Error, at path: String) -> BackupError {
-    BackupError(.fileFailed, "\(path) cannot be read: \(FileErrorFormatter.reason(for: error))")
+    BackupError(.fileFailed, "\(path) cannot be read: \(FileFailure.reason(for: error))")
   }
 }

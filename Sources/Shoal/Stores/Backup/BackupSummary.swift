@@ -8,7 +8,7 @@ public struct BackupSummary: Sendable, Hashable {
   public let entries: Int
   /// The size of the file.
   public let bytes: Int
-  package let mark: BackupIDAndVersions
+  package let mark: BackupMark
 }
 
 /// How far a backup or a restore has come.
@@ -20,7 +20,7 @@ public struct BackupProgress: Sendable, Hashable {
 }
 
 /// Identifies a backup, and tells above which numbers a restored cluster must go on.
-package struct BackupIDAndVersions: Sendable, Hashable {
+package struct BackupMark: Sendable, Hashable {
   /// A random number.
   package let id: UInt64
   /// The highest version that any partition has assigned, and so the highest fencing token of a lock or a job.

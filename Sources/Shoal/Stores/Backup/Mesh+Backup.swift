@@ -53,7 +53,7 @@ extension Mesh {
   }
 
   /// Checks that the stores are empty, and raises the cluster's epoch and versions above those of a backup.
-  package func beginRestore(of mark: BackupIDAndVersions) async throws(BackupError) {
+  package func beginRestore(of mark: BackupMark) async throws(BackupError) {
     // A new owner begins its versions at its coordinator's epoch times 1,024, also if its partition has restarted.
     let epoch = max(mark.epoch, mark.version >> 10)
     guard epoch <= Reign.highestClockEpoch else {

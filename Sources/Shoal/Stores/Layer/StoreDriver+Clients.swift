@@ -63,7 +63,7 @@ extension StoreDriver {
       if isWatch {
         // A call that waits for a change must not keep the client's other requests back.
         member.gate.report(handled)
-        handled = EventLoopMessageBridge.Handled()
+        handled = MessageGate.Handled()
       } else {
         operation = .list(after: position, waits: false)
       }

@@ -11,7 +11,7 @@ final class StoreDriver: StoreAccessProvider {
   /// The files with entries that stores have set aside; nil without a state file or without stores.
   let setAsideFiles: QuarantinedEntryFiles?
   let unreadableEntries = UnreadableEntries()
-  let clientWatches = ClientStoreWatchCounts()
+  let clientWatches = ClientWatches()
   let quorumWarnings = QuorumWarnings()
   /// The homes of stores in this member's own settings.
   private let homes: StoreHomeRegions
@@ -28,7 +28,7 @@ final class StoreDriver: StoreAccessProvider {
   var hasStores: Bool { configuration.hasStores }
   var listLimit: Int { .max }
   var messageLimit: Int { member.configuration.messaging.messageLimit }
-  var reporter: NodeLoggerAndCounters { member.reporter }
+  var reporter: Reporter { member.reporter }
   var eventLoop: any EventLoop { member.eventLoop }
 
   // MARK: Calls of this member
@@ -82,7 +82,7 @@ final class StoreDriver: StoreAccessProvider {
     let holders = map.partitions[map.partition(of: call.key, inStore: call.store)].holders
     guard !holders.contains(me) else { return me }
     let answering = holders.compactMap(member.member).filter { $0.status == .alive && $0.isResponsive }
-    return member.engine.nearness.nearest(answering).first?.id
+    return member.engine.proximity.nearest(answering).first?.id
   }
 
   /// Does nothing, because a member always knows the partitions.
@@ -168,7 +168,7 @@ extension StoreDriver: PlacementHostDelegate {
 
 extension ByteStore {
   /// The clock, threads and random numbers of the member or client.
-  package var runtime: any ClockTaskDiskProvider { driver.reporter.runtime }
+  package var runtime: any NodeRuntime { driver.reporter.runtime }
   package var clock: MeshClock { runtime.clock }
   /// The number of calls that the member has begun, to all stores.
   package var callCount: UInt64 { driver.placements.callCount }

@@ -66,7 +66,8 @@ extension ClusterHealthInputs {
           effect: "Their keys can be neither read nor written.",
           remedy: keys.byteLimit > 0 ? "\(step), or run \"shoal recover\"." : "Start \(names)."))
     }
-    let awaited = regions.cuts.filter { !$0.isBypassed }.map { $0.theirs ?? UnreachableRegion.unnamed } + silent
+    let awaited =
+      regions.unreachableRegions.filter { !$0.isBypassed }.map { $0.theirs ?? UnreachableRegion.unnamed } + silent
     if keys.stalled > 0, keys.byteLimit > 0, !awaited.isEmpty {
       findings.append(
         Finding(

@@ -104,7 +104,7 @@ struct OwnRetainedPublications {
 }
 
 /// Topics of order `.latest`: a member that joins or comes back gets the last publication of each publisher.
-extension PubSubBroadcaster {
+extension Broadcaster {
   /// The last publication of each present member, this one included, in topics of order `.latest`.
   package func latestValues(in topics: Set<Topic>) -> [Publication] {
     ownLatest.kept.values(in: topics) + inbound.latest.values(in: topics).filter { !numbers.isAbsent($0.key.publisher) }

@@ -67,7 +67,7 @@ extension TotalOrder {
   /// publications.
   mutating func breakOff() {
     effects.append(.broken(epoch: history.last?.epoch ?? 0, number: delivered))
-    var settled: [PendingOrderedPublications.Settled] = []
+    var settled: [Submissions.Settled] = []
     submissions.breakOff(into: &settled)
     effects += settled.map { .settled($0) }
   }
@@ -105,7 +105,7 @@ extension TotalOrder {
     log.append(entry)
     if entry.publisher == identity {
       idleTicks = 0
-      var settled: [PendingOrderedPublications.Settled] = []
+      var settled: [Submissions.Settled] = []
       submissions.place(entry.publisherNumber, at: log.top, into: &settled)
       effects += settled.map { .settled($0) }
     }
@@ -183,14 +183,14 @@ extension TotalOrder {
   /// Cancels a publication that no task waits for any more. Returns false if it was sent to a sequencer, because it may
   /// have a place in the order.
   mutating func withdraw(message: UInt64) -> Bool {
-    var settled: [PendingOrderedPublications.Settled] = []
+    var settled: [Submissions.Settled] = []
     defer { effects += settled.map { .settled($0) } }
     return submissions.withdraw(message: message, into: &settled)
   }
 
   private mutating func settle(upTo number: UInt64, holders: [TotalOrderLogHolder], now: Instant) {
     guard isInstalled else { return }
-    var settled: [PendingOrderedPublications.Settled] = []
+    var settled: [Submissions.Settled] = []
     submissions.settle(upTo: number, holders: holders, into: &settled)
     effects += settled.map { .settled($0) }
     if submissions.firstPlaced != nil { scheduleHeld(now: now) }

@@ -43,7 +43,7 @@ struct TotalOrder {
   /// Publications, by number, that wait here because a publication with a lower number is missing.
   var early: [UInt64: TotalOrderPublication] = [:]
   var earlyCost = 0
-  var submissions: PendingOrderedPublications
+  var submissions: Submissions
   /// Whether publishing pauses until the next tick of the timer, because the sequencer had no room or was out of reach.
   var isPaused = false
   /// Ticks of the timer since one of this member's waiting publications last got its place in the order.
@@ -63,7 +63,7 @@ struct TotalOrder {
   init(identity: NodeID, settings: TotalOrderSettings) {
     self.identity = identity
     self.settings = settings
-    submissions = PendingOrderedPublications(limit: settings.submissionLimit)
+    submissions = Submissions(limit: settings.submissionLimit)
   }
 
   var nextDeadline: Instant? {
@@ -186,7 +186,7 @@ enum TotalOrderAction {
   /// Tell the application that this member has lost its place in the total order. The application has got all
   /// publications up to `number`.
   case broken(epoch: UInt64, number: UInt64)
-  case settled(PendingOrderedPublications.Settled)
+  case settled(Submissions.Settled)
 }
 
 /// Settings for totally ordered publications, from the configuration.

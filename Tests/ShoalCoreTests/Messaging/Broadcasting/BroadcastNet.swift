@@ -19,7 +19,7 @@ struct BroadcastNet {
 
   struct Settled {
     let message: UInt64
-    let progress: PublicationDeliveryProgress
+    let progress: BroadcastProgress
   }
 
   let ids: [NodeID]
@@ -54,11 +54,11 @@ struct BroadcastNet {
   private var unhandled: [(node: Int, cost: Int)] = []
 
   private final class Node {
-    var broadcaster: PubSubBroadcaster
+    var broadcaster: Broadcaster
     var outbox = BroadcastOutbox()
 
     init(_ id: NodeID, _ configuration: MessagingConfiguration) {
-      broadcaster = PubSubBroadcaster(identity: id, configuration: configuration)
+      broadcaster = Broadcaster(identity: id, configuration: configuration)
       broadcaster.subscribe(to: [Topic("talk", order: .causal)], now: .zero, into: &outbox)
     }
   }
@@ -100,7 +100,7 @@ struct BroadcastNet {
   }
 
   /// The messages that a member sends because of `body`. They are not delivered.
-  func messages(of index: Int, _ body: (inout PubSubBroadcaster, inout BroadcastOutbox) -> Void) -> [Message] {
+  func messages(of index: Int, _ body: (inout Broadcaster, inout BroadcastOutbox) -> Void) -> [Message] {
     var outbox = BroadcastOutbox()
     body(&nodes[index].broadcaster, &outbox)
     return outbox.actions.compactMap { if case .send(let message, _, _) = $0 { message } else { nil } }
@@ -259,7 +259,7 @@ struct BroadcastNet {
   // MARK: Carrying out
 
   private mutating func act(
-    _ index: Int, _ body: (inout PubSubBroadcaster, Instant, inout BroadcastOutbox) -> Void
+    _ index: Int, _ body: (inout Broadcaster, Instant, inout BroadcastOutbox) -> Void
   ) {
     let node = nodes[index]
     body(&node.broadcaster, now, &node.outbox)

@@ -21,7 +21,7 @@ import Testing
     var configuration = MessagingConfiguration()
     configuration.broadcastFanOut = fanOut
     let publisher = NodeID(high: 1, low: 0)
-    var broadcaster = PubSubBroadcaster(identity: publisher, configuration: configuration)
+    var broadcaster = Broadcaster(identity: publisher, configuration: configuration)
     var outbox = BroadcastOutbox()
     broadcaster.publish(
       [7], message: 2, to: .everybody, correlation: CorrelationID(high: 1, low: 1),
@@ -29,7 +29,7 @@ import Testing
     var readers = 0
     let actions = outbox.takeAll().actions
     for case .send(let message, let peer, let lane) in actions {
-      var relay = PubSubBroadcaster(identity: peer, configuration: configuration)
+      var relay = Broadcaster(identity: peer, configuration: configuration)
       let origin = MessengerEvent.Origin(peer: publisher, generation: 0, lane: lane)
       relay.received(message, from: origin, isMember: { _ in true }, now: .zero, into: &outbox)
       readers += relay.inFlightCount

@@ -1,0 +1,94 @@
+import ShoalCore
+import ShoalSecurity
+import Synchronization
+
+/// The counters and events of a member or client, for readers on any thread.
+final class EventPublisher: Sendable {
+  struct State: Sendable {
+    var security = SecurityCounters()
+    var transport = TransportCounters()
+    var times = ObservedTimes.Totals()
+    /// Why the latest attempt to join failed; nil once this process is a member.
+    var joinFailure: String?
+    /// The reasons why state cannot be written to disk, each under a text that says what this member cannot do
+    /// meanwhile.
+    var stateFailures: [String: String] = [:]
+    /// Why the health check of the application finds this member's service unhealthy; nil while it is healthy.
+    var serviceFailure: String?
+    /// What dead members that still run differ in from this one, such as `key`.
+    var mismatches: [NodeID: String] = [:]
+    /// Returns the events that this member has recorded; nil without a control API.
+    var history: (@Sendable () -> [UInt8])?
+    var backpressure = SlowSubscriberStatus()
+    /// The errors of the coordinator's jobs that do not run now, oldest first.
+    var jobFailures: [JobFailure] = []
+    /// The revision of the member table up to which events were published.
+    var membersRevision: UInt64 = 0
+    var isStopped = false
+    var stopReason: MeshStopReason?
+    fileprivate var readers: [WeakMailbox] = []
+  }
+
+  /// Identifies a job of the coordinator.
+  enum Job: Hashable {
+    /// A job that ends at an error, by the place of its call. A new call from that place replaces it.
+    case once(String)
+    /// A job that runs again after an error, by its task.
+    case retried(TaskIdentity)
+  }
+
+  struct JobFailure: Sendable {
+    let job: Job
+    let error: String
+  }
+
+  fileprivate struct WeakMailbox: Sendable {
+    weak var mailbox: MemberEventMailbox?
+  }
+
+  /// When this process began to look for its cluster, in milliseconds since 1970.
+  let startedAt: UInt64
+  let memberLists = MemberLists()
+  let pools = CandidatePools()
+  let load = CPUUsageMeter()
+  let results = ComponentResults()
+  private let state = Mutex(State())
+
+  init(startedAt: UInt64) { self.startedAt = startedAt }
+
+  func read<Value: Sendable>(_ body: @Sendable (borrowing State) -> Value) -> Value {
+    state.withLock { body($0) }
+  }
+
+  /// Publishes the counters and then the events of one engine step, atomically.
+  func publish(_ events: [MeshEvent], update: (inout State) -> Void) {
+    if !events.isEmpty { pools.follow(events) }
+    state.withLock { state in
+      update(&state)
+      guard !events.isEmpty else { return }
+      for case .stopped(let reason) in events { state.stopReason = reason }
+      for reader in state.readers { reader.mailbox?.put(events) }
+      state.readers.removeAll { $0.mailbox?.isFinished ?? true }
+    }
+  }
+
+  func finish() {
+    results.finish()
+    state.withLock { state in
+      for reader in state.readers { reader.mailbox?.finish() }
+      state.readers.removeAll()
+    }
+  }
+
+  /// Whether events have any effect.
+  var hasReaders: Bool { pools.isInUse || state.withLock { !$0.readers.isEmpty } }
+
+  /// Subscribes a reader to the events. A change that the member lists do not show after this call follows as an event.
+  func subscribe() -> MemberEventMailbox {
+    let mailbox = MemberEventMailbox()
+    state.withLock { state in
+      if state.isStopped { mailbox.finish() } else { state.readers.append(WeakMailbox(mailbox: mailbox)) }
+    }
+    return mailbox
+  }
+}

@@ -1,0 +1,122 @@
+#if Tools
+import HTTPTypes
+import Hummingbird
+
+/// Admits requests by their token, and within the budget of their operation.
+struct RequestGate: RouterMiddleware {
+  /// Makes the guard that decides whether a request is allowed, with the tokens that are accepted now.
+  let makeGuard: @Sendable () -> AdminRequestAuthorizer
+  let budgets: APIConcurrencyLimits
+
+  func handle(
+    _ request: Request, context: BasicRequestContext,
+    next: @concurrent (Request, BasicRequestContext) async throws -> Response
+  ) async throws -> Response {
+    // The operation depends on the route, not on how the path was written.
+    let route = context.endpointPath ?? "NotFound"
+    if MonitoringRoutes.open.contains(route) { return try await next(request, context) }
+    let names = (request.uri.query ?? "").split(separator: "&").map { String($0.prefix { $0 != "=" }) }
+    let operation = ClientOperation(method: request.method.rawValue, route: route, parameters: names)
+    let facts = AdminRequestAuthorizer.Request(
+      role: operation.rule.role, subject: try subject(of: route, in: context), host: host(of: request),
+      origin: request.headers[.origin],
+      forwardedHost: HTTPField.Name("X-Forwarded-Host").flatMap { request.headers[$0] },
+      authorization: request.headers[.authorization])
+    if let refusal = makeGuard().refusal(for: facts) { throw AdminFailure(refusal) }
+    let place: ConcurrencyLimiter.Place?
+    do { place = try budgets.admit(operation) } catch {
+      // Refused clients give their connections back, so that these are free for renewals and for operators.
+      var refusal = try AdminErrors.answer(error)
+      refusal.headers[.retryAfter] = "1"
+      refusal.headers[.connection] = "close"
+      return refusal
+    }
+    let connection = ClientConnection.current
+    /// Closes the connection when its token no longer allows the request.
+    @Sendable func watchToken() -> Task<Void, Never> {
+      Task {
+        if await AdminRequestAuthorizer.revocation(of: { makeGuard().refusal(for: facts) }) != nil {
+          connection?.disconnect()
+        }
+      }
+    }
+    let watch = [.waiting, .watching].contains(operation.rule.budget) ? watchToken() : nil
+    defer { watch?.cancel() }
+    var response = try await next(request, context)
+    // The request keeps its place until its answer is written.
+    response.body = ResponseBody(contentLength: response.body.contentLength) { [body = response.body] writer in
+      let watch = body.contentLength == nil ? watchToken() : nil
+      defer { withExtendedLifetime(place) { watch?.cancel() } }
+      try await body.write(writer)
+    }
+    return response
+  }
+
+  private func subject(of route: String, in context: BasicRequestContext) throws -> TokenPermissions.Subject {
+    if route.hasPrefix("/v1/stores/{store}/") { return .store(try AdminRoutes.text("store", in: context)) }
+    return route.hasPrefix("/v1/placement") ? .anyStore : .cluster
+  }
+
+  /// The only `Host` of a request. Nil when there is none, and when there is a second one, which another server might
+  /// use instead.
+  private func host(of request: Request) -> String? {
+    request.headers.contains { $0.name.canonicalName == "host" } ? nil : request.head.authority
+  }
+}
+
+extension AdminRequestAuthorizer {
+  /// Repeats the check of an open call each second. Returns the first refusal; nil when the task is cancelled.
+  package static func revocation<Reason>(of check: () -> Reason?) async -> Reason? {
+    while (try? await Task.sleep(for: .seconds(1))) != nil { if let reason = check() { return reason } }
+    return nil
+  }
+}
+
+extension ClientOperation {
+  /// The operation of a request. A route that is not listed here inspects, or administers if it changes something.
+  ///
+  /// - Parameters:
+  ///   - route: the route that serves the request, as in `/v1/members/{name}`. One route may have many paths.
+  ///   - parameters: the names of the request's query parameters.
+  package init(method: String, route: String, parameters: [String] = []) {
+    self =
+      switch (method == "HEAD" ? "GET" : method, route) {
+      case ("GET", "/v1/stores/{store}/entries"), ("GET", "/v1/backup"): .listEntries
+      case ("GET", "/v1/stores/{store}/changes"): .watchEntries
+      case ("GET", "/v1/stores/{store}/entries/{key}"): .getEntry
+      case ("PUT", "/v1/stores/{store}/entries/{key}"): .setEntry
+      case ("DELETE", "/v1/stores/{store}/entries/{key}"): .removeEntry
+      case ("PUT", "/v1/locks/{name}"): parameters.contains("token") ? .renewLock : .acquireLock
+      case ("DELETE", "/v1/locks/{name}"): .releaseLock
+      case ("POST", "/v1/limits/{name}/take"): .takeLimit
+      case ("PUT", "/v1/jobs/{scheduler}/{id}"): .planJob
+      case ("DELETE", "/v1/jobs/{scheduler}/{id}"): .forgetJob
+      case ("POST", "/v1/jobs/{scheduler}/take"): .takeJob
+      case ("POST", "/v1/jobs/{scheduler}/{id}/done"): .finishJob
+      case ("PUT", "/v1/topics/{topic}"): .setRetention
+      case ("GET", "/v1/topics/{topic}"): .getTopic
+      case ("DELETE", "/v1/topics/{topic}"): .deleteTopic
+      case ("POST", "/v1/topics/{topic}/publications"): .appendToTopic
+      case ("GET", "/v1/topics/{topic}/publications"): .readTopic
+      case ("POST", "/v1/topics/{topic}/consumers/{consumer}/fetch"): .fetchBatch
+      case ("POST", "/v1/topics/{topic}/consumers/{consumer}/ack"): .acknowledgeBatch
+      case ("POST", "/v1/topics/{topic}/consumers/{consumer}/release"): .releaseBatch
+      case ("POST", "/v1/topics/{topic}/consumers/{consumer}/renew"): .renewBatch
+      case ("DELETE", "/v1/topics/{topic}/consumers/{consumer}"): .deleteConsumer
+      case ("POST", "/v1/members/{name}/messages"): .send
+      case ("POST", "/v1/broadcast"): .broadcast
+      case ("POST", "/v1/listen"): .receive
+      case ("POST", "/v1/drain"), ("POST", "/v1/undrain"), ("POST", "/v1/abdicate"), ("POST", "/v1/elect"),
+        ("POST", "/v1/tags"), ("POST", "/v1/reload"), ("POST", "/v1/trace"), ("POST", "/v1/members/{name}/ping"),
+        ("POST", "/v1/members/{name}/drain"), ("POST", "/v1/members/{name}/undrain"), ("POST", "/v1/log"):
+        .maintain
+      case ("GET", "/v1/placement/{key}"): .findKey
+      // A query may be percent-encoded, so any parameter counts as a wait.
+      case ("GET", "/v1/placement") where !parameters.isEmpty: .awaitChange
+      case ("GET", _) where route.hasPrefix("/v1/stores/"): .getEntry
+      case ("GET", _): .inspect
+      default: .administer
+      }
+  }
+}
+#endif

@@ -1,0 +1,298 @@
+/// Coordination with a quorum. A coordinator needs a lease: the promise of a majority of voters to vote for no other
+/// member.
+///
+/// ```
+/// view confirmed ─▶ attempt ── granted by a majority ──▶ coordinates ── renewed five times a lease ──▶ …
+///                     │ half a lease after the first grant │ not renewed for a lease
+///                     ▼                                    ▼
+///                  given up, tried again later          over
+/// ```
+extension Coordination {
+  // MARK: Getters
+
+  /// Returns the number of votes in the quorum, how many this member has for its lease, and for how much longer the
+  /// lease lasts. Returns nil while this member neither coordinates nor tries to.
+  func leaseState(at now: Instant) -> LeaseState? {
+    guard let lease = self.lease else { return nil }
+    return LeaseState(
+      seats: lease.seats.size,
+      granted: lease.grantCount(at: now),
+      remaining: lease.isHeld ? lease.end.since(now) : 0)
+  }
+
+  /// The voters as this member knows them, by the hashes of their names. Before the first coordinator, these are the
+  /// configured voters, or nil.
+  func seats(in context: borrowing EngineContext) -> VoterSet? {
+    guard context.settings.quorum != .none else { return nil }
+    return vote.seats ?? context.settings.voters.map { VoterSet(names: $0) }
+  }
+
+  // MARK: Attempts to get a lease
+
+  /// Whether a majority of the voters is alive, as far as this member knows. Without it, there is no use in a claim to
+  /// coordinate, which needs their votes.
+  func hasLivingMajority(in context: borrowing EngineContext) -> Bool {
+    guard context.settings.quorum != .none else { return true }
+    let (list, _) = votersToClaim(in: context)
+    guard let list else { return false }
+    return list.livingCount(in: context) >= list.majority
+  }
+
+  /// Returns the list of voters that this member would ask for a lease, and whether it is the first list that the
+  /// cluster has ever had. The list is nil while none can be made.
+  private func votersToClaim(in context: borrowing EngineContext) -> (VoterSet?, isFirst: Bool) {
+    if let seats = vote.seats { return (seats, seats.change == 0 && !knowsTerms) }
+    return knowsTerms ? (nil, false) : (context.settings.voters.map { VoterSet(names: $0) }, true)
+  }
+
+  /// Asks the voters for a lease under a new epoch. This member's own vote, if it has one, comes first.
+  mutating func seekLease(epoch: UInt64, reason: ReignReason, in context: inout EngineContext) {
+    let (seats, isFirst) = votersToClaim(in: context)
+    guard let seats, context.now >= attempt.notBefore else { return }
+    var lease = CoordinatorLease(
+      epoch: epoch, reason: reason, seats: seats, isFirst: isFirst, leaseTime: context.settings.leaseTime,
+      now: context.now)
+    lease.nextRound = context.now
+    self.lease = lease
+    context.members.note(epoch: epoch)
+    context.counters.leaseAttempts += 1
+    let request = lease.request
+    if verdict(on: request, by: context.members.me.id, in: context) == .granted,
+      grant(request, to: context.members.me.id, in: context)
+    {
+      writes.holdLease()
+      remember(in: &context)
+    } else {
+      askVoters(in: &context)
+    }
+  }
+
+  mutating func beginRememberedLease(in context: inout EngineContext) {
+    guard writes.takeLease() else { return }
+    askVoters(in: &context)
+  }
+
+  // MARK: Requests to the voters
+
+  /// Asks all voters to grant or renew this member's lease as coordinator. This member asks itself, too, if it is a
+  /// voter.
+  private mutating func askVoters(in context: inout EngineContext) {
+    guard var lease = self.lease else { return }
+    let sequence = context.drawSequence()
+    lease.beginRound(sequence: sequence, now: context.now)
+    lease.nextRound =
+      context.now
+      + (lease.isHeld
+        ? CoordinatorLease.renewal(context.settings.leaseTime) : CoordinatorLease.retry(context.settings.leaseTime))
+    self.lease = lease
+    let request = lease.request
+    for name in lease.seats.names + (lease.before?.names.filter { !lease.seats.contains($0) } ?? []) {
+      guard name != context.members.me.nameHash, let index = context.members.table.livingHolder(ofName: name),
+        lease.asksSilentVoters || !routes.isSilent(context.members.id(index))
+      else { continue }
+      context.counters.leaseRequestsSent += 1
+      sendLease(.leaseRequest, sequence: sequence, to: index, in: &context) { request.write(to: &$0) }
+    }
+    armCoordination(at: lease.deadline(after: context.now), in: &context)
+    askOwnVote(request, sequence: sequence, in: &context)
+  }
+
+  /// Asks for this member's own vote, by the same rules as for other voters. A changed vote is saved to disk.
+  private mutating func askOwnVote(
+    _ request: LeaseRequest, sequence: UInt32, in context: inout EngineContext
+  ) {
+    guard verdict(on: request, by: context.members.me.id, in: context) == .granted else { return }
+    if grant(request, to: context.members.me.id, in: context) { remember(in: &context) }
+    // This member's own vote counts only once it is saved to disk. Until then, leave it to a later round of requests.
+    guard !context.settings.remembers || writes.isSaved else { return }
+    takeGrant(by: context.members.me.nameHash, sequence: sequence, in: &context)
+  }
+
+  mutating func takeLeaseAnswer(
+    _ answer: LeaseAnswer, sequence: UInt32, from index: SlotIndex, in context: inout EngineContext
+  ) {
+    guard context.settings.quorum != .none, context.phase == .admitted else { return }
+    if voterQueries.asksForPast(sequence), let seats = answer.seats { return learnPast(seats, in: &context) }
+    guard lease != nil else {
+      return learnVoters(answer.seats, sequence: sequence, in: &context)
+    }
+    switch answer.verdict {
+    case .granted:
+      takeGrant(by: context.members.record(index).nameHash, sequence: sequence, in: &context)
+    case .otherSeats:
+      guard let seats = answer.seats, let lease = self.lease, !lease.isHeld else { return }
+      adopt(seats, insteadOf: lease, in: &context)
+    case .epochIsOver:
+      context.members.note(epoch: answer.epoch)
+      guard let lease = self.lease, !lease.isHeld, context.members.highestEpoch > lease.epoch else { return }
+      // The voter knows a higher epoch than that of this lease. Give the lease up, and try again with an epoch above
+      // the voter's, once other members have confirmed to have the same view of the cluster.
+      releaseLease(in: &context)
+    case .abstains, .promised, .notSeated: break
+    }
+  }
+
+  /// Adopts a later list of voters from a voter's answer, and gives up the present attempt to get a lease.
+  private mutating func adopt(
+    _ seats: VoterSet, insteadOf lease: CoordinatorLease, in context: inout EngineContext
+  ) {
+    guard isPossible(seats, in: context), seats != lease.seats,
+      lease.isFirst || seats.replaces(lease.seats, isHeld: false)
+    else {
+      return
+    }
+    releaseLease(in: &context)
+    vote.adopt(seats)
+    remember(in: &context)
+  }
+
+  private mutating func takeGrant(by name: UInt64, sequence: UInt32, in context: inout EngineContext) {
+    guard
+      self.lease?.granted(by: name, sequence: sequence, now: context.now)
+        == true, let lease = self.lease
+    else { return }
+    guard !lease.isHeld else {
+      if lease.isSettled, let claim = context.members.me.reign, claim.seats != lease.seats {
+        publishTerm(self.claim(of: lease), in: &context)
+      }
+      changeVotersIfNeeded(in: &context)
+      if context.members.me.reign == nil { beginTermIfSettled(in: &context) }
+      return
+    }
+    guard context.now < lease.end else { return }
+    guard wantsToClaim(in: context) else {
+      releaseLease(in: &context)
+      return
+    }
+    self.lease?.isHeld = true
+    self.lease?.nextRound = context.now + CoordinatorLease.renewal(context.settings.leaseTime)
+    armCoordination(at: context.now + CoordinatorLease.renewal(context.settings.leaseTime), in: &context)
+    // A new cluster gets its UID before any member coordinates.
+    if !knowsTerms, missingUID(under: lease, in: context) != nil {
+      voterPlan.lookAgain()
+      changeVotersIfNeeded(in: &context)
+    } else {
+      beginCoordinating(claim(of: lease), in: &context)
+    }
+  }
+
+  /// Begins the first term of a new cluster, once a majority of the voters has the cluster's UID.
+  private mutating func beginTermIfSettled(in context: inout EngineContext) {
+    guard let lease = self.lease, lease.isSettled, lease.lasts(at: context.now), wantsToClaim(in: context) else {
+      return
+    }
+    beginCoordinating(claim(of: lease), in: &context)
+  }
+
+  private func claim(of lease: CoordinatorLease) -> TermClaim {
+    TermClaim(epoch: lease.epoch, reason: lease.reason, seats: lease.seats)
+  }
+
+  /// Whether a received list of voters can be used: a quorum is configured here, and the list is this cluster's.
+  func isPossible(_ seats: VoterSet, in context: borrowing EngineContext) -> Bool {
+    // A member that has only heard the UID must not go back to voters that it has known before.
+    let isOutdated = context.cluster.uid != nil && terms.highestEpoch == 0 && seats.change < VoterSet.changesForUID
+    return context.settings.quorum != .none && !seats.names.isEmpty && !isOutdated
+      && !context.cluster.isForeign(seats.cluster)
+  }
+
+  /// Asks other members for the list of voters. A coordinator publishes the list in its record. Without a coordinator,
+  /// this member may know no list, or only an old one.
+  mutating func askForVoters(in context: inout EngineContext) {
+    guard context.settings.quorum != .none, !hasLivingMajority(in: context) else { return }
+    let query = voterQueries.askForVoters(in: &context)
+    armCoordination(at: query.againAt, in: &context)
+    guard query.isNew else { return }
+    let question = votersQuestion(in: context)
+    let holders = seats(in: context)?.names.filter { $0 != context.members.me.nameHash } ?? []
+    var asked = holders.compactMap { context.members.table.livingHolder(ofName: $0) }
+    for _ in 0..<VoterDiscovery.askedLimit {
+      if let index = context.members.randomLiving(&context.random), !asked.contains(index) { asked.append(index) }
+    }
+    for index in asked {
+      context.counters.leaseRequestsSent += 1
+      sendLease(.leaseRequest, sequence: query.sequence, to: index, in: &context) { question.write(to: &$0) }
+    }
+  }
+
+  /// The request by which a member without a living majority asks for the list of voters.
+  func votersQuestion(in context: borrowing EngineContext) -> LeaseRequest {
+    LeaseRequest(
+      epoch: max(context.members.highestEpoch, 1), isFirst: false, isHeld: false, leaseTime: context.settings.leaseTime,
+      seats: VoterSet(names: []))
+  }
+
+  /// Adopts the list of voters that another member has sent on request. The list may be outdated. Then the voters that
+  /// it names will send a later one.
+  private mutating func learnVoters(_ seats: VoterSet?, sequence: UInt32, in context: inout EngineContext) {
+    guard let seats, voterQueries.asksForVoters(sequence), isPossible(seats, in: context),
+      // A member without a stored list of voters accepts any list, even if its configuration names voters. The
+      // configured list may be outdated after the first coordinator.
+      vote.seats.map({ seats != $0 && seats.replaces($0, isHeld: false) }) ?? true
+    else { return }
+    voterQueries.votersAnswered()
+    vote.adopt(seats)
+    remember(in: &context)
+    armCoordination(at: context.now, in: &context)
+  }
+
+  /// Adopts the list of voters that the coordinator has published in its record.
+  mutating func learnVoters(from claim: TermClaim, in context: inout EngineContext) {
+    guard let seats = claim.seats, isPossible(seats, in: context), seats != vote.seats,
+      vote.seats.map({ seats.replaces($0, isHeld: true) }) ?? true
+    else { return }
+    vote.adopt(seats)
+    remember(in: &context)
+  }
+
+  // MARK: Renewal and end of the coordinator's lease
+
+  /// Does what is due for this member's lease as coordinator: renews it, asks the voters for it again, gives the
+  /// attempt up, or stops coordinating when the lease has run out.
+  mutating func leaseDue(in context: inout EngineContext) {
+    guard let lease = self.lease, !writes.holdsLease else { return }
+    if lease.isHeld, context.now >= lease.end {
+      endLostLease(in: &context)
+    } else if !lease.isHeld || context.members.me.reign == nil,
+      !lease.isHeld && context.now >= lease.giveUpAt || !wantsToClaim(in: context)
+    {
+      attempt.backOff(in: &context)
+      releaseLease(in: &context)
+      armCoordination(at: attempt.notBefore, in: &context)
+    } else if context.now >= lease.nextRound {
+      askVoters(in: &context)
+    } else {
+      armCoordination(at: lease.deadline(after: context.now), in: &context)
+    }
+  }
+
+  private mutating func endLostLease(in context: inout EngineContext) {
+    guard context.members.me.reign != nil else { return releaseLease(in: &context) }
+    context.counters.leasesLost += 1
+    context.counters.reignsEnded += 1
+    releaseLease(in: &context)
+    guard !context.isIsolated, !context.isProvingLinks else {
+      isSuspended = true
+      return
+    }
+    publishTerm(nil, in: &context)
+  }
+
+  /// Gives up this member's lease as coordinator, and tells the voters that they may vote for another member.
+  mutating func releaseLease(in context: inout EngineContext) {
+    guard let lease = self.lease else { return }
+    self.lease = nil
+    writes.takeLease()
+    vote.release(lease.epoch, by: context.members.me.id)
+    for name in lease.seats.names where name != context.members.me.nameHash {
+      guard let index = context.members.table.livingHolder(ofName: name) else { continue }
+      sendLease(.leaseRelease, sequence: 0, to: index, in: &context) { $0.write(lease.epoch) }
+    }
+  }
+}
+
+extension VoterSet {
+  func livingCount(in context: borrowing EngineContext) -> Int {
+    names.count { $0 == context.members.me.nameHash || context.members.table.livingHolder(ofName: $0) != nil }
+  }
+}

@@ -1,0 +1,126 @@
+/// The requests of operators to a member: to drain it, to make it abdicate, to elect a coordinator, to evict a member.
+///
+/// ```
+/// drain    ─▶ flag in its record ─▶ coordinates? until tokens are returned, or time is over ─▶ stands down
+/// abdicate ─▶ flag in its record, stands down ─▶ another member coordinates ─▶ it stops ─▶ flag taken back
+/// elect    ─▶ sent to the named member ─▶ confirmed like any claim ─▶ a higher epoch
+/// evict    ─▶ left, everywhere ─▶ the evicted member is told, and stops
+/// ```
+extension Coordination {
+  // MARK: Draining a coordinator
+
+  /// Returns for how much longer this draining member may stay coordinator; nil when it is not draining, or no longer
+  /// coordinates.
+  func drainTimeLeft(at now: Instant, in context: borrowing EngineContext) -> Nanoseconds? {
+    keepsTermWhileDrained(in: context) ? operators.drainDue.map { $0.since(now) } : nil
+  }
+
+  mutating func undrain(in context: inout EngineContext) {
+    (operators.drainDue, operators.drainCauses) = (nil, [])
+    change(flags: context.members.me.flags.subtracting(.draining), in: &context)
+  }
+
+  /// Drains this member for a cause of its own, unless an operator has drained it. Returns whether the cause is new.
+  mutating func drain(because cause: DrainCause, in context: inout EngineContext) -> Bool {
+    if operators.drainCauses.isEmpty {
+      guard !context.members.me.flags.contains(.draining) else { return false }
+      drain(for: 0, in: &context)
+    }
+    return operators.drainCauses.insert(cause).inserted
+  }
+
+  /// Ends one cause of this member's drain, and the drain with the last one. Returns whether the cause had applied.
+  mutating func undrain(after cause: DrainCause, in context: inout EngineContext) -> Bool {
+    guard operators.drainCauses.remove(cause) != nil else { return false }
+    if operators.drainCauses.isEmpty { undrain(in: &context) }
+    return true
+  }
+
+  mutating func drain(for timeout: Nanoseconds, in context: inout EngineContext) {
+    let due = context.now + timeout
+    (operators.drainDue, operators.drainCauses) = (due, [])
+    armCoordination(at: due, in: &context)
+    change(flags: context.members.me.flags.union(.draining), in: &context)
+  }
+
+  /// Whether this draining member stays coordinator for now, because fencing tokens that it has issued are still in use
+  /// and no other member claims to coordinate.
+  func keepsTermWhileDrained(in context: borrowing EngineContext) -> Bool {
+    // This is called for each packet, so the rarest condition comes first.
+    openTokens > 0 && operators.drainDue != nil && context.members.me.reign != nil
+      && context.members.me.flags.contains(.draining)
+      && !context.members.table.coordination.claimants.contains { $0 != context.members.myIndex }
+  }
+
+  // MARK: Abdication of a coordinator
+
+  mutating func abdicate(in context: inout EngineContext) throws(OperationRefusal) {
+    guard isCoordinator(at: context.now, in: context) else { throw .notCoordinating(follows: reign?.name) }
+    guard isAnotherEligible(in: context) else { throw .nobodyElseEligible }
+    stepAside(in: &context)
+  }
+
+  func isAnotherEligible(in context: borrowing EngineContext) -> Bool {
+    context.members.living.contains {
+      $0 != context.members.myIndex && CoordinatorCandidate.isEligible(context.members.record($0))
+    }
+  }
+
+  /// Lets the next member coordinate, until that one stops.
+  mutating func stepAside(in context: inout EngineContext) {
+    operators.abdicatedAfter = terms.highestEpoch
+    // After an abdication, this member stops coordinating even if fencing tokens that it has issued are still in use.
+    operators.drainDue = nil
+    // The coordination policy never chooses a member with the flag `abdicated`, so this member stops coordinating.
+    change(flags: context.members.me.flags.union(.abdicated), in: &context)
+  }
+
+  /// Takes back this member's abdication when the next coordinator has stopped, or when no other member may coordinate
+  /// any more.
+  ///
+  /// - Returns: whether the abdication was taken back, so that the coordinator must be chosen again.
+  mutating func endAbdicationIfDue(in context: inout EngineContext) -> Bool {
+    guard context.phase == .admitted, context.members.me.flags.contains(.abdicated) else { return false }
+    let isNextOver =
+      terms.highestEpoch > operators.abdicatedAfter
+      && !context.members.table.coordination.claimants.contains { $0 != context.members.myIndex }
+    guard isNextOver || named == nil else { return false }
+    change(flags: context.members.me.flags.subtracting(.abdicated), in: &context)
+    return true
+  }
+
+  // MARK: Flags in member records, and time limits of requests
+
+  /// Why a living member stopped coordinating, according to its own record; nil when the record does not say.
+  func withdrawal(of id: NodeID, in context: borrowing EngineContext) -> ReignReason? {
+    guard let index = context.members.find(id), context.members.status(index).isLiving else { return nil }
+    let flags = context.members.record(index).flags
+    if flags.contains(.leaving), context.settings.election != nil { return .left }
+    if flags.contains(.abdicated) { return .abdicated }
+    return flags.contains(.draining) ? .drained : nil
+  }
+
+  /// Publishes new flags in this member's record. Only the change is sent, as a `MemberRecordDelta`.
+  mutating func change(flags: MemberFlags, in context: inout EngineContext) {
+    operators.version += 1
+    guard flags != context.members.me.flags else { return }
+    let me = context.members.me
+    context.publish(me.with(incarnation: me.incarnation + 1, flags: flags), asChange: true)
+  }
+
+  /// Ends operators' requests to this member whose time is over, and repeats a pending request for an election.
+  mutating func operationsDue(in context: inout EngineContext) {
+    if let due = operators.drainDue {
+      if due <= context.now {
+        operators.drainDue = nil
+        operators.version += 1
+      } else {
+        armCoordination(at: due, in: &context)
+      }
+    }
+    if let due = operators.forcedUntil {
+      if due <= context.now { operators.forcedUntil = nil } else { armCoordination(at: due, in: &context) }
+    }
+    pursueElection(in: &context)
+  }
+}

@@ -1,0 +1,44 @@
+/// How a coordinator changes the list of voters: one name at a time, each time with the consent of a majority.
+extension Coordination {
+  /// Changes the list of voters by one step towards the configuration, once a majority of voters has the present list.
+  mutating func changeVotersIfNeeded(in context: inout EngineContext) {
+    guard let lease = self.lease, lease.isSettled, voterPlan.isDue(in: context) else { return }
+    voterPlan.noteMissingVoters(of: lease, in: context)
+    let uid = missingUID(under: lease, in: context)
+    // Before its first term, a coordinator only adds the UID.
+    let next = context.members.me.reign == nil ? nil : voterPlan.nextVoters(after: lease.seats, in: context)
+    guard let (names, size) = uid == nil ? next : (lease.seats.names, lease.seats.size) else {
+      return voterPlan.planImprovement(of: lease.seats, in: context)
+    }
+    // First store the unchanged list of voters under this coordinator's epoch. Otherwise a change that an earlier
+    // coordinator has begun could still succeed, and there would be two lists of voters.
+    let isOurs = lease.seats.epoch == lease.epoch
+    context.counters.seatsChanged += 1
+    self.lease?.changeVoters(
+      isOurs ? names : lease.seats.names, size: isOurs ? size : lease.seats.size, adding: isOurs ? uid : nil)
+    self.lease?.nextRound = context.now
+    armCoordination(at: context.now, in: &context)
+  }
+
+  /// By how many changes a forced list of voters is ahead, so that it replaces all lists that the lost voters made.
+  private static let forcedLead: UInt32 = 1 << 16
+
+  /// Makes the living voters the only ones, or this member if none lives, without the consent of a majority.
+  ///
+  /// The lost voters can still elect a coordinator among themselves, so only an operator may ask for this. The other
+  /// members learn the list from this member's request for a lease.
+  mutating func formQuorum(in context: inout EngineContext) throws(OperationRefusal) {
+    guard context.settings.isCoordinating else { throw .coordinationOff }
+    guard !context.isIsolated, !context.isProvingLinks else { throw .isolated }
+    guard let seats = seats(in: context), !hasLivingMajority(in: context) else { return }
+    let own = context.members.me.nameHash
+    let living = seats.names.filter { $0 == own || context.members.table.livingHolder(ofName: $0) != nil }
+    releaseLease(in: &context)
+    vote.adopt(
+      VoterSet(
+        change: min(seats.change + Self.forcedLead, VoterSet.changeLimit - 1), epoch: context.members.highestEpoch,
+        names: living.isEmpty ? [own] : living, cluster: context.cluster.uid ?? seats.cluster))
+    remember(in: &context)
+    armCoordination(at: context.now, in: &context)
+  }
+}

@@ -1,0 +1,41 @@
+extension Coordination {
+  /// Whether the member with this hash of its name has a vote that a member which stays can take over, or that
+  /// is on its way there. O(members).
+  func hasVoteToHandOver(_ name: UInt64, in context: borrowing EngineContext) -> Bool {
+    guard case .expectedSize = context.settings.quorum, let seats = vote.seats, seats.size > seats.majority,
+      seats.contains(name) || seats.names.count < seats.size, hasLivingMajority(in: context)
+    else { return false }
+    // Coordinators of earlier releases move a vote only after its member has left.
+    if let index = reign.flatMap({ context.members.find($0.coordinator) }), context.members.record(index).predatesRelays
+    {
+      return false
+    }
+    return VoterZones(seats, in: context).next(in: context)?.isRetiring == false
+  }
+
+  /// The quorum's voters with their names, sorted. After them come voters whose names are unknown, and then the free
+  /// votes. Empty without a quorum, and before the first voters are chosen. O(members).
+  func namedVoters(in context: borrowing EngineContext) -> [Seat] {
+    guard let list = seats(in: context) else { return [] }
+    var known: [UInt64: String] = [:]
+    if case .voters(let names) = context.settings.quorum {
+      for name in names { known[StableHash.hash(of: name)] = name }
+    }
+    for past in terms.history.reigns { known[StableHash.hash(of: past.reign.name)] = past.reign.name }
+    for position in 0..<context.members.table.slotCount where context.members.isOccupied(SlotIndex(position)) {
+      let record = context.members.record(SlotIndex(position))
+      known[record.nameHash] = record.name
+    }
+    let others = context.members.living.map { context.members.record($0) }.filter { !list.contains($0.nameHash) }
+    let unseated = others.map(\.name).sorted()
+    let taken = list.names.map { hash in
+      let isPresent = hash == context.members.me.nameHash || context.members.table.livingHolder(ofName: hash) != nil
+      let name = known[hash]
+      let similar = isPresent ? nil : name.flatMap { name in unseated.first { $0.isSpelledAlmost(like: name) } }
+      return Seat(name: name, isPresent: isPresent, similarName: similar)
+    }
+    let free = Seat(name: nil, isPresent: false, similarName: nil)
+    return taken.filter { $0.name != nil }.sorted { $0.name ?? "" < $1.name ?? "" } + taken.filter { $0.name == nil }
+      + Array(repeating: free, count: list.size - taken.count)
+  }
+}

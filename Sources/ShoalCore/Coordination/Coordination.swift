@@ -1,0 +1,82 @@
+/// What a member knows of the coordinator: which member should coordinate, which it follows, and the progress of its
+/// own claim.
+struct Coordination {
+  /// The member that should coordinate: the first living candidate in the policy's order.
+  var named: Named?
+  var terms: TermHistory
+  /// With a quorum: whether this member has ever followed a coordinator that the quorum elected. If so, a list of
+  /// voters exists already, and a claim with a new first list is refused.
+  var knowsTerms: Bool
+
+  var partitions: PartitionSummaryPublisher
+
+  /// This member's vote for a coordinator.
+  var vote: VoteState
+  /// The lease that this member has as coordinator, or tries to get; nil otherwise.
+  var lease: CoordinatorLease?
+  var voterPlan = VoterPlanner()
+  var voterQueries = VoterDiscovery()
+  var attempt = ClaimAttempt()
+  var writes = PendingWrites()
+
+  /// The number of fencing tokens that this member has issued as coordinator and not got back.
+  private(set) var openTokens = 0
+  var operators = PendingOperatorRequests()
+  var routes = ElectionMessageRoutes()
+  var elected = Elected()
+
+  /// Whether this member has stopped coordinating although its published record still says that it coordinates. A
+  /// member that is cut off or declared dead must not publish a new record yet, because other members would then count
+  /// it as alive again too early.
+  var isSuspended = false
+
+  /// The inputs from which this member last chose the coordinator. While they are unchanged, it need not choose again.
+  var settled = Inputs()
+  /// The time for which the timer of all coordination steps is set; nil when it is not set.
+  var due: Instant?
+  /// When this member will tell the coordinator that its epoch is outdated; nil when the epoch is valid.
+  var noticeDue: Instant?
+
+  /// - Parameters:
+  ///   - memory: the coordination state from before a restart; nil when there is none.
+  ///   - hasQuorum: whether a quorum is configured now.
+  init(memory: DurableVoteState?, hasQuorum: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
+    vote = VoteState(memory: memory, abstainsUntil: abstainsUntil)
+    partitions = PartitionSummaryPublisher(storesEpoch: hasQuorum ? memory?.storesEpoch : nil)
+    knowsTerms = memory.map { $0.hasQuorum && hasQuorum && ($0.followedEpoch > 0 || $0.cluster != nil) } ?? false
+    terms = TermHistory(memory: memory, wallMilliseconds: wallMilliseconds)
+  }
+
+  mutating func tokensChanged(to count: Int) { openTokens = count }
+
+  /// Notes by which way a datagram about coordination has come. `helper` is nil for the direct way.
+  mutating func heard(_ sender: NodeID, via helper: NodeID?) { routes.heard(sender, via: helper) }
+
+  /// The member that should coordinate, and its slot in the member table. Once the member is forgotten, another one may
+  /// get the slot.
+  struct Named: Equatable, BitwiseCopyable {
+    let id: NodeID
+    let index: SlotIndex
+  }
+
+  /// Everything on which the choice of the coordinator depends. While the inputs stay equal, there is nothing to do.
+  struct Inputs: Equatable {
+    var version: UInt64 = 0
+    var phase = NodePhase.idle
+    var isIsolated = false
+    var isProvingLinks = false
+    var isPullingTable = false
+    var isHandoverOver = false
+    var keepsTermWhileDrained = false
+    var operations: UInt64 = 0
+  }
+
+  /// The coordinator that this member follows, with its epoch.
+  var reign: Reign? { terms.current }
+
+  /// Members tell a coordinator that its epoch is outdated at random moments, so that only a few do so at once. The
+  /// span of these moments grows by this time with each member of the cluster.
+  static let noticeTimePerMember = Nanoseconds.milliseconds(10)
+  static let shortestNoticeTime = Nanoseconds.milliseconds(200)
+  static let longestNoticeTime = Nanoseconds.seconds(5)
+}

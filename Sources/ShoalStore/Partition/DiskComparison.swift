@@ -1,0 +1,145 @@
+import ShoalCore
+
+/// How an owner that starts from its disk compares it with other members' disks, before it answers calls.
+///
+/// After all members have stopped, any of them may return with an older disk than the others: a backup, or a copy of
+/// its machine. The latest disk wins.
+///
+/// Copies in memory are compared in this way as well, where the former owner has answered changes that only a majority
+/// of the copies had; see `LogPosition`.
+struct DiskComparison {
+  /// Longest wait for reports of members whose copies the owner can do without. They may still be starting.
+  private static let patience = Duration.seconds(5)
+  /// Longest wait for the report of a former replica whose member is living. Its connection may be slow, but it may
+  /// also have restarted without stores.
+  private static let patienceWithReplicas = Duration.seconds(30)
+  /// Timeout of a request for another member's entries.
+  static let fetchTime = Duration.seconds(5)
+
+  /// Longest wait for the report of a member that has no copy according to the partition map, after it was first asked.
+  /// It may keep no entries at all.
+  private static let patienceWithWitnesses = Duration.seconds(2)
+
+  let begun: Duration
+  /// Position of the owner's entries in the partition's history.
+  let place: Lineage.Place
+  /// Whether the owner lacks some entries. A complete copy that ends with the same change then counts as later.
+  private(set) var hasGaps: Bool
+  /// Whether the owner's entries come from its disk. Otherwise they are a copy that may lack the latest changes.
+  let isOfDisks: Bool
+  /// Whether the partition restarts after a loss of entries. Any member's entries are then better than none.
+  private let isAfterLoss: Bool
+  /// The latest reports of other members on which changes they have.
+  private(set) var states: [NodeID: ReplicaStatus] = [:]
+  /// When members that have no copy according to the partition map were asked for a report: the first time and the last
+  /// time.
+  private var asked: [NodeID: (first: Duration, last: Duration)] = [:]
+  /// The member whose entries this owner is taking over.
+  private(set) var source: NodeID?
+
+  init(from place: Lineage.Place, hasGaps: Bool, isAfterLoss: Bool, at now: Duration) {
+    (begun, self.place, self.hasGaps, isOfDisks, self.isAfterLoss) = (now, place, hasGaps, true, isAfterLoss)
+  }
+
+  /// Begins to compare a copy in memory with the copies of other members.
+  ///
+  /// - Parameter lineage: the history of the copy before this member became the owner.
+  init(from reach: LogPosition, of lineage: Lineage, at now: Duration) {
+    (begun, place, hasGaps, isOfDisks) = (now, lineage.place(of: reach.version), !reach.isExact, false)
+    isAfterLoss = false
+  }
+
+  mutating func note(_ state: ReplicaStatus, of member: NodeID) {
+    // Gives up the present source if it has dropped the partition, since it can no longer send the entries.
+    if member == source, let before = states[member]?.place, state.place.map({ $0 < before }) ?? true { source = nil }
+    states[member] = state
+  }
+
+  /// Whether enough members have reported to compare their disks.
+  ///
+  /// - Parameters:
+  ///   - holders: members that must have reported in any case, since the owner cannot serve without them.
+  ///   - returned: living members that had a replica before the owner started. They are the likeliest to have later entries.
+  ///   - others: members that may come back, or get the partition.
+  ///   - witnesses: members that have no copy according to the partition map, but may have one on disk.
+  ///   - isFull: whether all members that vote for coordinators are living.
+  func isComplete(
+    holders: [NodeID], returned: [NodeID], others: [NodeID], witnesses: [NodeID], isFull: Bool, at now: Duration
+  ) -> Bool {
+    func haveTold(_ members: [NodeID]) -> Bool { members.allSatisfy { states[$0] != nil } }
+    guard haveTold(holders), !isOfDisks || haveTold(returned) || now >= begun + Self.patienceWithReplicas else {
+      return false
+    }
+    return !isOfDisks || now >= begun + Self.patience
+      || isFull && haveTold(others)
+        && witnesses.allSatisfy { id in
+          states[id] != nil || asked[id].map { now >= $0.first + Self.patienceWithWitnesses } ?? false
+        }
+  }
+
+  /// Selects the members to ask next among those that have no copy according to the partition map, but may have one on
+  /// disk.
+  mutating func witnessesToAsk(among witnesses: [NodeID], in context: inout StoreContext) -> [NodeID] {
+    let now = context.now
+    let next = witnesses.filter { id in
+      guard states[id] == nil else { return false }
+      return asked[id].map {
+        now >= $0.last + PartitionOwnerState.openInterval && context.hasHandled(id, allSentBy: $0.last)
+      } ?? true
+    }
+    for id in next { asked[id] = (asked[id]?.first ?? now, now) }
+    return next
+  }
+
+  /// The member with the latest entries, if they are later than the owner's and share their history.
+  ///
+  /// - Parameters:
+  ///   - followers: members that have a copy according to the partition map, or are getting one.
+  ///   - former: former holders that may have acknowledged a write by majority.
+  func latest(of lineage: Lineage, among followers: [FollowerProgress], former: [NodeID]) -> NodeID? {
+    let known = states.compactMap { id, state -> (id: NodeID, place: Lineage.Place, isExact: Bool)? in
+      let isExact = state.answered?.reach.isExact ?? true
+      guard let history = state.history, let reached = state.place else { return nil }
+      if isOfDisks { return isAfterLoss || history.isRelated(to: lineage) ? (id, reached, isExact) : nil }
+      // A former owner that returns has changes that no other member has. While a later owner undoes them, this member
+      // still has the results of their calls.
+      guard former.contains(id) || followers.contains(where: { $0.id == id && ($0.isHolder || isExact) }),
+        history.contains(place.version, of: place.ownerEpoch)
+      else { return nil }
+      return (id, reached, isExact)
+    }
+    return known.filter { $0.place > place || hasGaps && $0.isExact && $0.place == place }
+      .max { ($0.place, $0.isExact ? 1 : 0, $0.id) < ($1.place, $1.isExact ? 1 : 0, $1.id) }?.id
+  }
+
+  /// Whether the owner lacks changes that were confirmed to callers, and not only changes that were under way when all
+  /// members stopped.
+  func isBehind(_ source: NodeID) -> Bool {
+    isOfDisks && !hasGaps && !isAfterLoss && states[source].map { $0.settled > place.version } ?? false
+  }
+
+  mutating func begin(with source: NodeID) { self.source = source }
+
+  /// Gives up on the member whose entries this owner was taking over, because that member has not sent them.
+  mutating func giveUpSource() {
+    if let source { states[source] = nil }
+    source = nil
+    // Some of that member's entries may have arrived.
+    if !isOfDisks { hasGaps = true }
+  }
+
+  /// How much longer entries live by the other members' clocks than by this member's: the median over all members, or
+  /// the larger value of two members.
+  func difference(to replica: PartitionReplica, at now: Duration) -> Duration {
+    let others = states.values.compactMap { state -> Duration? in
+      guard let sample = state.sample, sample.rest > .zero, let entry = replica.entries[sample.key],
+        entry.version == sample.version
+      else {
+        return nil
+      }
+      return entry.end.map { sample.rest - ($0 - now) }
+    }
+    let all = (others + [.zero]).sorted()
+    return all[all.count / 2]
+  }
+}

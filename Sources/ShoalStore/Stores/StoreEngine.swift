@@ -1,0 +1,402 @@
+package import ShoalCore
+
+/// The entries that members keep for each other, in memory: each partition at its owner and on further members.
+///
+/// `LocalPartition` has the entries and the rules. This type passes the node's calls and messages to the partitions,
+/// and does what concerns several of them.
+package struct StoreEngine {
+  private static let mergeTimeout = Duration.seconds(30)
+
+  var context: StoreContext
+  var partitions: [LocalPartition]
+  private var caller: StoreCaller
+  private var merger = SplitBrainMerger()
+  /// Members that may have missed a message from this member, until they are asked again.
+  private var unreached: Set<NodeID> = []
+  /// When this member last reported to the coordinator that it runs.
+  private var reportedAt = Duration.zero - OwnerLease.span
+  /// When this member last looked for replicas to drop, and for copies that do not know of acknowledged changes.
+  private var tidiedAt = Duration.zero
+  /// The latest report on this member's replicas.
+  private var replicaReport: ReplicaReport?
+  /// A report on this member's replicas that `takeOwnReport` has not taken yet, while this member coordinates.
+  private var ownReport: ReplicaReport?
+  /// Identity of this member's disk, or of this process if it keeps entries in memory only.
+  var disk: UInt64 = 0
+  /// Whether this member is the coordinator and has the latest partition map, so that it may act as an owner without
+  /// asking.
+  private var permitsItself = false
+  /// When the states of partitions were last written to disk.
+  var recordedAt = Duration.zero
+  /// By how much this machine's clock was ahead of the node's own time when expiry times of entries were written to
+  /// disk.
+  var clockOffset: Duration?
+
+  package init(
+    map: PlacementMap, _ configuration: PlacementConfiguration, observer: (any StoreDelegate)?,
+    in node: ComponentContext
+  ) {
+    let settings = StoreSettings(
+      nodeID: node.nodeID, byteLimit: configuration.storeMemoryLimit ?? 0, isOnDisk: configuration.isOnDisk,
+      majorityIdleTime: configuration.majorityIdleTime, observer: observer)
+    context = StoreContext(settings, map: map, node: node)
+    caller = StoreCaller(at: node.nodeID, homes: StoreHomeRegions(configuration), observer: observer)
+    partitions = map.partitions.indices.map { LocalPartition($0) }
+  }
+
+  // MARK: State of the stores
+
+  /// When `advance` has something to do; nil while nothing waits.
+  package var nextDeadline: Duration? {
+    guard let due = context.gathered.deadline else { return context.nextDeadline }
+    return min(due, context.nextDeadline ?? due)
+  }
+
+  /// Whether this member has all entries of a partition that it copies from another member. Without a source, it uses
+  /// the entries on its own disk.
+  package func isComplete(_ partition: Int, from source: NodeID?) -> Bool {
+    guard let source else { return !lacksRecords(of: partition) }
+    return partitions[partition].holder.isWhole && partitions[partition].holder.leader?.id == source
+  }
+
+  /// Partitions that this member still has on its disk from before its restart.
+  var recordedPartitions: [Int] {
+    partitions.indices.filter { partitions[$0].replica.lineage != Lineage() }
+  }
+
+  /// Whether absent members may have entries of a partition on disk, while this member has none.
+  func lacksRecords(of partition: Int) -> Bool {
+    context.isOnDisk && !context.map.partitions[partition].away.isEmpty
+      && partitions[partition].replica.lineage == Lineage()
+  }
+
+  // MARK: Work on one partition
+
+  /// Swaps the context that the node has passed with the stored one, at the beginning and at the end of each call by
+  /// the node.
+  mutating func exchange(_ node: inout ComponentContext) { swap(&context.node, &node) }
+
+  /// Runs `body` on a partition, and then does the work that the partition has left to the stores.
+  mutating func at(_ number: Int, _ body: (inout LocalPartition, inout StoreContext) -> Void) {
+    let before = partitions[number].byteCount
+    body(&partitions[number], &context)
+    context.noteSize(partitions[number].byteCount - before)
+    if !context.requests.isEmpty { carryOutRequests() }
+  }
+
+  private mutating func carryOutRequests() {
+    let requests = context.takeRequests()
+    for (call, outcome, verdict) in requests.answers {
+      caller.answered(call, by: context.nodeID, outcome, verdict, at: context.now)
+    }
+    for divergence in requests.divergences { merger.append(divergence) }
+    for (number, key) in requests.evictions { at(number) { $0.evict(key, in: &$1) } }
+    if let (number, ticket, history) = requests.proof {
+      begin(.compare(history), on: ticket, partition: number, timeout: Self.mergeTimeout, token: nil)
+    }
+    if let fetch = requests.fetch {
+      begin(
+        .list(after: fetch.position, waits: false), on: "", partition: fetch.partition, at: fetch.source,
+        timeout: DiskComparison.fetchTime, token: nil)
+    }
+  }
+
+  private mutating func serve(_ call: StoreCall, for caller: NodeID) {
+    // A caller that knows nothing of the homes of stores looks for keys in other partitions.
+    let isMisplaced =
+      !context.map.homes.groups.isEmpty && call.operation.isOfOneEntry
+      && context.map.partition(ofEntry: call.key) != call.partition
+    guard partitions.indices.contains(call.partition), !isMisplaced else {
+      let verdict = StoreVerdict(sending: call.sending)
+      return context.answer(call.number, of: caller, .notApplied(.notOwner), verdict)
+    }
+    at(call.partition) { $0.serve(call, for: caller, in: &$1) }
+  }
+
+  // MARK: Calls that this member makes to stores
+
+  /// Begins a call to a store. The observer gets the call's outcome, perhaps before this function returns.
+  package mutating func begin(
+    _ operation: StoreOperation, on key: EntryKey, partition: Int? = nil, at replica: NodeID? = nil, timeout: Duration,
+    token: UInt64,
+    in node: inout ComponentContext
+  ) {
+    exchange(&node)
+    defer { exchange(&node) }
+    begin(operation, on: key, partition: partition, at: replica, timeout: timeout, token: token)
+  }
+
+  private mutating func begin(
+    _ operation: StoreOperation, on key: EntryKey, partition: Int?, at member: NodeID? = nil, timeout: Duration,
+    token: UInt64?
+  ) {
+    let own = caller.begin(
+      operation, on: key, partition: partition, at: member, timeout: timeout, token: token, map: context.map,
+      in: &context.node)
+    if let own { serve(own, for: context.nodeID) }
+    noteCalls()
+  }
+
+  private mutating func noteCalls() {
+    if let due = caller.nextDeadline { context.wake(at: due) }
+  }
+
+  /// Takes the result of the application's updates of an entry.
+  package mutating func updated(
+    _ key: EntryKey, ticket: UInt64, _ result: EntryUpdateResult, in node: inout ComponentContext
+  ) {
+    exchange(&node)
+    defer { exchange(&node) }
+    at(context.map.partition(ofEntry: key)) { $0.updated(key, ticket: ticket, result, in: &$1) }
+  }
+
+  // MARK: New partition maps
+
+  /// Expects a partition map with more copies of each partition for a while, since a member has joined.
+  mutating func awaitMap(until end: Duration) { context.awaitMap(until: end) }
+
+  /// Takes over the roles that a new partition map gives this member.
+  ///
+  /// - Parameters:
+  ///   - former: processes of this member before it was restarted.
+  ///   - isLeaving: whether this member has said that it leaves.
+  package mutating func use(_ next: PlacementMap, former: Set<NodeID>, isLeaving: Bool, in node: inout ComponentContext)
+  {
+    exchange(&node)
+    defer { exchange(&node) }
+    // Different partitions mean another cluster's map: this member has joined that cluster, or the two
+    // have merged.
+    let isOfThisCluster = next.dividesKeys(as: context.map)
+    if !isOfThisCluster { divide(as: next) }
+    let formerMap = context.map
+    context.use(next)
+    for (number, place) in next.partitions.enumerated() {
+      let before = isOfThisCluster ? formerMap.partitions[number] : nil
+      at(number) {
+        $0.use(place, after: before, former: former, isLeaving: isLeaving, in: &$1)
+      }
+    }
+    report()
+    // Only a report on the latest map earns a permission, so a member without one reports again at once.
+    if !context.isPermitted { reportedAt = context.now - .seconds(1) }
+    context.wake(after: .zero)
+  }
+
+  /// Moves all entries to the partitions of another cluster's map, which divides keys differently. Then they are
+  /// merged as after a split.
+  private mutating func divide(as map: PlacementMap) {
+    for number in partitions.indices { at(number) { $0.correctLives(by: .zero, in: &$1) } }
+    for number in partitions.indices { partitions[number].eraseRecords(in: &context) }
+    let replicas = partitions.map(\.replica)
+    partitions = map.partitions.indices.map { LocalPartition($0) }
+    // Timers, merges and their calls are dropped, since they refer to partitions by their old numbers.
+    context.forgetPartitions()
+    merger = SplitBrainMerger()
+    caller.dropMerges()
+    let homes = context.map.homes
+    for (number, replica) in replicas.enumerated() {
+      let entries = replica.entries.sorted { $0.key < $1.key }
+      // Entries that are bound to a region must not be copied to others.
+      func isHomeless(_ key: EntryKey) -> Bool { homes.unmetRegion(of: key.store, in: map) != nil }
+      context.setAside(entries.filter { isHomeless($0.key) && $0.value.value != nil }, of: number)
+      for (key, entry) in entries where !isHomeless(key) {
+        at(map.partition(ofEntry: key)) { $0.takeOver(entry, for: key, of: replica, in: &$1) }
+      }
+    }
+  }
+
+  // MARK: Received messages
+
+  package mutating func receive(_ message: StoreMessage, from sender: NodeID, in node: inout ComponentContext) {
+    exchange(&node)
+    defer { exchange(&node) }
+    switch message {
+    case .call(let call) where call.number >= ChannelBarriers.firstNumber:
+      // Unlike other answers, this one waits for the disk, as the confirmations before it do.
+      context.node.send(StoreMessage.answer(number: call.number, .notApplied(.notReady), .ofAll).bytes, to: sender)
+    case .call(let call): serve(call, for: sender)
+    case .answer(let number, _, _) where number >= ChannelBarriers.firstNumber:
+      context.barriers.answered(number, by: sender, at: context.now)
+    case .answer(let number, let outcome, let verdict):
+      caller.answered(number, by: sender, outcome, verdict, at: context.now)
+      if caller.hasEndedMerges { merge() }
+      noteCalls()
+    case .open(let partition, let ownerEpoch):
+      at(known: partition) { $0.open(by: sender, ownerEpoch: ownerEpoch, in: &$1) }
+    case .state(let state): at(known: state.partition) { $0.begin(with: state, of: sender, in: &$1) }
+    case .patch(let patch): at(known: patch.partition) { $0.apply(patch, from: sender, in: &$1) }
+    case .have(let partition, let session, let number, let isPrepared):
+      at(known: partition) { $0.confirm(number, session: session, isPrepared: isPrepared, by: sender, in: &$1) }
+    case .release(let partition):
+      at(known: partition) {
+        $0.holder.release(by: sender)
+        $0.settle(in: &$1)
+      }
+    case .permit(let time):
+      guard context.node.coordinator?.coordinator == sender else { return }
+      extendPermission(since: .nanoseconds(Int64(clamping: time)))
+    case .report, .question, .vote, .unread: break
+    }
+  }
+
+  /// Runs `body` on a partition if it exists. Another member's map may have a different number of partitions.
+  private mutating func at(known number: Int, _ body: (inout LocalPartition, inout StoreContext) -> Void) {
+    if partitions.indices.contains(number) { at(number, body) }
+  }
+
+  /// Notes that a message to a member may have been lost.
+  package mutating func undelivered(to receiver: NodeID, at now: Duration) {
+    unreached.insert(receiver)
+    context.wake(at: now + StoreSettings.pause)
+  }
+
+  /// Drops the results of calls from a member that is gone for good.
+  mutating func forget(_ caller: NodeID) {
+    for number in partitions.indices { partitions[number].forget(caller) }
+    context.barriers.forget(caller)
+    context.parts.forget(caller)
+  }
+
+  // MARK: Permission to act as an owner
+
+  /// Tells the coordinator that this member runs, and with a quorum asks whether it may go on as an owner.
+  private mutating func report() {
+    context.ownerLease.follow(hasQuorum: context.hasQuorum)
+    guard let coordinator = context.node.coordinator?.coordinator else { return }
+    context.wake(after: .seconds(1))
+    let isDue = context.now >= reportedAt + .seconds(1)
+    reportReplicas(to: coordinator, isDue: isDue)
+    guard isDue else { return }
+    reportedAt = context.now
+    if permitsItself {
+      extendPermission(since: context.now)
+    } else if coordinator != context.nodeID {
+      context.send(.report(Nanoseconds(context.now), context.map.version), to: coordinator)
+    }
+  }
+
+  /// Tells the coordinator about this member's disk and about the partitions that it owns, when the report is due or
+  /// has updates.
+  private mutating func reportReplicas(to coordinator: NodeID, isDue: Bool) {
+    var items: [ReplicaReport.Item] = []
+    for number in partitions.indices {
+      if let state = partitions[number].majorityState(in: context) {
+        items.append(.init(partition: number, state: state))
+      }
+    }
+    let report = ReplicaReport(disk: disk, map: context.map.version, items: items)
+    guard isDue || !items.isEmpty && report != replicaReport else { return }
+    replicaReport = report
+    if coordinator == context.nodeID {
+      ownReport = report
+    } else {
+      context.node.send(ReplicaMessage.report(report).bytes, to: coordinator)
+    }
+  }
+
+  /// Takes the report on this member's replicas that is meant for this member itself, as the coordinator.
+  mutating func takeOwnReport() -> ReplicaReport? { ownReport.take() }
+
+  private mutating func extendPermission(since time: Duration) {
+    guard context.ownerLease.extend(since: time, at: context.now) else { return }
+    for number in partitions.indices where partitions[number].isBusy { at(number) { $0.settle(in: &$1) } }
+  }
+
+  // MARK: Work that is due
+
+  /// Does all work of the stores that is due.
+  ///
+  /// - Parameter permitsItself: whether this member is the coordinator and has the latest partition map, so that it may
+  ///   act as an owner without asking.
+  package mutating func advance(permitsItself: Bool, in node: inout ComponentContext) {
+    exchange(&node)
+    defer { exchange(&node) }
+    self.permitsItself = permitsItself
+    noteWritten()
+    if let due = context.gathered.deadline, context.now >= due { context.sendGathered() }
+    guard let due = context.nextDeadline, context.now >= due else { return }
+    context.endDeadline()
+    if context.now >= reportedAt + .seconds(1) { context.observer?.noteUsage(context.byteCount) }
+    followClock()
+    while let (number, key) = context.timers.popDue(at: context.now) {
+      at(known: number) { $0.endLife(of: key, in: &$1) }
+    }
+    keepStates()
+    if context.now >= tidiedAt + .seconds(1) {
+      tidiedAt = context.now
+      for number in partitions.indices where partitions[number].surplus == .kept { at(number) { $0.retire(in: &$1) } }
+      for number in partitions.indices where partitions[number].owner != nil { at(number) { $0.tellSettled(in: &$1) } }
+    }
+    askUnreached()
+    attendToOwners()
+    report()
+    for number in partitions.indices where partitions[number].owner?.lists.isEmpty == false {
+      at(number) { $0.answerLateLists(in: &$1) }
+    }
+    let own = context.withEchoes { [map = context.map] in caller.pursue(with: map, &$0, in: &$1) }
+    for call in own { serve(call, for: context.nodeID) }
+    merge()
+    noteCalls()
+    // Waits at least for `StoreSettings.pause`, so that entries that expire at almost the same time are handled
+    // together.
+    if let next = context.timers.next { context.wake(after: max(StoreSettings.pause, next - context.now)) }
+  }
+
+  /// Continues the work of partitions that had to wait until changes were on disk.
+  private mutating func noteWritten() {
+    guard context.isOnDisk else { return }
+    for number in partitions.indices where partitions[number].isBusy && !partitions[number].records.isEmpty {
+      at(number) { $0.settle(in: &$1) }
+    }
+  }
+
+  private mutating func askUnreached() {
+    guard !unreached.isEmpty else { return }
+    for number in partitions.indices { partitions[number].interrupt(unreached) }
+    caller.askAgain(unreached, at: context.now)
+    unreached = []
+  }
+
+  private mutating func attendToOwners() {
+    let attended = partitions.indices.filter { partitions[$0].isBusy }
+    for number in attended { partitions[number].endWait() }
+    for number in attended where partitions[number].owner != nil {
+      at(number) { $0.compareDisks(in: &$1) }
+      at(number) {
+        $0.openFollowers(in: &$1)
+        $0.sendParts(in: &$1)
+        $0.settle(in: &$1)
+      }
+    }
+  }
+
+  // MARK: Merging changes after a split
+
+  private mutating func merge() {
+    repeat {
+      for (call, outcome) in caller.takeEndedMerges() {
+        if let source = call.member, let number = call.partition {
+          at(known: number) { $0.fetched(outcome, from: source, in: &$1) }
+        } else if case .compare = call.operation, call.key != "", let number = call.partition {
+          at(known: number) { $0.proved(outcome, ticket: call.key, in: &$1) }
+        } else {
+          if case .merge(let entry, _) = call.operation, outcome == .notApplied(.full) {
+            context.setAside([(call.key, entry.arriving(at: context.now))], of: call.partition ?? 0)
+          }
+          merger.ended(call, outcome, at: context.now)
+        }
+      }
+      for step in merger.nextSteps(at: context.now) {
+        switch step {
+        case .call(let operation, let key, let number):
+          begin(operation, on: key, partition: number, timeout: Self.mergeTimeout, token: nil)
+        case .release(let number):
+          partitions[number].noteMerging(until: merger.end(of: number))
+          at(number) { $0.endMerging(in: &$1) }
+        }
+      }
+      if let report = merger.takeReport() { context.observer?.merged(report) }
+      // Calls to partitions that this member owns end at once, so there may be results to handle already.
+    } while caller.hasEndedMerges
+  }
+}
