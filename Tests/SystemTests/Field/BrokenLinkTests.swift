@@ -1,4 +1,5 @@
 import Foundation
+import ShoalAdmin
 import Testing
 
 extension FieldTests {

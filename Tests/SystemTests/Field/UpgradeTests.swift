@@ -225,7 +225,7 @@ extension OutageFieldTests {
           try network.startAgent(on: name, name == "n1" ? [] : ["--seed", FieldNetwork.seed], program: program)
           try await network.until("\(name) is a member") { network.living(at: name) == Int(name.dropFirst()) }
           // A subscriber must know that a process is replaced before the new process publishes.
-          let id = try #require(network.members(at: name)?.first(where: \.isSelf)).id
+          let id = try #require(network.members(at: name)?.first { $0.isSelf }).id
           try await network.until("all know the process of \(name)") {
             programs.keys.allSatisfy { $0 > name || network.members(at: $0)?.contains { $0.id == id } == true }
           }

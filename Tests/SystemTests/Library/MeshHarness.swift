@@ -1,4 +1,5 @@
 import Logging
+import MeshTestSupport
 import NIOCore
 import NIOPosix
 import PlayedFaults
