@@ -100,9 +100,14 @@ package final class StartedProgram: Sendable {
   }
 
   /// Sends a signal to the program. Does nothing if the program has ended.
+  ///
+  /// After SIGSTOP, it waits until the program has stopped. On a busy machine, threads run on for a while.
   package func send(_ signal: Int32) {
     // This lock keeps `wait` from releasing the process ID, so the signal cannot reach another process.
-    ending.withLock { if $0 == nil { kill(processID, signal) } }
+    ending.withLock { ending in
+      guard ending == nil, kill(processID, signal) == 0, signal == SIGSTOP else { return }
+      awaitChange(WSTOPPED | WEXITED)
+    }
   }
 
   /// Kills the program, and what it has started in its process group. Does nothing if the program has ended.
@@ -110,8 +115,7 @@ package final class StartedProgram: Sendable {
 
   /// Blocks this thread until the program has ended.
   @discardableResult package func wait() -> Ending {
-    var information = unsafe siginfo_t()
-    while unsafe waitid(P_PID, id_t(processID), &information, WEXITED | WNOWAIT) != 0, errno == EINTR {}
+    awaitChange(WEXITED)
     return ending.withLock { ending in
       if let ending { return ending }
       var status: Int32 = 0
@@ -125,6 +129,12 @@ package final class StartedProgram: Sendable {
       ending = result
       return result
     }
+  }
+
+  /// Blocks until the program is in one of these states of `waitid`, and keeps its process ID reserved.
+  private func awaitChange(_ states: Int32) {
+    var information = unsafe siginfo_t()
+    while unsafe waitid(P_PID, id_t(processID), &information, states | WNOWAIT) != 0, errno == EINTR {}
   }
 
   /// Waits until the program has ended.

@@ -3,6 +3,7 @@ import concurrent.futures
 import itertools
 import json
 import os
+import pathlib
 import signal
 import subprocess
 import time
@@ -75,7 +76,12 @@ def over_command(verb, key, confirmation):
 
 def send_signal(agents, number):
     for agent in agents:
-        os.kill(int(os.environ[f"SHOAL_TEST_{agent}_PROCESS"]), number)
+        process = int(os.environ[f"SHOAL_TEST_{agent}_PROCESS"])
+        os.kill(process, number)
+        # On a busy machine, threads run on for a while after SIGSTOP.
+        threads = pathlib.Path(f"/proc/{process}/task")
+        while number == signal.SIGSTOP and not all(") T " in stat.read_text() for stat in threads.glob("*/stat")):
+            time.sleep(0.001)
 
 
 def observe(call, verb, paused, slow, quick):
