@@ -51,12 +51,17 @@ extension DataFieldTests {
       }
     }
 
-    /// Whether all partitions have three copies, no copy is being made, and the owners are evenly spread.
-    private func isComplete(_ network: FieldNetwork, at name: String = "n1", members: Int) -> Bool {
-      guard let report = network.placement(at: name), network.living(at: name) == members else { return false }
-      let owned = Dictionary(grouping: report.partitions.compactMap(\.holders.first)) { $0 }.mapValues(\.count)
-      return report.partitions.allSatisfy { $0.holders.count == 3 && $0.moves == nil } && owned.count == members
-        && (owned.values.max() ?? 0) - (owned.values.min() ?? 0) <= 1
+    /// Whether the processes that run now have one map, in which they hold three replicas of each partition, and own
+    /// equal shares. A map from before a crash or a join names other processes.
+    private func isComplete(_ network: FieldNetwork, _ names: some Collection<String>) -> Bool {
+      let reports = names.compactMap(network.placement)
+      let processes = Set(names.compactMap { network.members(at: $0)?.first { $0.isSelf }.map { "\($0.id)" } })
+      guard let report = reports.first, reports.count(where: { $0.version == report.version }) == names.count
+      else { return false }
+      let owned = Dictionary(grouping: report.partitions.compactMap(\.holders.first)) { report.members[$0] }
+      let shares = owned.values.map(\.count)
+      return report.partitions.allSatisfy { $0.holders.count == 3 && $0.moves == nil } && owned.count == names.count
+        && Set(report.members) == processes && (shares.max() ?? 0) - (shares.min() ?? 0) <= 1
     }
 
     @Test("entries on disk are there again after all agents were killed at once")
@@ -65,14 +70,14 @@ extension DataFieldTests {
         let names = ["n1", "n2", "n3"]
         for (number, name) in names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
         try start(names, onDisk: true, in: network)
-        try await network.until("all partitions have their copies") { isComplete(network, members: 3) }
+        try await network.until("all partitions have their copies") { isComplete(network, names) }
         let writer = Writer(network)
         for _ in 0..<3 { try await network.until("entries are taken") { try writer.write() } }
         for _ in 0..<2 {
           for name in names { network.signal(name, SIGKILL) }
           for name in names { _ = try await network.ending(of: name) }
           try start(names, onDisk: true, in: network)
-          try await network.until("all partitions have their copies again") { isComplete(network, members: 3) }
+          try await network.until("all partitions have their copies again") { isComplete(network, names) }
           try writer.findsAll("n3")
         }
         try await network.until("entries are taken again") { try writer.write() }
@@ -85,14 +90,14 @@ extension DataFieldTests {
         let names = (1...7).map { "n\($0)" }
         for (number, name) in names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
         try start(Array(names[..<4]), in: network)
-        try await network.until("all partitions have their copies") { isComplete(network, members: 4) }
+        try await network.until("all partitions have their copies") { isComplete(network, names[..<4]) }
         let writer = Writer(network)
         try await network.until("entries are taken") { try writer.write() }
 
         network.signal("n2", SIGSTOP)
         for _ in 0..<2 { try await network.until("they are taken without a paused owner") { try writer.write() } }
         network.signal("n2", SIGCONT)
-        try await network.until("it has its partitions again") { isComplete(network, members: 4) }
+        try await network.until("it has its partitions again") { isComplete(network, names[..<4]) }
         try writer.findsAll("n2")
 
         for name in ["n3", "n4"] {
@@ -100,13 +105,13 @@ extension DataFieldTests {
           _ = try await network.ending(of: name)
           try await network.until("entries are taken without \(name)") { try writer.write() }
           try start([name], in: network)
-          try await network.until("\(name) has its partitions again") { isComplete(network, members: 4) }
+          try await network.until("\(name) has its partitions again") { isComplete(network, names[..<4]) }
         }
         try writer.findsAll("n4")
 
         try start(Array(names[4...]), in: network)
         try await network.until("entries are taken meanwhile") { try writer.write() }
-        try await network.until("seven members share all") { isComplete(network, members: 7) }
+        try await network.until("seven members share all") { isComplete(network, names) }
         try writer.findsAll("n7")
       }
     }
@@ -119,34 +124,36 @@ extension DataFieldTests {
         let names = (1...5).map { "n\($0)" }
         for (number, name) in names.enumerated() { try network.addMachine(name, "10.77.0.\(number + 1)") }
         try start(Array(names[..<4]), in: network)
-        try await network.until("all partitions have their copies") { isComplete(network, members: 4) }
+        try await network.until("all partitions have their copies") { isComplete(network, names[..<4]) }
         let coordinator = try #require(network.election(at: "n1")?.coordinator?.name)
         let other = try #require(names.first { $0 != coordinator })
         let writer = Writer(network, at: other)
         try await network.until("entries are taken") { try writer.write() }
 
-        // A target that stands still leaves its moves unfinished.
+        // A source or a target that stands still leaves its moves unfinished.
+        let source = try #require(names.first { $0 != coordinator && $0 != other })
+        network.signal(source, SIGSTOP)
         try start(["n5"], in: network)
-        try await network.until("n5 is a member") { network.living(at: other) == 5 }
+        try await network.until("the map names n5") {
+          network.placement(at: other)?.nodes?.contains { $0.name == "n5" } == true
+        }
         network.signal("n5", SIGSTOP)
         network.signal(coordinator, SIGKILL)
         _ = try await network.ending(of: coordinator)
-        network.signal("n5", SIGCONT)
-        try await network.until("the others share all") { isComplete(network, at: other, members: 4) }
+        for name in [source, "n5"] { network.signal(name, SIGCONT) }
+        try await network.until("the others share all") { isComplete(network, names.filter { $0 != coordinator }) }
         try writer.findsAll("n5")
 
         try start([coordinator], in: network)
-        try await network.until("all five share all") { isComplete(network, at: other, members: 5) }
+        try await network.until("all five share all") { isComplete(network, names) }
         let places = try holders(network, at: other)
         for _ in 0..<10 {
           network.signal("n5", SIGKILL)
           _ = try await network.ending(of: "n5")
           try start(["n5"], in: network)
-          try await network.until("n5 is back") { isComplete(network, at: other, members: 5) }
+          try await network.until("n5 is back") { isComplete(network, names) }
         }
-        try await network.until("all have the places that they had") { try holders(network, at: other) == places }
-        // Others list a member shortly before it learns itself that it has joined.
-        try await network.until("n5 knows that it is back") { network.living(at: "n5") == 5 }
+        #expect(try holders(network, at: other) == places)
         try writer.findsAll("n5")
       }
     }
@@ -154,9 +161,8 @@ extension DataFieldTests {
     /// The names of each partition's holders, sorted.
     private func holders(_ network: FieldNetwork, at name: String) throws -> [[String]] {
       let report = try #require(network.placement(at: name))
-      let list = try #require(network.members(at: name))
-      let names = Dictionary(list.map { ("\($0.id)", $0.name) }) { $1 }
-      return report.partitions.map { $0.holders.map { names[report.members[$0]] ?? "?" }.sorted() }
+      let nodes = try #require(report.nodes)
+      return report.partitions.map { $0.holders.map { nodes[$0].name ?? "?" }.sorted() }
     }
   }
 }
