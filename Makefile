@@ -31,7 +31,7 @@ export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
 SERIAL = $(if $(findstring Swift version 6.2,$(shell swift --version 2>&1)),--no-parallel)
 export SHOAL_AXE := $(CURDIR)/.build/field/axe.min.js
 # The folder with published test vectors and the files of earlier releases. Without it, their tests are skipped.
-export SHOAL_SAMPLES ?= $(realpath ../shared)
+export SHOAL_SAMPLES ?= $(if $(wildcard ../shared/vectors),$(realpath ../shared))
 # The release whose members may be in one cluster with this one's. Its tests need Linux.
 LAST_RELEASE := e31c1dc5
 HAS_LAST_RELEASE = $(shell [ "$$(uname)" = Linux ] && git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
@@ -109,7 +109,7 @@ quick: ## Run the tests of ShoalCore, or of another module or suite: make quick 
 test: ## Run all tests, with few random seeds; ONLY=NAME builds and runs only those of a module or suite. Installs what is missing.
 ifneq ($(ONLY),)
 	@targets=$$(.ci/test-targets '$(ONLY)') && $(MAKE) test-build SHOAL_ONLY_TESTS="$$targets"
-	@.ci/test $(TEST) -- --filter "$$(.ci/test-targets --filter '$(ONLY)')"
+	@.ci/test $(TEST) $(SERIAL) -- --filter "$$(.ci/test-targets --filter '$(ONLY)')"
 else
 	@$(if $(HAS_LAST_RELEASE)$(SHOAL_NO_SKIPS),.ci/step "build the dependencies and the last release" $(MAKE) last-release)
 	@.ci/step "build Shoal and its tests" $(MAKE) test-build
@@ -128,7 +128,7 @@ test-build:
 	@$(if $(filter SystemTests FieldTests,$(or $(SHOAL_ONLY_TESTS),FieldTests)),.ci/install-field)
 	$(BUILD) $(EVERYTHING) --build-tests
 
-test-real test-load upgrade: export SHOAL_LAST_RELEASE = $(if $(HAS_LAST_RELEASE),$(CURDIR)/.build/last-release/shoal)
+test test-real upgrade: export SHOAL_LAST_RELEASE = $(if $(HAS_LAST_RELEASE),$(shell ls $(CURDIR)/.build/last-release/shoal 2>/dev/null))
 test-real:
 	@.ci/step "tests with sockets and processes" .ci/test $(TEST) $(SERIAL) -- --filter '^SystemTests[.]' --skip '$(LOAD)'
 	@.ci/step "field and upgrade tests" .ci/test $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip '$(LOAD)'
@@ -139,6 +139,7 @@ test-load:
 
 field: test-build ## Test agents in network namespaces, with broken links and firewalls. Part of `test`.
 	@.ci/test $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip '$(LOAD)|UpgradeTests'
+	@.ci/test $(TEST) --no-parallel -- --filter '^FieldTests$(LOAD)'
 
 last-release:
 	@scripts/install

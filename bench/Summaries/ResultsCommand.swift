@@ -118,7 +118,7 @@ struct ResultsCommand: ParsableCommand {
       ),
       SeriesEntry("topic", "Durable topics", "store --topic --rounds 5 --seconds 5 --bytes 10000"),
       SeriesEntry("http-writes", "Small writes over HTTP", "store --topic --rounds 5 --seconds 5 --bytes 100"),
-      SeriesEntry("actor", "Actors", "actor"),
+      SeriesEntry("actor", "Actors", "actor --expect longest_call_in_leave.max<=2"),
       SeriesEntry("backup", "Backup and restore", "store --backup 20000 --backup 200000"),
       SeriesEntry("micro", "Microbenchmarks", "micro --instructions"),
       SeriesEntry("scale-10k", "One member among 10,000", "scale --members 10000"),

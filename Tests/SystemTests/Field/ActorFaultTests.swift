@@ -5,7 +5,7 @@ import Testing
 
 extension LoadTests {
   /// What distributed actors promise, while members fail. Each call is logged with its outcome, and a judge compares the log with the actors' state.
-  @Suite struct ActorFaultTests {
+  @Suite(.inTheField) struct ActorFaultTests {
     @Test(
       "members that are cut off refuse calls until they are back, and the others go on with all actors",
       arguments: [1, 2])

@@ -233,7 +233,7 @@ final class FieldNetwork {
 @Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum OutageFieldTests {}
 
 /// Tests that keep all cores busy. `make test` runs them alone, after all others.
-@Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum LoadTests {}
+@Suite(.serialized, .timeLimit(.minutes(10))) enum LoadTests {}
 
 extension Trait where Self == ConditionTrait {
   static var inTheField: Self {

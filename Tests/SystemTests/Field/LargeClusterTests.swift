@@ -5,7 +5,7 @@ import Testing
 
 extension LoadTests {
   /// What a user sees of 100,000 members, at a real agent that has joined them.
-  @Suite struct LargeClusterTests {
+  @Suite(.inTheField) struct LargeClusterTests {
     @Test("the command line, the monitor, metrics and the live page cope with 100,000 members")
     func hundredThousand() async throws {
       try await FieldNetwork.run { network in

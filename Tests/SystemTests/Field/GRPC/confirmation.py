@@ -74,13 +74,19 @@ def over_command(verb, key, confirmation):
     return run(PROGRAM, verb, "s", key, *(["1", "--ttl", "60"] if verb == "set" else []), *options)
 
 
+def is_stopped(process):
+    try:
+        return all(") T " in stat.read_text() for stat in pathlib.Path(f"/proc/{process}/task").glob("*/stat"))
+    except OSError:  # A thread has just ended.
+        return False
+
+
 def send_signal(agents, number):
     for agent in agents:
         process = int(os.environ[f"SHOAL_TEST_{agent}_PROCESS"])
         os.kill(process, number)
         # On a busy machine, threads run on for a while after SIGSTOP.
-        threads = pathlib.Path(f"/proc/{process}/task")
-        while number == signal.SIGSTOP and not all(") T " in stat.read_text() for stat in threads.glob("*/stat")):
+        while number == signal.SIGSTOP and not is_stopped(process):
             time.sleep(0.001)
 
 
@@ -99,10 +105,11 @@ def observe(call, verb, paused, slow, quick):
         read = [call("get", key, quick)] if (verb, quick) == ("set", "majority") else []
         has_waited, counts = not waiting.done(), placement()["version"] == version
         send_signal(paused, signal.SIGCONT)
+    case = f"{verb} {call.__name__} without {paused}"
+    assert None in written or set(read) <= {b"1", None}, f"{case}: {quick} has read {read}"
     if counts:
-        case = f"{verb} {call.__name__} without {paused}"
-        assert None not in written, f"{case}: {quick} has failed"
-        assert all(value == b"1" for value in read), f"{case}: {quick} has read {read}"
+        assert None not in written + read, f"{case}: {quick} has failed"
+        assert waiting.result() is not None, f"{case}: {slow or 'the default'} has failed"
         assert has_waited, f"{case}: {slow or 'the default'} has not waited"
     return counts
 
