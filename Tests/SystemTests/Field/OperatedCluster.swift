@@ -22,7 +22,8 @@ struct OperatedCluster {
     done
     """
 
-  /// As under systemd, `systemctl start` returns when the agent serves its API, and `stop` when the agent has ended.
+  /// As under systemd, `systemctl start` returns when the agent has asked its seeds once, and `stop` when the agent has
+  /// ended. `/v1/self` answers from the moment at which the agent notifies systemd; `/live` answers earlier.
   private static let standIns = """
     hostname() { basename ~; }
     systemctl() {
@@ -30,7 +31,7 @@ struct OperatedCluster {
         stop) kill "$(cat ~/pid)"; tail -s 0.05 --pid "$(cat ~/pid)" -f /dev/null ;;
         restart) systemctl stop; systemctl start ;;
         *) echo > ~/pipe; cat ~/pipe > ~/pid
-          until curl -sf -m 1 -o /dev/null http://127.0.0.1:7947/live; do
+          until curl -sf -m 1 -o /dev/null http://127.0.0.1:7947/v1/self; do
             kill -0 "$(cat ~/pid)" || return 1
             sleep 0.05
           done ;;

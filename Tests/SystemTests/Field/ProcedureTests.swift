@@ -106,6 +106,7 @@ extension DataFieldTests {
         try await cluster.shell(
           """
           cp shoal.backup older; kill -STOP $(cat ~/../db-[23]/pid)
+          for id in $(cat ~/../db-[23]/pid); do while grep -qv ') T ' /proc/$id/task/*/stat; do sleep 0.05; done; done
           for pause in : 'sleep 0.05'; do
             shoal backup shoal.backup & until compgen -G 'shoal.backup.partial-*'; do $pause; done
             kill $!; wait $! && exit 1
