@@ -10,9 +10,8 @@ struct BuildCommand: ParsableCommand {
     abstract: "Measure how long a build or a test run takes in a clean clone of the current commit.",
     discussion: """
       Run it in the project's folder. agent, demo and quick are targets of make, and baseline is make agent of release \
-      0.4.0. ci is .ci/run with an empty cache. ci-cached runs it twice, and measures the second run in a new clone. \
-      The jobs named reference measure commit \(BuildCommand.reference), with which the goals compare; reference-ci has \
-      that commit's cache.
+      0.4.0. ci is .ci/run with an empty cache. ci-cached uses your own cache, and first fills it if no green run has. \
+      The jobs named reference measure commit \(BuildCommand.reference), with which the goals compare.
       Example: shoal-bench build swift-test
       """)
 
@@ -45,15 +44,6 @@ struct BuildCommand: ParsableCommand {
       case .agent, .demo, .quick, .swiftTest, .ci, .cachedCI: ("HEAD", "")
       }
     }
-
-    /// The command that fills the cache before the measurement; nil if the cache stays empty.
-    var warmUp: String? {
-      switch self {
-      case .referenceCI: "make last-release"
-      case .cachedCI: command
-      case .baseline, .referenceAgent, .referenceQuick, .agent, .demo, .quick, .swiftTest, .ci: nil
-      }
-    }
   }
 
   @Argument(help: "What to measure.")
@@ -68,9 +58,9 @@ struct BuildCommand: ParsableCommand {
     try file.begin()
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-bench-\(UUID().uuidString)").path
     defer { try? FileManager.default.removeItem(atPath: folder) }
-    if let warmUp = job.warmUp {
+    if job == .cachedCI {
       try clone(into: folder)
-      try execute(warmUp, in: folder)
+      try execute(".ci/run --fill-cache", in: folder)
     }
     try clone(into: folder)
     let (start, before) = (ContinuousClock.now, Self.childrenSeconds)
@@ -81,23 +71,24 @@ struct BuildCommand: ParsableCommand {
     samples.add(.cpuSeconds, used)
     let steps = log.split(separator: "── Times\n").dropFirst().last.map { "\n\n```\n\($0)```" } ?? ""
     let cpu = "\(ChartTextFormatter.grouped(Int(used))) s of CPU time"
-    let subject = "`\(job.command)`\(job.source.words)\(job.warmUp == nil ? "" : " with its cache")"
+    let subject = "`\(job.command)`\(job.source.words)\(job == .cachedCI ? " with its cache" : "")"
     let text = "\(subject) takes \(Int(time) / 60) min \(Int(time) % 60) s in a clean clone, and \(cpu).\(steps)"
     try file.finish(Report("build \(job.rawValue)", transport: .loopback, nodes: 0, samples: samples, markdown: text))
   }
 
-  /// Makes a clean clone in the folder, in place of an earlier one. The cache beside the clone stays.
+  /// Makes a clean clone in the folder, in place of an earlier one.
   private func clone(into folder: String) throws {
     try shell(
       #"rm -rf "$0/shoal" && git clone --quiet . "$0/shoal" && git -C "$0/shoal" checkout --quiet \#(job.source.commit)"#,
       in: folder)
   }
 
-  /// Runs a command in the clone, with the folder's own cache, and returns its output.
+  /// Runs a command in the clone, and returns its output.
   @discardableResult private func execute(_ command: String, in folder: String) throws -> String {
+    let cache = job == .cachedCI ? "" : #"XDG_CACHE_HOME="$0/cache""#
     // The variables of a calling make would change the command's options.
-    try shell(
-      #"cd "$0/shoal" && env -u MAKEFLAGS -u MAKELEVEL -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH XDG_CACHE_HOME="$0/cache" \#(command) 2>&1"#,
+    return try shell(
+      #"cd "$0/shoal" && env -u MAKEFLAGS -u MAKELEVEL -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH \#(cache) \#(command) 2>&1"#,
       in: folder)
   }
 
