@@ -103,7 +103,8 @@ extension FieldTests {
           curl -s 127.0.0.1:7947/v1/details > /dev/null
           soon 'curl -s 127.0.0.1:7947/metrics > gauges; grep -q "^shoal_cpu_cores 0\\.[0-9]*[1-9]\\|^shoal_cpu_cores .*e-" gauges'
           grep '^shoal_open_calls 0' gauges; grep '^shoal_open_sessions [1-3]' gauges
-          { shoal watch -- cat || echo $? > status; } | true; grep 141 status
+          # The first run must find the pipe closed, because no later change causes a second run.
+          { soon '! (echo)'; shoal watch -- cat || echo $? > status; } | true; grep 141 status
           """, on: "n1", in: network)
       }
     }

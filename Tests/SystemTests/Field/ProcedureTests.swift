@@ -65,7 +65,9 @@ extension DataFieldTests {
         try await cluster.shell("\(Self.wipe); systemctl start shoal", on: ["db-1", "db-2"])
         try await cluster.awaitHealth(of: ["db-1", "db-2"])
         try await cluster.shell("systemctl start shoal; shoal status | grep 'shoal detach'", on: ["db-3"])
-        try await cluster.shell("shoal status | grep 'another cluster.*10.0.0.7'", on: ["db-1"])
+        try await cluster.network.until("db-1 names the foreign agent") {
+          try cluster.network.shoal("db-1", "status").text.contains(/another cluster.*10\.0\.0\.7/)
+        }
         try await cluster.follow("Move an agent to another cluster", in: "operations/OPERATIONS", on: ["db-3"])
         try await cluster.shell(
           "cd .local/state/shoal; grep clusterUID state+detached-*/state; cat entries+detached-*/* | grep -aq Grüße; systemctl start shoal",

@@ -15,8 +15,9 @@ extension FieldTests {
           try await network.until("it is known") { network.living(at: "n1") == 3 }
           network.signal("job", SIGTERM)
           #expect(try await network.ending(of: "job") == .success)
+          // Otherwise this process could pass for the next one, which would get its signal before it has a handler.
+          try await network.until("it has left") { network.living(at: "n1") == 2 }
         }
-        try await network.until("all have left") { network.living(at: "n1") == 2 }
         #expect(!network.log(of: "n1").contains("member died"))
       }
     }
@@ -27,7 +28,8 @@ extension FieldTests {
         try await network.startCluster(["n1", "n2"])
         network.signal("n2", SIGHUP)
         try await network.until("it has reloaded") { network.log(of: "n2").contains("reloaded its settings") }
-        #expect(network.living(at: "n2") == 2 && !network.log(of: "n1").contains("member left"))
+        try await network.until("it still sees both") { network.living(at: "n2") == 2 }
+        #expect(!network.log(of: "n1").contains("member left"))
       }
     }
 
@@ -49,7 +51,7 @@ extension FieldTests {
           network.signal("job", SIGTERM)
           _ = try await network.ending(of: "job")
         }
-        #expect(network.living(at: "n3") == 3)
+        try await network.until("n3 knows that the jobs have left") { network.living(at: "n3") == 3 }
         #expect(!network.log(of: "n1").contains("member died"))
         network.signal("n3", SIGTERM)
         #expect(try await network.ending(of: "n3") == .success)
@@ -67,7 +69,7 @@ extension FieldTests {
         try await network.until("messages reach it") {
           try network.shoal("n1", "send", "n3", "hello", "--acknowledged").isSuccess
         }
-        #expect(network.log(of: "n3").contains("open file limit is low"))
+        try await network.until("it has warned") { network.log(of: "n3").contains("open file limit is low") }
       }
     }
   }

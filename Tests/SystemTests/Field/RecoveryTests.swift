@@ -110,7 +110,7 @@ extension DataFieldTests {
         let recovery = try network.shoal("n1", "recover", "--accept-data-loss")
         #expect(recovery.isSuccess && recovery.text.contains("Keys that had been deleted meanwhile are back"))
         #expect(try missing(in: network) == [newer] && files() == [])
-        #expect(try network.shoal("n2", "status").isSuccess)
+        try await network.until("n2 is healthy") { try network.shoal("n2", "status").isSuccess }
       }
     }
   }

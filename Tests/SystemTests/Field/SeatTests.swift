@@ -49,6 +49,10 @@ extension FieldTests {
           try await network.until("all follow a coordinator without \(old)") {
             names.allSatisfy { network.living(at: $0) == 3 && coordinates(network, at: $0) }
           }
+          // The coordinator moves the vote after its term has begun. Until then, another crash loses the quorum.
+          try await network.until("\(new) is a voter") {
+            names.allSatisfy { network.election(at: $0)?.quorum?.present == names }
+          }
         }
       }
     }

@@ -60,7 +60,8 @@ extension FieldTests {
         try browser.open("http://127.0.0.1:7947/")
         try await browser.until("#agreement", says: "3 of 3 members agree")
         network.signal("n3", SIGSTOP)
-        let answer = try network.shoal("n1", "trace", "--timeout", "1")
+        // A round of questions waits 2 s for n3. The timeout leaves n2 further rounds, if it misses the first.
+        let answer = try network.shoal("n1", "trace", "--timeout", "6")
         #expect(!answer.isSuccess && answer.text.contains(/n3 +- +does not answer/))
         #expect(answer.text.contains("1 of 2 members confirmed the test update"))
         try await browser.until("#agreement", says: "2 of 3 members agree; 1 did not answer")
