@@ -62,9 +62,16 @@ extension FieldTests {
         try open("split --nodes 20")
         try await browser.type(home, into: "#time")
         #expect(try cells("alive") == 400)
+        // Fourteen members hold six dead, and the other way round. The page checks each frame, since polls miss frames.
+        let _: Bool = try browser.run(
+          """
+          const red = () => { \(Self.cells("red", of: 20)) };
+          new MutationObserver(() => { window.wasSplit ||= red() === 2 * 14 * 6; })
+            .observe(document.querySelector('#moment'), { childList: true });
+          return true;
+          """)
         try await browser.press("Play")
-        // Fourteen members hold six dead, and the other way round.
-        try await browser.until("(() => { \(Self.cells("red", of: 20)) })() === 2 * 14 * 6")
+        try await browser.until("window.wasSplit")
         try await browser.type(end, into: "#time")
         #expect(try cells("alive") == 400)
         try await browser.until("#correct", says: "100 %")

@@ -99,12 +99,14 @@ extension FieldTests {
           on: "n1",
           as: "n1")
         try startSecond(seed: FieldNetwork.seed)
+        try await network.until("both answer") { ["n1", "n2"].allSatisfy { network.living(at: $0) == 2 } }
         try await network.until("n2 has saved its peers") {
           network.succeeds("grep -q 10.77.0.1 \(network.folder)/n2/.local/state/shoal/peers-*", on: "n2")
         }
         try await run("shoal keys install new.key; test -e second+keys", on: "n1")
         network.signal("n2", SIGTERM)
         _ = try await network.ending(of: "n2")
+        try await network.until("n1 has removed n2") { network.living(at: "n1") == 1 }
         try await run(
           """
           shoal detach --state second --copies 1 --store-limit 16MiB --store-file entries 2>&1 | grep 'entries is in use'
@@ -131,6 +133,7 @@ extension FieldTests {
         for (machine, address) in [("original", "10.77.0.2"), ("copy", "10.77.0.3")] {
           try network.addMachine(machine, address)
         }
+        try await network.until("n2 has joined") { ["n1", "n2"].allSatisfy { network.living(at: $0) == 2 } }
         try network.on("n1", "mkdir -p \(network.folder)/original")
         try start("original", seed: FieldNetwork.seed)
         try await network.until("the original has saved its peers and its state") {
@@ -146,14 +149,17 @@ extension FieldTests {
         #expect(try network.shoal("n1", "status").text.contains("another cluster"))
         _ = try network.shoal("n1", "join", "10.77.0.3")
         try await network.until("the copy has given up its name") { network.living(at: "copy") == nil }
-        #expect(network.living(at: "original") == 3)
+        try await network.until("the original has kept its place") { network.living(at: "original") == 3 }
         network.signal("copy", SIGKILL)
         _ = try await network.ending(of: "copy")
         try network.on("n1", "cp -aT \(network.folder)/original \(network.folder)/copy")
         network.signal("original", SIGTERM)
         #expect(try await network.ending(of: "original") == .success)
         try start("original", seed: FieldNetwork.seed)
-        try await network.until("the original is back") { network.living(at: "original") == 3 }
+        // n2 may admit the original, but the copy asks n1.
+        try await network.until("the original is back") {
+          ["original", "n1"].allSatisfy { network.living(at: $0) == 3 }
+        }
         network.signal("original", SIGSTOP)
         try start("copy", seed: FieldNetwork.seed)
         try await network.pass(seconds: 1)
@@ -162,6 +168,7 @@ extension FieldTests {
         #expect(try await network.ending(of: "copy") != .success)
         network.signal("original", SIGTERM)
         #expect(try await network.ending(of: "original") == .success)
+        try await network.until("n1 has removed the original") { network.living(at: "n1") == 2 }
         try start("copy", seed: FieldNetwork.seed)
         #expect(try await network.ending(of: "copy") != .success)
         #expect(network.log(of: "copy").contains("is a copy") && network.living(at: "n1") == 2)
@@ -179,7 +186,7 @@ extension FieldTests {
           try network.startScript(
             "SHOAL_KEY=$(cat old.key) exec shoal agent --name n2 --seed \(FieldNetwork.seed) \(hasState ? "--state state" : "")",
             on: "n2", as: "n2")
-          try await network.until("n2 is a member") { network.living(at: "n2") == 2 }
+          try await network.until("n2 is a member") { ["n1", "n2"].allSatisfy { network.living(at: $0) == 2 } }
         }
         for number in 1...2 { try network.addMachine("n\(number)", "10.77.0.\(number)") }
         try #require(try await run("shoal keygen --out old.key; shoal keygen --out new.key; cp old.key n1.key"))

@@ -33,10 +33,10 @@ extension DataFieldTests {
         let seed = ["--seed", FieldNetwork.seed]
         try network.startAgent(on: "n1", files("n1", in: network))
         for name in ["n2", "n3"] { try network.startAgent(on: name, seed + files(name, in: network)) }
-        try await network.until("all have joined") { network.living(at: "n1") == 3 && network.living(at: "n2") == 3 }
+        try await network.until("all have joined") { ["n1", "n2", "n3"].allSatisfy { network.living(at: $0) == 3 } }
         #expect(try network.shoal("n2", "ban", "n3").isSuccess)
         #expect(try await network.ending(of: "n3") == .status(10))
-        #expect(network.living(at: "n1") == 2)
+        try await network.until("n1 has removed n3") { network.living(at: "n1") == 2 }
 
         // The other members have no state files, and keep the ban beside their identities. It survives a new state file.
         for name in ["n1", "n2"] { network.signal(name, SIGKILL) }

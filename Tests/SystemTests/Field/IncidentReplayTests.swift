@@ -1,6 +1,7 @@
 import Foundation
 import Programs
 import ShoalAdmin
+import ShoalCore
 import Testing
 
 extension OutageFieldTests {
@@ -27,6 +28,16 @@ extension OutageFieldTests {
       network.signal(name, SIGCONT)
     }
 
+    /// Whether an agent holds exactly `count` members alive, suspects none, and follows one of them as its coordinator.
+    private func isSettled(_ name: String, among count: Int, in network: FieldNetwork) -> Bool {
+      guard let members = network.members(at: name), let coordinator = network.election(at: name)?.coordinator else {
+        return false
+      }
+      let living = members.map(\.member).filter { $0.status.isLiving }
+      return living.count == count && living.allSatisfy { $0.status == .alive }
+        && living.contains { $0.name == coordinator.name }
+    }
+
     /// Plays a fault, waits until `count` members agree, and asks n5 about that time.
     private func incident(_ network: FieldNetwork, leaving count: Int, _ fault: () async throws -> Void) async throws
       -> IncidentReport
@@ -35,8 +46,7 @@ extension OutageFieldTests {
       let start = ContinuousClock.now
       try await fault()
       try await network.until("the members agree again") {
-        Self.names.suffix(count).allSatisfy { network.living(at: $0) == count }
-          && network.election(at: "n5") != nil
+        Self.names.suffix(count).allSatisfy { isSettled($0, among: count, in: network) }
       }
       try await network.pass(seconds: 2)
       let since = "\((ContinuousClock.now - start) / .seconds(1) + 1)"
@@ -90,6 +100,11 @@ extension OutageFieldTests {
         let pause = try await incident(network, leaving: 6) {
           network.signal(paused, SIGSTOP)
           try await network.pass(seconds: 12)
+          // The tolerated pause of 10 s counts from the suspicion, which comes later on a busy machine.
+          let others = Self.names.suffix(6).filter { $0 != paused }
+          try await network.until("the others have replaced \(paused)") {
+            others.allSatisfy { self.isSettled($0, among: 5, in: network) }
+          }
           network.signal(paused, SIGCONT)
         }
         try await check(pause, is: .pause, of: [paused], hasFailover: true, in: network)

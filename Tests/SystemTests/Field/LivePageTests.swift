@@ -262,7 +262,8 @@ extension FieldTests {
         actors.host(Till.self) { _, actors in Till(actorSystem: actors) }
         try await actors.actor(Till.self, "east").pay()
         let west = try actors.actor(Till.self, "west")
-        async let audit: Void = west.audit()
+        // The call lasts until the browser has started, which can outlast the default timeout on a busy machine.
+        async let audit: Void = actors.withCalls(timeout: .seconds(180)) { try await west.audit() }
         // Starting a browser takes far longer than the 100 ms from which on a call is slow.
         let browser = try await Browser.start(in: network)
         Self.audit.continuation.finish()
