@@ -13,11 +13,20 @@ import Testing
     return try ReportCoding.decode(type, from: answer.body)
   }
 
+  /// Waits until the history of an agent has a matching event.
+  private func records(at agent: AgentHarness, _ matches: (EventReport) -> Bool) async throws -> Bool {
+    try await agent.waits {
+      try await ask("/v1/history", HistoryReport.self, of: agent).events.contains(where: matches)
+    }
+  }
+
   @Test("any agent drains another member and ends that, and says when there is none of the name")
   func remoteDrain() async throws {
     try await AgentHarness.run(beside: ["b", "c"]) { agent, others in
       #expect(try await agent.client.drain("b", timeout: 0).draining)
       #expect(others[0].drainProgress.isDraining && !others[1].drainProgress.isDraining)
+      // The agent merges unread events about one member, so the drain must be in its history before it ends.
+      #expect(try await records(at: agent) { $0.kind == "updated" && $0.member?.flags.contains(.draining) == true })
       #expect(try await !agent.client.drain("b", timeout: nil).draining)
       #expect(!others[0].drainProgress.isDraining)
       var drains: [Bool] = []
@@ -52,6 +61,8 @@ import Testing
     try await AgentHarness.run(beside: ["b", "c"]) { agent, others in
       await others[1].shutdown()
       #expect(try await agent.waits { agent.mesh.departed.contains { $0.name == "c" && $0.status == .dead } })
+      // The late agent asks for the history only once.
+      #expect(try await records(at: agent) { $0.kind == "died" && $0.member?.name == "c" })
       try await AgentHarness.run(named: "d", seeds: [agent.mesh.endpoint]) { late in
         var events: [EventReport] = []
         for _ in 0..<60_000 where !events.contains(where: { $0.kind == "died" }) {

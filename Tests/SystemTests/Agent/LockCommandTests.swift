@@ -64,7 +64,8 @@ import Testing
   func lost() async throws {
     try await LockMachine.run { machine in
       let script = #"trap "echo told >> $0/told" TERM; echo > $0/ready; while :; do sleep 1000; done"#
-      let output = try await machine.shoal("lock deploy --lease 3", script) { _, _ in
+      // The trap must run between SIGTERM and SIGKILL, which are at most a fifth of the lease apart.
+      let output = try await machine.shoal("lock deploy --lease 15", script) { _, _ in
         #expect(try await machine.agent.waits { FileManager.default.fileExists(atPath: machine.folder + "/ready") })
         try await machine.agent.mesh.store("locks").remove("deploy")
       }
@@ -92,7 +93,7 @@ import Testing
     try await LockMachine.run { machine in
       let script = #"trap "exit 0" TERM; echo ready > $0/ready; \#(LockMachine.waiting(for: "go"))"#
       // With the long lease, the command ends by itself before the next renewal.
-      let output = try await machine.shoal("\(lock.command) --lease \(isTold ? 8 : 600)", script) { _, _ in
+      let output = try await machine.shoal("\(lock.command) --lease \(isTold ? 15 : 600)", script) { _, _ in
         try await machine.waits(for: "ready")
         try await machine.agent.mesh.store("locks").remove(lock.name)
         if !isTold { try machine.create("go") }

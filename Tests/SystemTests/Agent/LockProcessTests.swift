@@ -188,7 +188,8 @@ import Testing
       #expect(try await machine.shoal("lock other", "true").status == 0)
       try terminal.press("\u{1A}")
       #expect(await terminal.shows("Stopped"))
-      #expect(processState(try #require(machine.lines("child").first)) == "T")
+      let child = try #require(machine.lines("child").first)
+      #expect(try await machine.agent.waits { processState(child) == "T" })
       try terminal.press("fg\none\n")
       #expect(await terminal.shows("command has one"))
     }

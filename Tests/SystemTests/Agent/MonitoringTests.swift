@@ -67,7 +67,12 @@ import Testing
   @Test("while a member does not answer, the next one must not be restarted")
   func safe() async throws {
     try await AgentHarness.run(beside: ["b", "c"]) { agent, others in
-      #expect(try await agent.waits { agent.mesh.isConverged && agent.mesh.coordinator != nil })
+      // One ping from a member whose view still differs would end the convergence.
+      #expect(
+        try await agent.waits {
+          agent.mesh.coordinator != nil && others.allSatisfy { $0.fingerprint == agent.mesh.fingerprint }
+            && agent.mesh.isConverged
+        })
       #expect(try await get("/safe", of: agent).status == 200)
       try await others[0].standStill(.machine)
       #expect(
@@ -85,7 +90,9 @@ import Testing
     configuration.metrics = backend
     let mesh = try await Mesh.start(configuration)
     // The first report is due at once, on the node's event loop.
-    for _ in 0..<60_000 where (try? backend.expectGauge("shoal_admitted", [("node", "a")])) == nil { await mesh.turn() }
+    for _ in 0..<60_000 where (try? backend.expectGauge("shoal_admitted", [("node", "a")]))?.lastValue == nil {
+      await mesh.turn()
+    }
     #expect(try backend.expectGauge("shoal_admitted", [("node", "a")]).lastValue == 1)
     await mesh.shutdown()
   }

@@ -109,6 +109,8 @@ struct TelemetryTests {
   @Test("the trace of a request to the control API leads to the member that handles its text")
   func traceOfRequest() async throws {
     let (traceID, spans) = ("4bf92f3577b34da6a3ce929d0e0e4736", SpanCollector())
+    var parts: [FinishedInMemorySpan] = []
+    func collect() { parts += spans.takeFinished().filter { $0.spanContext.traceID == traceID } }
     try await AgentHarness.run(tracer: spans) { agent in
       let other = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint], tracer: spans)
       let seen = Mutex(0)
@@ -120,9 +122,15 @@ struct TelemetryTests {
         ], body: Data("hello".utf8))
       #expect(answer.status == 200)
       #expect(try await agent.waits { seen.withLock { $0 } == 1 })
+      // The span ends after its handler has returned, and a shutdown does not wait for that.
+      let hasEnded = try await agent.waits {
+        collect()
+        return parts.contains { $0.kind == .consumer }
+      }
+      #expect(hasEnded)
       await other.shutdown()
     }
-    let parts = spans.takeFinished().filter { $0.spanContext.traceID == traceID }
+    collect()
     #expect(Set(parts.map(\.kind)).isSuperset(of: [.producer, .consumer]), "\(parts.map(\.operationName))")
   }
 

@@ -39,7 +39,7 @@ import Testing
     #expect(log.count(with: "two clusters") == 0)
     let second = try await start("second", at: address.description, seed: first.endpoint)
     for node in [lone, first, second] { #expect(await node.waits { $0.members.count == 3 }) }
-    #expect(log.count(with: "two clusters", "--cluster", "lone", "first") > 0)
+    #expect(await lone.waitsFor { log.count(with: "two clusters", "--cluster", "lone", "first") > 0 })
     await MeshHarness.shutdown([lone, first, second])
   }
 

@@ -15,6 +15,8 @@ import Testing
       members.append(try await Mesh.start(configuration))
     }
     for member in members { #expect(await member.sees(2)) }
+    // The log is written in the background.
+    #expect(await members[0].waitsFor { lines.count(with: "warning", "only in case") >= 2 })
     await MeshHarness.shutdown(members)
     #expect(lines.count(with: "warning", "only in case") == 2)
   }

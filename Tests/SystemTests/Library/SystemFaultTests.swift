@@ -238,7 +238,7 @@ struct FailingDiskTests {
       // For an election, the coordinator has to write its next epoch, and so notices the state of its disk.
       _ = try? await failing.elect(timeout: .milliseconds(100))
       #expect(await other.waits { $0.coordinator.map { $0.coordinator != failing.myself.id } ?? false })
-      #expect(failing.stateFailure != nil)
+      #expect(await failing.waits { $0.stateFailure != nil })
       #expect(await other.waitsFor { (try? await other.store("notes").set("after", [1])) != nil })
       disks[place].become(.works)
       #expect(await failing.waits { $0.stateFailure == nil && $0.myself.isEligible })
