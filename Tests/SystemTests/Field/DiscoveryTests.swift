@@ -141,7 +141,8 @@ extension FieldTests {
         try await network.until("all see all") { names.allSatisfy { network.living(at: $0) == 3 } }
         network.signal("dnsmasq", SIGKILL)
         try await network.pass(seconds: 5)
-        #expect(names.allSatisfy { network.living(at: $0) == 3 })
+        try await network.until("all still see all") { names.allSatisfy { network.living(at: $0) == 3 } }
+        #expect(!names.contains { network.log(of: $0).contains("member died") })
       }
     }
   }

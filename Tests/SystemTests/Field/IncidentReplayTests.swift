@@ -20,10 +20,10 @@ extension OutageFieldTests {
       }
     }
 
-    private func freeze(_ name: String, seconds: Int, in network: FieldNetwork) async throws {
+    private func freeze(_ name: String, in network: FieldNetwork, during wait: () async throws -> Void) async throws {
       try network.on(name, "nft 'table inet wall { chain in { type filter hook input priority 0; policy drop; }; }'")
       network.signal(name, SIGSTOP)
-      try await network.pass(seconds: seconds)
+      try await wait()
       try network.on(name, "nft delete table inet wall")
       network.signal(name, SIGCONT)
     }
@@ -36,6 +36,15 @@ extension OutageFieldTests {
       let living = members.map(\.member).filter { $0.status.isLiving }
       return living.count == count && living.allSatisfy { $0.status == .alive }
         && living.contains { $0.name == coordinator.name }
+    }
+
+    /// Waits for some seconds, and then until five members have removed the sixth. The tolerated time counts from the
+    /// suspicion, which comes later on a busy machine.
+    private func awaitDeath(of name: String, after seconds: Int, in network: FieldNetwork) async throws {
+      try await network.pass(seconds: seconds)
+      try await network.until("the others have replaced \(name)") {
+        Self.names.suffix(6).allSatisfy { $0 == name || isSettled($0, among: 5, in: network) }
+      }
     }
 
     /// Plays a fault, waits until `count` members agree, and asks n5 about that time.
@@ -99,18 +108,15 @@ extension OutageFieldTests {
         let paused = try coordinator(network)
         let pause = try await incident(network, leaving: 6) {
           network.signal(paused, SIGSTOP)
-          try await network.pass(seconds: 12)
-          // The tolerated pause of 10 s counts from the suspicion, which comes later on a busy machine.
-          let others = Self.names.suffix(6).filter { $0 != paused }
-          try await network.until("the others have replaced \(paused)") {
-            others.allSatisfy { self.isSettled($0, among: 5, in: network) }
-          }
+          try await awaitDeath(of: paused, after: 12, in: network)
           network.signal(paused, SIGCONT)
         }
         try await check(pause, is: .pause, of: [paused], hasFailover: true, in: network)
 
         let frozen = try coordinator(network)
-        let freeze = try await incident(network, leaving: 6) { try await self.freeze(frozen, seconds: 4, in: network) }
+        let freeze = try await incident(network, leaving: 6) {
+          try await self.freeze(frozen, in: network) { try await awaitDeath(of: frozen, after: 4, in: network) }
+        }
         try await check(freeze, is: .freeze, of: [frozen], hasFailover: true, in: network)
         let prediction = try await replay(network, "--set", "detection.toleratedFreeze=2s,5s")
         #expect(prediction.contains("=5s: No member was declared dead by a majority. There was no failover."))
@@ -139,7 +145,9 @@ extension OutageFieldTests {
     func prediction() async throws {
       try await FieldNetwork.run { network in
         try await start(network, ["--tolerated-freeze", "5"])
-        let report = try await incident(network, leaving: 7) { try await freeze("n1", seconds: 4, in: network) }
+        let report = try await incident(network, leaving: 7) {
+          try await freeze("n1", in: network) { try await network.pass(seconds: 4) }
+        }
         #expect(report.causes.contains { $0.kind == .freeze } && report.deaths == [] && report.failovers == [])
         #expect(try await replay(network).hasSuffix("by a majority. There was no failover.\n"))
       }

@@ -93,10 +93,11 @@ extension FieldTests {
           start() { nohup shoal agent --name n3 --preset local --insecure --expected-size 2 --seed \(FieldNetwork.seed) \\
             --bind 10.77.0.1:8946 --admin 127.0.0.1:8947 --tag run=$1 2> n3.log & agent=$!; }
           start 1
-          shoal watch --admin 127.0.0.1:8947 -- jq -r '.members[] | select(.name == "n3") | .tags.run' > runs 2> watch.log &
+          shoal watch --admin 127.0.0.1:8947 -- jq -r '.members[] | select(.name == "n3") | .tags.run' > runs 2>> watch.log &
           watch=$!; trap 'kill -9 $agent $watch' EXIT
           soon 'grep -q 1 runs'
           kill -HUP $agent; soon 'grep -q -i "settings\\|reload" n3.log'; kill -0 $agent
+          : > watch.log
           kill -STOP $agent; soon 'grep -q Retrying watch.log'; kill -CONT $agent; soon 'grep -q Connected watch.log'
           kill $agent; wait $agent; start 2; soon 'grep -q 2 runs'
           soon '[ $(shoal members | grep -c "^.\\{0,4\\}n[12].*voter") = 2 ]'
