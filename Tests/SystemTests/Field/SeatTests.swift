@@ -51,7 +51,7 @@ extension FieldTests {
           }
           // The coordinator moves the vote after its term has begun. Until then, another crash loses the quorum.
           try await network.until("\(new) is a voter") {
-            names.allSatisfy { network.election(at: $0)?.quorum?.present == names }
+            names.allSatisfy { network.election(at: $0)?.quorum?.present?.sorted() == names }
           }
         }
       }
