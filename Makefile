@@ -109,7 +109,9 @@ quick: ## Run the tests of ShoalCore, or of another module or suite: make quick 
 test: ## Run all tests, with few random seeds; ONLY=NAME builds and runs only those of a module or suite. Installs what is missing.
 ifneq ($(ONLY),)
 	@targets=$$(.ci/test-targets '$(ONLY)') && $(MAKE) test-build SHOAL_ONLY_TESTS="$$targets"
-	@.ci/test $(TEST) $(SERIAL) -- --filter "$$(.ci/test-targets --filter '$(ONLY)')"
+	@filter=$$(.ci/test-targets --filter '$(ONLY)'); tests=$$($(TEST) --list-tests | grep -E "$$filter"); \
+	if echo "$$tests" | grep -qv '$(LOAD)'; then .ci/test $(TEST) $(SERIAL) -- --filter "$$filter" --skip '$(LOAD)' || exit; fi; \
+	if echo "$$tests" | grep -q '$(LOAD)'; then .ci/test $(TEST) --no-parallel -- --filter "$$filter" --skip '^(?!.*$(LOAD))'; fi
 else
 	@$(if $(HAS_LAST_RELEASE)$(SHOAL_NO_SKIPS),.ci/step "build the dependencies and the last release" $(MAKE) last-release)
 	@.ci/step "build Shoal and its tests" $(MAKE) test-build
@@ -224,7 +226,7 @@ check: ## Run the CI checks, and print the time of each step: lint, demos, all t
 	@.ci/step --all "make check" sh -ec '\
 		scripts/install; \
 		.ci/step "lint" $(MAKE) lint; \
-		.ci/beside "$(MAKE) check-demo-build" "$(MAKE) test MEANWHILE=check-scenarios"; \
+		.ci/beside "$(MAKE) check-demo-build" "env -u SHOAL_ONLY_TESTS $(MAKE) test ONLY= MEANWHILE=check-scenarios"; \
 		.ci/step "warnings" .ci/check-warnings .build/release .build/demo/.build/debug; \
 		.ci/step "demo" $(MAKE) -C .build/demo demo; \
 		.ci/step "make install" sh -c "$(MAKE) -o agent install DESTDIR=.build/installed PREFIX= && .build/installed/bin/shoal version"; \

@@ -12,7 +12,7 @@ import Testing
 extension OutageFieldTests {
   /// Agents of the last release and of this one in one cluster. `make test` builds the other program.
   @Suite(
-    .enabled(if: BuiltPrograms.lastRelease != nil, "the last release is not built; run git fetch --unshallow"))
+    .enabled(if: BuiltPrograms.lastRelease != nil, "the last release is not built; run make upgrade"))
   struct UpgradeTests {
     private static let names = (1...5).map { "n\($0)" }
 
