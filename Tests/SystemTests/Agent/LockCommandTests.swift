@@ -231,7 +231,7 @@ import Testing
     try await LockMachine.run { machine in
       let dying = [BuiltPrograms.shoal, "once", "backup", "--every", "1000d", "--lease", "3", "--"]
       let program = try StartedProgram(
-        dying + ["/bin/sh", "-c", "echo ready > $0/ready; sleep 1000", machine.folder],
+        dying + ["/bin/sh", "-c", "echo ready > $0/ready; \(LockMachine.waiting(for: "never"))", machine.folder],
         environment: machine.environment,
         output: .null, errors: .inherited)
       try await machine.waits(for: "ready")

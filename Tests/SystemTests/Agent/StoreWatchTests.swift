@@ -47,7 +47,10 @@ import Testing
         kinds.append(event.kind)
         switch event.kind {
         case "complete": await other.shutdown()
-        case "stale": try await agent.mesh.placement.giveUpAbsentMembers()
+        case "stale":
+          // The watch may be stale before the owner is declared dead. Until then, there is nobody to give up.
+          #expect(await agent.mesh.waits { $0.placement.keyFacts?.lost == 2 })
+          try await agent.mesh.placement.giveUpAbsentMembers()
         default: throw Enough()
         }
       }

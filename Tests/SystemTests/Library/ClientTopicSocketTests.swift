@@ -10,7 +10,6 @@ import Testing
 
   private static func configure(_ configuration: inout MeshClientConfiguration) {
     configuration.client.refreshInterval = .milliseconds(50)
-    configuration.client.answerTimeout = .milliseconds(500)
   }
 
   /// Connects a client to a member on sockets.
