@@ -32,29 +32,32 @@ import Testing
     } catch is Enough { return nil }
   }
 
-  @Test("a watch says that it is stale while an owner is away, and that it is fresh when its keys answer again")
-  func stale() async throws {
+  @Test(
+    "a watch says that it is stale while an owner is away, and that it is fresh when its keys answer again",
+    arguments: [false, true])
+  func stale(joinsAfterFirstMap: Bool) async throws {
     var placement = PlacementConfiguration()
     (placement.storeMemoryLimit, placement.copies, placement.partitions) = (1 << 20, 1, 4)
     placement.returnTime = .seconds(3_600)
     try await AgentHarness.run(placement: placement) { [placement] agent in
+      if joinsAfterFirstMap { #expect(await agent.mesh.waits { $0.placement.isComplete }) }
       let other = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint], placement: placement)
-      for await map in agent.mesh.placement.maps where map.partitions.count(where: { $0.owner == other.id }) == 2 {
-        break
+      // While a partition moves, its former owner still has a replica, and could take over again.
+      let isSettled = await agent.mesh.waits { mesh in
+        mesh.placement.isComplete && mesh.placement.map.partitions.count { $0.owner == other.id } == 2
+          && other.placement.map.version == mesh.placement.map.version
       }
+      try #require(isSettled, "\(agent.mesh.placement.map.partitions)")
       var kinds: [String] = []
+      defer { #expect(kinds == ["complete", "stale", "fresh"], "\(agent.mesh.placement.map.partitions)") }
       try await watch("/v1/stores/sessions/changes", of: agent) { event in
         kinds.append(event.kind)
         switch event.kind {
         case "complete": await other.shutdown()
-        case "stale":
-          // The watch may be stale before the owner is declared dead. Until then, there is nobody to give up.
-          #expect(await agent.mesh.waits { $0.placement.keyFacts?.lost == 2 })
-          try await agent.mesh.placement.giveUpAbsentMembers()
+        case "stale": try await agent.mesh.placement.giveUpAbsentMembers()
         default: throw Enough()
         }
       }
-      #expect(kinds == ["complete", "stale", "fresh"])
     }
   }
 
