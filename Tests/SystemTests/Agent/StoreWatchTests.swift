@@ -40,7 +40,10 @@ import Testing
     (placement.storeMemoryLimit, placement.copies, placement.partitions) = (1 << 20, 1, 4)
     placement.returnTime = .seconds(3_600)
     try await AgentHarness.run(placement: placement) { [placement] agent in
-      if joinsAfterFirstMap { #expect(await agent.mesh.waits { $0.placement.isComplete }) }
+      if joinsAfterFirstMap {
+        let hasMap = await agent.mesh.waits { $0.placement.isComplete }
+        try #require(hasMap)
+      }
       let other = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint], placement: placement)
       // While a partition moves, its former owner still has a replica, and could take over again.
       let isSettled = await agent.mesh.waits { mesh in
