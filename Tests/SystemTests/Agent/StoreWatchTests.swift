@@ -45,7 +45,7 @@ import Testing
         try #require(hasMap)
       }
       let other = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint], placement: placement)
-      // While a partition moves, its former owner still has a replica, and could take over again.
+      // The owner must not fail before all moves have ended.
       let isSettled = await agent.mesh.waits { mesh in
         mesh.placement.isComplete && mesh.placement.map.partitions.count { $0.owner == other.id } == 2
           && other.placement.map.version == mesh.placement.map.version
