@@ -148,6 +148,7 @@ let package = Package(
     .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CShoalSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(name: "CResolver", linkerSettings: [.linkedLibrary("resolv")]),
+    .target(name: "CShoalSpawn"),
     .target(name: "ShoalCore", swiftSettings: coreSettings),
     library("ShoalSecurity", ["CSodium", "ShoalCore"]),
     library("ShoalStore", ["ShoalCore"], deque, heap),
@@ -186,7 +187,7 @@ let package = Package(
     library("ShoalCharts", pages: ["page.html", "page.css", "page.js"]),
     program(
       "ShoalCLI", ["Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions", "ShoalSecurity"],
-      arguments, logging),
+      ["CShoalSpawn"], arguments, logging),
     example("Hello"),
     example("ShoalDemo", folder: "Demo"),
   ]

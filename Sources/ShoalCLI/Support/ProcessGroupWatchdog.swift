@@ -9,10 +9,12 @@ struct ProcessGroupWatchdog {
 
   /// Starts a command, and a watcher that kills its groups when this program dies, which closes the watcher's input.
   ///
-  /// The watcher starts first, so that the command is unwatched only until one line is written. The watcher has a group
-  /// of its own, so it outlives a SIGKILL to this program's group.
+  /// The command is never unwatched: the watcher starts first, and the command's process writes its ID to it before the
+  /// command runs. The watcher has a group of its own, so it outlives a SIGKILL to this program's group.
+  ///
+  /// The parameters are those of `ProcessSpawner.command`.
   static func killing(
-    _ start: () throws(ProcessSpawner.Failure) -> pid_t
+    commandOfLast count: Int, variable: String? = nil, input: Int32? = nil
   ) throws(ProcessSpawner.Failure) -> (group: pid_t, watchdog: ProcessGroupWatchdog?) {
     let watchdog = ProcessGroupWatchdog(
       """
@@ -23,8 +25,7 @@ struct ProcessGroupWatchdog {
       """,
       group: 0)
     do {
-      let group = try start()
-      watchdog?.watch([group])
+      let group = try ProcessSpawner.command(ofLast: count, variable: variable, input: input, report: watchdog?.ends[1])
       return (group, watchdog)
     } catch {
       watchdog?.dismiss()

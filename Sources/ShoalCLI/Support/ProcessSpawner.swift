@@ -1,4 +1,5 @@
 #if Tools
+import CShoalSpawn
 import Foundation
 
 /// Starts programs as new processes.
@@ -19,7 +20,10 @@ enum ProcessSpawner {
   ///   - count: the number of the command's words.
   ///   - variable: one more variable of the command's environment, as in `NAME=VALUE`.
   ///   - input: the command's standard input; nil for that of this program.
-  static func command(ofLast count: Int, variable: String?, input: Int32? = nil) throws(Failure) -> pid_t {
+  ///   - report: a file to which the new process writes its ID before the command runs.
+  static func command(ofLast count: Int, variable: String?, input: Int32? = nil, report: Int32?) throws(Failure)
+    -> pid_t
+  {
     let first = Int(CommandLine.argc) - count
     let words = unsafe (first..<first + count).map { unsafe CommandLine.unsafeArgv[$0] }
     let name = variable.map { String($0.prefix { $0 != "=" } + "=") }
@@ -31,10 +35,10 @@ enum ProcessSpawner {
       if name.map({ unsafe strncmp(present, $0, $0.utf8.count) != 0 }) ?? true { unsafe variables.append(present) }
       unsafe next += 1
     }
-    do { return try unsafe start([], followedBy: words, variables: variables, input: input) } catch {
+    do { return try unsafe start([], followedBy: words, variables: variables, input: input, report: report) } catch {
       guard error.number == ENOEXEC else { throw error }
       return try unsafe start(
-        ["/bin/sh", "-c", #"exec "$0" "$@""#], followedBy: words, variables: variables, input: input)
+        ["/bin/sh", "-c", #"exec "$0" "$@""#], followedBy: words, variables: variables, input: input, report: report)
     }
   }
 
@@ -48,43 +52,15 @@ enum ProcessSpawner {
 
   private static func start(
     _ texts: [String], followedBy words: [UnsafeMutablePointer<CChar>?], variables: [UnsafeMutablePointer<CChar>?],
-    group: pid_t = 0, input: Int32?, isSilent: Bool = false
+    group: pid_t = 0, input: Int32?, isSilent: Bool = false, report: Int32? = nil
   ) throws(Failure) -> pid_t {
-    #if canImport(Darwin)
-    var attributes: posix_spawnattr_t?
-    var actions: posix_spawn_file_actions_t?
-    #else
-    var attributes = posix_spawnattr_t()
-    var actions = unsafe posix_spawn_file_actions_t()
-    #endif
-    unsafe posix_spawnattr_init(&attributes)
-    unsafe posix_spawn_file_actions_init(&actions)
     let copies: [UnsafeMutablePointer<CChar>?] = unsafe texts.map { unsafe strdup($0) }
-    defer {
-      unsafe posix_spawnattr_destroy(&attributes)
-      unsafe posix_spawn_file_actions_destroy(&actions)
-      unsafe copies.forEach { unsafe free($0) }
-    }
-    // The program must not inherit that pool threads block signals, or that this process ignores SIGPIPE.
-    var signals = sigset_t()
-    unsafe sigemptyset(&signals)
-    unsafe posix_spawnattr_setsigmask(&attributes, &signals)
-    unsafe sigaddset(&signals, SIGPIPE)
-    unsafe posix_spawnattr_setsigdefault(&attributes, &signals)
-    unsafe posix_spawnattr_setpgroup(&attributes, group)
-    unsafe posix_spawnattr_setflags(
-      &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
-    if let input { unsafe posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO) }
-    if isSilent {
-      unsafe posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0)
-      unsafe posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
-    }
+    defer { unsafe copies.forEach { unsafe free($0) } }
     let arguments = unsafe copies + words + [nil]
-    guard let program = unsafe arguments[0] else { throw Failure(number: ENOENT) }
-    var processID: pid_t = 0
-    let result = unsafe posix_spawnp(&processID, program, &actions, &attributes, arguments, variables + [nil])
-    guard result == 0 else { throw Failure(number: result) }
-    return processID
+    guard unsafe arguments[0] != nil else { throw Failure(number: ENOENT) }
+    let result = unsafe shoal_spawn(arguments, variables + [nil], group, input ?? -1, isSilent, report ?? -1)
+    guard result > 0 else { throw Failure(number: -result) }
+    return result
   }
 }
 #endif

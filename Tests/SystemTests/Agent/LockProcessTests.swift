@@ -43,12 +43,63 @@ import Testing
       let program = try StartedProgram(
         machine.command("lock deploy", script), environment: machine.environment, output: .null, errors: .inherited)
       try await machine.waits(for: "child")
-      // The watcher starts right after the command, so it is there after one more program has run.
       #expect(try await machine.shoal("lock deploy --wait 0", "true").status == 75)
       program.killGroup()
       await program.end()
       let child = try #require(machine.lines("child").first)
       #expect(try await machine.agent.waits { [nil, "Z"].contains(processState(child)) })
+    }
+  }
+
+  @Test(
+    "a command is killed, too, when shoal is killed while it starts the command",
+    arguments: ["lock deploy", "once backup --every 1000d", "watch"])
+  func killedAtStart(command: String) async throws {
+    try await LockMachine.run { machine in
+      let shell = machine.folder + "/sh"
+      // Another process writes the file, because a child of this one might inherit it open, which prevents a lease.
+      let copying = try await FinishedProgram.run(["/bin/cp", "/bin/sh", shell])
+      try #require(copying.isSuccess)
+      // While a file has a write lease, the system holds up a process that executes it.
+      let (setSignal, setLease, getLease): (Int32, Int32, Int32) = (10, 1_024, 1_025)
+      let file = unsafe open(shell, O_RDONLY | O_CLOEXEC)
+      defer { close(file) }
+      try #require(fcntl(file, setSignal, SIGURG) == 0 && fcntl(file, setLease, F_WRLCK) == 0)
+
+      let output = StartedProgram.makePipe()
+      let program = try StartedProgram(
+        [BuiltPrograms.shoal] + command.split(separator: " ").map(String.init)
+          + ["--", shell, "-c", LockMachine.waiting(for: "never"), machine.folder],
+        environment: machine.environment, output: .handle(output.fileHandleForWriting), errors: .null)
+      try output.fileHandleForWriting.close()
+      let isStarting = try await machine.agent.waits { fcntl(file, getLease) != F_WRLCK }
+      program.send(SIGKILL)
+      await program.end()
+      try #require(isStarting && fcntl(file, setLease, F_UNLCK) == 0)
+
+      var reading = pollfd(fd: output.fileHandleForReading.fileDescriptor, events: Int16(POLLIN), revents: 0)
+      let hasClosedOutput = try await machine.agent.waits { unsafe poll(&reading, 1, 0) == 1 }
+      #expect(hasClosedOutput && reading.revents == Int16(POLLHUP))
+      try output.fileHandleForReading.close()
+    }
+  }
+
+  @Test("a command is searched in PATH, and a script without #! is run by sh")
+  func search() async throws {
+    try await LockMachine.run { machine in
+      let setUp = #"cd $0 && mkdir a b && echo 'echo a' > a/job && echo 'echo b $1' > b/job && chmod +x b/job"#
+      let settingUp = try await FinishedProgram.run(
+        ["/bin/sh", "-c", setUp, machine.folder], environment: machine.environment)
+      try #require(settingUp.isSuccess)
+      for (folders, status, text) in [
+        (["none", "a", "b"], 0, "b word\n"), (["a", "none"], 126, ""), (["none"], 127, ""),
+      ] {
+        let path = folders.map { "\(machine.folder)/\($0)" }.joined(separator: ":")
+        let output = try await FinishedProgram.run(
+          [BuiltPrograms.shoal, "lock", "deploy", "--", "job", "word"],
+          environment: machine.environment.merging(["PATH": path]) { $1 })
+        #expect(output.status == status && output.text == text, "\(folders): \(output)")
+      }
     }
   }
 

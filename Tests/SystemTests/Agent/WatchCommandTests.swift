@@ -63,8 +63,7 @@ import Testing
   @Test("the command of a killed watch is killed, too")
   func killed() async throws {
     try await withPeer { machine in
-      // The watch writes the input only after it has told its watchdog of the command.
-      let script = "cat > /dev/null; echo $$ > $0/runs; \(LockMachine.waiting(for: "never"))"
+      let script = "echo $$ > $0/runs; \(LockMachine.waiting(for: "never"))"
       let watch = try StartedProgram(
         machine.command("watch", script), environment: machine.environment, output: .null, errors: .null)
       try await machine.waits(for: "runs")
