@@ -30,6 +30,11 @@ extension FieldTests {
         // The timeout leaves a slow machine time to look at the cut before the region is given up.
         try await Self.start(in: network, stores + ["--cross-region-timeout", "20"])
         try await network.until("all is well") { Self.all.allSatisfy { network.isHealthy($0) } }
+        try await network.until("all round trips are measured") {
+          let text = try network.shoal("eu1", "rtt", "--json").text
+          let places = (try? ReportCoding.decode(RoundTripMatrix.self, from: Data(text.utf8)))?.places ?? []
+          return places.count == 3 && !places.flatMap(\.milliseconds).contains(nil)
+        }
         let answer = try network.shoal("eu1", "rtt", "--json")
         let matrix = try ReportCoding.decode(RoundTripMatrix.self, from: Data(answer.text.utf8))
         #expect(answer.isSuccess && matrix.places.map(\.title) == ["ap-south", "eu-west", "us-east"])
