@@ -73,6 +73,20 @@ struct StoreSimulationTests {
     return version
   }
 
+  @Test("a member gets partitions although the first map reaches it before the news of the election", arguments: 1...10)
+  func mapBeforeCoordinator(seed: Int) {
+    var configuration = PlacementConfiguration()
+    (configuration.partitions, configuration.copies, configuration.storeMemoryLimit) = (4, 1, 1 << 20)
+    let world = World(seed: UInt64(seed))
+    world.components = [PlacementComponent(configuration, observer: outcomes)]
+    world.start(2)
+    // Delays gossip, but not the maps, which travel over TCP.
+    _ = world.begin(.reorder(.all, percent: 100, within: .milliseconds(100)))
+    world.run(for: .seconds(10))
+    let map = world.withComponent(PlacementComponent.self, at: "node-1") { component, _ in component.map }
+    #expect(Set(map?.partitions.compactMap(\.owner) ?? []).count == 2)
+  }
+
   @Test("an entry is found by every member, also when its owner has crashed, and until its life is over")
   func life() {
     let world = cluster(4)

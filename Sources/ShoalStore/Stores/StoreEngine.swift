@@ -262,8 +262,9 @@ package struct StoreEngine {
   /// Tells the coordinator that this member runs, and with a quorum asks whether it may go on as an owner.
   private mutating func report() {
     context.ownerLease.follow(hasQuorum: context.hasQuorum)
-    guard let coordinator = context.node.coordinator?.coordinator else { return }
+    // The timer runs without a coordinator too: a coordinator's map may arrive before the news of its election.
     context.wake(after: .seconds(1))
+    guard let coordinator = context.node.coordinator?.coordinator else { return }
     let isDue = context.now >= reportedAt + .seconds(1)
     reportReplicas(to: coordinator, isDue: isDue)
     guard isDue else { return }

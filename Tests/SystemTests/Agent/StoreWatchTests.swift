@@ -32,18 +32,12 @@ import Testing
     } catch is Enough { return nil }
   }
 
-  @Test(
-    "a watch says that it is stale while an owner is away, and that it is fresh when its keys answer again",
-    arguments: [false, true])
-  func stale(joinsAfterFirstMap: Bool) async throws {
+  @Test("a watch says that it is stale while an owner is away, and that it is fresh when its keys answer again")
+  func stale() async throws {
     var placement = PlacementConfiguration()
     (placement.storeMemoryLimit, placement.copies, placement.partitions) = (1 << 20, 1, 4)
     placement.returnTime = .seconds(3_600)
     try await AgentHarness.run(placement: placement) { [placement] agent in
-      if joinsAfterFirstMap {
-        let hasMap = await agent.mesh.waits { $0.placement.isComplete }
-        try #require(hasMap)
-      }
       let other = try await AgentHarness.mesh(named: "b", seeds: [agent.mesh.endpoint], placement: placement)
       // The owner must not fail before all moves have ended.
       let isSettled = await agent.mesh.waits { mesh in
