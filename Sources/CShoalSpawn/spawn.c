@@ -19,11 +19,11 @@ static void report_own_id(int file) {
   (void)!write(file, first, (size_t)(end - first));
 }
 
+/// Unblocks all signals. Those that are pending were sent to the caller's group, and are discarded: SIGTSTP would stop
+/// this process before exec, while the caller waits for it.
 static void reset_signals(void) {
   for (int number = 1; number < NSIG; number++) {
-    struct sigaction action;
-    if (sigaction(number, 0, &action) != 0) continue;
-    if (action.sa_handler != SIG_IGN || number == SIGPIPE) signal(number, SIG_DFL);
+    if (signal(number, SIG_IGN) != SIG_IGN || number == SIGPIPE) signal(number, SIG_DFL);
   }
   sigset_t none;
   sigemptyset(&none);
@@ -33,23 +33,31 @@ static void reset_signals(void) {
 /// Makes a file one of the standard streams. It may have that number already, if the stream was closed.
 static bool redirect(int file, int stream) { return dup2(file, stream) >= 0 && fcntl(stream, F_SETFD, 0) == 0; }
 
-/// Searches the folders as `execvp` does, which would also have `sh` read a binary for another CPU as a script.
+/// Searches the folders of a PATH. Unlike `execvp`, it does not pass a file of unknown format to `sh`, which would read
+/// a binary for another CPU as a script.
 ///
 /// - Returns: the number of the error, if the program cannot be run.
 static int execute(char *const arguments[], char *const variables[], const char *folders) {
   const char *name = arguments[0];
-  if (!*name || strchr(name, '/')) folders = "";
+  if (!*name || strchr(name, '/')) {
+    execve(name, arguments, variables);
+    return errno;
+  }
+  if (strlen(name) > NAME_MAX) return ENAMETOOLONG;
   int failure = ENOENT;
   for (size_t length;; folders += length + 1) {
     length = strcspn(folders, ":");
-    char file[PATH_MAX];
-    if (length + strlen(name) + 2 > sizeof file) return ENAMETOOLONG;
-    memcpy(file, folders, length);
-    file[length] = '/';
-    strcpy(length > 0 ? file + length + 1 : file, name);
-    execve(file, arguments, variables);
-    if (errno != EACCES && errno != ENOENT && errno != ENOTDIR && errno != ESTALE) return errno;
-    if (failure != EACCES) failure = errno;
+    char file[PATH_MAX + NAME_MAX + 2];
+    if (length <= PATH_MAX) {
+      memcpy(file, folders, length);
+      file[length] = '/';
+      // An empty entry means the working directory.
+      strcpy(length > 0 ? file + length + 1 : file, name);
+      execve(file, arguments, variables);
+      bool is_unreachable = errno == ESTALE || errno == ENODEV || errno == ETIMEDOUT;
+      if (errno != EACCES && errno != ENOENT && errno != ENOTDIR && !is_unreachable) return errno;
+      if (failure != EACCES) failure = errno;
+    }
     if (!folders[length]) return failure;
   }
 }
@@ -58,6 +66,7 @@ int shoal_spawn(char *const arguments[], char *const variables[], int group, int
   // The new process writes an error to this pipe. A successful exec closes it instead.
   int ends[2];
   if (pipe(ends) != 0) return -errno;
+  // The writing end must not have the number of a standard stream, which a redirection would close.
   int errors = fcntl(ends[1], F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
   int failure = errors < 0 ? errno : 0;
   close(ends[1]);

@@ -6,7 +6,7 @@
 /// Starts a program, as `posix_spawnp` does. It has no signal blocked, and SIGPIPE is not ignored.
 ///
 /// Unlike `posix_spawnp`, this lets the new process report its ID before the program runs. The report therefore
-/// arrives even if the caller is killed during the call.
+/// arrives even if the caller is killed during the call. No other thread may start a process meanwhile.
 ///
 /// - Parameters:
 ///   - group: the process group to join; 0 for a new one.

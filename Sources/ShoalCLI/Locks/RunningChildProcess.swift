@@ -61,7 +61,7 @@ final class RunningChildProcess: Sendable {
         // A signal that was ignored from the beginning, as by `nohup`, is ignored by the command as well.
         let caught = Self.interruptions + [SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU]
         CaughtSignals.handle(caught.filter { !CaughtSignals.isIgnored($0) }) { self.received($0) }
-        let (group, killer) = try ProcessGroupWatchdog.killing(commandOfLast: command.count, variable: variable)
+        let (group, killer) = try ProcessGroupWatchdog.startCommand(ofLast: command.count, variable: variable)
         if let jobControl, jobControl.isForCommand { jobControl.give(to: group) }
         (state.group, state.killer) = (group, killer)
         state.listener = jobControl == nil ? nil : .listening(in: group)

@@ -9,14 +9,14 @@ struct ProcessGroupWatchdog {
 
   /// Starts a command, and a watcher that kills its groups when this program dies, which closes the watcher's input.
   ///
-  /// The command is never unwatched: the watcher starts first, and the command's process writes its ID to it before the
-  /// command runs. The watcher has a group of its own, so it outlives a SIGKILL to this program's group.
+  /// The watcher starts first, and the command's process writes its ID to it before the command runs. The watcher has a
+  /// group of its own, so it outlives a SIGKILL to this program's group. Without `/bin/sh`, there is no watcher.
   ///
   /// The parameters are those of `ProcessSpawner.command`.
-  static func killing(
-    commandOfLast count: Int, variable: String? = nil, input: Int32? = nil
+  static func startCommand(
+    ofLast count: Int, variable: String? = nil, input: Int32? = nil
   ) throws(ProcessSpawner.Failure) -> (group: pid_t, watchdog: ProcessGroupWatchdog?) {
-    let watchdog = ProcessGroupWatchdog(
+    let watchdog = try ProcessGroupWatchdog(
       """
       trap '' HUP INT QUIT TERM
       \(ProcessTree.shellFunction)
@@ -43,22 +43,23 @@ struct ProcessGroupWatchdog {
   /// Starts a watcher inside a group that may get the terminal. The terminal then signals only that group, and the
   /// watcher tells this program of SIGHUP, SIGINT and SIGQUIT: it exits with the signal's number.
   static func listening(in group: pid_t) -> ProcessGroupWatchdog? {
-    ProcessGroupWatchdog(
+    try? ProcessGroupWatchdog(
       "trap 'exit 1' HUP; trap 'exit 2' INT; trap 'exit 3' QUIT; trap '' TERM TSTP USR1 USR2; read line; exit 0",
       group: group)
   }
 
-  /// Nil when the watcher cannot be started, as on a system without `/bin/sh`.
-  private init?(_ script: String, group: pid_t) {
+  /// Nil on a system without a usable `/bin/sh`. Throws when the system lacks resources.
+  private init?(_ script: String, group: pid_t) throws(ProcessSpawner.Failure) {
     var ends: [Int32] = [-1, -1]
-    guard unsafe pipe(&ends) == 0 else { return nil }
+    guard unsafe pipe(&ends) == 0 else { throw ProcessSpawner.Failure(number: errno) }
     for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
     _ = fcntl(ends[1], F_SETFL, O_NONBLOCK)
-    guard let processID = try? ProcessSpawner.script(script, group: group, input: ends[0]) else {
+    do { processID = try ProcessSpawner.script(script, group: group, input: ends[0]) } catch {
       for end in ends { close(end) }
+      if [EMFILE, ENFILE, EAGAIN, ENOMEM].contains(error.number) { throw error }
       return nil
     }
-    (self.processID, self.ends) = (processID, ends)
+    self.ends = ends
   }
 
   /// Ends the watcher without any effect on the group.

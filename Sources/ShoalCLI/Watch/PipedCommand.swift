@@ -22,7 +22,7 @@ enum PipedCommand {
     do {
       defer { close(ends[0]) }
       // If this program is killed, the command must not run on beside that of the next watch.
-      (process, watchdog) = try ProcessGroupWatchdog.killing(commandOfLast: count, input: ends[0])
+      (process, watchdog) = try ProcessGroupWatchdog.startCommand(ofLast: count, input: ends[0])
     } catch {
       close(ends[1])
       throw error

@@ -2,6 +2,7 @@
 import Foundation
 import Programs
 import ShoalAdmin
+import TestSupport
 import Testing
 
 /// How `shoal lock` treats the programs that its command starts, and the terminal.
@@ -84,6 +85,30 @@ import Testing
     }
   }
 
+  @Test("Ctrl-Z between fork and exec does not stop the new process, for which its parent waits")
+  func suspendedAtStart() async throws {
+    let module = ProjectFile.root + "/Sources/CShoalSpawn"
+    let program = """
+      #include <pthread.h>
+      #include <signal.h>
+      #include "CShoalSpawn.h"
+      static void suspend(void) { raise(SIGTSTP); }
+      int main(void) {
+        char *const arguments[] = {"/bin/true", 0}, *const variables[] = {0};
+        signal(SIGTSTP, SIG_DFL);
+        pthread_atfork(0, 0, suspend);
+        return shoal_spawn(arguments, variables, 0, -1, false, -1) < 0;
+      }
+      """
+    try await withFolder { folder in
+      try program.write(toFile: "\(folder)/main.c", atomically: true, encoding: .utf8)
+      let script = #"clang -Werror -pthread -I"$1/include" "$1/spawn.c" $0/main.c -o $0/main && exec $0/main"#
+      let output = try await FinishedProgram.run(
+        ["/bin/sh", "-c", script, folder, module], environment: ProcessInfo.processInfo.environment)
+      #expect(output.isSuccess, "\(output)")
+    }
+  }
+
   @Test("a command is searched in PATH, and a script without #! is run by sh")
   func search() async throws {
     try await LockMachine.run { machine in
@@ -92,7 +117,8 @@ import Testing
         ["/bin/sh", "-c", setUp, machine.folder], environment: machine.environment)
       try #require(settingUp.isSuccess)
       for (folders, status, text) in [
-        (["none", "a", "b"], 0, "b word\n"), (["a", "none"], 126, ""), (["none"], 127, ""),
+        (["none", String(repeating: "x", count: 5_000), "a", "b"], 0, "b word\n"), (["a", "none"], 126, ""),
+        (["none"], 127, ""),
       ] {
         let path = folders.map { "\(machine.folder)/\($0)" }.joined(separator: ":")
         let output = try await FinishedProgram.run(
