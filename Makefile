@@ -218,6 +218,7 @@ lint: ## Fail on code that is not formatted as .swift-format says, or needs a la
 	.ci/check-portability $(SOURCES)
 	.ci/check-workflow
 	.ci/check-test-runner
+	.ci/check-cache
 	.ci/planted-bugs --check
 
 check: export DEMO_BUILD := swift build --disable-index-store -debug-info-format none

@@ -38,7 +38,8 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ~/.cache/shoal
-          key: builds-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}
+          key: builds-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}-${{ github.sha }}
+          restore-keys: builds-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}-
       - run: ${{ matrix.command }}
 
   macos:
