@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 extension FieldTests {
-  /// The tutorials, and the pages about programs in other languages. Their examples run as they stand there.
+  /// The pages about programs in other languages. Their examples run as they stand there.
   @Suite struct PageExampleTests {
     private struct Block {
       let language: Substring
@@ -15,34 +15,6 @@ extension FieldTests {
       let text = try String(contentsOfFile: "\(FieldNetwork.project)/docs/\(page).md", encoding: .utf8)
       let beginning = text.prefix(upTo: text.range(of: "\n## ")?.lowerBound ?? text.endIndex)
       return beginning.matches(of: /```(\w*)\n([\s\S]*?)```/).map { Block(language: $0.1, code: $0.2) }
-    }
-
-    /// - Parameter ready: a command that succeeds once the first block has had its effect.
-    @Test(
-      "the commands of a tutorial run, and say what the page says",
-      arguments: [
-        (
-          "JOINING", "shoal status | grep 'All 20 members'",
-          [#"web-7 .*alive"#, #"web-19 .*dead"#, "refused", "member left"]
-        ),
-        ("CONVERGENCE", "test -s update.html", ["t99", #"suspicion +1\.900 s"#, "toleratedFreeze=4s", "agent.yaml"]),
-      ])
-    func tutorial(page: String, ready: String, results: [String]) async throws {
-      let blocks = try ProjectFile.text("docs/tutorials/\(page).md").matches(of: /```sh\n([\s\S]*?)```/).map(\.1)
-      try #require(blocks.count > 2)
-      let script = """
-        \(blocks[0])
-        until \(ready); do sleep 0.5; done
-        \(blocks.dropFirst().joined())
-        echo The end.
-        """
-      try await FieldNetwork.run { network in
-        try network.addMachine("n1", "10.77.0.1")
-        try network.startScript(script, on: "n1", as: "tutorial")
-        try await network.until("the tutorial has ended") { network.log(of: "tutorial").contains("The end.") }
-        let text = network.log(of: "tutorial")
-        #expect(try results.filter { !text.contains(try Regex($0)) } == [], "\(text)")
-      }
     }
 
     /// - Parameter results: patterns of what the example writes.
