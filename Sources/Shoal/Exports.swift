@@ -31,6 +31,7 @@
 @_exported public import enum ShoalCore.NodePhase
 @_exported public import struct ShoalCore.PastReign
 @_exported public import enum ShoalCore.Quorum
+@_exported public import enum ShoalCore.QuorumRole
 @_exported public import enum ShoalCore.Refusal
 @_exported public import struct ShoalCore.Reign
 @_exported public import enum ShoalCore.ReignReason

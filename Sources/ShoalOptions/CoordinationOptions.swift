@@ -6,7 +6,7 @@ import Shoal
 package struct CoordinationOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Leader election policy: oldest, highestID, lowestID or rendezvous=KEY. If agents disagree, the most common policy applies.",
+      "Leader election policy: oldest, highestID, lowestID or rendezvous=KEY. If servers disagree, the most common policy applies.",
       valueName: "policy")
   )
   package var policy = CoordinatorPolicyOption(policy: .oldest)
@@ -20,7 +20,7 @@ package struct CoordinationOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Number of voters; the first members to join become voters. The coordinator needs a majority.",
+      "Number of voters; the first servers to join become voters. The coordinator needs a majority.",
       valueName: "1...\(Quorum.seatLimit)"))
   package var expectedSize: Int?
 
@@ -32,7 +32,7 @@ package struct CoordinationOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "With --expected-size: seconds that a voter may be dead before its vote moves to another member, 1 to 86400. Default 15.",
+      "With --expected-size: seconds that a voter may be dead before its vote moves to another server, 1 to 86400. Default 15.",
       valueName: "seconds"), transform: UnitParser.seconds)
   package var voterTimeout: Double?
 

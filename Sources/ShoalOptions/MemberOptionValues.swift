@@ -6,15 +6,19 @@ package import Shoal
 package enum RoleOption: String, ExpressibleByArgument, CaseIterable {
   case member
   case observer
+  case server
+  case worker
 
   package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
 
   var role: MemberRole {
     switch self {
-    case .member: .member
+    case .member, .server, .worker: .member
     case .observer: .observer
     }
   }
+
+  var quorumRole: QuorumRole? { QuorumRole(rawValue: rawValue) }
 }
 
 /// The value of `--preset`.

@@ -12,8 +12,10 @@ extension MemberOptions {
   package var tagValues: [String: String] { Dictionary(tags.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 }) }
 
   /// The member's name. Without `--name` the state file gives it, since the host's name may change, or differ at boot.
+  /// A worker without data takes the host's name, since its state file may come from a machine image.
   package var memberName: String {
-    name ?? identityConfiguration?.certifiedName ?? coordination.stateFile.flatMap {
+    let stateFile = role == .worker && copies == nil ? nil : coordination.stateFile
+    return name ?? identityConfiguration?.certifiedName ?? stateFile.flatMap {
       StateFile.name(in: $0, cluster: cluster)
     }
       ?? ProcessInfo.processInfo.hostName
@@ -55,7 +57,8 @@ extension MemberOptions {
     // Port 0 stands for the bound port.
     configuration.advertise = advertise.map { Self.address($0, defaultPort: 0) }
     configuration.transport = transport.transport
-    configuration.role = role.role
+    (configuration.role, configuration.coordination.role) = (role.role, role.quorumRole)
+    configuration.membership.joinsOnly = joinOnly
     configuration.tags = tagValues
     if let metadataFile { configuration.metadata = try MetadataFile.read(metadataFile) }
     configuration.membership.foundsAloneAfter = foundAloneAfter.map { .seconds($0) }

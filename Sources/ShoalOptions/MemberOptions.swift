@@ -73,7 +73,10 @@ package struct MemberOptions: ParsableArguments {
       valueName: "mode"))
   package var identities: CertificateModeOption?
 
-  @Option(help: "Either member or observer. Observers take part only in failure detection.")
+  @Option(
+    help:
+      "Either member, server, worker or observer. A server may vote, and needs a quorum. A worker is given no vote, and never coordinates or starts a cluster. Observers take part only in failure detection."
+  )
   package var role = RoleOption.member
 
   @Flag(help: "Never become coordinator (leader); otherwise act as a normal member.")
@@ -100,6 +103,9 @@ package struct MemberOptions: ParsableArguments {
       "Start a new cluster if no seed has answered for this many seconds. Default: never; keep looking.",
       valueName: "seconds"), transform: UnitParser.seconds)
   package var foundAloneAfter: Double?
+
+  @Flag(help: "Never start a new cluster; only join one. For all but the first servers.")
+  package var joinOnly = false
 
   @OptionGroup package var coordination: CoordinationOptions
 
@@ -203,6 +209,12 @@ package struct MemberOptions: ParsableArguments {
     }
     if let foundAloneAfter, !(1...86_400).contains(foundAloneAfter) {
       throw ValidationError("--found-alone-after is \(foundAloneAfter), but must be 1 to 86400 seconds.")
+    }
+    if foundAloneAfter != nil, joinOnly || role == .worker {
+      throw ValidationError("--found-alone-after contradicts \(joinOnly ? "--join-only" : "--role worker"); drop one.")
+    }
+    if role == .server, coordination.voters.isEmpty, coordination.expectedSize == nil {
+      throw ValidationError("--role server needs a quorum; give --expected-size or --voter, too.")
     }
     if storeFile != nil, storeLimit == nil {
       throw ValidationError("--store-file has no effect without --store-limit.")

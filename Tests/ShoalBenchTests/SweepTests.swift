@@ -35,6 +35,8 @@ import Testing
     let others = [
       "detection.suspicionMultiplier", "detection.suspicionMaxTimeoutMultiplier", "messaging.offersCompression",
       "detection.storedPolicy",
+      // No cluster forms if all its members have these.
+      "coordination.role", "membership.joinsOnly",
     ]
     let names = Mirror(reflecting: CoreConfiguration()).children.filter { $0.label != "features" }.flatMap { group in
       Mirror(reflecting: group.value).children.map { "\(group.label ?? "").\($0.label ?? "")" }

@@ -67,10 +67,13 @@ import Testing
       for number in 0...1 { await cluster.crash(number) }
       for _ in 0...1 { try await cluster.addMember() }
       try await cluster.wait { pointsToRecover(cluster[asked]) }
+      try await cluster.run(for: .seconds(10))
+      let terms = cluster[2].reignHistory.count
       try await cluster[asked].acceptDataLoss()
       #expect(try await cluster[3].store("s").entries().count == Self.keys.count)
       try await cluster.wait { cluster.members.allSatisfy { $0.seats.count(where: \.isPresent) == 3 } }
-      #expect(cluster.members.count(where: \.isCoordinator) == 1)
+      // The coordinator keeps its lease while the quorum grows.
+      #expect(cluster.members.count(where: \.isCoordinator) == 1 && cluster[2].reignHistory.count == terms + 1)
     }
   }
 

@@ -98,18 +98,36 @@ import Testing
   }
 
   @Test(
-    "if the founder stops before it has chosen voters, another member chooses them only if that is certain",
+    "if the founder fails before it has chosen voters, another member chooses them once it is evicted or restarted",
     arguments: [false, true])
   func founder(isSilent: Bool) async throws {
     try await TestCluster.run(members: 2, configure: Self.quorum) { cluster in
       let founder = cluster[0].id
       if isSilent { await cluster.powerOff(0) } else { await cluster.crash(0) }
       for _ in 0..<2 { try await cluster.addMember() }
-      if isSilent {
-        try await cluster.run(for: .seconds(60))
-        #expect(cluster[1].coordinator == nil && cluster[1].health.summary.contains("shoal evict node-0"))
-        try await cluster[1].evict(founder)
+      try await cluster.run(for: .seconds(60))
+      #expect(cluster[1].coordinator == nil && cluster[1].health.summary.contains("shoal evict node-0"))
+      if isSilent { try await cluster[1].evict(founder) } else { try await cluster.restart(0) }
+      try await cluster.settle()
+    }
+  }
+
+  @Test("a firewall that rejects the founder before there are voters gives only one side a coordinator")
+  func rejectedFounder() async throws {
+    try await TestCluster.run(members: 6) { cluster in
+      for number in 0..<6 { await cluster.crash(number) }
+      func start(_ number: Int, through seed: Int) async throws {
+        try await cluster.restart(number, keepingDisk: false) {
+          ($0.coordination.quorum, $0.seeds) = (.expectedSize(3), ["10.0.0.\(seed + 1):7946"])
+        }
       }
+      for number in 0..<2 { try await start(number, through: 0) }
+      cluster.reject([0, 2, 3], from: [1, 4, 5])
+      try await cluster.run(for: .seconds(10))
+      for number in 2..<6 { try await start(number, through: number < 4 ? 0 : 1) }
+      try await cluster.run(for: .seconds(30))
+      #expect(cluster.members.filter(\.isCoordinator).map(\.myself.name) == ["node-0"])
+      cluster.heal()
       try await cluster.settle()
     }
   }

@@ -123,6 +123,12 @@ public struct MeshConfiguration: Sendable {
   /// The settings of the layers that start with the member, one value of each type.
   var layers: [any FeatureLayerSettings] = builtInLayers
 
+  /// Whether the member keeps data of its cluster, in stores or in components.
+  var holdsData: Bool { layers.contains(where: \.runsPlacement) || !components.isEmpty }
+
+  /// Whether the member is a declared worker without data. Its state file binds it to no name and no machine.
+  package var isDisposable: Bool { coordination.role == .worker && !holdsData }
+
   var discovery: SeedSettings {
     SeedSettings(
       seeds: seeds, providers: seedProviders, headers: seedHeaders, formerPeers: formerPeers,
@@ -179,6 +185,9 @@ public struct MeshConfiguration: Sendable {
     try handlers.validate()
     try validateComponents()
     do { try settings.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
+    guard coordination.role != .server || role == .member else {
+      throw MeshError(.invalidConfiguration, "an observer cannot be a server; leave role or coordination.role unset")
+    }
     for layer in layers { try layer.validate(in: self) }
     _ = try HostPort(bind, setting: "bind")
     if let advertise, try HostPort(advertise, setting: "advertise").endpoint?.isUnspecified == true {

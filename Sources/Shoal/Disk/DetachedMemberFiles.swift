@@ -14,7 +14,9 @@ package struct DetachedMemberFiles {
   /// - Parameter storeFile: the file with the entries of stores, if the member has one.
   package init(stateFile: String, storeFile: String?, at time: Date) throws(MeshError) {
     let (disk, path, store) = (SystemDisk(), FilePath.target(of: stateFile), storeFile.map(FilePath.target))
-    guard let bytes = try? disk.read(path, limit: StoredCoordination.byteLimit) else {
+    // A deleted state file may have left other files behind.
+    let hasLeftovers = !FileManager.default.fileExists(atPath: path) && !Self.files(beside: path).isEmpty
+    guard let bytes = (try? disk.read(path, limit: StoredCoordination.byteLimit)) ?? (hasLeftovers ? [] : nil) else {
       throw MeshError(
         .invalidConfiguration, "there is no state file \(path) that this user can read; give the agent's --state")
     }
@@ -33,9 +35,15 @@ package struct DetachedMemberFiles {
     if let store, FileManager.default.fileExists(atPath: store) {
       try move([store + "-wal", store + "-shm", store], to: store + suffix)
     }
+    try move(Self.files(beside: path) + [path], to: path + suffix)
+  }
+
+  /// The files that belong to a state file.
+  private static func files(beside path: String) -> [String] {
+    let disk = SystemDisk()
     let endings = [".shoal.", ".set-aside-", "+log.", "+plugin.", "+keys", StateFile.copyMark, StateFile.uidEnding]
     let logged = disk.files(beginningWith: path + "+log.").map { path + $0.dropFirst(path.count + "+log".count) }
-    try move(endings.flatMap { disk.files(beginningWith: path + $0) } + logged + [path], to: path + suffix)
+    return endings.flatMap { disk.files(beginningWith: path + $0) } + logged
   }
 
   /// When the member with this state file was last detached; nil if it never was.

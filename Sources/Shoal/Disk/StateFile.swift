@@ -26,17 +26,32 @@ package final class StateFile: Sendable {
   private let unlock: Mutex<(@Sendable () -> Void)?>
   private let hasSpareUID = Atomic(false)
 
+  /// - Parameter isDisposable: whether the file may be a copy, such as from a machine image. That of another name then
+  ///   counts as empty.
   /// - Throws: `MeshError` with code `.invalidConfiguration` when the file cannot be read or written, belongs to
   ///   another member, or is in use; `.diskFailed` when the disk is full or damaged.
-  init(path: String, cluster: String, name: String, on disk: any StateFileSystem) throws(MeshError) {
+  init(path: String, cluster: String, name: String, isDisposable: Bool, on disk: any StateFileSystem) throws(MeshError)
+  {
     // Symbolic links are resolved only here, so that the files of components are created beside the real state file.
     let path = disk.target(of: path)
     (self.path, self.cluster, self.name, self.disk) = (path, cluster, name, disk)
     let unlock = try Self.lock(path, on: disk)
     self.unlock = Mutex(unlock)
     do throws(MeshError) {
-      guard (try? disk.read(path + Self.copyMark, limit: 0)) == nil else { throw Self.copyError(path, name: name) }
-      var memory = try Self.load(path, cluster: cluster, name: name, from: disk)
+      var memory = DurableVoteState()
+      let stored = try Self.load(path, from: disk)
+      if let (file, content) = stored, !isDisposable || (file.cluster, file.name) == (cluster, name) {
+        guard isDisposable || (try? disk.read(path + Self.copyMark, limit: 0)) == nil else {
+          throw Self.copyError(path, name: name)
+        }
+        try Self.requireOwner(of: file, at: path, cluster: cluster, name: name)
+        memory = content
+      }
+      // The mark of a deleted file must not apply to its successor.
+      if stored == nil, (try? disk.read(path + Self.copyMark, limit: 0)) != nil {
+        try? disk.move(path + Self.copyMark, to: path + Self.copyMark + ".old")
+      }
+      if isDisposable { memory.origin = nil }
       if memory.cluster == nil { memory.cluster = Self.spareUID(beside: path, for: memory, on: disk) }
       self.memory = memory
       try Self.write(StoredCoordination(memory, cluster: cluster, name: name), to: path, on: disk)
@@ -105,12 +120,13 @@ package final class StateFile: Sendable {
     return unlock
   }
 
-  private static func load(
-    _ path: String, cluster: String, name: String, from disk: any StateFileSystem
-  ) throws(MeshError) -> DurableVoteState {
+  /// Reads a state file; nil when there is none.
+  private static func load(_ path: String, from disk: any StateFileSystem) throws(MeshError) -> (
+    file: StoredCoordination, memory: DurableVoteState
+  )? {
     let content: [UInt8]?
     do { content = try disk.read(path, limit: StoredCoordination.byteLimit) } catch { throw failure(path, error) }
-    guard let bytes = content else { return DurableVoteState() }
+    guard let bytes = content else { return nil }
     guard let stored = try? JSONDecoder().decode(StoredCoordination.self, from: Data(bytes)), let memory = stored.memory
     else {
       throw MeshError(
@@ -118,13 +134,18 @@ package final class StateFile: Sendable {
         "the state file \(path) is corrupt, or from another version; restore it, or remove it if this node may "
           + "forget its votes")
     }
+    return (stored, memory)
+  }
+
+  private static func requireOwner(of stored: StoredCoordination, at path: String, cluster: String, name: String)
+    throws(MeshError)
+  {
     guard stored.cluster == cluster, stored.name == name else {
       throw MeshError(
         .invalidConfiguration,
         "the state file \(path) belongs to \"\(stored.name)\" of the cluster \"\(stored.cluster)\", not to \"\(name)\" of \"\(cluster)\"; "
           + "give each node a file of its own, or keep the name \"\(stored.name)\"")
     }
-    return memory
   }
 
   private static func write(_ stored: StoredCoordination, to path: String, on disk: any StateFileSystem)

@@ -24,6 +24,8 @@ struct StoredCoordination: Codable {
   var origin: String?
   /// An epoch in which the cluster had stores, at a member without placement.
   var storesEpoch: UInt64?
+  /// The names of the voters, for reports. Releases before 0.6 ignore and drop them.
+  var voters: [String]?
 
   /// Largest readable state file, in bytes. A longer file counts as damaged.
   static let byteLimit = 1_048_576
@@ -64,7 +66,7 @@ struct StoredCoordination: Codable {
       Seats(change: $0.change, epoch: $0.epoch, size: $0.size, names: $0.names, clusterUID: $0.cluster?.description)
     }
     (clusterUID, origin) = (memory.cluster?.description, memory.origin.map { String($0, radix: 16) })
-    storesEpoch = memory.storesEpoch
+    (storesEpoch, voters) = (memory.storesEpoch, memory.voterNames.isEmpty ? nil : memory.voterNames)
     history = memory.history.map { past in
       Entry(
         epoch: past.reign.epoch, coordinator: past.reign.coordinator.description, name: past.reign.name,
@@ -84,7 +86,7 @@ struct StoredCoordination: Codable {
     (memory.cluster, memory.origin) = (clusterUID.flatMap { ClusterUID($0) }, origin.flatMap { UInt64($0, radix: 16) })
     // Earlier releases keep no origin. Their oldest entry is the same in a file and its copies.
     memory.origin = memory.origin ?? history.first.map { StableHash.hash(of: "\(name) \($0.coordinator) \($0.from)") }
-    memory.storesEpoch = storesEpoch
+    (memory.storesEpoch, memory.voterNames) = (storesEpoch, Array((voters ?? []).prefix(Quorum.seatLimit)))
     guard (clusterUID == nil) == (memory.cluster == nil) else { return nil }
     if let grantedTo {
       guard let id = NodeID(grantedTo) else { return nil }

@@ -19,6 +19,9 @@ extension EngineDriver {
       if case .copiedState = warning, let path = configuration.stateFile {
         StateFile.markAsCopy(path, on: runtime.disk)
       }
+      if case .movedCluster(let former) = warning {
+        publisher.publish([]) { $0.formerClusters = $0.formerClusters.suffix(3) + [former] }
+      }
       log.write(warning, of: engine)
     }
     if let addressQuery { answerAddressQuery(towards: addressQuery) }

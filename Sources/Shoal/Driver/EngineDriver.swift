@@ -59,7 +59,9 @@ final class EngineDriver: @unchecked Sendable {
     var (components, logs) = (components, [String: WriteAheadLogFile]())
     var states: [String: PersistedComponentData]?
     if let path = configuration.stateFile {
-      let file = try StateFile(path: path, cluster: clusterID, name: configuration.name, on: runtime.disk)
+      let file = try StateFile(
+        path: path, cluster: clusterID, name: configuration.name, isDisposable: configuration.isDisposable,
+        on: runtime.disk)
       stateFile = file
       states = try MemberFiles.load(&components, beside: file.path, records: records, from: runtime.disk)
       logs = try MemberFiles.restoreLogs(of: &components, beside: file.path, from: runtime.disk)

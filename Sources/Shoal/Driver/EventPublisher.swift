@@ -15,6 +15,10 @@ final class EventPublisher: Sendable {
     var stateFailures: [String: String] = [:]
     /// Why the health check of the application finds this member's service unhealthy; nil while it is healthy.
     var serviceFailure: String?
+    /// Why the settings that the next start would read are invalid; nil if they are not known to be.
+    var settingsFailure: String?
+    /// The clusters that this worker has moved from, the latest four.
+    var formerClusters: [ClusterUID] = []
     /// What dead members that still run differ in from this one, such as `key`.
     var mismatches: [NodeID: String] = [:]
     /// Returns the events that this member has recorded; nil without a control API.

@@ -39,11 +39,12 @@ extension Mesh {
   /// The latest coordinator terms (reigns) that this member has followed, oldest first; at most 64.
   public var reignHistory: [PastReign] { driver.read { $0.reignHistory } }
 
-  /// The rule by which members elect the coordinator. It is configured, and must be the same on all members.
-  public var coordinatorPolicy: CoordinatorPolicy { driver.configuration.coordination.policy }
+  /// The rule by which members elect the coordinator. A member with another setting learns it from its cluster.
+  public var coordinatorPolicy: CoordinatorPolicy { driver.read { $0.policy } }
 
-  /// The members whose votes a coordinator needs. The quorum is configured, and must be the same on all members.
-  public var quorum: Quorum { driver.configuration.coordination.quorum }
+  /// The members whose votes a coordinator needs. A member with another setting, or none, learns the quorum from its
+  /// cluster.
+  public var quorum: Quorum { driver.read { $0.quorum } }
 
   private var hasStopped: Bool { phase == .stopped }
 }

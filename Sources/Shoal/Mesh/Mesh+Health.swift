@@ -56,7 +56,9 @@ extension Mesh {
     let phase = phase
     facts.isDeparting = phase.isDeparting
     if phase == .idle || phase == .joining {
-      facts.joinFailure = joinFailure ?? (phase == .joining ? "no seed has answered" : "it is idle")
+      let hasSeeds = !driver.configuration.seeds.isEmpty || !driver.configuration.seedProviders.isEmpty
+      let silence = hasSeeds ? "no seed has answered" : "it has no seeds"
+      facts.joinFailure = joinFailure ?? (phase == .joining ? silence : "it is idle")
     }
     facts.application = applicationFacts
     (facts.isIsolated, facts.diskFailure, facts.living) = (isIsolated, stateFailure, living.count)
@@ -67,12 +69,18 @@ extension Mesh {
     facts.silent = unexplained.filter(\.isSilent).map(\.name).sorted()
     let livingNames = Set(living.map(\.name))
     var dead = departed.filter { $0.status == .dead && !livingNames.contains($0.name) }
+    // A worker that has moved to another cluster remembers the members of the former one.
+    let (own, former) = (driver.read { $0.clusterUID }, driver.publisher.read { $0.formerClusters })
+    dead.removeAll { $0.record.cluster != own && $0.record.cluster.map(former.contains) == true }
+    let mismatches = driver.publisher.read { $0.mismatches }
+    func isDisposable(_ member: Member) -> Bool { member.quorumRole == .worker && mismatches[member.id] == nil }
+    facts.deadWorkers = Set(dead.filter(isDisposable).map(\.name)).count
+    dead.removeAll(where: isDisposable)
     facts.regions.lost = lostRegions
     let lostNames = Set(facts.regions.lost.map(\.theirs))
     if !lostNames.isEmpty { dead.removeAll { lostNames.contains($0.region) } }
     facts.dead = Set(dead.map(\.name)).sorted()
     facts.massFailure.forgotten = driver.read { $0.forgottenDeadCount }
-    let mismatches = driver.publisher.read { $0.mismatches }
     for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
     facts.links.broken = driver.brokenLinks.compactMap { member($0) }.filter { !cutRegions.contains($0.region) }.map(
       \.name
@@ -82,22 +90,31 @@ extension Mesh {
     }
     facts.links.lossy = living.filter { $0.losesPackets && $0.flags.contains(.draining) }.map(\.name)
     facts.links.withoutStreams = living.filter(\.lacksStreams).map(\.name)
-    facts.links.foreign = foreignContacts.compactMap { $0.endpoint?.description }.sorted()
+    facts.links.foreign = foreignContacts.compactMap(\.endpoint).filter { endpoint in
+      !living.contains { $0.endpoint == endpoint }
+    }
+    .map(\.description).sorted()
+    facts.links.isOutnumbered = driver.read { $0.isOutnumbered }
+    facts.otherRules = driver.read { $0.membersWithOtherRules }
+    facts.settingsFailure = driver.publisher.read { $0.settingsFailure }
     facts.regions.checkTags(of: living)
     // A zone with a single dead member need not be down, so only zones with two or more count.
     let deaths = Dictionary(grouping: dead.compactMap(\.zoneTitle)) { $0 }.filter { $0.value.count > 1 }
     facts.massFailure.zones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()
-    let seats = seats
+    let (seats, quorum, hasPlacement) = (seats, quorum, living.contains(where: \.runsPlacement))
+    facts.candidates = living.count { $0.isEligible && !(hasPlacement && $0.lacksPlacement) }
     if !seats.isEmpty {
       facts.quorum = .init(size: seats.count, missing: missingVoters().map(\.description))
       facts.quorum?.wantedSize = quorum.seatCount
       facts.quorum?.isRemembered = mayFoundAgain
       let unfit = seats.compactMap { $0.name.flatMap(member(named:)) }.filter(\.lacksPlacement).map(\.name)
-      if !unfit.isEmpty, living.contains(where: \.runsPlacement) { facts.quorum?.withoutPlacement = unfit }
+      if !unfit.isEmpty, hasPlacement { facts.quorum?.withoutPlacement = unfit }
     }
     if case .expectedSize(let size) = quorum {
       facts.quorum?.isOpen = true
-      if seats.isEmpty { facts.awaitedVoters = (size, driver.read { $0.awaitedFounder }?.name) }
+      if seats.isEmpty, driver.read({ $0.hasQuorum }) {
+        facts.awaitedVoters = driver.read { (size, $0.serverCount, $0.awaitedFounder?.name) }
+      }
     }
     facts.mayAnybodyCoordinate = living.contains { $0.isEligible }
     facts.hasCoordinator = coordinator != nil

@@ -37,7 +37,8 @@ extension Mesh {
     }
     await announcer.stop(within: timeLeft() / 5)
     if phase == .admitted, members.count > 1,
-      driver.handlers.answersRequests || hasVoteToHandOver || layers.all.contains(where: { $0.handover != nil })
+      driver.handlers.answersRequests || driver.read({ $0.hasVote }) || hasVoteToHandOver
+        || layers.all.contains(where: { $0.handover != nil })
         || driver.configuration.components.contains(where: { type(of: $0).needsStateFile })
     {
       try? await perform(.announceLeave)

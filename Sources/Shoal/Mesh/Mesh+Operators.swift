@@ -19,6 +19,7 @@ extension Mesh {
       load: MemberLoad(
         cpu: driver.publisher.load.cores(of: driver.runtime), memoryBytes: driver.runtime.residentBytes,
         openCalls: driver.messages.receiver.openRequestCount))
+    facts.startFailure = startFailure
     for layer in layers.all { layer.report(to: &facts) }
     return facts
   }

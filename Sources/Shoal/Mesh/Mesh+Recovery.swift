@@ -14,7 +14,9 @@ extension Mesh {
   static let recoveryPatience = Duration.seconds(30)
 
   /// Whether this process finds no member of its cluster, and remembers a quorum from before its restart.
-  package var mayFoundAgain: Bool { quorum != .none && driver.read { $0.findsNoMember } && !reignHistory.isEmpty }
+  package var mayFoundAgain: Bool {
+    quorum != .none && driver.read { $0.findsNoMember } && !reignHistory.isEmpty
+  }
 
   /// The places in the quorum whose voters are absent or silent, if they leave no majority; otherwise nil.
   package var lostVoters: [Seat]? {
@@ -35,8 +37,10 @@ extension Mesh {
   }
 
   private func formQuorum(without lost: [Seat]) async throws(MeshError) {
-    guard let named = driver.read({ $0.namedCoordinator }).flatMap(member) else {
-      throw MeshError(.nobodyEligible, name: myself.name)
+    // A server whose settings differ from those of the lost voters is no candidate yet.
+    guard let named = driver.read({ $0.namedCoordinator ?? ($0.isServer ? $0.myself.id : nil) }).flatMap(member) else {
+      throw MeshError(
+        .operationRefused, "no member may coordinate; start or undrain a server, and recover the cluster there")
     }
     guard named.id == id || named.release?.hasPrefix("0.3.") == false else {
       throw MeshError(

@@ -14,6 +14,8 @@ package struct ClusterHealthInputs: Sendable {
     package var withoutStreams: [String] = []
     /// The addresses of processes of other clusters that this member has met lately.
     package var foreign: [String] = []
+    /// Whether most seeds refuse this member as foreign.
+    package var isOutnumbered = false
     /// Whether the others hold this member for dead, since its connection has not been stable for long enough.
     package var isHeldDead = false
   }
@@ -59,6 +61,14 @@ package struct ClusterHealthInputs: Sendable {
   package var silent: [String] = []
   /// Members that died and have not returned.
   package var dead: [String] = []
+  /// The number of declared workers that died. They are not among `dead`.
+  package var deadWorkers = 0
+  /// Members whose policy, quorum or lease differs from the cluster's.
+  package var otherRules: [String] = []
+  /// Why the settings that this member would read at its next start are invalid.
+  package var settingsFailure: String?
+  /// The number of members that could coordinate; nil if it is not known.
+  package var candidates: Int?
   /// The dead members that still run, each with what it differs in from this one, such as `key`.
   package var mismatches: [String: String] = [:]
   package var links = Links()
@@ -68,9 +78,9 @@ package struct ClusterHealthInputs: Sendable {
   var regions = RegionHealthInputs()
   var application = ApplicationHealthInputs()
   package var quorum: Quorum?
-  /// The number of members that must have joined before any of them votes, and the founder if it is dead; nil once
-  /// there are voters.
-  package var awaitedVoters: (count: Int, deadFounder: String?)?
+  /// The number of servers that must have joined before any of them votes, those that have, and the founder if it is
+  /// dead; nil once there are voters.
+  package var awaitedVoters: (count: Int, joined: Int, deadFounder: String?)?
   package var mayAnybodyCoordinate = true
   package var hasCoordinator = true
   /// Whether there has been no coordinator for several seconds, so that owners lose their permission to answer.
@@ -94,6 +104,13 @@ package struct ClusterHealthInputs: Sendable {
       ]
     }
     var findings: [Finding] = []
+    if links.isOutnumbered {
+      findings.append(
+        Finding(
+          level: .failing, cause: "Most seeds of \(name) belong to another cluster with the same name and key.",
+          effect: "It is not ready, and neither votes nor coordinates.",
+          remedy: "To move it there, stop it and run \"shoal detach\". Otherwise correct its seeds."))
+    }
     if let joinFailure {
       findings.append(
         Finding(
@@ -117,6 +134,13 @@ package struct ClusterHealthInputs: Sendable {
           effect: "It gets no requests and owns no keys.",
           remedy: "It rejoins by itself once its connection has been stable for a while (detection.returnProof)."))
     }
+    if let settingsFailure {
+      findings.append(
+        Finding(
+          level: .degraded, cause: "The settings of \(name) are invalid: \(settingsFailure).",
+          effect: "It runs with the previous ones, but would not start again.",
+          remedy: "Correct them, and run \"shoal reload\"."))
+    }
     if let serviceFailure = application.serviceFailure {
       findings.append(
         Finding(
@@ -139,11 +163,11 @@ package struct ClusterHealthInputs: Sendable {
         effect: "There is no coordinator.",
         remedy: "Start it again, or run \"shoal evict \(founder)\" if it is gone for good.")
     }
-    if let awaitedVoters = awaitedVoters?.count, living < awaitedVoters {
+    if let (count, joined, _) = awaitedVoters, joined < count {
       return Finding(
-        level: .failing, cause: "\(living) of \(awaitedVoters) expected members have started.",
-        effect: "No coordinator is elected until all \(awaitedVoters) have joined.", remedy: "Start the others."
-      )
+        level: .failing,
+        cause: "\(joined) of \(count) expected \(joined == living ? "members" : "servers") have started.",
+        effect: "No coordinator is elected until all \(count) have joined.", remedy: "Start the others.")
     }
     guard let quorum else { return nil }
     guard !quorum.missing.isEmpty else {
@@ -161,7 +185,7 @@ package struct ClusterHealthInputs: Sendable {
       return Finding(
         level: .degraded, cause: "The quorum has \(quorum.size) of \(quorum.wantedSize) voters.",
         effect: "It tolerates fewer failures than configured.",
-        remedy: quorum.isOpen ? "Start more agents." : "Start the agents that --voter names.")
+        remedy: quorum.isOpen ? "Start more agents. They must be servers." : "Start the agents that --voter names.")
     }
     let (missing, majority) = (quorum.missing.count, quorum.size / 2 + 1)
     let present = quorum.size - missing
@@ -174,7 +198,7 @@ package struct ClusterHealthInputs: Sendable {
       return Finding(
         level: .degraded, cause: cause, effect: effect,
         remedy: quorum.isOpen
-          ? "Start it again, or start another agent, which replaces it as a voter after 10 s."
+          ? "Start it again, or start another server, which replaces it as a voter after 10 s."
           : "Start \(missing == 1 ? "it" : "them") again.")
     }
     let needed = majority - present
@@ -189,6 +213,15 @@ package struct ClusterHealthInputs: Sendable {
 
   private static func failures(_ count: Int) -> String {
     count == 0 ? "no failure" : count == 1 ? "1 more failure" : "\(count) more failures"
+  }
+
+  var rulesFinding: ClusterHealth.Finding? {
+    guard !otherRules.isEmpty else { return nil }
+    return Finding(
+      level: .degraded,
+      cause: "The role, quorum, policy or lease of \(Self.list(otherRules)) differs from the cluster's.",
+      effect: "The cluster keeps its own, and members that differ do not coordinate.",
+      remedy: "Restart them with the cluster's settings, or finish the rolling restart that changes those.")
   }
 
   var foreignFinding: ClusterHealth.Finding? {
@@ -291,10 +324,18 @@ package struct ClusterHealthInputs: Sendable {
 
   var praise: String {
     let seats = quorum.map { ", \($0.size) of \($0.size) voters are up" } ?? ""
-    let margins = [quorum.map { ($0.size - 1) / 2 }, layers.storeMargin]
-    let margin = margins.compactMap(\.self).min().map { " The cluster tolerates \(Self.failures($0))." } ?? ""
-    return (living == 1 ? "1 member is alive" : "All \(living) members are alive")
-      + "\(seats)\(layers.praise).\(margin)"
+    let workers = deadWorkers == 0 ? "" : " \(deadWorkers) \(deadWorkers == 1 ? "worker has" : "workers have") died."
+    let margin = toleratedFailures.map { " The cluster tolerates \(Self.failures($0))." } ?? ""
+    return (living == 1 ? "1 member is alive" : "\(deadWorkers == 0 ? "All " : "")\(living) members are alive")
+      + "\(seats)\(layers.praise).\(workers)\(margin)"
+  }
+
+  /// How many members of any kind may fail at once; nil without a quorum and stores. A majority of the voters with
+  /// placement, a replica of each key, and a member that may coordinate must remain.
+  private var toleratedFailures: Int? {
+    let voters = quorum.map { ($0.size - 1) / 2 - $0.withoutPlacement.count }
+    guard let margin = [voters, layers.storeMargin].compactMap(\.self).min() else { return nil }
+    return max(0, min(margin, (candidates ?? .max) - 1))
   }
 
   /// Returns the first five names, and the number of others.

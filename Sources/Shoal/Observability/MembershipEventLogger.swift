@@ -69,6 +69,17 @@ final class MembershipEventLogger {
       reporter.complain(
         "no seed is reachable; will bootstrap a new cluster after a timeout",
         ["after": "\(patience / 1_000_000_000) s"])
+    case .waitsToJoin:
+      reporter.complain(
+        "no seed is in a cluster, and this node only joins; start the first servers, or correct the seeds")
+    case .fewSeedsMet:
+      reporter.complain(
+        "most seeds are unreachable; waiting up to 30 s before bootstrapping a new cluster; check the firewall, and set --join-only if a cluster runs"
+      )
+    case .movedCluster(let former):
+      reporter.complain(
+        "this worker moved to the cluster of its seeds, because its own has no quorum",
+        ["before": "\(former)", "cluster": "\(engine.clusterUID?.description ?? "")"])
     case .datagramsBlocked(let member):
       reporter.complain("a member is reachable over TCP only; allow UDP between the two machines", about(member))
     case .connectionsBlocked(let member):
@@ -142,7 +153,7 @@ final class MembershipEventLogger {
     case .component(let name, let warning): reporter.complain("\(warning)", ["component": "\(name)"])
     case .settingsDiffer:
       reporter.complain(
-        "this node's election policy, voters or lease differ from the majority's; the majority's settings apply until most agents run with the new ones"
+        "this node's election policy, voters or lease differ from the cluster's; the cluster's settings apply until most servers run with the new ones"
       )
     }
   }

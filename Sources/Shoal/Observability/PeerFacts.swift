@@ -15,6 +15,8 @@ package struct PeerFacts: Codable, Sendable, Hashable {
   package var fingerprint: UInt64?
   /// Nil from members of Shoal 0.3.
   package var load: MemberLoad?
+  /// Why the member would fail to start with its present files; nil if it knows of no reason.
+  package var startFailure: String?
 }
 
 /// How busy a member is.

@@ -18,7 +18,7 @@ extension ByteStore {
 
   /// Whether the member has stores but no quorum. False for a client.
   package var lacksQuorum: Bool {
-    (driver as? StoreDriver).map { $0.hasStores && $0.member.configuration.coordination.quorum == .none } ?? false
+    (driver as? StoreDriver).map { $0.hasStores && $0.member.read { $0.quorum == .none && !$0.hasQuorum } } ?? false
   }
 
   /// Logs a warning if the member has stores but no quorum, once for each member and kind of work.
@@ -30,15 +30,15 @@ extension ByteStore {
     switch work {
     case .locks:
       logger.warning(
-        "a lock is used without a quorum, so both sides of a network partition can hold it; set --expected-size or --voter on all members, or coordination.quorum in Swift"
+        "a lock is used without a quorum, so both sides of a network partition can hold it; set --expected-size or --voter on the servers, or coordination.quorum in Swift"
       )
     case .topics:
       logger.warning(
-        "a durable topic is used without a quorum, so a network partition can lose its publications; set --expected-size or --voter on all members, or coordination.quorum in Swift"
+        "a durable topic is used without a quorum, so a network partition can lose its publications; set --expected-size or --voter on the servers, or coordination.quorum in Swift"
       )
     case .jobs:
       logger.warning(
-        "jobs are used without a quorum, so both sides of a network partition can run the same job; set --expected-size or --voter on all members, or coordination.quorum in Swift"
+        "jobs are used without a quorum, so both sides of a network partition can run the same job; set --expected-size or --voter on the servers, or coordination.quorum in Swift"
       )
     }
   }

@@ -37,11 +37,5 @@ extension Mesh {
     await turn()
     return phase == .stopped ? "the node has stopped" : nil
   }
-
-  /// Why this process should get no work; nil while it is a member that neither drains nor leaves.
-  package var unreadiness: String? {
-    if phase != .admitted { return "the node is \(phase)" }
-    return drainProgress.isDraining ? "the node is draining" : nil
-  }
 }
 #endif

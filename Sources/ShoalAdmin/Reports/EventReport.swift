@@ -1,6 +1,6 @@
 #if Tools
 import Foundation
-import Shoal
+package import Shoal
 import ShoalCore
 
 /// One event of `GET /v1/events`.

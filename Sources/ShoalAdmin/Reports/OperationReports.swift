@@ -35,7 +35,7 @@ package struct DrainReport: Codable, Sendable, Hashable {
       "\(name) is draining and is still the coordinator: \(openTokens) fencing tokens are in use\(limit)."
     case (true, false): HandoverReport.sentence(handover, of: name)
     case (false, true): "\(name) is in service, and is the coordinator."
-    case (false, false): "\(name) is in service, and is eligible as coordinator."
+    case (false, false): "\(name) is in service."
     }
   }
 

@@ -32,7 +32,7 @@ package enum MonitoringRoutes {
         case .told, nil: return try answer(nil)
         }
       }
-      return try answer(RestartRisks(in: mesh).risk(of: try mesh.livingMember(name).name))
+      return try answer(await mesh.restartRisk(of: try mesh.livingMember(name)))
     }
   }
 
@@ -57,6 +57,7 @@ package enum MonitoringRoutes {
     if let reason = mesh.unreadiness { return reason }
     if mesh.isHeldDead { return "other members declared it dead after it lost its network" }
     if let failure = mesh.stateFailure { return "its state cannot be written to disk: \(failure)" }
+    if let failure = mesh.startFailure { return "this agent would not start again: \(failure)" }
     if let suspect = mesh.members.first(where: \.isSilent) {
       return "\(suspect.name) is not responding"
     }
@@ -64,8 +65,8 @@ package enum MonitoringRoutes {
     let present = seats.count(where: \.isPresent)
     if !RestartRisks.allowsLoss(seats: seats.count, present: present) {
       let missing = seats.filter { !$0.isPresent }.map(\.description).joined(separator: ", ")
-      return
-        "only \(present) of \(seats.count) voters are present, so one more failure loses the quorum; missing: \(missing)"
+      let effect = 2 * present > seats.count ? "one more failure loses the quorum" : "the quorum is lost"
+      return "only \(present) of \(seats.count) voters are present, so \(effect); missing: \(missing)"
     }
     return mesh.rolloutRisk ?? RestartRisks.commonRisk(in: mesh)
   }

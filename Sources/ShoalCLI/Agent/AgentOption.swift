@@ -19,7 +19,7 @@ extension AgentOption {
     return single.utf8.split(separator: UInt8(ascii: " ")).map { AgentOption(String(Substring($0))) }
       + ["seed", "voter", "store-home", "admin-allow-origin"].map { AgentOption($0, isRepeating: true) }
       + ["tag", "seed-header", "otlp-header"].map { AgentOption($0, isRepeating: true, hasNames: true) }
-      + ["not-eligible", "compress", "insecure"].map { AgentOption($0, isFlag: true) }
+      + ["not-eligible", "join-only", "compress", "insecure"].map { AgentOption($0, isFlag: true) }
   }()
 
   static func named(_ name: String) -> AgentOption? { all.first { $0.name == name } }

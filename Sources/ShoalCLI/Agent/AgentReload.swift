@@ -29,12 +29,13 @@ actor AgentReload {
   ///
   /// - Throws: an error that says what is wrong with the new settings; nothing has changed then.
   func perform() async throws -> ReloadReport {
-    let new = try AgentSettings(typed)
+    let new = try orNoteFailure { try AgentSettings(typed) }
     if let file = new.file, settings.has(from: file), !new.has(from: file) {
       throw CommandFailure("\(file) has no settings any more: it is empty, or is a pipe, which can be read once.")
     }
-    let command = try AgentCommand.parse(new.words)
-    let metadata = try command.member.metadataFile.map { try MetadataFile.read($0) } ?? []
+    let command = try orNoteFailure { try AgentCommand.parse(new.words) }
+    let metadata = try orNoteFailure { try command.member.metadataFile.map { try MetadataFile.read($0) } ?? [] }
+    mesh.noteSettingsFailure(nil)
     var applied: [String] = []
     if mesh.myself.tags != command.member.tagValues {
       try await mesh.setTags(command.member.tagValues)
@@ -50,6 +51,15 @@ actor AgentReload {
     }
     let waiting = new.changes(from: settings).filter { !Self.live.contains($0) }
     return ReloadReport(name: mesh.myself.name, applied: applied, waiting: waiting)
+  }
+
+  /// Takes a step that the agent's next start takes too, and tells health and `shoal safe` of its failure.
+  private func orNoteFailure<Value>(_ step: () throws -> Value) throws -> Value {
+    do { return try step() } catch {
+      let message = (error as? MeshError)?.message ?? AgentCommand.message(for: error)
+      mesh.noteSettingsFailure(message.hasSuffix(".") ? String(message.dropLast()) : message)
+      throw error
+    }
   }
 }
 #endif

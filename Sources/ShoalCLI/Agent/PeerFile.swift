@@ -15,12 +15,13 @@ struct PeerFile {
   private let path: String
   private let advertise: String?
   private let stateFile: String?
+  private let hasSeeds: Bool
 
   /// Each combination of cluster, name, address and seeds has its own file, so an agent with other settings starts
   /// afresh. Nil for an agent that picks a free port, since others do not know its next one.
   init?(for member: MemberOptions) {
     guard !member.bindAddress.hasSuffix(":0") else { return nil }
-    (advertise, stateFile) = (member.advertise, member.coordination.stateFile)
+    (advertise, stateFile, hasSeeds) = (member.advertise, member.coordination.stateFile, !member.seeds.isEmpty)
     let settings = [member.cluster, member.memberName, member.bindAddress] + member.seeds
     path =
       "\(AdminTokenFile.folder())/peers-\(String(StableHash.hash(of: settings.joined(separator: "\n")), radix: 16))"
@@ -28,8 +29,8 @@ struct PeerFile {
 
   /// The addresses in the file. A missing or damaged file has none, nor has one from before `shoal detach`.
   ///
-  /// A file that was written at another address is ignored too: the disk may be a copy, which must not lead into the
-  /// cluster of the original.
+  /// A file that was written at another address is ignored too, if the agent has seeds: the disk may be a copy, which
+  /// must not lead into the cluster of the original. An agent without seeds would found a second cluster instead.
   func read(logger: Logger) -> [Endpoint] {
     if let detached = stateFile.flatMap(DetachedMemberFiles.time),
       let written = (try? FileManager.default.attributesOfItem(atPath: path))?[.modificationDate] as? Date,
@@ -39,7 +40,8 @@ struct PeerFile {
     }
     let lines = ((try? TextFile.read(path, limit: 4_096)) ?? "").split(whereSeparator: \.isNewline).map(String.init)
     let addresses = lines.compactMap { Endpoint($0) }
-    guard let before = lines.first(where: { $0.hasPrefix(Self.placeMark) }), let now = place(among: addresses),
+    guard hasSeeds, let before = lines.first(where: { $0.hasPrefix(Self.placeMark) }),
+      let now = place(among: addresses),
       before != now
     else { return addresses }
     logger.notice(

@@ -69,12 +69,12 @@ enum MemberTableFormatter {
   ///     characters.
   static func text(_ members: [MemberReport], leadership: CoordinatorReport?, isWide: Bool) -> String {
     let releases = Set(members.map(\.release)).count > 1
-    let roles = isWide || members.contains { $0.role != .member }
+    let roles = isWide || members.contains { $0.role != .member || $0.quorumRole != nil }
     let all: [(title: String, isShown: Bool, cell: (MemberReport) -> String)] = [
       ("", true, { $0.isSelf ? "*" : "" }), ("NAME", true, \.name), ("STATUS", true, \.status.name),
       ("ADDRESS", true, { "\($0.endpoint)" }), ("ID", true, \.id.short),
       ("INCARNATION", isWide, { String($0.incarnation) }), ("SENIORITY", isWide, { String($0.seniority) }),
-      ("ROLE", roles, { "\($0.role)" }),
+      ("ROLE", roles, { $0.quorumRole?.rawValue ?? "\($0.role)" }),
       // Releases are shown only while they differ, as during an update.
       ("RELEASE", releases, { $0.release ?? "before 0.3" }), ("FLAGS", true, { flags($0, leadership) }),
       ("TAGS", true, tags),

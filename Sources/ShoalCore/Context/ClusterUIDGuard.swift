@@ -7,6 +7,8 @@ struct ClusterUIDGuard {
 
   /// Nil without a quorum, and until this member learns of the first election.
   var uid: ClusterUID?
+  /// Whether most seeds refuse this member as foreign, and they are more than the living voters of its own cluster.
+  var isOutnumbered = false
   /// The latest contact with each foreign address, oldest first.
   private(set) var contacts: [ForeignClusterContact] = []
 

@@ -17,6 +17,10 @@ struct EngineContext: ~Copyable {
   var changes = Fifo<MemberChange>()
   var traceArrivals = GossipTraceArrivals()
   var cluster = ClusterUIDGuard()
+  /// The rules of election in force. While no member may coordinate, they stay as they were.
+  var rules: ElectionRules
+  /// Whether a coordinator of this member's cluster needs a quorum, whatever this member's own settings are.
+  var hasQuorum: Bool
 
   // The state of this member in the cluster, in four properties. Each of them is changed by one part of the engine
   // only.
@@ -57,6 +61,7 @@ struct EngineContext: ~Copyable {
     proofs: (any MemberAuthenticator)? = nil, randomSeed: UInt64, time: Now
   ) {
     self.settings = settings
+    (rules, hasQuorum) = (ElectionRules(settings), settings.quorum != .none)
     self.followsSeenAddress = followsSeenAddress
     members = Members(me: me, now: time.monotonic)
     self.interner = interner
@@ -83,6 +88,12 @@ struct EngineContext: ~Copyable {
 
   /// Whether this member exchanges messages: after its admission, and while it leaves, since it still answers then.
   var isTalking: Bool { phase == .admitted || phase == .leaving }
+
+  /// Whether no two members can coordinate under one epoch.
+  var hasUniqueEpochs: Bool { hasQuorum || settings.election != nil }
+
+  /// Whether this process will not found a cluster. A server may still restart the cluster that it remembers.
+  var joinsOnly: Bool { settings.joinsOnly && cluster.uid == nil }
 
   // MARK: Time and timeouts
 

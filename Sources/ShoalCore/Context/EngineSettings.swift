@@ -28,6 +28,8 @@ struct EngineSettings {
   /// How long a process searches before it founds a cluster alone, if its seeds do not answer; nil when it searches for
   /// ever.
   let foundsAloneAfter: Nanoseconds?
+  /// Whether this process never founds a new cluster.
+  let joinsOnly: Bool
   let tombstoneLifetime: Nanoseconds
   let tombstoneLimit: Int
   let memberLimit: Int
@@ -37,6 +39,10 @@ struct EngineSettings {
   /// Whether this member takes part in coordination, if only as an observer that follows the coordinator.
   let isCoordinating: Bool
   let ranking: CoordinatorRanking
+  /// This member's settings for elections, as its record tells them.
+  let profile: ElectionProfile
+  /// Whether this member is no server and has no data, so that it may follow its seeds into another cluster.
+  let isDisposable: Bool
   /// The name of the plugged-in election strategy; nil for the built-in rule.
   let election: String?
   /// How long the member list must have been unchanged before this member claims to coordinate.
@@ -76,13 +82,15 @@ struct EngineSettings {
   /// The largest number of streams (TCP connections) that this member keeps open. Further inbound ones are closed.
   let streamLimit = 4_096
 
-  /// Whether this member votes or follows a quorum, and so keeps and publishes its cluster's UID.
+  /// Whether this member has the quorum setting, and so keeps its cluster's UID and voters through a restart.
   var keepsClusterUID: Bool { isCoordinating && quorum != .none }
 
-  /// Whether no two members can coordinate under one epoch.
-  var hasUniqueEpochs: Bool { quorum != .none || election != nil }
-
-  init(_ configuration: CoreConfiguration, remembers: Bool, election: String? = nil) {
+  init(_ configuration: CoreConfiguration, of identity: LocalMemberInfo, remembers: Bool, election: String? = nil) {
+    var configuration = configuration
+    if configuration.coordination.role == .worker {
+      (configuration.coordination.quorum, configuration.coordination.policy) = (.none, .oldest)
+      (configuration.coordination.isEligible, configuration.membership.joinsOnly) = (false, true)
+    }
     self.election = election
     let policy = configuration.detection.storedPolicy
     suspicionPolicy = policy.base is LifeguardPolicy ? nil : policy
@@ -104,6 +112,7 @@ struct EngineSettings {
     joinRetryInterval = Nanoseconds(configuration.membership.joinRetryInterval)
     joinRetryLimit = Nanoseconds(configuration.membership.joinRetryLimit)
     foundsAloneAfter = configuration.membership.foundsAloneAfter.map { Nanoseconds($0) }
+    joinsOnly = configuration.membership.joinsOnly
     tombstoneLifetime = Nanoseconds(configuration.membership.tombstoneLifetime)
     tombstoneLimit = configuration.membership.tombstoneLimit
     memberLimit = configuration.membership.memberLimit
@@ -122,5 +131,11 @@ struct EngineSettings {
       : StableHash.combine(StableHash.combine(ranking.fingerprint, quorum.fingerprint), leaseTime)
     let areDefault = quorum == .none && configuration.coordination.policy == .oldest
     coordinationRules = areDefault ? 0 : firstCoordinationRules
+    profile = ElectionProfile(
+      role: configuration.coordination.role, hasStateFile: remembers,
+      isEligible: configuration.coordination.isEligible && (isCoordinating || quorum == .none),
+      namesVoters: voters != nil, quorumSize: isCoordinating ? quorum.seatCount : 0, leaseTime: leaseTime)
+    let isServer = profile.role == .server || profile.quorumSize > 0 && profile.isEligible && identity.role == .member
+    isDisposable = !isServer && !identity.holdsData
   }
 }

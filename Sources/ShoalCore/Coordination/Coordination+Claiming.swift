@@ -20,14 +20,14 @@ extension Coordination {
       named?.id == context.members.me.id,
       !context.members.table.coordination.claimants.contains(where: { $0 != context.members.myIndex })
     else { return false }
-    guard let reign = context.members.me.reign, !isSuspended else { return true }
+    guard let reign = context.members.me.reign, role.isCoordinator else { return true }
     // This member's record still says that it coordinates, but it holds no lease any more, as after a failed election.
     // So it must claim again.
-    if context.settings.quorum != .none, lease?.isHeld != true { return true }
+    if context.hasQuorum, lease?.isHeld != true { return true }
     // With a quorum, the highest known epoch may belong to another member's failed attempt to coordinate. So compare
     // only with the epochs of coordinators that this member has followed.
     return isForced
-      || reign.epoch < (context.settings.quorum == .none ? context.members.highestEpoch : terms.highestEpoch)
+      || reign.epoch < (!context.hasQuorum ? context.members.highestEpoch : terms.highestEpoch)
   }
 
   /// Whether an operator wants this member to begin a new epoch as coordinator.
@@ -39,20 +39,20 @@ extension Coordination {
   /// chosen member the highest epoch, because after a split that member may know only older epochs.
   mutating func standDownIfDue(in context: inout EngineContext) {
     guard context.members.me.reign != nil, context.phase == .admitted else {
-      isSuspended = false
+      // The refutation of a death removes the claim of a suspended member.
+      if context.members.me.reign == nil { role = ElectionRole(withoutClaim: lease) }
       // A coordinator that leaves the cluster gives its lease back, so that another member can get one soon.
       if context.phase == .leaving { releaseLease(in: &context) }
       return
     }
     let isNamed = named?.id == context.members.me.id || keepsTermWhileDrained(in: context)
-    if !isSuspended, !mayCoordinate(in: context) || !isNamed { context.counters.reignsEnded += 1 }
+    if role.isCoordinator, !mayCoordinate(in: context) || !isNamed { context.counters.reignsEnded += 1 }
     guard mayCoordinate(in: context) else {
-      isSuspended = true
       releaseLease(in: &context)
+      role = .suspended(nil)
       return
     }
     guard !isNamed else { return }
-    isSuspended = false
     releaseLease(in: &context)
     publishTerm(nil, in: &context)
     tellNamed(in: &context)
@@ -118,7 +118,7 @@ extension Coordination {
   private mutating func claim(in context: inout EngineContext) {
     let reason = reasonToClaim(in: context)
     attempt.endQuery()
-    if context.settings.quorum == .none {
+    if !context.hasQuorum {
       writes.hold(TermClaim(epoch: nextEpoch(in: context), reason: reason))
       remember(in: &context)
     } else {
@@ -132,7 +132,7 @@ extension Coordination {
   private func nextEpoch(in context: borrowing EngineContext) -> UInt64 {
     let (next, overflow) = context.members.highestEpoch.addingReportingOverflow(1)
     let epoch = max(overflow ? .max : next, min(context.time.wallMilliseconds, CoordinatorCandidateIndex.clockLimit), 1)
-    guard context.settings.quorum != .none else { return epoch }
+    guard context.hasQuorum else { return epoch }
     let mine = StableHash.combine(context.members.me.id.high, context.members.me.id.low) & 0xFF
     let (distinct, isTooHigh) = epoch.addingReportingOverflow((mine &- epoch) & 0xFF)
     return isTooHigh ? .max : distinct
@@ -146,7 +146,6 @@ extension Coordination {
   }
 
   mutating func beginCoordinating(_ claim: TermClaim, in context: inout EngineContext) {
-    isSuspended = false
     voterPlan.beginTerm()
     operators.forcedUntil = nil
     context.counters.reignsClaimed += 1
@@ -156,11 +155,11 @@ extension Coordination {
   /// Returns why the previous coordinator has stopped. This member gives that reason in its claim to coordinate.
   func reasonToClaim(in context: borrowing EngineContext) -> ReignReason {
     if isForced { return .forced }
-    if context.settings.quorum == .none, context.members.me.reign != nil, !isSuspended { return .merged }
+    if !context.hasQuorum, role.isCoordinator { return .merged }
     guard let last = terms.history.reigns.last else {
       // With a quorum, the highest known epoch may belong to a failed attempt to coordinate. So look only at the epochs
       // of coordinators that this member has followed.
-      return (context.settings.quorum == .none ? context.members.highestEpoch : terms.highestEpoch) == 0
+      return (!context.hasQuorum ? context.members.highestEpoch : terms.highestEpoch) == 0
         ? .first : .other
     }
     if let end = last.end { return end }
@@ -172,6 +171,7 @@ extension Coordination {
   /// Publishes in this member's record that it coordinates, or no longer does. Only the change is sent, as a
   /// `MemberRecordDelta`.
   mutating func publishTerm(_ claim: TermClaim?, in context: inout EngineContext) {
+    role = claim == nil ? ElectionRole(withoutClaim: lease) : .coordinator(lease)
     let me = context.members.me
     context.publish(me.with(incarnation: me.incarnation + 1, reign: .some(claim)), asChange: true)
   }

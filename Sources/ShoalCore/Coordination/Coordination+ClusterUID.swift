@@ -27,50 +27,65 @@ extension Coordination {
 
   /// Learns the cluster's UID from a new or changed record.
   mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
-    guard context.cluster.uid == nil, context.settings.keepsClusterUID, context.members.isOccupied(change.index),
-      let uid = context.members.record(change.index).cluster,
+    guard context.settings.isCoordinating else { return standBackWithoutCoordination(after: change, in: &context) }
+    guard context.cluster.uid == nil, context.members.isOccupied(change.index),
+      let uid = context.members.record(change.index).cluster, uid != removedQuorum?.cluster,
       // Otherwise one stray member would give its UID to a running cluster of an earlier release.
-      !knowsTerms || vote.seats?.change ?? .max >= VoterSet.changesForUID
+      !knowsTerms || vote.seats?.change ?? .max >= VoterSet.changesForUID,
+      context.hasQuorum || hasMostServers(like: context.members.record(change.index), in: context)
     else { return }
     let isFresh = !knowsTerms
     adopt(uid, in: &context)
     if isFresh { askForPast(also: change.index, in: &context) }
   }
 
+  /// Whether enough servers of a member's cluster are alive for a majority. Workers that have restarted without them
+  /// then return to that quorum. O(members).
+  private func hasMostServers(like server: MemberRecord, in context: borrowing EngineContext) -> Bool {
+    guard let size = server.profile?.quorumSize, size > 0 else { return false }
+    let servers = context.members.living.count {
+      context.members.record($0).cluster == server.cluster && context.members.record($0).hasQuorumSetting == true
+    }
+    return servers > size / 2
+  }
+
   /// Takes a decided UID. The cluster has had a coordinator then, so voters that this member has known before are not
   /// the cluster's.
   mutating func adopt(_ uid: ClusterUID, in context: inout EngineContext) {
-    context.cluster.uid = uid
+    (context.cluster.uid, context.hasQuorum, knowsTerms) = (uid, true, true)
     if let seats = vote.seats, seats.change < VoterSet.changesForUID || context.cluster.isForeign(seats.cluster) {
       releaseLease(in: &context)
-      vote.adopt(nil)
+      vote.forgetVoters()
     }
-    knowsTerms = true
     remember(in: &context)
   }
 
-  /// Takes the UID from the coordinator that this member follows. A member without a quorum in its settings keeps the
-  /// UID only until the coordinator changes.
-  mutating func learnUID(from coordinator: MemberRecord?, in context: inout EngineContext) {
-    let uid = coordinator.flatMap { $0.cluster ?? $0.reign?.seats?.cluster }
-    if !context.settings.keepsClusterUID {
-      context.cluster.uid = uid
-    } else if let uid, context.cluster.uid == nil {
-      adopt(uid, in: &context)
-    }
+  /// Takes the UID from the coordinator that this member follows.
+  mutating func learnUID(from coordinator: MemberRecord, in context: inout EngineContext) {
+    guard let uid = coordinator.cluster ?? coordinator.reign?.seats?.cluster else { return }
+    if context.cluster.uid == nil { adopt(uid, in: &context) }
     // In a small cluster, the records change together with the election, instead of up to a probe period later.
-    if uid != nil, context.members.livingCount <= Self.publishersPerPeriod, mayCoordinate(in: context), !isSuspended {
-      publishUID(in: &context)
-    }
+    if context.members.livingCount <= Self.publishersPerPeriod, mayPublish(in: context) { publishUID(in: &context) }
   }
 
-  /// Adds the cluster's UID to this member's record. In a large cluster, a call does so only by chance.
+  /// Adds the cluster's UID to this member's record, or removes that of a former quorum. In a large cluster, a call does
+  /// so only by chance.
   func publishUID(in context: inout EngineContext) {
-    guard context.settings.keepsClusterUID, let uid = context.cluster.uid, vote.seats != nil,
-      context.members.me.cluster == nil, context.random.below(context.members.livingCount) < Self.publishersPerPeriod
+    let (me, uid) = (context.members.me, context.cluster.uid)
+    guard me.cluster != uid, context.settings.isCoordinating, uid == nil || vote.seats != nil,
+      context.random.below(context.members.livingCount) < Self.publishersPerPeriod
     else { return }
-    let me = context.members.me
-    let newer = me.with(incarnation: me.incarnation + 1).with(cluster: uid)
+    let newer = me.with(incarnation: me.incarnation + 1).withoutCluster().with(cluster: uid)
     if newer.body.count <= MemberRecord.bodyLimit { context.publish(newer, asChange: true) }
+  }
+
+  /// Makes this worker a member of another cluster. Its record says so at once, so that the former cluster refuses it.
+  mutating func move(to uid: ClusterUID, in context: inout EngineContext) {
+    vote.forgetVoters()
+    (partitions, isNewcomer) = (PartitionSummaryPublisher(storesEpoch: nil), true)
+    context.cluster = ClusterUIDGuard()
+    adopt(uid, in: &context)
+    let me = context.members.me
+    context.publish(me.with(incarnation: me.incarnation + 1).with(partitions: nil).with(cluster: uid))
   }
 }

@@ -14,9 +14,9 @@ extension Coordination {
   /// Whether this member is the coordinator now. With a quorum this depends on the time, because the lease runs out by
   /// itself.
   func isCoordinator(at now: Instant, in context: borrowing EngineContext) -> Bool {
-    context.phase == .admitted && context.members.me.reign != nil && !isSuspended
+    context.phase == .admitted && role.isCoordinator
       && (context.settings.election == nil || now < elected.validUntil)
-      && (context.settings.quorum == .none || lease?.lasts(at: now) == true)
+      && (!context.hasQuorum || lease?.lasts(at: now) == true)
   }
 
   /// The epoch under which this member coordinates; nil when it does not.
@@ -52,7 +52,13 @@ extension Coordination {
       return
     }
     if context.settings.election == nil { deriveCoordinator(in: &context) } else { followMandate(in: &context) }
+    let before = (context.hasQuorum, vote.seats?.change)
     followTerm(in: &context)
+    // The coordinator's claim may have brought a quorum or other voters.
+    if before != (context.hasQuorum, vote.seats?.change) {
+      deriveCoordinator(in: &context)
+      followTerm(in: &context)
+    }
     watchOldEpoch(in: &context)
     let refusedEpochs = context.members.takeRefusedEpochs()
     if refusedEpochs > 0 {
@@ -64,14 +70,18 @@ extension Coordination {
 
   /// Chooses the coordinator by the built-in rule, and begins or ends this member's own term.
   private mutating func deriveCoordinator(in context: inout EngineContext) {
+    followRules(in: &context)
     nameCoordinator(in: &context)
     chooseFirstVotersAsFounder(in: &context)
-    if context.settings.coordinationRules != context.members.table.coordination.ruling, context.phase == .admitted,
-      context.members.livingCount > 1
+    if context.settings.coordinationRules != context.rules.hash, context.phase == .admitted, !context.isDownloading,
+      context.settings.coordinationRules != 0 || CoordinatorCandidate.isEligible(context.members.me)
     {
       context.outbox.warnings.append(.settingsDiffer)
     }
-    if endAbdicationIfDue(in: &context) { nameCoordinator(in: &context) }
+    if endAbdicationIfDue(in: &context) {
+      followRules(in: &context)
+      nameCoordinator(in: &context)
+    }
     attempt.noteCandidates(in: context)
     standDownIfDue(in: &context)
     pursueClaim(in: &context)
@@ -83,7 +93,8 @@ extension Coordination {
       version: context.members.table.coordination.version, phase: context.phase, isIsolated: context.isIsolated,
       isProvingLinks: context.isProvingLinks,
       isPullingTable: context.isDownloading, isHandoverOver: terms.isHandoverOver,
-      keepsTermWhileDrained: keepsTermWhileDrained(in: context), operations: operators.version)
+      keepsTermWhileDrained: keepsTermWhileDrained(in: context), operations: operators.version,
+      voterChanges: vote.seats?.change, isOutnumbered: context.cluster.isOutnumbered)
   }
 
   /// Finds the member that should coordinate: the first living candidate in the policy's order. Compares only new
@@ -109,7 +120,7 @@ extension Coordination {
 
   /// Whether a member may be chosen as coordinator: it is eligible, and it was started with the rules for choosing a
   /// coordinator that are in force.
-  private func isCandidate(_ record: MemberRecord, in context: borrowing EngineContext) -> Bool {
+  func isCandidate(_ record: MemberRecord, in context: borrowing EngineContext) -> Bool {
     CoordinatorCandidate.isEligible(record) && record.rules == context.members.table.coordination.ruling
   }
 
@@ -124,7 +135,7 @@ extension Coordination {
     guard isCandidate(record, in: context) else { return named }
     if let named {
       guard named.index != index,
-        context.settings.ranking.precedes(
+        context.rules.ranking.precedes(
           CoordinatorCandidate(record), CoordinatorCandidate(context.members.record(named.index)))
       else { return named }
     }
@@ -141,14 +152,14 @@ extension Coordination {
     var followed: (index: SlotIndex, claim: TermClaim)?
     for index in context.members.table.coordination.claimants {
       let record = context.members.record(index)
-      guard let claim = record.reign, index != context.members.myIndex || !isSuspended else { continue }
+      guard let claim = record.reign, index != context.members.myIndex || !role.isSuspended else { continue }
       guard terms.accepts(epoch: claim.epoch, of: record.id) else { continue }
       if let other = followed, !comesFirst(record, claim, before: other, in: context) { continue }
       followed = (index, claim)
     }
     var after: Reign?
     if let followed {
-      learnVoters(from: followed.claim, in: &context)
+      learnQuorum(from: context.members.record(followed.index), claim: followed.claim, in: &context)
       after = reign(of: followed.index, claim: followed.claim, unless: before, in: context)
     } else if let before, before.coordinator != context.members.me.id, context.members.isLiving(before.coordinator),
       !terms.isHandoverOver
@@ -156,15 +167,13 @@ extension Coordination {
       after = before
       if let due = terms.beginHandover(at: context.now) { armCoordination(at: due, in: &context) }
     }
-    learnUID(from: followed.map { context.members.record($0.index) }, in: &context)
     if followed != nil || after != before { terms.cancelHandover() }
     guard after != before else { return }
     let reason = before.map { end(of: $0, then: after, in: context) }
     terms.follow(after, ending: reason, in: context)
-    // While a quorum is being introduced, the coordinator may still have none.
-    if followed?.claim.seats != nil { knowsTerms = true }
+    if after != nil { isNewcomer = false }
     context.counters.coordinatorChanges += 1
-    if context.settings.remembers { remember(in: &context) }
+    if context.settings.remembers { remember(in: &context) } else { voterNames.update(for: vote.seats, in: context) }
     context.outbox.events.append(.coordinatorChanged(after))
   }
 
@@ -174,8 +183,8 @@ extension Coordination {
     _ record: MemberRecord, _ claim: TermClaim, before other: (index: SlotIndex, claim: TermClaim),
     in context: borrowing EngineContext
   ) -> Bool {
-    if context.settings.hasUniqueEpochs { return claim.epoch > other.claim.epoch }
-    return context.settings.ranking.precedes(
+    if context.hasUniqueEpochs { return claim.epoch > other.claim.epoch }
+    return context.rules.ranking.precedes(
       CoordinatorCandidate(record), CoordinatorCandidate(context.members.record(other.index)))
   }
 
@@ -202,7 +211,7 @@ extension Coordination {
       if let next, next.reason == .forced { return .forced }
       if let withdrawal = withdrawal(of: reign.coordinator, in: context) { return withdrawal }
       if context.settings.election != nil { return next?.reason ?? .leaseLost }
-      if context.settings.quorum != .none { return endWithQuorum(of: reign, in: context) }
+      if context.hasQuorum { return endWithQuorum(of: reign, in: context) }
       if let next, next.reason == .merged || next.coordinator == reign.coordinator { return .merged }
       return named?.id == reign.coordinator ? .isolated : .superseded
     }
@@ -221,7 +230,10 @@ extension Coordination {
   /// Handles a datagram about coordination: a question whether this member has the same view of the cluster, an answer
   /// to such a question, or a request for an election.
   mutating func take(_ header: DatagramHeader, from index: SlotIndex, in context: inout EngineContext) {
-    guard context.settings.isCoordinating, context.phase == .admitted else { return }
+    // A worker with coordination off still confirms views, since such workers may be most of the members.
+    guard context.settings.isCoordinating || header.type == .coordinationQuery, context.phase == .admitted else {
+      return
+    }
     context.members.note(epoch: header.epoch)
     if header.type == .coordinationQuery {
       // Members with Shoal 0.1 compute the fingerprint of a view in another way, and compare the answer with their own.
@@ -285,7 +297,9 @@ extension Coordination {
     guard let named = self.named, named.index != context.members.myIndex else { return }
     let isSilent = context.members.record(named.index).reign == nil
     guard let epoch = isSilent ? context.members.highestEpoch : epochAboveNamed(in: context) else { return }
-    sendCoordination(.coordinationAnswer, sequence: 0, to: named.index, epoch: epoch, in: &context)
+    // A coordinator with a quorum ignores higher epochs, unless it is asked for an election.
+    let type: DatagramType = context.hasQuorum && isNewcomer && !isSilent ? .coordinationElection : .coordinationAnswer
+    sendCoordination(type, sequence: 0, to: named.index, epoch: epoch, in: &context)
   }
 
   private mutating func scheduleNotice(in context: inout EngineContext) {

@@ -23,7 +23,7 @@ extension Coordination {
   /// The voters as this member knows them, by the hashes of their names. Before the first coordinator, these are the
   /// configured voters, or nil.
   func seats(in context: borrowing EngineContext) -> VoterSet? {
-    guard context.settings.quorum != .none else { return nil }
+    guard context.hasQuorum else { return nil }
     return vote.seats ?? context.settings.voters.map { VoterSet(names: $0) }
   }
 
@@ -32,7 +32,7 @@ extension Coordination {
   /// Whether a majority of the voters is alive, as far as this member knows. Without it, there is no use in a claim to
   /// coordinate, which needs their votes.
   func hasLivingMajority(in context: borrowing EngineContext) -> Bool {
-    guard context.settings.quorum != .none else { return true }
+    guard context.hasQuorum else { return true }
     let (list, _) = votersToClaim(in: context)
     guard let list else { return false }
     return list.livingCount(in: context) >= list.majority
@@ -111,39 +111,22 @@ extension Coordination {
   mutating func takeLeaseAnswer(
     _ answer: LeaseAnswer, sequence: UInt32, from index: SlotIndex, in context: inout EngineContext
   ) {
-    guard context.settings.quorum != .none, context.phase == .admitted else { return }
-    if voterQueries.asksForPast(sequence), let seats = answer.seats { return learnPast(seats, in: &context) }
-    guard lease != nil else {
-      return learnVoters(answer.seats, sequence: sequence, in: &context)
+    guard context.hasQuorum, context.phase == .admitted else { return }
+    if let seats = answer.seats {
+      return takeVoters(seats, names: answer.absentNames, answering: sequence, in: &context)
     }
+    guard lease != nil else { return }
     switch answer.verdict {
     case .granted:
       takeGrant(by: context.members.record(index).nameHash, sequence: sequence, in: &context)
-    case .otherSeats:
-      guard let seats = answer.seats, let lease = self.lease, !lease.isHeld else { return }
-      adopt(seats, insteadOf: lease, in: &context)
     case .epochIsOver:
       context.members.note(epoch: answer.epoch)
       guard let lease = self.lease, !lease.isHeld, context.members.highestEpoch > lease.epoch else { return }
       // The voter knows a higher epoch than that of this lease. Give the lease up, and try again with an epoch above
       // the voter's, once other members have confirmed to have the same view of the cluster.
       releaseLease(in: &context)
-    case .abstains, .promised, .notSeated: break
+    case .abstains, .promised, .notSeated, .otherSeats: break
     }
-  }
-
-  /// Adopts a later list of voters from a voter's answer, and gives up the present attempt to get a lease.
-  private mutating func adopt(
-    _ seats: VoterSet, insteadOf lease: CoordinatorLease, in context: inout EngineContext
-  ) {
-    guard isPossible(seats, in: context), seats != lease.seats,
-      lease.isFirst || seats.replaces(lease.seats, isHeld: false)
-    else {
-      return
-    }
-    releaseLease(in: &context)
-    vote.adopt(seats)
-    remember(in: &context)
   }
 
   private mutating func takeGrant(by name: UInt64, sequence: UInt32, in context: inout EngineContext) {
@@ -156,7 +139,7 @@ extension Coordination {
         publishTerm(self.claim(of: lease), in: &context)
       }
       changeVotersIfNeeded(in: &context)
-      if context.members.me.reign == nil { beginTermIfSettled(in: &context) }
+      if case .candidate = role { beginTermIfSettled(in: &context) }
       return
     }
     guard context.now < lease.end else { return }
@@ -188,63 +171,6 @@ extension Coordination {
     TermClaim(epoch: lease.epoch, reason: lease.reason, seats: lease.seats)
   }
 
-  /// Whether a received list of voters can be used: a quorum is configured here, and the list is this cluster's.
-  func isPossible(_ seats: VoterSet, in context: borrowing EngineContext) -> Bool {
-    // A member that has only heard the UID must not go back to voters that it has known before.
-    let isOutdated = context.cluster.uid != nil && terms.highestEpoch == 0 && seats.change < VoterSet.changesForUID
-    return context.settings.quorum != .none && !seats.names.isEmpty && !isOutdated
-      && !context.cluster.isForeign(seats.cluster)
-  }
-
-  /// Asks other members for the list of voters. A coordinator publishes the list in its record. Without a coordinator,
-  /// this member may know no list, or only an old one.
-  mutating func askForVoters(in context: inout EngineContext) {
-    guard context.settings.quorum != .none, !hasLivingMajority(in: context) else { return }
-    let query = voterQueries.askForVoters(in: &context)
-    armCoordination(at: query.againAt, in: &context)
-    guard query.isNew else { return }
-    let question = votersQuestion(in: context)
-    let holders = seats(in: context)?.names.filter { $0 != context.members.me.nameHash } ?? []
-    var asked = holders.compactMap { context.members.table.livingHolder(ofName: $0) }
-    for _ in 0..<VoterDiscovery.askedLimit {
-      if let index = context.members.randomLiving(&context.random), !asked.contains(index) { asked.append(index) }
-    }
-    for index in asked {
-      context.counters.leaseRequestsSent += 1
-      sendLease(.leaseRequest, sequence: query.sequence, to: index, in: &context) { question.write(to: &$0) }
-    }
-  }
-
-  /// The request by which a member without a living majority asks for the list of voters.
-  func votersQuestion(in context: borrowing EngineContext) -> LeaseRequest {
-    LeaseRequest(
-      epoch: max(context.members.highestEpoch, 1), isFirst: false, isHeld: false, leaseTime: context.settings.leaseTime,
-      seats: VoterSet(names: []))
-  }
-
-  /// Adopts the list of voters that another member has sent on request. The list may be outdated. Then the voters that
-  /// it names will send a later one.
-  private mutating func learnVoters(_ seats: VoterSet?, sequence: UInt32, in context: inout EngineContext) {
-    guard let seats, voterQueries.asksForVoters(sequence), isPossible(seats, in: context),
-      // A member without a stored list of voters accepts any list, even if its configuration names voters. The
-      // configured list may be outdated after the first coordinator.
-      vote.seats.map({ seats != $0 && seats.replaces($0, isHeld: false) }) ?? true
-    else { return }
-    voterQueries.votersAnswered()
-    vote.adopt(seats)
-    remember(in: &context)
-    armCoordination(at: context.now, in: &context)
-  }
-
-  /// Adopts the list of voters that the coordinator has published in its record.
-  mutating func learnVoters(from claim: TermClaim, in context: inout EngineContext) {
-    guard let seats = claim.seats, isPossible(seats, in: context), seats != vote.seats,
-      vote.seats.map({ seats.replaces($0, isHeld: true) }) ?? true
-    else { return }
-    vote.adopt(seats)
-    remember(in: &context)
-  }
-
   // MARK: Renewal and end of the coordinator's lease
 
   /// Does what is due for this member's lease as coordinator: renews it, asks the voters for it again, gives the
@@ -272,7 +198,7 @@ extension Coordination {
     context.counters.reignsEnded += 1
     releaseLease(in: &context)
     guard !context.isIsolated, !context.isProvingLinks else {
-      isSuspended = true
+      role = .suspended(nil)
       return
     }
     publishTerm(nil, in: &context)
@@ -294,5 +220,12 @@ extension Coordination {
 extension VoterSet {
   func livingCount(in context: borrowing EngineContext) -> Int {
     names.count { $0 == context.members.me.nameHash || context.members.table.livingHolder(ofName: $0) != nil }
+  }
+
+  func livingRecords(in context: borrowing EngineContext) -> [MemberRecord] {
+    names.compactMap { name in
+      name == context.members.me.nameHash
+        ? context.members.me : context.members.table.livingHolder(ofName: name).map { context.members.record($0) }
+    }
   }
 }

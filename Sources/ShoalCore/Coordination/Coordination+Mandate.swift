@@ -53,15 +53,15 @@ extension Coordination {
   private mutating func publishMandate(in context: inout EngineContext) {
     let published = context.members.me.reign?.epoch
     let epoch = mayCoordinate(in: context) ? usableEpoch(in: &context) : nil
-    if published != nil, !isSuspended, epoch != published { context.counters.reignsEnded += 1 }
-    guard mayCoordinate(in: context) else { return isSuspended = published != nil }
+    if role.isCoordinator, epoch != published { context.counters.reignsEnded += 1 }
+    guard mayCoordinate(in: context) else { return role = published == nil ? .follower : .suspended(nil) }
     if let epoch, epoch != published {
       elected.claimed = epoch
       beginCoordinating(TermClaim(epoch: epoch, reason: reasonToClaim(in: context)), in: &context)
     } else if epoch != published {
       publishTerm(nil, in: &context)
     }
-    isSuspended = false
+    role = epoch == nil ? .follower : .coordinator(nil)
     // The strategy may be unable to elect any other member, so an abdication also ends after a vacancy.
     let flags = context.members.me.flags
     if flags.contains(.abdicated),

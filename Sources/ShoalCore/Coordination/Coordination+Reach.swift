@@ -25,41 +25,6 @@ extension Coordination {
     }
   }
 
-  /// Asks a few members whether the cluster has had a coordinator, and which voters. Members that join during a vacancy
-  /// could otherwise take themselves for the first ones, and form a second quorum. Called once a probe period.
-  ///
-  /// - Parameter informed: a further member to ask, which knows the voters.
-  mutating func askForPast(also informed: SlotIndex? = nil, in context: inout EngineContext) {
-    guard context.members.livingCount > 1 else { return }
-    if knowsTerms {
-      guard vote.seats == nil, context.cluster.uid != nil else { return }
-    } else {
-      guard case .expectedSize = context.settings.quorum, vote.seats?.change ?? 0 == 0 else { return }
-    }
-    var question = votersQuestion(in: context)
-    question.isHeld = true
-    let sequence = voterQueries.askForPast(in: &context)
-    for number in 0..<VoterDiscovery.askedLimit {
-      guard let index = (number == 0 ? informed : nil) ?? context.members.randomLiving(&context.random) else { return }
-      // Most members do not answer, so this question must not count as missed.
-      sendLease(.leaseRequest, sequence: sequence, to: index, expectsAnswer: false, in: &context) {
-        question.write(to: &$0)
-      }
-    }
-  }
-
-  /// Adopts the voters of a cluster that has had a coordinator.
-  mutating func learnPast(_ seats: VoterSet, in context: inout EngineContext) {
-    guard vote.seats == nil || !knowsTerms && vote.seats?.change == 0 && vote.seats != seats,
-      isPossible(seats, in: context)
-    else { return }
-    knowsTerms = true
-    releaseLease(in: &context)
-    vote.adopt(seats)
-    remember(in: &context)
-    armCoordination(at: context.now, in: &context)
-  }
-
   /// The living voters that do not answer this member directly, if it should coordinate and the others are no majority.
   func doubtedVoters(in context: borrowing EngineContext) -> [SlotIndex] {
     guard named?.id == context.members.me.id, let seats = seats(in: context) else { return [] }

@@ -6,7 +6,7 @@ extension Coordination {
     voterPlan.noteMissingVoters(of: lease, in: context)
     let uid = missingUID(under: lease, in: context)
     // Before its first term, a coordinator only adds the UID.
-    let next = context.members.me.reign == nil ? nil : voterPlan.nextVoters(after: lease.seats, in: context)
+    let next = role.isCoordinator ? voterPlan.nextVoters(after: lease.seats, in: context) : nil
     guard let (names, size) = uid == nil ? next : (lease.seats.names, lease.seats.size) else {
       return voterPlan.planImprovement(of: lease.seats, in: context)
     }
@@ -33,12 +33,10 @@ extension Coordination {
     guard let seats = seats(in: context), !hasLivingMajority(in: context) else { return }
     let own = context.members.me.nameHash
     let living = seats.names.filter { $0 == own || context.members.table.livingHolder(ofName: $0) != nil }
-    releaseLease(in: &context)
-    vote.adopt(
-      VoterSet(
-        change: min(seats.change + Self.forcedLead, VoterSet.changeLimit - 1), epoch: context.members.highestEpoch,
-        names: living.isEmpty ? [own] : living, cluster: context.cluster.uid ?? seats.cluster))
-    remember(in: &context)
+    let forced = VoterSet(
+      change: min(seats.change + Self.forcedLead, VoterSet.changeLimit - 1), epoch: context.members.highestEpoch,
+      names: living.isEmpty ? [own] : living, cluster: context.cluster.uid ?? seats.cluster)
+    learn(forced, from: .majority, in: &context)
     armCoordination(at: context.now, in: &context)
   }
 }

@@ -1,16 +1,19 @@
 extension Coordination {
-  /// Whether the member with this hash of its name has a vote that a member which stays can take over, or that
+  /// Whether the member with this hash of its name has a vote that a server which stays can take over, or that
   /// is on its way there. O(members).
   func hasVoteToHandOver(_ name: UInt64, in context: borrowing EngineContext) -> Bool {
-    guard case .expectedSize = context.settings.quorum, let seats = vote.seats, seats.size > seats.majority,
-      seats.contains(name) || seats.names.count < seats.size, hasLivingMajority(in: context)
+    guard case .expectedSize(let size) = quorum(in: context), let seats = vote.seats, hasLivingMajority(in: context)
     else { return false }
+    let coordinator = reign.flatMap { context.members.find($0.coordinator) }.map { context.members.record($0) }
     // Coordinators of earlier releases move a vote only after its member has left.
-    if let index = reign.flatMap({ context.members.find($0.coordinator) }), context.members.record(index).predatesRelays
-    {
-      return false
+    guard coordinator?.predatesRelays != true, coordinator?.hasQuorumSetting != false else { return false }
+    let zones = VoterZones(seats, in: context)
+    if seats.contains(name), coordinator?.predatesRoles != true, zones.superfluous(wanted: size, in: context) != nil {
+      return true
     }
-    return VoterZones(seats, in: context).next(in: context)?.isRetiring == false
+    guard seats.size > seats.majority else { return false }
+    if seats.names.count < seats.size { return zones.next(wanted: size, in: context)?.isRetiring == false }
+    return seats.contains(name) && zones.successor(of: name, in: context)?.isRetiring == false
   }
 
   /// The quorum's voters with their names, sorted. After them come voters whose names are unknown, and then the free
@@ -21,6 +24,7 @@ extension Coordination {
     if case .voters(let names) = context.settings.quorum {
       for name in names { known[StableHash.hash(of: name)] = name }
     }
+    for name in voterNames.all { known[StableHash.hash(of: name)] = name }
     for past in terms.history.reigns { known[StableHash.hash(of: past.reign.name)] = past.reign.name }
     for position in 0..<context.members.table.slotCount where context.members.isOccupied(SlotIndex(position)) {
       let record = context.members.record(SlotIndex(position))
@@ -34,7 +38,7 @@ extension Coordination {
       let similar = isPresent ? nil : name.flatMap { name in unseated.first { $0.isSpelledAlmost(like: name) } }
       return Seat(name: name, isPresent: isPresent, similarName: similar)
     }
-    let free = Seat(name: nil, isPresent: false, similarName: nil)
+    let free = Seat(name: nil, isPresent: false, similarName: nil, isVacant: true)
     return taken.filter { $0.name != nil }.sorted { $0.name ?? "" < $1.name ?? "" } + taken.filter { $0.name == nil }
       + Array(repeating: free, count: list.size - taken.count)
   }

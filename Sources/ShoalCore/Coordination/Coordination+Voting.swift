@@ -25,9 +25,8 @@ extension Coordination {
   private mutating func vote(
     on request: LeaseRequest, sequence: UInt32, of index: SlotIndex, in context: inout EngineContext
   ) {
-    guard context.settings.isCoordinating, context.settings.quorum != .none, context.phase == .admitted,
-      context.members.status(index).isLiving
-    else {
+    // A member casts a vote that it has got, whatever its own settings are.
+    guard context.settings.isCoordinating, context.phase == .admitted, context.members.status(index).isLiving else {
       return
     }
     context.counters.leaseRequestsReceived += 1
@@ -66,12 +65,11 @@ extension Coordination {
   func verdict(on request: LeaseRequest, by claimant: NodeID, in context: borrowing EngineContext)
     -> LeaseVerdict
   {
-    guard !context.isIsolated, !context.isProvingLinks else { return .abstains }
+    guard !context.isIsolated, !context.isProvingLinks, !context.cluster.isOutnumbered else { return .abstains }
     guard !request.seats.names.isEmpty, !context.cluster.isForeign(request.seats.cluster) else { return .notSeated }
-    let listsAreDrawn = if case .expectedSize = context.settings.quorum { true } else { false }
     return vote.verdict(
-      on: request, by: claimant, seat: context.members.me.nameHash, knowsTerms: knowsTerms,
-      listsAreDrawn: listsAreDrawn,
+      on: request, by: claimant, seat: context.members.me.nameHash, rule: listRule(in: context),
+      listsAreDrawn: context.settings.voters == nil,
       followed: (terms.highestEpoch, reign?.coordinator), now: context.now)
   }
 
@@ -92,7 +90,9 @@ extension Coordination {
     _ verdict: LeaseVerdict, sequence: UInt32, to index: SlotIndex, in context: inout EngineContext
   ) {
     if verdict == .granted { context.counters.leasesGranted += 1 }
-    let answer = LeaseAnswer(verdict, epoch: context.members.highestEpoch, seats: vote.seats)
+    let answer = LeaseAnswer(
+      verdict, epoch: context.members.highestEpoch, seats: vote.seats,
+      absentNames: verdict == .otherSeats ? voterNames.absent(in: context) : [])
     sendLease(.leaseAnswer, sequence: sequence, to: index, in: &context) { answer.write(to: &$0) }
   }
 
@@ -112,6 +112,7 @@ extension Coordination {
   /// Asks the driver to save the coordination state, which a restart must not lose. `memoryKept` is called once it is
   /// on disk, or at once if this member has no state file.
   mutating func remember(in context: inout EngineContext) {
+    voterNames.update(for: vote.seats, in: context)
     guard context.settings.remembers else {
       memoryKept(writes.version, in: &context)
       return
@@ -121,14 +122,15 @@ extension Coordination {
     memory.grantedEpoch = vote.epoch
     memory.grantedTo = vote.claimant
     memory.followedEpoch = terms.highestEpoch
-    memory.seats = vote.seats
+    (memory.seats, memory.voterNames) = (vote.seats, voterNames.all)
     // Without its voters, a member could neither elect a coordinator nor found its cluster again.
     if context.settings.keepsClusterUID, vote.seats != nil { memory.cluster = context.cluster.uid }
     // Without a UID, the next process may join another cluster, whose stores have lost nothing.
     if memory.cluster != nil { memory.storesEpoch = partitions.storesEpoch }
     memory.origin = context.members.me.origin
     memory.history = terms.history.reigns
-    memory.hasQuorum = context.settings.quorum != .none
+    // Terms that this member has followed without a quorum must not count as terms of its quorum after a restart.
+    memory.hasQuorum = context.settings.quorum != .none && (knowsTerms || terms.highestEpoch == 0)
     memory.leaseTime = vote.leaseTime
     context.outbox.memory = (writes.nextVersion(), memory)
   }

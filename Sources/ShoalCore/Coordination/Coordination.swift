@@ -12,8 +12,12 @@ struct Coordination {
 
   /// This member's vote for a coordinator.
   var vote: VoteState
-  /// The lease that this member has as coordinator, or tries to get; nil otherwise.
-  var lease: CoordinatorLease?
+  var voterNames: VoterNames
+  var role = ElectionRole.follower
+  /// The quorum that this member has seen removed: its UID, and its highest epoch. Records may name it for a while.
+  var removedQuorum: (cluster: ClusterUID?, epoch: UInt64)?
+  /// Whether this process has yet to follow a coordinator of its cluster. It may come from one with higher epochs.
+  var isNewcomer = true
   var voterPlan = VoterPlanner()
   var voterQueries = VoterDiscovery()
   var attempt = ClaimAttempt()
@@ -24,11 +28,6 @@ struct Coordination {
   var operators = PendingOperatorRequests()
   var routes = ElectionMessageRoutes()
   var elected = Elected()
-
-  /// Whether this member has stopped coordinating although its published record still says that it coordinates. A
-  /// member that is cut off or declared dead must not publish a new record yet, because other members would then count
-  /// it as alive again too early.
-  var isSuspended = false
 
   /// The inputs from which this member last chose the coordinator. While they are unchanged, it need not choose again.
   var settled = Inputs()
@@ -41,7 +40,8 @@ struct Coordination {
   ///   - memory: the coordination state from before a restart; nil when there is none.
   ///   - hasQuorum: whether a quorum is configured now.
   init(memory: DurableVoteState?, hasQuorum: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
-    vote = VoteState(memory: memory, abstainsUntil: abstainsUntil)
+    vote = VoteState(memory: memory, hasQuorum: hasQuorum, abstainsUntil: abstainsUntil)
+    voterNames = VoterNames(all: memory?.voterNames ?? [])
     partitions = PartitionSummaryPublisher(storesEpoch: hasQuorum ? memory?.storesEpoch : nil)
     knowsTerms = memory.map { $0.hasQuorum && hasQuorum && ($0.followedEpoch > 0 || $0.cluster != nil) } ?? false
     terms = TermHistory(memory: memory, wallMilliseconds: wallMilliseconds)
@@ -69,10 +69,17 @@ struct Coordination {
     var isHandoverOver = false
     var keepsTermWhileDrained = false
     var operations: UInt64 = 0
+    var voterChanges: UInt32?
+    var isOutnumbered = false
   }
 
   /// The coordinator that this member follows, with its epoch.
   var reign: Reign? { terms.current }
+
+  var lease: CoordinatorLease? {
+    get { role.lease }
+    set { role.lease = newValue }
+  }
 
   /// Members tell a coordinator that its epoch is outdated at random moments, so that only a few do so at once. The
   /// span of these moments grows by this time with each member of the cluster.

@@ -110,7 +110,8 @@ struct CoordinatorLease {
       before = nil
     }
     let earliest = min(majorityAsked(of: seats), before.map { majorityAsked(of: $0) } ?? Instant(nanoseconds: .max))
-    end = earliest == .zero ? .zero : earliest + leaseTime
+    // A new voter has granted nothing yet. The lease under the previous list holds meanwhile, since majorities overlap.
+    if earliest != .zero { end = max(end, earliest + leaseTime) }
     return true
   }
 

@@ -63,29 +63,46 @@ package struct LeaseRequest: Hashable, Sendable {
 /// | 1 | `LeaseVerdict` |
 /// | 8 | the highest epoch that the voter knows of |
 /// | 14 + 8 each | only with the verdict `otherSeats`: the voters that the member knows; empty if it knows none |
+/// | 1 + text each | only after voters with a UID: the number of names, and the names of absent voters |
 ///
 /// Further bytes come from later versions of Shoal, and are skipped.
 struct LeaseAnswer: Hashable, Sendable {
   var verdict: LeaseVerdict
   var epoch: UInt64
   var seats: VoterSet?
+  var absentNames: [String] = []
 
-  init(_ verdict: LeaseVerdict, epoch: UInt64, seats: VoterSet? = nil) {
+  /// The most names in an answer, so that it fits in a datagram. Further ones are left out.
+  private static let nameLimit = 3
+
+  init(_ verdict: LeaseVerdict, epoch: UInt64, seats: VoterSet? = nil, absentNames: [String] = []) {
     self.verdict = verdict
     self.epoch = epoch
     self.seats = verdict == .otherSeats ? seats ?? VoterSet(names: []) : nil
+    // Earlier releases would read names in the place of a missing UID as that UID.
+    if self.seats?.cluster != nil { self.absentNames = Array(absentNames.prefix(Self.nameLimit)) }
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
     verdict = LeaseVerdict(rawValue: try reader.readUInt8()) ?? .abstains
     epoch = try reader.readUInt64()
     seats = verdict == .otherSeats ? try VoterSet(from: &reader) : nil
+    guard seats?.cluster != nil, !reader.isAtEnd else { return }
+    for _ in 0..<min(Int(try reader.readUInt8()), Self.nameLimit) {
+      absentNames.append(try reader.readString(limit: RecordLimits.nameBytes))
+    }
   }
 
   func write(to bytes: inout [UInt8]) {
     bytes.write(verdict.rawValue)
     bytes.write(epoch)
     seats?.write(to: &bytes)
+    guard !absentNames.isEmpty else { return }
+    let start = bytes.count
+    bytes.write(UInt8(absentNames.count))
+    for name in absentNames { bytes.writeString(name) }
+    // With this length, a reader could take the voters for a list of Shoal 0.1.
+    if (bytes.count - start) % 8 == 7 { bytes.write(UInt8(0)) }
   }
 }
 

@@ -36,7 +36,7 @@ struct TermHistory {
     current = next
     guard let next else { return }
     history.begin(next, wallMilliseconds: context.time.wallMilliseconds)
-    resumable = context.settings.hasUniqueEpochs ? next : nil
+    resumable = context.hasUniqueEpochs ? next : nil
     highestEpoch = max(highestEpoch, next.epoch)
   }
 

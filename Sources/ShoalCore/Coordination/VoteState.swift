@@ -21,10 +21,11 @@ struct VoteState {
   /// out first.
   private(set) var abstainsUntil: Instant
 
-  init(memory: DurableVoteState?, abstainsUntil: Instant) {
+  /// - Parameter hasQuorum: whether this member has the quorum setting. Without it, stored voters may be long gone.
+  init(memory: DurableVoteState?, hasQuorum: Bool, abstainsUntil: Instant) {
     epoch = memory?.grantedEpoch ?? 0
     claimant = memory?.grantedTo ?? .unknown
-    seats = memory?.seats
+    seats = hasQuorum ? memory?.seats : nil
     leaseTime = memory?.leaseTime ?? 0
     self.abstainsUntil = abstainsUntil
   }
@@ -33,24 +34,20 @@ struct VoteState {
   ///
   /// - Parameters:
   ///   - seat: the hash of this member's name.
-  ///   - knowsTerms: whether this member has ever followed a coordinator under this quorum. If so, a list of voters
-  ///     exists, and no candidate may bring a first one.
   ///   - listsAreDrawn: whether the first voters are the members that were admitted first, instead of configured ones.
   ///     If the clusters of two founders merge before there is a coordinator, voters hold two different first lists. A
   ///     voter that has never followed a coordinator may then change to the other list.
   ///   - followed: the highest epoch that this member has followed, and its coordinator.
   func verdict(
-    on request: LeaseRequest, by claimant: NodeID, seat: UInt64, knowsTerms: Bool, listsAreDrawn: Bool,
+    on request: LeaseRequest, by claimant: NodeID, seat: UInt64, rule: VoterListRule, listsAreDrawn: Bool,
     followed: (epoch: UInt64, coordinator: NodeID?),
     now: Instant
   ) -> LeaseVerdict {
     guard request.seats.contains(seat) else { return .notSeated }
-    if let seats {
-      let mayChange = listsAreDrawn && !knowsTerms && seats.change == 0 && request.seats.change == 0 && now >= until
-      guard mayChange || request.seats.replaces(seats, isHeld: request.isHeld) else { return .otherSeats }
-    } else if request.isFirst, knowsTerms {
-      return .otherSeats
-    }
+    let mayChange = listsAreDrawn && seats != nil && now >= until
+    let source: VoterListRule.Source =
+      request.isHeld ? .majority : mayChange ? .witness : request.isFirst ? .founder : .member
+    guard rule.accepts(request.seats, from: source) else { return .otherSeats }
     guard now >= abstainsUntil else { return .abstains }
     guard claimant == self.claimant || now >= until else { return .promised }
     guard request.epoch > epoch || request.epoch == epoch && claimant == self.claimant,
@@ -71,7 +68,14 @@ struct VoteState {
     return hasChanged
   }
 
-  mutating func adopt(_ seats: VoterSet?) { self.seats = seats }
+  /// Takes a list of voters if the rule accepts it. Returns whether the list has changed.
+  mutating func take(_ offered: VoterSet, from source: VoterListRule.Source, by rule: VoterListRule) -> Bool {
+    guard offered != seats, rule.accepts(offered, from: source) else { return false }
+    seats = offered
+    return true
+  }
+
+  mutating func forgetVoters() { seats = nil }
 
   mutating func abstain(until end: Instant) { abstainsUntil = max(abstainsUntil, end) }
 

@@ -54,12 +54,6 @@ struct VoterPlanner {
     }
   }
 
-  /// Returns a voter that has been missing for `voterTimeout`.
-  private func lateVoter(of seats: VoterSet, in context: borrowing EngineContext) -> UInt64? {
-    seats.names.first { name in missingSince[name].map { context.now >= $0 + context.settings.voterTimeout } ?? false
-    }
-  }
-
   /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
   /// possible now.
   func nextVoters(after seats: VoterSet, in context: borrowing EngineContext) -> (names: [UInt64], size: Int)? {
@@ -94,16 +88,22 @@ struct VoterPlanner {
     return left.count(where: holds) >= (seats.size - 1) / 2 + 1 ? (left, seats.size - 1) : nil
   }
 
-  /// Moves the list of voters towards the members that were admitted first. The next member gets a free vote, or
-  /// replaces a voter that drains, leaves, has left, has been missing for `voterTimeout`, is less fit, or is in a
-  /// crowded zone. Only one name changes at a time, and only if a member can take the vote.
+  /// Moves the list of voters towards `size` servers. Only one name changes at a time: a voter first loses its vote, and
+  /// the best spare then gets the free one.
   private func nextVoters(after seats: VoterSet, towards size: Int, in context: borrowing EngineContext) -> (
     names: [UInt64], size: Int
   )? {
+    let zones = VoterZones(seats, in: context)
+    let haveAllAnnounced = departuresSince.map { context.now >= $0 + Self.departurePatience } ?? true
+    if haveAllAnnounced, let name = zones.superfluous(wanted: size, in: context),
+      zones.successor(of: name, in: context)?.isRetiring != false
+    {
+      return (seats.names.filter { $0 != name }, seats.size - 1)
+    }
     if seats.size < size {
-      if seats.livingCount(in: context) > (seats.size + 1) / 2 { return (seats.names, seats.size + 1) }
+      if zones.stayingCount > (seats.size + 1) / 2 { return (seats.names, seats.size + 1) }
       // With one more free vote the living voters would be no majority, so a member must take a vote first.
-      guard let next = VoterZones(seats, in: context).next(in: context), !next.isLeaving else { return nil }
+      guard let next = zones.next(wanted: size, in: context), !next.isLeaving else { return nil }
       return (seats.names + [next.name], max(seats.size, seats.names.count + 1))
     }
     if seats.size > size, seats.names.count < seats.size { return (seats.names, seats.size - 1) }
@@ -113,16 +113,25 @@ struct VoterPlanner {
       guard let given = missing ?? seats.names.first(where: { $0 != context.members.me.nameHash }) else { return nil }
       return (seats.names.filter { $0 != given }, seats.size)
     }
-    let zones = VoterZones(seats, in: context)
-    if seats.names.count < size { return zones.next(in: context).map { (seats.names + [$0.name], seats.size) } }
-    let departed = missingSince.isEmpty ? nil : context.members.table.departedName(among: seats.names)
-    let (late, retiring) = (lateVoter(of: seats, in: context), zones.retiring)
-    guard departed ?? late ?? retiring != nil || context.now >= nextImprovement, seats.names.count > seats.majority,
-      departuresSince.map({ context.now >= $0 + Self.departurePatience }) ?? true,
-      let next = zones.next(in: context), !next.isLeaving,
-      let given = departed ?? (next.isStable ? late : nil)
-        ?? (next.isRetiring ? nil : retiring ?? zones.surplus(for: next, in: context))
-    else { return nil }
-    return (seats.names.filter { $0 != given }, seats.size)
+    if seats.names.count < size {
+      return zones.next(wanted: size, in: context).map { (seats.names + [$0.name], seats.size) }
+    }
+    guard seats.names.count > seats.majority, haveAllAnnounced else { return nil }
+    return replacedVoter(of: seats, zones, in: context).map { name in (seats.names.filter { $0 != name }, seats.size) }
+  }
+
+  /// Returns the voter that a spare replaces next: one that has left, has been missing for `voterTimeout`, drains or
+  /// leaves, is less fit, or is in a crowded zone.
+  private func replacedVoter(of seats: VoterSet, _ zones: VoterZones, in context: borrowing EngineContext) -> UInt64? {
+    for name in seats.names {
+      guard let since = missingSince[name] else { continue }
+      let hasLeft = context.members.table.departedName(among: [name]) != nil
+      guard hasLeft || context.now >= since + context.settings.voterTimeout,
+        let successor = zones.successor(of: name, in: context)
+      else { continue }
+      if !successor.isLeaving, hasLeft || successor.isStable { return name }
+    }
+    return zones.retiring.first { zones.successor(of: $0, in: context)?.isRetiring == false }
+      ?? (context.now >= nextImprovement ? zones.surplus(in: context) : nil)
   }
 }

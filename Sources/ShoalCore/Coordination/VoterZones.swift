@@ -1,24 +1,34 @@
 /// Chooses the members that should vote. Voters must be fit for the job, and are spread over regions first, and then
 /// over zones, so that the failure of one of them does not take away the majority.
+///
+/// A server's vote moves only to another server. A member that may not coordinate takes one only as a tie-breaker: it
+/// is the better voter, and those that may coordinate stay a majority.
 struct VoterZones {
   /// A member that has a vote, or could get one.
   struct Candidate {
+    let record: MemberRecord
     let name: UInt64
     let zone: MemberLocation
-    /// 0 for a member with placement and a region. Without placement, a voter keeps no partition maps, which is worse
-    /// than an unknown region.
-    let handicap: Int
-    let isRetiring: Bool
-    let isLeaving: Bool
+    let fitness: VoterFitness
     /// Whether the member has been alive, and not suspected, for `stableTime`.
     let isStable: Bool
 
+    var isRetiring: Bool { record.isRetiring }
+    var isLeaving: Bool { record.flags.contains(.leaving) }
+    var isEligible: Bool { fitness.contains(.eligible) }
+
     fileprivate init(_ index: SlotIndex, in context: borrowing EngineContext) {
-      let record = context.members.record(index)
-      (name, zone) = (record.nameHash, record.location)
-      handicap = (record.lacksPlacement ? 2 : 0) + (zone.region == 0 ? 1 : 0)
-      (isRetiring, isLeaving) = (record.isRetiring, record.flags.contains(.leaving))
-      isStable = VoterZones.isStable(index, in: context)
+      record = context.members.record(index)
+      (name, zone, fitness) = (record.nameHash, record.location, VoterFitness(record, in: context))
+      // After the clock was set back, the difference wraps around, and the member counts as stable.
+      isStable =
+        context.members.status(index) == .alive
+        && context.time.wallMilliseconds &- context.members.table.statusSince(index) >= stableTime
+    }
+
+    /// Whether this member has all that a vote needs, or is declared a server.
+    fileprivate func offers(_ needs: VoterFitness) -> Bool {
+      fitness.contains(.declaredServer) || fitness.isSuperset(of: needs)
     }
   }
 
@@ -40,19 +50,20 @@ struct VoterZones {
 
   /// Whether any voter has announced that it leaves.
   var isAnyLeaving: Bool { holders.contains(where: \.isLeaving) }
+  /// The number of living voters that do not leave.
+  var stayingCount: Int { holders.count { !$0.isLeaving } }
 
-  /// Whether a member without a vote is not stable yet, so that time alone can change the choice. O(members).
-  func awaitsStableMember(in context: borrowing EngineContext) -> Bool {
-    context.members.living.contains {
-      !Self.isStable($0, in: context) && !seats.contains(context.members.record($0).nameHash)
+  /// The living members that may get a vote and have none. O(members).
+  private func spares(in context: borrowing EngineContext) -> [Candidate] {
+    context.members.living.compactMap { index in
+      let record = context.members.record(index)
+      return record.mayVote(beside: context.members.me) && !seats.contains(record.nameHash)
+        ? Candidate(index, in: context) : nil
     }
   }
 
-  private static func isStable(_ index: SlotIndex, in context: borrowing EngineContext) -> Bool {
-    // After the clock was set back, the difference wraps around, and the member counts as stable.
-    context.members.status(index) == .alive
-      && context.time.wallMilliseconds &- context.members.table.statusSince(index) >= stableTime
-  }
+  /// Whether a spare is not stable yet, so that time alone can change the choice. O(members).
+  func awaitsStableMember(in context: borrowing EngineContext) -> Bool { spares(in: context).contains { !$0.isStable } }
 
   /// The numbers of voters in the region of a zone, and in the zone itself.
   private func crowd(at zone: MemberLocation, besides name: UInt64? = nil) -> (region: Int, zone: Int) {
@@ -60,49 +71,108 @@ struct VoterZones {
     return (others.count { $0.zone.region == zone.region }, others.count { $0.zone == zone })
   }
 
-  /// Returns the member that becomes the next voter: the fittest one, then a stable one, then the most senior one in
+  /// Returns the member that gets a free vote; nil if the vote must wait for a server. Another member gets it only as a
+  /// tie-breaker, or in a cluster that has no further server. O(members).
+  func next(wanted size: Int, in context: borrowing EngineContext) -> Candidate? {
+    let needs = holders.reduce(VoterFitness()) { $0.union($1.fitness) }.intersection(.server)
+    let mayBeAny = holders.count { $0.offers(needs) } > size / 2 || !hasHadSpare(offering: needs, in: context)
+    return best(offering: mayBeAny ? [] : needs, in: context)
+  }
+
+  /// Returns the best spare: the fittest one, then a stable one, then the most senior one in
   /// the region and the zone with the fewest voters. Members that drain or leave come last. O(members).
-  func next(in context: borrowing EngineContext) -> Candidate? {
-    var best: (rank: (Int, Int, Int, Int, UInt64, NodeID), candidate: Candidate)?
-    for index in context.members.living {
+  private func best(offering needs: VoterFitness, in context: borrowing EngineContext) -> Candidate? {
+    let takesTieBreaker = holders.count(where: \.isEligible) >= seats.majority
+    var best: (spare: Candidate, fit: (Int, Int, Int, Int), place: (Int, Int, Int, UInt64, NodeID))?
+    for spare in spares(in: context) where spare.offers(needs) {
+      let (region, zone) = crowd(at: spare.zone)
+      let excluded = spare.isEligible ? 0 : 1
+      let essential: Int = spare.isRetiring ? .max : -spare.fitness.essentialRank
+      let fit = (essential, takesTieBreaker ? 0 : excluded, -spare.fitness.rank, spare.isStable ? 0 : 1)
+      let place = (region, zone, excluded, spare.record.seniority, spare.record.id)
+      if let best, best.fit == fit ? best.place < place : best.fit < fit { continue }
+      best = (spare, fit, place)
+    }
+    return best?.spare
+  }
+
+  /// Returns the best member that may take a voter's vote; nil if the vote must wait for its voter. O(members).
+  func successor(of name: UInt64, in context: borrowing EngineContext) -> Candidate? {
+    best(offering: needs(of: name, in: context), in: context)
+  }
+
+  /// What a voter and at least one other voter have. An unknown voter counts as a server.
+  private func needs(of name: UInt64, in context: borrowing EngineContext) -> VoterFitness {
+    let own =
+      holders.first { $0.name == name }?.fitness
+      ?? context.members.table.formerHolder(ofName: name).map { VoterFitness(context.members.record($0), in: context) }
+    let others = holders.reduce(VoterFitness()) { $1.name == name ? $0 : $0.union($1.fitness) }
+    return others.intersection(own ?? .server).intersection(.server)
+  }
+
+  /// The voters to replace because some voter drains or leaves. While a majority would not be left without that voter,
+  /// these are the missing ones.
+  var retiring: [UInt64] {
+    let names = holders.filter(\.isRetiring).map(\.name)
+    return names.isEmpty || holders.count > seats.majority ? names : missing
+  }
+
+  private var missing: [UInt64] { seats.names.filter { name in !holders.contains { $0.name == name } } }
+
+  /// Returns a voter whose vote ends without a successor, because the servers are being replaced and the old ones would
+  /// take the majority with them. The list grows again as further servers join. O(members).
+  ///
+  /// That needs a server beyond the list, and only newer voters that stay. So a fixed set of servers keeps all its
+  /// votes when it is shut down.
+  func superfluous(wanted size: Int, in context: borrowing EngineContext) -> UInt64? {
+    let (leaving, staying) = (holders.filter(\.isLeaving), holders.filter { !$0.isLeaving })
+    guard let last = leaving.max(by: { $0.record.seniority < $1.record.seniority }), size >= 3,
+      (1..<seats.majority).contains(staying.count), seats.names.count == seats.size,
+      staying.allSatisfy({ $0.record.seniority > last.record.seniority && $0.offers(needs(of: last.name, in: context)) }
+      ),
+      missing.allSatisfy({ context.members.table.departedName(among: [$0]) != nil }),
+      seats.size < size || hasHadSpare(offering: needs(of: last.name, in: context), in: context)
+    else { return nil }
+    return missing.first ?? last.name
+  }
+
+  /// Whether a member without a vote offers this, or did until it left or died. An evicted member does not count.
+  private func hasHadSpare(offering needs: VoterFitness, in context: borrowing EngineContext) -> Bool {
+    (0..<context.members.table.slotCount).map(SlotIndex.init).contains { index in
+      guard context.members.isOccupied(index), context.members.table.leaveReason(index) != .evicted else {
+        return false
+      }
       let record = context.members.record(index)
-      guard record.role == .member, !seats.contains(record.nameHash) else { continue }
-      let candidate = Candidate(index, in: context)
-      let (region, zone) = crowd(at: candidate.zone)
-      let rank = (
-        candidate.isRetiring ? .max : candidate.handicap, candidate.isStable ? 0 : 1, region, zone, record.seniority,
-        record.id
-      )
-      if best.map({ rank < $0.rank }) ?? true { best = (rank, candidate) }
+      return record.mayVote(beside: context.members.me) && !seats.contains(record.nameHash)
+        && Candidate(index, in: context).offers(needs)
     }
-    return best?.candidate
   }
 
-  /// Returns the voter to replace next because some voter drains or leaves; nil when none does. While a majority would
-  /// not be left without that voter, a missing one is replaced first.
-  var retiring: UInt64? {
-    guard let name = holders.first(where: \.isRetiring)?.name else { return nil }
-    return holders.count > seats.majority ? name : seats.names.first { name in !holders.contains { $0.name == name } }
-  }
-
-  /// Returns the voter that should give its vote to a candidate, because it is less fit, or because its own region or
-  /// zone has too many voters. Nil if the change would be no improvement, or would leave no living majority.
-  func surplus(for candidate: Candidate, in context: borrowing EngineContext) -> UInt64? {
+  /// Returns a voter that should give its vote to a spare, because it is less fit, or because its own region or zone
+  /// has too many voters. Nil if no change is an improvement, or if it would leave no living majority. O(members).
+  func surplus(in context: borrowing EngineContext) -> UInt64? {
     guard holders.count > seats.majority else { return nil }
-    let others = holders.filter { holder in
-      guard holder.handicap == candidate.handicap else { return holder.handicap > candidate.handicap }
-      // `next` prefers a stable member to a better zone, and would give a stable voter its vote back at once.
-      return holder.name != context.members.me.nameHash && (candidate.isStable || !holder.isStable)
-        && crowd(at: holder.zone, besides: holder.name) > crowd(at: candidate.zone, besides: holder.name)
+    for spare in [best(offering: [], in: context), best(offering: .eligible, in: context)] {
+      guard let spare, !spare.isRetiring else { continue }
+      let worst = holders.filter { improves(spare, on: $0, in: context) }.max { left, right in
+        let (one, other) = (crowd(at: left.zone), crowd(at: right.zone))
+        guard left.fitness == right.fitness else { return left.fitness.rawValue > right.fitness.rawValue }
+        return (one.region, one.zone, left.name) < (other.region, other.zone, right.name)
+      }
+      if let worst { return worst.name }
     }
-    return others.max { left, right in
-      let (one, other) = (crowd(at: left.zone), crowd(at: right.zone))
-      return (left.handicap, one.region, one.zone, left.name) < (right.handicap, other.region, other.zone, right.name)
-    }?.name
+    return nil
   }
-}
 
-extension MemberRecord {
-  /// Whether the member drains, or has announced that it leaves.
-  var isRetiring: Bool { !flags.isDisjoint(with: [.draining, .leaving]) }
+  /// Whether `best` would prefer a spare to a voter, if the voter's vote were free.
+  private func improves(_ spare: Candidate, on holder: Candidate, in context: borrowing EngineContext) -> Bool {
+    let (held, offered) = (holder.fitness, spare.fitness)
+    guard held.essentialRank == offered.essentialRank else { return held.essentialRank < offered.essentialRank }
+    let takesTieBreaker = holders.count { $0.isEligible && $0.name != holder.name } >= seats.majority
+    if spare.isEligible != holder.isEligible, !takesTieBreaker { return spare.isEligible }
+    guard held.rank == offered.rank else { return held.rank < offered.rank }
+    guard holder.name != context.members.me.nameHash, spare.isStable || !holder.isStable else { return false }
+    let (here, there) = (crowd(at: holder.zone, besides: holder.name), crowd(at: spare.zone, besides: holder.name))
+    return here > there || here == there && spare.isEligible && !holder.isEligible
+  }
 }

@@ -10,12 +10,16 @@ extension Engine {
       // This process is searching for a cluster itself. The process that asks it may be one of its seeds, and searching
       // too. Then only one of the two may found a cluster.
       for endpoint in [candidate.record.endpoint, candidate.ownEndpoint] {
-        seeds.asksUs(endpoint, defers: context.members.me.id < peer)
+        seeds.asksUs(endpoint, defers: context.members.me.id < peer || candidate.joinsOnly)
       }
-      if seeds.resolving.isEmpty, seeds.leaveFoundingToUs { foundCluster() }
+      if seeds.mustFound(in: context) { foundCluster() }
     }
     guard context.phase == .admitted else {
-      return context.refuse(id, .notAdmitted) { [endpoint = context.members.me.endpoint] in $0.writeField(endpoint) }
+      return context.refuse(id, .notAdmitted) {
+        [endpoint = context.members.me.endpoint, joinsOnly = context.joinsOnly] in
+        $0.writeField(endpoint)
+        $0.writeField(joinsOnly: joinsOnly)
+      }
     }
     if let path = context.streams.path(of: id) { reached(at: path.local) }
     acceptor.add(candidate, in: &context)
@@ -58,13 +62,10 @@ extension Engine {
     let (id, wanted) = (grant.candidate.stream, grant.candidate.record)
     guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return }
     for former in grant.candidate.predecessors { bury(former, replacedBy: wanted) }
-    // A UID in the first record saves the newcomer a second announcement. Earlier releases would remove it again.
-    let takesUID =
-      context.settings.keepsClusterUID && coordination.vote.seats != nil && wanted.cluster == nil
-      && wanted.rules == context.members.me.rules && !wanted.predatesClusterUID
-    let granted = wanted.with(
-      seniority: context.members.table.highestSeniority + 1, supersedes: .some(grant.supersedes)
-    ).with(cluster: takesUID ? context.cluster.uid : nil)
+    let granted = coordination.completed(
+      wanted.with(seniority: context.members.table.highestSeniority + 1, supersedes: .some(grant.supersedes)),
+      in: context
+    ).shortened()
     _ = merge(.alive(granted), from: UpdateOrigin(source: isFed ? .feed : .admission, teller: granted.id))
     guard let index = context.members.find(granted.id), context.members.incarnation(index) == granted.incarnation,
       context.members.status(index).isLiving
@@ -76,7 +77,8 @@ extension Engine {
     detector.heard(granted.id, in: &context)
     coordination.chooseFirstVotersAsFounder(in: &context)
     acceptor.tell(
-      grant.candidate, granted: granted, voters: coordination.vote.seats,
+      grant.candidate, granted: granted, voters: coordination.votersForJoiner(in: context),
+      absentNames: coordination.voterNames.absent(in: context),
       feed: isFed ? dissemination.feed.startedAt : nil, in: &context)
   }
 

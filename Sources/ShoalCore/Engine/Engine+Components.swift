@@ -9,7 +9,7 @@ extension Engine {
     case .probe(let id):
       guard context.phase == .admitted, isLivingPeer(id), let index = context.members.find(id) else { return }
       detector.probeNow(index, in: &context)
-    case .rejoin: detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context)
+    case .rejoin: detector.comeBackAtOnce(endsReign: coordination.role.isSuspended, in: &context)
     case .coordinate(let mandate): coordination.take(mandate)
     case .summarize(let summary):
       coordination.take(summary)

@@ -14,7 +14,7 @@ extension Engine {
     coordination.heard(sender, via: helper)
     guard header.type.isLease else { return coordination.take(header, from: index, in: &context) }
     let isVoteNeeded = try coordination.takeLease(header, &reader, from: index, in: &context)
-    if isVoteNeeded { detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context) }
+    if isVoteNeeded { detector.comeBackAtOnce(endsReign: coordination.role.isSuspended, in: &context) }
   }
 
   /// Handles a datagram of type `relayed`: as its target, or as the helper that passes it on.
@@ -54,9 +54,12 @@ extension Engine {
   /// Checks once a probe period whether enough voters can be reached.
   mutating func watchVoters() {
     coordination.watchVacancy(in: &context)
-    guard context.settings.quorum != .none else { return }
+    guard context.hasQuorum else {
+      if mayChangeRecord { coordination.publishUID(in: &context) }
+      return
+    }
     if context.isProvingLinks, coordination.isVoteMissed(in: context) {
-      detector.comeBackAtOnce(endsReign: coordination.isSuspended, in: &context)
+      detector.comeBackAtOnce(endsReign: coordination.role.isSuspended, in: &context)
     }
     coordination.askForPast(in: &context)
     coordination.chooseFirstVotersAsSuccessor(in: &context)

@@ -227,7 +227,7 @@ extension Engine {
   package func isCoordinator(at now: Instant) -> Bool { coordination.isCoordinator(at: now, in: context) }
 
   /// Whether another living member may coordinate.
-  package var isAnotherEligible: Bool { coordination.isAnotherEligible(in: context) }
+  package var isAnotherEligible: Bool { coordination.hasSubstitute(in: context) }
 
   /// The epoch under which this member coordinates; nil when it does not.
   package func ownEpoch(at now: Instant) -> UInt64? { isCoordinator(at: now) ? context.members.me.reign?.epoch : nil }
@@ -246,6 +246,37 @@ extension Engine {
 
   /// Whether this member was started with the rules for choosing the coordinator that are in force.
   package var followsRulingRules: Bool { context.settings.coordinationRules == rulingRules }
+
+  /// The policy and the quorum in force, which this member may have learned from others.
+  package var policy: CoordinatorPolicy { context.rules.ranking.policy }
+  package var quorum: Quorum { coordination.quorum(in: context) }
+  package var hasQuorum: Bool { context.hasQuorum }
+
+  /// The names of the living members whose policy, quorum or lease differs from the rules in force. O(members).
+  package var membersWithOtherRules: [String] { coordination.membersWithOtherRules(in: context) }
+
+  /// The number of living members that have the quorum setting. O(members).
+  package var serverCount: Int {
+    context.members.living.count { context.members.record($0).mayVote(beside: context.members.me) }
+  }
+
+  /// Whether this member has the quorum setting, and its settings let it coordinate.
+  package var isServer: Bool {
+    context.settings.keepsClusterUID && context.settings.profile.isEligible && context.members.me.role == .member
+  }
+
+  package var hasVote: Bool { coordination.hasVote(in: context) }
+
+  /// Whether most seeds refuse this member as foreign, so that it neither votes nor coordinates.
+  package var isOutnumbered: Bool { context.cluster.isOutnumbered }
+
+  /// The invariant of `ElectionRole` or `VoterListRule` that this member breaks; nil if all hold.
+  package var brokenElectionInvariant: String? {
+    if let seats = coordination.vote.seats, !coordination.listRule(in: context).fitsCluster(seats) {
+      return "its voters are not those of its cluster"
+    }
+    return coordination.role.brokenInvariant(claim: context.members.me.reign, hasQuorum: context.hasQuorum)
+  }
 
   /// The highest epoch of any coordinator or candidate that this member has ever heard of.
   package var highestEpoch: UInt64 { context.members.highestEpoch }

@@ -16,7 +16,7 @@ extension Engine {
     // member knows a different record with this incarnation.
     enter(as: context.members.me.with(incarnation: joiner.asked + 1, seniority: 1))
     joiner.end(in: &context)
-    coordination.admitted(with: nil, in: &context)
+    coordination.admitted(by: nil, voters: nil, absentNames: [], in: &context)
     context.outbox.events.append(.admitted(myself, founded: true))
     seeds.close(except: nil, in: &context)
     seeds.admitted(in: &context)
@@ -47,10 +47,11 @@ extension Engine {
     }
     let own = context.members.me.with(
       incarnation: granted.incarnation, seniority: granted.seniority, endpoint: granted.endpoint,
-      supersedes: .some(granted.supersedes)
+      supersedes: .some(granted.supersedes),
+      flags: context.members.me.flags.union(granted.flags.intersection(.notEligible))
     ).with(cluster: granted.cluster)
     enter(as: granted)
-    coordination.admitted(with: fields.voters, in: &context)
+    coordination.admitted(by: acceptor, voters: fields.voters, absentNames: fields.voterNames, in: &context)
     // A seed with an earlier version of Shoal leaves out the fields of this member's record that it does not know, so
     // publish them again.
     if !own.hasWords(of: granted) { context.publish(own.with(incarnation: granted.incarnation + 1)) }
@@ -136,7 +137,7 @@ extension Engine {
     }
     if let theirs = fields.cluster, let ours = context.cluster.uid, context.reportsForeign(theirs, at: seed.endpoint) {
       report(.otherCluster(theirs: theirs, ours: ours, isClient: false), of: seed)
-      seeds.isForeign(seed.endpoint)
+      seeds.isForeign(seed.endpoint, of: theirs)
       context.drop(id)
       return askNextSeed()
     }
@@ -148,7 +149,7 @@ extension Engine {
       if refusal == .unreachable, let endpoint = fields.endpoint { .notReached(endpoint) } else { .refused(refusal) }
     report(cause, of: seed)
     guard !refusal.isFinal else { return stop(.refused(refusal)) }
-    seeds.refused(id, seed: seed, peer: peer, refusal: refusal, at: fields.endpoint, in: &context)
+    seeds.refused(id, seed: seed, peer: peer, refusal: refusal, fields: fields, in: &context)
     askNextSeed()
   }
 

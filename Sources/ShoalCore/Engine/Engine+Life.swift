@@ -76,7 +76,7 @@ extension Engine {
 
   /// Whether this member may publish a new record by itself. That would also refute its death, which must wait until
   /// its connection is stable.
-  var mayChangeRecord: Bool { !context.isIsolated && !context.isProvingLinks && !coordination.isSuspended }
+  var mayChangeRecord: Bool { !context.isIsolated && !context.isProvingLinks && !coordination.role.isSuspended }
 
   /// Whether the user has asked this process to leave before any member has admitted it.
   var isLeavingEarly: Bool { farewell != nil && context.phase == .joining }

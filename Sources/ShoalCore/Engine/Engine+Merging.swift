@@ -100,7 +100,7 @@ extension Engine {
   }
 
   private mutating func refute(accused incarnation: UInt64, asDead: Bool = false) {
-    detector.refute(accused: incarnation, asDead: asDead, endsReign: coordination.isSuspended, in: &context)
+    detector.refute(accused: incarnation, asDead: asDead, endsReign: coordination.role.isSuspended, in: &context)
   }
 
   private mutating func mergeOwnEnd(_ reason: LeaveReason) {

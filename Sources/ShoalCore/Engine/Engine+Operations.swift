@@ -31,9 +31,15 @@ extension Engine {
     defer { end(&outbox) }
     if !isFailing {
       _ = coordination.undrain(after: .failure, in: &context)
-    } else if myself.isEligible || !coordination.operators.drainCauses.isEmpty, isAnotherEligible {
+    } else if wouldBeEligible || !coordination.operators.drainCauses.isEmpty, isAnotherEligible {
       _ = coordination.drain(because: .failure, in: &context)
     }
+  }
+
+  /// Whether this member is eligible, or only stands back because it is no server.
+  private var wouldBeEligible: Bool {
+    context.settings.profile.isEligible && myself.role == .member
+      && myself.flags.isDisjoint(with: [.draining, .abdicated])
   }
 
   /// Records how many fencing tokens this member has issued as coordinator and not got back.

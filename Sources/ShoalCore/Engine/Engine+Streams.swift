@@ -175,7 +175,9 @@ extension Engine {
     case (.refused(let refusal), .repairing):
       let cluster = try FrameFields(from: reader).cluster
       let endpoint = seeds.dialEnded(id, hasAnswered: true)
-      if !context.reportsForeign(cluster, at: endpoint), refusal == .nameTaken {
+      if context.reportsForeign(cluster, at: endpoint) {
+        if let endpoint { seeds.watch.note(cluster, at: endpoint) }
+      } else if refusal == .nameTaken {
         context.report(ForeignClusterContact(endpoint: endpoint, cluster: nil, time: context.now))
       }
       if joiner.isWaitingForList, let endpoint, let cluster, let ours = context.cluster.uid, cluster != ours {

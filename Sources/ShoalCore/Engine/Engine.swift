@@ -54,10 +54,10 @@ package struct Engine: ~Copyable {
     memory: DurableVoteState? = nil, proofs: (any MemberAuthenticator)? = nil, election: String? = nil,
     now: Now
   ) {
-    let settings = EngineSettings(configuration, remembers: memory != nil, election: election)
+    let settings = EngineSettings(configuration, of: identity, remembers: memory != nil, election: election)
     let instant = now.monotonic
     let metadataStamp = identity.metadata.isEmpty ? nil : MetadataStamp(version: 1, of: identity.metadata)
-    var flags: MemberFlags = configuration.coordination.isEligible ? [] : .notEligible
+    var flags: MemberFlags = settings.profile.isEligible ? [] : .notEligible
     if identity.takesAES { flags.insert(.takesAES) }
     var me = MemberRecord(
       id: identity.id, incarnation: 1, seniority: 0, role: identity.role, versions: identity.versions,
@@ -65,13 +65,15 @@ package struct Engine: ~Copyable {
       flags: flags, metadata: metadataStamp,
       rules: settings.coordinationRules, release: ShoalVersion.current)
     if identity.lacksPlacement { me = me.withoutPlacement() }
+    if settings.coordinationRules != 0 || settings.profile.role != nil { me = me.with(profile: settings.profile) }
+    if settings.ranking.policy != .oldest { me = me.with(policy: settings.ranking.policy.name) }
     if let election { me = me.with(election: election) }
     if let credential = identity.credential { me = me.with(credential: credential) }
     let cluster = settings.keepsClusterUID ? memory?.cluster : nil
     me = me.with(cluster: cluster)
     if let origin = memory?.origin { me = me.with(origin: origin) }
     context = EngineContext(
-      settings: settings, me: me, followsSeenAddress: identity.followsSeenAddress, interner: interner,
+      settings: settings, me: me.shortened(), followsSeenAddress: identity.followsSeenAddress, interner: interner,
       proofs: proofs, randomSeed: randomSeed, time: now)
     context.cluster.uid = cluster
     metadata = MetadataExchange(own: identity.metadata, stamp: metadataStamp, of: identity.id)
@@ -156,11 +158,13 @@ package struct Engine: ~Copyable {
       case .pendingPing: pingExpired(sequence: UInt32(truncatingIfNeeded: timer.key))
       case .suspicion: detector.suspicionDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .gossip: dissemination.gossip(in: &context)
-      case .seeds: if seeds.searchIfDue(in: &context) { foundCluster() }
+      case .seeds:
+        followSeeds()
+        if seeds.searchIfDue(in: &context) { foundCluster() }
       case .stream: streamExpired(StreamID(timer.key))
       case .heal: antiEntropy.heal(in: &context)
       case .reap: reap()
-      case .comeback: detector.comeBack(endsReign: coordination.isSuspended, in: &context)
+      case .comeback: detector.comeBack(endsReign: coordination.role.isSuspended, in: &context)
       case .farewell: repeatFarewellOrStop()
       case .redial: seeds.redial(StreamID(timer.key), in: &context)
       case .redirect: targetSilent(StreamID(timer.key))
@@ -201,6 +205,7 @@ package struct Engine: ~Copyable {
     detector.watchIsolation(in: &context)
     followChanges()
     watchAddress()
+    followSeeds()
     watchVoters()
     watchRelays()
     watchLoss()

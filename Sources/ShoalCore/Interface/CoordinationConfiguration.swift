@@ -1,10 +1,10 @@
 /// Settings for leader election: how the cluster chooses its coordinator (leader).
 public struct CoordinationConfiguration: Sendable, Hashable {
-  /// Whether the cluster has a coordinator. Default true, in `.classic` false. Use the same value on all members.
-  /// Otherwise the members may choose a member that has coordination off, which leaves the cluster without a
+  /// Whether the cluster has a coordinator. Default true, in `.classic` false. Without a quorum, use the same value on
+  /// all members. Otherwise they may choose a member that has coordination off, which leaves the cluster without a
   /// coordinator.
   public var isEnabled = true
-  /// Rule that chooses the coordinator. Default `.oldest`. Use the same rule on all members.
+  /// Rule that chooses the coordinator. Default `.oldest`. Use the same rule on all members that may coordinate.
   public var policy = CoordinatorPolicy.oldest
   /// Whether this member may coordinate. Default true. Each member has its own value. A member that may not coordinate
   /// still follows the coordinator.
@@ -13,13 +13,17 @@ public struct CoordinationConfiguration: Sendable, Hashable {
   /// 1 min. A lower value speeds up failover, but members more often act on a list that is about to change.
   public var settleTime: Duration = .milliseconds(200)
 
-  /// The voters. A coordinator needs the votes of a majority of them. Default none. Use the same quorum on all members.
+  /// The voters. A coordinator needs the votes of a majority of them. Default none. Give all servers the same quorum.
+  /// A member without one learns the quorum of its cluster, and is a worker there.
   public var quorum = Quorum.none
+  /// Declares this member a server or a worker. A worker ignores `quorum`, `policy` and `leaseTime`. Default nil: the
+  /// member is a server if it has a quorum, is eligible, and has a state file and placement where other voters do.
+  public var role: QuorumRole?
   /// Duration of the coordinator's lease: how long a vote (lease grant) is valid unless it is renewed. A coordinator
   /// that is cut off acts for at most this time. After a crash, the others wait for at most this time. Default 2 s,
-  /// 200 ms to 1 min. Use the same time on all members. Clocks may run up to 5 % fast or slow.
+  /// 200 ms to 1 min. Use the same time on all servers. Clocks may run up to 5 % fast or slow.
   public var leaseTime: Duration = .seconds(2)
-  /// With `Quorum.expectedSize`: how long a voter may be dead before its vote moves to a member that has been alive for
+  /// With `Quorum.expectedSize`: how long a voter may be dead before its vote moves to a server that has been alive for
   /// 10 s. Default 15 s, 1 s to 1 day. With a higher value, votes stay in place during reboots, but a second failure
   /// within that time can cost the quorum.
   public var voterTimeout: Duration = .seconds(15)
@@ -33,6 +37,9 @@ public struct CoordinationConfiguration: Sendable, Hashable {
       settleTime >= .milliseconds(10) && settleTime <= .seconds(60), "coordination.settleTime", settleTime,
       "10 ms to 1 min")
     try quorum.validate()
+    try ConfigurationError.require(
+      role != .server || quorum != .none && isEnabled, "coordination.role", "server",
+      "set together with a quorum, and with coordination enabled")
     try ConfigurationError.require(
       leaseTime >= .milliseconds(200) && leaseTime <= .seconds(60), "coordination.leaseTime", leaseTime,
       "200 ms to 1 min")

@@ -39,6 +39,14 @@ public enum CoordinatorPolicy: Sendable, Hashable {
     return candidates.min { ranking.precedes($0, $1) }?.id
   }
 
+  /// The built-in policy with this `name`; nil for a custom one.
+  init?(name: String) {
+    let prefix = Self.rendezvous(key: "").name
+    let all: [Self] = [.oldest, .highestID, .lowestID, .rendezvous(key: String(name.dropFirst(prefix.count)))]
+    guard let policy = all.first(where: { $0.name == name }) else { return nil }
+    self = policy
+  }
+
   func validate() throws(ConfigurationError) {
     switch self {
     case .oldest, .highestID, .lowestID: break

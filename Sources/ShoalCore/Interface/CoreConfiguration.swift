@@ -58,6 +58,11 @@ public struct CoreConfiguration: Sendable, Hashable {
     try membership.validate()
     try messaging.validate()
     try coordination.validate()
+    if let wait = membership.foundsAloneAfter {
+      try ConfigurationError.require(
+        !membership.joinsOnly && coordination.role != .worker, "membership.foundsAloneAfter", wait,
+        "nil for a worker, and for a member that only joins")
+    }
   }
 }
 
@@ -192,6 +197,9 @@ public struct MembershipConfiguration: Sendable, Hashable {
   /// other at the start then each found a cluster, and these clusters merge when they meet. A node does not found a
   /// cluster while a seed node's name fails to resolve.
   public var foundsAloneAfter: Duration?
+  /// Whether this member only joins, and never founds a new cluster, whatever its seeds are. Default false. Set it on
+  /// all but the first servers. With its state file, the member can still restart the cluster that it was in.
+  public var joinsOnly: Bool = false
   /// How long two differing member lists must stay unchanged before anti-entropy reconciles them. Default 300 ms.
   public var repairQuietTime: Duration = .milliseconds(300)
   /// How long the views of two members may differ before anti-entropy reconciles them, even while updates still arrive.

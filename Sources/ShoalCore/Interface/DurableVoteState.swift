@@ -13,6 +13,8 @@ package struct DurableVoteState: Sendable, Equatable {
   package var hasQuorum = false
   /// The quorum's voters as this member last knew them; nil if it never knew them.
   package var seats: VoterSet?
+  /// The names of these voters, as far as this member knows them.
+  package var voterNames: [String] = []
   /// The UID of this member's cluster; nil while it has none.
   package var cluster: ClusterUID?
   /// The `MemberRecord.origin` of all processes that have used this state.

@@ -20,6 +20,8 @@ package struct LocalMemberInfo: Sendable {
   package var lacksPlacement: Bool
   /// The member's certificate and the signed key of its process, as its record holds them. Default nil: no identity.
   package var credential: [UInt8]?
+  /// Whether the process has data of its cluster, such as entries of stores, so that it must stay with that cluster.
+  package var holdsData = true
 
   package init(
     id: NodeID, name: String, endpoint: Endpoint, followsSeenAddress: Bool = false, salt: UInt64,

@@ -4,6 +4,12 @@ package enum OperatorWarning: Sendable, Equatable {
   /// No seed answers. This node founds a cluster alone after it has searched for `foundsAloneAfter`, or never if that
   /// is nil.
   case seedsSilent(foundsAloneAfter: Nanoseconds?)
+  /// This node only joins, and no seed is in a cluster.
+  case waitsToJoin
+  /// This node and the seeds that it has met are too few of all seeds to found a cluster at once.
+  case fewSeedsMet
+  /// This worker has left its cluster, which has no quorum, for the cluster of its seeds.
+  case movedCluster(from: ClusterUID)
   /// A member answers over connections but not over datagrams, so UDP is blocked between it and this node.
   case datagramsBlocked(Member)
   /// A member accepts no connections from this node, but opens them itself on request.

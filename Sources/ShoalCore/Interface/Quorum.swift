@@ -13,7 +13,7 @@ public enum Quorum: Sendable, Hashable {
   /// Names of the members that vote: 1 to 31 names, of up to 64 bytes. To change them, restart one member after the
   /// other.
   case voters(Set<String>)
-  /// Number of voters, 1 to 31. The first members to join become the voters, once there are enough. Any number of
+  /// Number of voters, 1 to 31. The first servers to join become the voters, once there are enough. Any number of
   /// members can start at once from one seed node.
   case expectedSize(Int)
 

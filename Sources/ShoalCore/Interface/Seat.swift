@@ -7,12 +7,14 @@ public struct Seat: Sendable, Hashable {
   /// Name of a present member that is spelled almost like `name`, when no member is called `name`: most likely the
   /// member that was meant.
   public let similarName: String?
+  /// Whether the vote waits for a server that takes it.
+  var isVacant = false
 }
 
 extension Seat: CustomStringConvertible {
   /// Name of the voter, with the similar name that was most likely meant, if any.
   public var description: String {
-    guard let name else { return "an unknown voter" }
+    guard let name else { return isVacant ? "a vacancy" : "an unknown voter" }
     return similarName.map { "\(name) (no member has this name; did you mean \($0)?)" } ?? name
   }
 }

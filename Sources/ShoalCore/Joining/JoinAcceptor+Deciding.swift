@@ -77,7 +77,7 @@ extension JoinAcceptor {
   ///
   /// - Parameter feed: the start of the feed that announces the candidate; nil if datagrams announce it.
   mutating func tell(
-    _ candidate: JoinCandidate, granted: MemberRecord, voters: VoterSet?, feed: Instant?,
+    _ candidate: JoinCandidate, granted: MemberRecord, voters: VoterSet?, absentNames: [String], feed: Instant?,
     in context: inout EngineContext
   ) {
     let isCurrent = candidate.isCurrent
@@ -89,7 +89,7 @@ extension JoinAcceptor {
       bytes.writeField(FieldTag.update) { granted.write(to: &$0) }
       // A joiner of this release has kept this member's record from the check.
       if !isCurrent { bytes.writeField(FieldTag.update) { me.write(to: &$0) } }
-      bytes.writeField(voters: voters)
+      bytes.writeField(voters: voters, absent: absentNames)
       for source in sources { source.write(to: &bytes) }
       if feed != nil { bytes.writeField(FieldTag.feed) { _ in } }
     }

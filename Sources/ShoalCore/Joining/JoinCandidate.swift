@@ -19,6 +19,8 @@ struct JoinCandidate {
   /// The protocol version that the candidate and this member use.
   let version: UInt8
   let answersChecks: Bool
+  /// Whether the candidate leaves the founding of a cluster to others.
+  let joinsOnly: Bool
   var step: Step
   /// The members that had the candidate's address when the candidate answered there. Two processes cannot share a port,
   /// so they are gone. A member that has joined there since may be the candidate's successor instead.
@@ -80,7 +82,7 @@ extension JoinCandidate {
     let seen = fields.isAddressSeen ? seenEndpoint(of: wanted, dialling: fields.dialled, on: id, in: context) : nil
     return JoinCandidate(
       stream: id, record: seen.map { wanted.with(endpoint: $0) } ?? wanted, ownEndpoint: wanted.endpoint,
-      version: version, answersChecks: fields.answersChecks,
+      version: version, answersChecks: fields.answersChecks, joinsOnly: fields.joinsOnly,
       step: .queued)
   }
 
@@ -108,6 +110,7 @@ private struct JoinRequestOptions {
   /// The address at which the candidate has dialled this member.
   var dialled: Endpoint?
   var answersChecks = false
+  var joinsOnly = false
 
   init(from reader: inout ByteReader) throws(WireError) {
     while let field = try reader.nextField() {
@@ -116,6 +119,7 @@ private struct JoinRequestOptions {
         (isAddressSeen, dialled) = (true, try? Endpoint(from: &content))
       }
       if field.tag == FieldTag.answersChecks { answersChecks = true }
+      if field.tag == FieldTag.joinsOnly { joinsOnly = true }
     }
   }
 }

@@ -82,9 +82,11 @@ struct Joiner {
     asked += 1
     context.members.draft(context.members.me.with(incarnation: asked))
     let followsSeenAddress = context.followsSeenAddress && !usesGuessedAddress
+    let joinsOnly = context.joinsOnly
     context.write(.hello(context.members.me.versions), on: id) { [me = context.members.me] bytes in
       bytes.writeField(FieldTag.update) { me.write(to: &$0) }
       bytes.writeField(FieldTag.answersChecks) { _ in }
+      bytes.writeField(joinsOnly: joinsOnly)
       if followsSeenAddress { bytes.writeField(FieldTag.seenAddress) { seed.endpoint.write(to: &$0) } }
     }
   }

@@ -16,6 +16,8 @@ struct SeedRedialTracker {
   private var holders: [Endpoint: NodeID] = [:]
   /// Addresses of no member at which a process has answered nevertheless: a load balancer, or another cluster.
   private var answering: Set<Endpoint> = []
+  /// The addresses whose latest answer was that they belong to another cluster, each with its UID.
+  private(set) var foreign: [Endpoint: ClusterUID] = [:]
   private var dials: [StreamID: Endpoint] = [:]
   /// Members that still count as living, although another process has answered at their addresses.
   private var replaced: Set<NodeID> = []
@@ -26,6 +28,15 @@ struct SeedRedialTracker {
     if replaced.count >= Self.capacity { replaced.removeAll() }
     replaced.insert(id)
   }
+
+  /// Notes the other cluster that an address belongs to; nil after any other answer, or none.
+  mutating func note(_ cluster: ClusterUID?, at endpoint: Endpoint) {
+    if cluster != nil, foreign.count >= Self.capacity { foreign.removeAll() }
+    foreign[endpoint] = cluster
+  }
+
+  /// Forgets the answers of all addresses, because this member has moved to another cluster.
+  mutating func forgetAnswers() { (foreign, answering) = ([:], []) }
 
   mutating func keep(_ endpoints: [Endpoint], of source: String, until end: Instant) {
     answers[source] = (endpoints, end)
@@ -56,6 +67,7 @@ struct SeedRedialTracker {
     if holders.count >= Self.capacity { holders.removeAll(keepingCapacity: true) }
     holders[endpoint] = context.members.id(index)
     answering.remove(endpoint)
+    foreign[endpoint] = nil
     return true
   }
 
@@ -73,6 +85,7 @@ struct SeedRedialTracker {
   /// Notes the end of a stream. Returns the seed's address, if the stream was a dial of a seed.
   mutating func dialEnded(_ id: StreamID, hasAnswered: Bool) -> Endpoint? {
     guard let endpoint = dials.removeValue(forKey: id) else { return nil }
+    foreign[endpoint] = nil
     if answering.count >= Self.capacity { answering.removeAll() }
     if hasAnswered { answering.insert(endpoint) } else { answering.remove(endpoint) }
     return endpoint
@@ -82,7 +95,7 @@ struct SeedRedialTracker {
   /// that all members together dial a seed about ten times a second.
   static func drawWait(in context: inout EngineContext) -> Nanoseconds {
     let second = Nanoseconds.seconds(1)
-    let shortest = (context.settings.quorum == .none ? second : min(second, context.settings.leaseTime / 2)) / 2
+    let shortest = (context.hasQuorum ? min(second, context.settings.leaseTime / 2) : second) / 2
     let longest = max(2 * shortest, UInt64(max(0, context.members.livingCount - 3)) * shortest * 2 / 5)
     return shortest + context.random.jitter(longest - shortest)
   }

@@ -59,12 +59,20 @@ extension SeedSearch {
   /// disk, and found a second quorum before the member is declared dead. In a mass join, it would take the remaining
   /// joiners.
   mutating func isReplaced(_ id: NodeID, inMassJoin: Bool, in context: inout EngineContext) {
-    guard context.phase == .admitted, context.settings.keepsClusterUID || inMassJoin, nextRound != nil,
+    guard context.phase == .admitted, context.hasQuorum || inMassJoin, nextRound != nil,
       let endpoint = context.members.find(id).flatMap({ context.members.endpoint($0) }), found.contains(endpoint),
       watch.isHeld(endpoint, in: context)
     else { return }
     watch.noteReplaced(id)
     if !watch.isHeld(endpoint, in: context) { planRound(in: 0, isWoken: true, &context) }
+  }
+
+  /// Looks for the seeds again soon, because this process has moved to their cluster.
+  mutating func moved(in context: inout EngineContext) {
+    watch.forgetAnswers()
+    guard context.phase == .admitted else { return }
+    watch.hurry(for: SeedRedialTracker.departureTime, now: context.now)
+    planRound(in: SeedRedialTracker.drawWait(in: &context), isWoken: true, &context)
   }
 
   /// Notes the end of a stream by which a member has looked for a seed, and returns the seed's address.
@@ -173,14 +181,18 @@ extension SeedSearch {
   /// found the cluster: other seeds leave this to it, all seeds are this process itself, or it has searched alone for
   /// long enough.
   mutating func endRound(in context: inout EngineContext) -> Bool {
-    if context.phase == .joining, resolving.isEmpty, leaveFoundingToUs { return true }
+    if context.phase == .joining, mustFound(in: context) { return true }
     guard !isInRound(context) else { return false }
     switch context.phase {
     case .joining:
-      if found.isEmpty, selves > 0 || addresses.isEmpty { return true }
-      if isAlone {
-        if let patience = context.settings.foundsAloneAfter, duration(at: context.now) >= patience { return true }
-        context.outbox.warnings.append(.seedsSilent(foundsAloneAfter: context.settings.foundsAloneAfter))
+      if mayFound(in: context), found.isEmpty, selves > 0 || addresses.isEmpty { return true }
+      if context.joinsOnly {
+        if isAlone { context.outbox.warnings.append(.waitsToJoin) }
+      } else if isAlone {
+        let patience = context.settings.foundsAloneAfter
+        if let patience, duration(at: context.now) >= patience { return true }
+        context.outbox.warnings.append(
+          awaitsMoreSeeds(in: context) ? .fewSeedsMet : .seedsSilent(foundsAloneAfter: patience))
       }
       planRound(in: nextWait(now: context.now, random: &context.random), isWoken: true, &context)
     case .admitted:
@@ -199,7 +211,7 @@ extension SeedSearch {
       if watch.isAbsent(endpoint, in: context) { absent += 1 }
     }
     let isHurried = watch.isHurried(at: context.now) && (unheld > 0 || found.isEmpty && !balancers.isEmpty)
-    guard isHurried || absent > 0 && context.settings.keepsClusterUID else {
+    guard isHurried || absent > 0 && context.hasQuorum else {
       // Wait until the connections of this round have ended.
       let usual = max(nextWait(now: context.now, random: &context.random), context.settings.joinTimeout)
       let wait =
@@ -279,13 +291,14 @@ extension SeedSearch {
 
   /// Handles a seed's refusal after which this process may ask other seeds.
   ///
-  /// - Parameter endpoint: the address at which this process was not reached, or else the seed's own address.
   mutating func refused(
-    _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, at endpoint: Endpoint?,
+    _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, fields: FrameFields,
     in context: inout EngineContext
   ) {
     context.drop(id)
-    let defers = refusal == .notAdmitted && context.members.me.id < peer
+    // The address at which this process was not reached, or else the seed's own address.
+    let endpoint = fields.endpoint
+    let defers = refusal == .notAdmitted && (context.members.me.id < peer || fields.joinsOnly)
     if defers, balancers.contains(seed.endpoint) || endpoint.map({ $0 != seed.endpoint }) == true,
       !seed.endpoint.isLoopback
     {

@@ -166,13 +166,24 @@ struct SeedSearch {
   }
 
   /// Notes that a seed belongs to another cluster. For this process, that is like a seed that is down.
-  mutating func isForeign(_ endpoint: Endpoint) {
+  mutating func isForeign(_ endpoint: Endpoint, of cluster: ClusterUID) {
     balancers.restart(at: endpoint)
     fails(endpoint, .wrongCluster)
+    watch.note(cluster, at: endpoint)
+  }
+
+  /// The seeds that refuse this process as foreign, if they are most of its seeds: their number, and the UID of one.
+  var foreignMajority: (count: Int, cluster: ClusterUID)? {
+    guard !watch.foreign.isEmpty else { return nil }
+    let clusters = found.compactMap { watch.foreign[$0] }
+    // A member asks only a random sample of a long list, in which a bare majority proves nothing.
+    let needed = found.count >= DialQueue.batch * 3 / 4 ? found.count * 7 / 8 : (found.count + selves) / 2 + 1
+    return clusters.count >= needed ? (clusters.count, clusters[0]) : nil
   }
 
   /// Notes that a connection to a seed has failed before admission.
   mutating func fails(_ endpoint: Endpoint, _ failure: StreamFailure) {
+    watch.note(nil, at: endpoint)
     if failure == .unknownKey || failure == .noCommonVersion { noteRefusal() }
     if case .identity = failure { noteRefusal() }
     // A seed that has asked this process for admission in the meantime is reachable.
@@ -191,9 +202,34 @@ struct SeedSearch {
   // seed with the lowest NodeID founds the cluster. It first waits until it has heard of all other seeds. Otherwise two
   // seeds might each believe that they have the lowest NodeID.
 
+  /// How long new servers wait for further seeds, if they are no majority of them. The others may be a running cluster
+  /// behind a firewall that has yet to learn the new addresses.
+  private static let minorityPatience = Nanoseconds.seconds(30)
+
   /// Whether this process must found the cluster. That is so when every other seed is unreachable or has a higher
   /// NodeID, and one of them has asked this process for admission.
-  var leaveFoundingToUs: Bool { wasAsked && isNobodyAhead(among: founders) }
+  func mustFound(in context: borrowing EngineContext) -> Bool {
+    resolving.isEmpty && wasAsked && isNobodyAhead(among: founders) && mayFound(in: context)
+      && !awaitsMoreSeeds(in: context)
+  }
+
+  /// Whether this process may found a cluster at all. Foreign seeds forbid that if they outnumber those that search.
+  func mayFound(in context: borrowing EngineContext) -> Bool {
+    !context.joinsOnly
+      && foreignMajority.map { $0.count <= 1 + searchingCount(among: found + formerPeers.filter(isFormerPeer)) } ?? true
+  }
+
+  private func searchingCount(among endpoints: [Endpoint]) -> Int {
+    endpoints.count { if case .searching = seedStates[$0] { true } else { false } }
+  }
+
+  /// Whether this new server has met other searching seeds, but too few to found a quorum yet.
+  func awaitsMoreSeeds(in context: borrowing EngineContext) -> Bool {
+    guard hasMet, context.settings.keepsClusterUID, context.cluster.uid == nil,
+      duration(at: context.now) < Self.minorityPatience
+    else { return false }
+    return 2 * (searchingCount(among: found) + 1) <= found.count + 1
+  }
 
   /// The addresses of the other processes that may found the cluster.
   private var founders: [Endpoint] { doPeersFound ? found + formerPeers : found }
@@ -219,6 +255,7 @@ struct SeedSearch {
   mutating func isSearching(_ endpoint: Endpoint, defers: Bool) {
     guard founders.contains(endpoint) else { return }
     seedStates[endpoint] = .searching(defers: defers)
+    watch.note(nil, at: endpoint)
     hasMet = true
   }
 

@@ -25,7 +25,8 @@ struct CoordinatorCandidateIndex {
   /// Usually all candidates have the same.
   private var rules: [(hash: UInt64, count: Int)] = []
   /// A hash of the settings that most candidates have for choosing a coordinator; in a tie, the lower hash. Only
-  /// members with these settings coordinate. So in a rolling restart, new settings take effect all at once.
+  /// members with these settings coordinate. So in a rolling restart, new settings take effect all at once. With a
+  /// quorum, a member with other settings is a candidate only while it has a vote.
   private(set) var ruling: UInt64 = 0
   /// Rises with every change that matters to the choice of a coordinator.
   private(set) var version: UInt64 = 0
@@ -44,6 +45,8 @@ struct CoordinatorCandidateIndex {
   private static let keptCapacity = 64
 
   init() {}
+
+  var hasCandidates: Bool { !rules.isEmpty }
 
   /// Restores the highest epoch of a coordinator that this member knew before its restart.
   mutating func remember(epoch: UInt64) { highestEpoch = max(highestEpoch, epoch) }

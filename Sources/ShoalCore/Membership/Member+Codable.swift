@@ -34,7 +34,7 @@ extension Encoder {
 extension Member: Codable {
   private enum Key: String, CodingKey {
     case name, id, address, status, leaveReason, responsive, incarnation, seniority, role, flags, eligible, tags
-    case metadataVersion, release
+    case metadataVersion, release, quorumRole
   }
 
   /// Writes an object of the same form as `GET /v1/members`.
@@ -54,6 +54,7 @@ extension Member: Codable {
     try container.encode(tags, forKey: .tags)
     try container.encode(metadataVersion, forKey: .metadataVersion)
     try container.encodeIfPresent(release, forKey: .release)
+    try container.encodeIfPresent(quorumRole?.rawValue, forKey: .quorumRole)
   }
 
   /// Reads the JSON that `encode(to:)` writes. Names that only later releases know are replaced: an unknown flag is
@@ -67,7 +68,7 @@ extension Member: Codable {
     let status = try named(.status, \.name, else: MemberStatus.alive)
     let reason = try container.decodeIfPresent(String.self, forKey: .leaveReason)
     let metadataVersion = try container.decode(UInt64.self, forKey: .metadataVersion)
-    let record = MemberRecord(
+    var record = MemberRecord(
       id: try container.decode(NodeID.self, forKey: .id),
       incarnation: try container.decode(UInt64.self, forKey: .incarnation),
       seniority: try container.decode(UInt64.self, forKey: .seniority),
@@ -78,6 +79,9 @@ extension Member: Codable {
       flags: MemberFlags(names: try container.decode([String].self, forKey: .flags)),
       metadata: metadataVersion == 0 ? nil : MetadataStamp(version: metadataVersion, of: []),
       release: try container.decodeIfPresent(String.self, forKey: .release))
+    if let role = try container.decodeIfPresent(String.self, forKey: .quorumRole).flatMap(QuorumRole.init) {
+      record = record.with(profile: ElectionProfile(role: role))
+    }
     self.init(
       record, status: status,
       leaveReason: status == .left ? LeaveReason.allCases.first { $0.name == reason } ?? .left : nil)

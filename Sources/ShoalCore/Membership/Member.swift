@@ -74,6 +74,8 @@ extension Member {
   public var seniority: UInt64 { record.seniority }
   /// The role of the member in the cluster.
   public var role: MemberRole { record.role }
+  /// Whether the member has declared itself a server or a worker; nil if it has not.
+  public var quorumRole: QuorumRole? { record.profile?.role }
   /// The flags of the member: what keeps it from coordinating, and whether it is leaving.
   public var flags: MemberFlags { record.flags.subtracting([.takesAES, .hasBrokenLink, .losesPackets, .hasFailedJob]) }
   /// Whether the member may coordinate: its role is `member`, and no flag excludes it.

@@ -169,6 +169,12 @@ struct MemberTable: ~Copyable {
     return found
   }
 
+  /// The latest member with this hash of its name that has died or left. O(members).
+  func formerHolder(ofName hash: UInt64) -> SlotIndex? {
+    (0..<slotCount).map(SlotIndex.init).filter { isOccupied($0) && !status($0).isLiving && record($0).nameHash == hash }
+      .max { record($0).seniority < record($1).seniority }
+  }
+
   /// Whether a living or dead member has this name. Members that have left are not found by their names.
   private func isHeld(name hash: UInt64) -> Bool {
     var walk = names.walk(hash)

@@ -30,13 +30,17 @@ package enum FieldTag {
   /// Field of a `repair`, of a `client`, and of the answers to these and to a hello: the sender's `ClusterUID` (8
   /// bytes). It is empty in the admission of a client while the cluster's UID is not decided yet.
   package static let cluster: UInt8 = 15
-  /// Field of a joiner's admission: the quorum's voters, a `VoterSet`.
+  /// Field of a joiner's admission: the quorum's voters, a `VoterSet`, which is empty until there are any.
   package static let voters: UInt8 = 16
   /// Field of a refusal: the `MemberRecord.origin` (8 bytes) of the member that has the joiner's name.
   package static let holder: UInt8 = 17
   /// Field of a broadcast tree's datagram: an invitation to a feed, with a random number (8 bytes). Empty field of an
   /// admission: the joiner subscribes to the feed.
   package static let feed: UInt8 = 18
+  /// Empty field of a joiner's hello, and of its refusal of another joiner: the sender will not found a cluster.
+  package static let joinsOnly: UInt8 = 19
+  /// Field of a joiner's admission: the name of an absent voter, as text.
+  package static let voterName: UInt8 = 20
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
   /// `RecordLimits.tagCount`, sorted by name.
@@ -70,6 +74,10 @@ package enum FieldTag {
   package static let recordPartitions: UInt8 = 14
   /// Field of a member's record: its origin (8 bytes); absent unless an earlier process has written its state file.
   package static let recordOrigin: UInt8 = 15
+  /// Field of a member's record: its `ElectionProfile`; absent for the default settings, and before release 0.6.
+  package static let recordProfile: UInt8 = 16
+  /// Field of a member's record: the name of its coordinator policy, as text; absent for the default policy.
+  package static let recordPolicy: UInt8 = 17
 }
 
 extension [UInt8] {

@@ -10,6 +10,8 @@ struct FrameFields {
   /// The `MemberRecord.origin` of the member that has a joiner's name.
   private(set) var holderOrigin: UInt64?
   private(set) var hasFeed = false
+  private(set) var joinsOnly = false
+  private(set) var voterNames: [String] = []
 
   /// Reads all remaining fields of a frame, and skips those of other kinds.
   init(from frame: ByteReader) throws(WireError) {
@@ -22,6 +24,9 @@ struct FrameFields {
       case FieldTag.voters: voters = try VoterSet(from: &content)
       case FieldTag.holder: holderOrigin = try content.readUInt64()
       case FieldTag.feed: hasFeed = true
+      case FieldTag.joinsOnly: joinsOnly = true
+      case FieldTag.voterName where voterNames.count < VoterSet.sizeLimit:
+        voterNames.append(try content.readString(limit: RecordLimits.nameBytes))
       case FieldTag.cluster:
         namesCluster = true
         if !content.isAtEnd { cluster = ClusterUID(try content.readUInt64()) }
@@ -36,7 +41,9 @@ extension [UInt8] {
     writeField(FieldTag.cluster) { if let cluster { $0.write(cluster.raw) } }
   }
   mutating func writeField(_ endpoint: Endpoint) { writeField(FieldTag.endpoint) { endpoint.write(to: &$0) } }
-  mutating func writeField(voters: VoterSet?) {
+  mutating func writeField(voters: VoterSet?, absent names: [String]) {
     if let voters { writeField(FieldTag.voters) { voters.write(to: &$0) } }
+    for name in names { writeField(FieldTag.voterName) { $0.writeString(name) } }
   }
+  mutating func writeField(joinsOnly: Bool) { if joinsOnly { writeField(FieldTag.joinsOnly) { _ in } } }
 }

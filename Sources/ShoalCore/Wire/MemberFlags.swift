@@ -4,7 +4,7 @@ public struct MemberFlags: OptionSet, Sendable, Hashable, BitwiseCopyable {
 
   public init(rawValue: UInt8) { self.rawValue = rawValue }
 
-  /// The member's configuration excludes it from coordinating, as long as its process lives.
+  /// The member does not coordinate: its settings exclude it, or it is no server of its cluster's quorum.
   public static let notEligible = MemberFlags(rawValue: 1 << 0)
   /// The member takes no new work and does not coordinate. An operator has drained it, or it has drained itself because
   /// its health check, its disk or its network fails.

@@ -16,7 +16,8 @@
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`TermClaim`) · 5
 /// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty) ·
 /// 10 credential · 11 election (text) · 12 cluster (8) · 13 no streams (empty) · 14 partitions (`PartitionMapSummary`) ·
-/// 15 origin (8). A malformed field 1 or 2 makes the record malformed. Other fields that cannot be read count as absent.
+/// 15 origin (8) · 16 profile (`ElectionProfile`) · 17 policy (text). A malformed field 1 or 2 makes the record
+/// malformed. Other fields that cannot be read count as absent.
 ///
 /// A `MemberRecord` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
@@ -171,6 +172,16 @@ package struct MemberRecord: Equatable, Sendable {
     return with(field: FieldTag.recordCluster, content)
   }
 
+  func withoutCluster() -> MemberRecord { with(field: FieldTag.recordCluster, nil) }
+
+  func with(profile: ElectionProfile) -> MemberRecord { with(field: FieldTag.recordProfile, profile.bytes) }
+
+  func with(policy: String) -> MemberRecord {
+    var content: [UInt8] = []
+    content.writeString(policy)
+    return with(field: FieldTag.recordPolicy, content)
+  }
+
   func with(lacksStreams: Bool) -> MemberRecord { with(field: FieldTag.recordNoStreams, lacksStreams ? [] : nil) }
 
   package func with(partitions: PartitionMapSummary?) -> MemberRecord {
@@ -185,9 +196,10 @@ package struct MemberRecord: Equatable, Sendable {
 
   /// Returns this record without the fields that the cluster can do without, if it is longer than `bodyLimit`.
   package func shortened() -> MemberRecord {
-    [FieldTag.recordOrigin, FieldTag.recordPartitions, FieldTag.recordCluster, FieldTag.recordMarker].reduce(self) {
-      $0.body.count > Self.bodyLimit ? $0.with(field: $1, nil) : $0
-    }
+    [
+      FieldTag.recordPolicy, FieldTag.recordOrigin, FieldTag.recordPartitions, FieldTag.recordCluster,
+      FieldTag.recordMarker, FieldTag.recordProfile,
+    ].reduce(self) { $0.body.count > Self.bodyLimit ? $0.with(field: $1, nil) : $0 }
   }
 
   /// Returns this record with other content in one field, or without the field if `content` is nil. The field comes
@@ -294,6 +306,24 @@ extension MemberRecord {
 
   /// Whether the member runs a release before 0.5, which keeps no `ClusterUID`.
   package var predatesClusterUID: Bool { predatesRelays || release?.hasPrefix("0.4.") == true }
+
+  /// Whether the member runs a release before 0.6, which learns no rules from its cluster.
+  var predatesRoles: Bool { predatesClusterUID || release?.hasPrefix("0.5.") == true }
+
+  var profile: ElectionProfile? {
+    var found: ElectionProfile?
+    eachField(FieldTag.recordProfile) { field throws(WireError) in found = try ElectionProfile(from: &field) }
+    return found
+  }
+
+  /// The name of the member's coordinator policy; nil if its record does not tell.
+  var policy: String? {
+    var found: String?
+    eachField(FieldTag.recordPolicy) { field throws(WireError) in
+      found = try field.readString(limit: Self.bodyLimit)
+    }
+    return found
+  }
 
   /// Whether the member runs a release before 0.5, which knows no `subscribe` frame.
   var predatesFeeds: Bool { predatesClusterUID }

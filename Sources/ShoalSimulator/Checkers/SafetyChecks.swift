@@ -78,7 +78,11 @@ struct SafetyChecks {
   /// Checks that a node names the coordinator that the policy picks, and that it follows the one named by its latest
   /// event about coordinators. O(members).
   mutating func checkCoordinator(of node: SimulatedNode, policy: CoordinatorPolicy, now: Instant) {
-    guard node.isAdmitted, node.engine.followsRulingRules else { return }
+    guard node.isAdmitted else { return }
+    if let sentence = node.engine.brokenElectionInvariant {
+      report(InvariantViolation(invariant: .legalTransitions, sentence: sentence), at: node, about: nil, now: now)
+    }
+    guard node.engine.followsRulingRules else { return }
     let rules = node.engine.rulingRules
     var candidates: [CoordinatorCandidate] = []
     node.engine.forEachMember { member in

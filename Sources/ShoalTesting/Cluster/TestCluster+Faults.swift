@@ -47,6 +47,20 @@ extension TestCluster {
     }
   }
 
+  /// Puts a firewall that rejects packets between two groups. It acts as `partition` does, but dials are refused at once,
+  /// as if the other process had crashed. `heal` ends that.
+  public func reject(_ side: some Sequence<some TestMember>, from other: some Sequence<some TestMember>) {
+    let (side, other) = (side.compactMap { machine($0) }, other.compactMap { machine($0) })
+    partition(side.map(\.name), from: other.map(\.name))
+    history.note(fault: "that partition rejects connections")
+    for one in side {
+      for two in other {
+        network.changeLink(from: one.address, to: two.address) { $0.refusesDials = true }
+        network.changeLink(from: two.address, to: one.address) { $0.refusesDials = true }
+      }
+    }
+  }
+
   /// Cuts the uplink of a region: its members reach each other, but no other member. `heal` ends that.
   public func cutUplink(of region: String) {
     let members = state.withLock(\.machines).filter { $0.address.port != 0 }

@@ -81,6 +81,10 @@ final class InMemoryConnection: TransportStream, @unchecked Sendable {
   private func attemptDial() {
     guard !isClosing else { return }
     let network = port.network
+    guard !network.refusesDial(from: port.address, to: remote) else {
+      eventLoop.scheduleTask(in: .microseconds(500)) { self.end(.refused) }
+      return
+    }
     guard network.hasHost(of: remote),
       let there = network.packetDelay(from: port.address, to: remote, isDatagram: false),
       let back = network.packetDelay(from: remote, to: port.address, isDatagram: false)

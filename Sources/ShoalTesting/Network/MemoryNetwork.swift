@@ -20,6 +20,8 @@ public final class MemoryNetwork: Transport {
     var isCut = false
     var dropsDatagrams = false
     var dropsStreams = false
+    /// Whether a dial over the cut link is refused, as by a firewall that rejects packets.
+    var refusesDials = false
     /// The latency between the regions or zones of the two hosts, which adds to `delay`.
     fileprivate var distance = Duration.zero
   }
@@ -135,6 +137,9 @@ public final class MemoryNetwork: Transport {
   // MARK: Packets
 
   func port(at address: Endpoint) -> InMemoryNetworkPort? { state.withLock { $0.ports[address] } }
+  func refusesDial(from: Endpoint, to: Endpoint) -> Bool {
+    state.withLock { $0.links[Route(from, to)]?.refusesDials == true }
+  }
   func hasHost(of address: Endpoint) -> Bool { state.withLock { $0.hosts.contains(address.with(port: 0)) } }
   func remove(_ port: InMemoryNetworkPort) {
     state.withLock { if $0.ports[port.address] === port { $0.ports[port.address] = nil } }

@@ -4,12 +4,13 @@ import Testing
 /// Coordination at one member, called `me`, which has a low NodeID.
 @Suite struct CoordinatorTests {
   private static func record(
-    _ id: NodeID, _ name: String, at incarnation: UInt64 = 1, reign: TermClaim? = nil, role: MemberRole = .member
+    _ id: NodeID, _ name: String, at incarnation: UInt64 = 1, reign: TermClaim? = nil, role: MemberRole = .member,
+    policy: String? = nil
   ) -> MemberRecord {
     MemberRecord(
       id: id, incarnation: incarnation, seniority: 2, role: role, versions: .current, salt: 5,
       endpoint: Endpoint(v4: 0x0A00_0002, port: UInt16(truncatingIfNeeded: id.high)), name: name, tags: [:],
-      supersedes: nil, reign: reign)
+      supersedes: nil, reign: reign, rules: policy.map { StableHash.hash(of: $0) } ?? 0)
   }
 
   private static func alice(_ incarnation: UInt64 = 1, epoch: UInt64? = nil) -> MemberRecord {
@@ -220,8 +221,9 @@ import Testing
   @Test("two who have claimed the same epoch do not stay equal")
   func sameEpoch() {
     var node = LoneNode(name: "me", seed: 1, configuration: Self.highest)
-    node.meet(Self.alice(1, epoch: 5_000))
-    node.meet(Self.carol(1, epoch: 5_000))
+    for (id, name) in [(WireSamples.alice, "alice"), (WireSamples.carol, "carol")] {
+      node.meet(Self.record(id, name, reign: TermClaim(epoch: 5_000, reason: .other), policy: "highestID"))
+    }
     node.advance(by: .milliseconds(400))
     let told = Self.coordinationHeaders(node.transmits).filter { $0.receiver == WireSamples.carol }
     #expect(told.first?.header.epoch == 5_001)

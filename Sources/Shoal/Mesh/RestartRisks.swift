@@ -1,5 +1,4 @@
-#if Tools
-import Shoal
+import ShoalCore
 
 /// Why members should not be restarted now. Problems that a restart does not make worse do not count.
 package struct RestartRisks: Codable, Sendable, Hashable {
@@ -8,7 +7,7 @@ package struct RestartRisks: Codable, Sendable, Hashable {
   /// Reasons why single members should not be restarted, by the members' names.
   package var members: [String: String] = [:]
 
-  init(in mesh: Mesh) {
+  package init(in mesh: Mesh) {
     all = mesh.phase == .admitted ? Self.commonRisk(in: mesh) : "this agent is \(mesh.phase)"
     let living = mesh.members
     let ends = living.filter(\.hasBrokenLink).map(\.name)
@@ -20,6 +19,7 @@ package struct RestartRisks: Codable, Sendable, Hashable {
     for (id, risk) in mesh.restartRisks {
       if let member = mesh.member(id), member.status.isLiving { members[member.name] = risk }
     }
+    if let failure = mesh.startFailure { members[mesh.myself.name] = Self.wouldNotStart(failure) }
     let seats = mesh.seats
     for name in seats.compactMap(\.name) {
       let away = mesh.missingVoters(besides: name)
@@ -29,13 +29,15 @@ package struct RestartRisks: Codable, Sendable, Hashable {
     }
   }
 
-  func risk(of name: String) -> String? { members[name] ?? all }
+  package func risk(of name: String) -> String? { members[name] ?? all }
+
+  static func wouldNotStart(_ failure: String) -> String { "it would not start again: \(failure)" }
 
   /// Why no member should be restarted; nil when there is no common reason.
-  static func commonRisk(in mesh: Mesh) -> String? {
+  package static func commonRisk(in mesh: Mesh) -> String? {
     if !mesh.isConverged { return "membership has not converged" }
-    let mayCoordinate = mesh.members.contains { $0.isEligible }
-    return mayCoordinate && mesh.coordinator == nil ? "no coordinator" : nil
+    let needsCoordinator = mesh.driver.read { $0.hasQuorum } || mesh.members.contains { $0.isEligible }
+    return needsCoordinator && mesh.coordinator == nil ? "no coordinator" : nil
   }
 
   /// Whether one more voter may be stopped: a majority stays, or all voters are there. With one or two voters, every
@@ -44,4 +46,3 @@ package struct RestartRisks: Codable, Sendable, Hashable {
     present >= seats || present > seats / 2 + 1
   }
 }
-#endif
