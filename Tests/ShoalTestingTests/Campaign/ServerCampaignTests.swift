@@ -1,0 +1,47 @@
+import Shoal
+import ShoalTesting
+import Synchronization
+import TestSupport
+import Testing
+
+/// Servers and unequal workers under operators' procedures and firewalls. After each, `StatementJudge` acts on what
+/// Shoal says about the cluster.
+@Suite struct ServerCampaignTests {
+  @Test(
+    "health, its margin and its remedies, safe restarts and readiness are true, and votes stay with the servers",
+    arguments: randomSeeds("SHOAL_SERVER_SEEDS", count: 16))
+  func guarantees(seed: UInt64) async {
+    let played = Mutex<[Fleet.Procedure]>([])
+    do {
+      try await TestCluster.run(members: 1, seed: seed, timeLimit: .seconds(3_600), configure: Self.quiet) { cluster in
+        let fleet = Fleet(cluster)
+        let judge = StatementJudge(fleet)
+        let watch = cluster.task { try await Self.watchCoordinators(of: cluster) }
+        try await fleet.begin()
+        try await judge.judge()
+        for _ in 0..<3 {
+          let procedure = fleet.pick(Fleet.Procedure.allCases)
+          played.withLock { $0.append(procedure) }
+          try await fleet.play(procedure)
+          try await judge.judge()
+        }
+        watch.cancel()
+        if case .failure(let error as BrokenStatement) = await watch.result { throw error }
+      }
+    } catch {
+      Issue.record(error, "\(played.withLock { $0 }): SHOAL_SERVER_SEEDS=\(seed) make test ONLY=ServerCampaignTests")
+    }
+  }
+
+  private static let quiet: @Sendable (inout MeshConfiguration) -> Void = {
+    ($0.placement, $0.stateFile, $0.coordination.isEligible) = (nil, nil, false)
+  }
+
+  private static func watchCoordinators(of cluster: TestCluster) async throws {
+    while true {
+      let names = cluster.members.filter(\.isCoordinator).map(\.myself.name)
+      guard names.count <= 1 else { throw BrokenStatement("\(names) coordinate at \(cluster.elapsed)") }
+      try await cluster.clock.sleep(for: .milliseconds(500))
+    }
+  }
+}
