@@ -9,3 +9,6 @@ state: /var/lib/shoal/state
 
 # Seed nodes: any live members. The first agent of a cluster needs none.
 # seed: [10.0.0.6:7946, 10.0.0.7:7946]
+
+# On all but the first servers, so that they never start a second cluster. Workers have "role: worker" instead.
+# join-only: true

@@ -1,4 +1,4 @@
-# Three agents that find each other through their service name. First push the image to a registry, set its name below, and create the secret:
+# Three servers that find each other through their service, and workers. First push the image to a registry, set its name below, and create the secret:
 #   kubectl create secret generic shoal --from-literal=key="$(shoal keygen)" --from-literal=tokens="admin $(openssl rand -hex 16)"
 apiVersion: v1
 kind: Service
@@ -63,7 +63,9 @@ spec:
             - name: SHOAL_KEY
               valueFrom: {secretKeyRef: {name: shoal, key: key}}
             - {name: SHOAL_ADVERTISE, value: "$(POD_IP):7946"}
-            - {name: SHOAL_SEED, value: "shoal:7946"}
+            # Only these three pods can start a cluster, so further replicas wait for it.
+            - {name: SHOAL_SEED, value: "shoal-0.shoal, shoal-1.shoal, shoal-2.shoal"}
+            - {name: SHOAL_ROLE, value: server}
             - {name: SHOAL_EXPECTED_SIZE, value: "3"}
             - {name: SHOAL_STATE, value: /var/lib/shoal/state}
             - {name: SHOAL_ADMIN, value: "0.0.0.0:7947"}
@@ -101,3 +103,54 @@ spec:
         accessModes: [ReadWriteOnce]
         # With SHOAL_STORE_FILE on this volume, add twice SHOAL_STORE_LIMIT.
         resources: {requests: {storage: 16Mi}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: shoal-worker
+  labels: {app: shoal-worker}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: shoal-worker}
+  template:
+    metadata:
+      labels: {app: shoal-worker}
+    spec:
+      enableServiceLinks: false
+      securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532}
+      containers:
+        - name: agent
+          image: shoal:latest
+          args: [agent]
+          env:
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - name: SHOAL_KEY
+              valueFrom: {secretKeyRef: {name: shoal, key: key}}
+            - {name: SHOAL_ADVERTISE, value: "$(POD_IP):7946"}
+            - {name: SHOAL_SEED, value: "shoal:7946"}
+            - {name: SHOAL_ROLE, value: worker}
+            - {name: SHOAL_JOIN_ONLY, value: "true"}
+            - {name: SHOAL_ADMIN, value: "0.0.0.0:7947"}
+            - {name: SHOAL_ADMIN_TOKEN_FILE, value: /etc/shoal/tokens}
+            - {name: SHOAL_TOKEN_FILE, value: /etc/shoal/tokens}
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {cpu: "1", memory: 256Mi}
+          livenessProbe:
+            httpGet: {path: /live, port: 7947}
+          readinessProbe:
+            httpGet: {path: /ready, port: 7947}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: secrets, mountPath: /etc/shoal, readOnly: true}
+      volumes:
+        - name: secrets
+          secret:
+            secretName: shoal
+            defaultMode: 0440
+            items: [{key: tokens, path: tokens}]
