@@ -108,7 +108,7 @@ import Testing
         try await cluster.addMember { ($0.coordination.isEnabled, $0.seeds) = (false, Self.seeds([seed])) }
       }
       await cluster.crash(0)
-      try await cluster.wait { cluster[2].isCoordinator }
+      try await cluster.wait { cluster[3].coordinator?.name == "node-2" }
       #expect(
         cluster[3].quorum == quorum && cluster[2].health.findings.contains { $0.cause.contains("node-1 differs") })
     }
