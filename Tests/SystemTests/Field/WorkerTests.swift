@@ -118,6 +118,8 @@ extension OutageFieldTests {
         try boot("w1", "--role worker")
         try await network.until("the first worker has joined") { network.living(at: "n1") == 2 }
         try network.on("n1", "cd \(network.folder); cp w1.state w2.state; cp w1.state w3.state; echo > w4.state+copy")
+        let detach = "echo > gone+copy; \(BuiltPrograms.shoal) detach --state gone && test ! -e gone+copy"
+        try network.on("n1", "cd \(network.folder); \(detach)")
         for host in ["w2", "w3"] { try boot(host, "--role worker") }
         try boot("w4", "")
         try await network.until("all have joined under their own names") {
