@@ -301,15 +301,6 @@ extension MemberRecord {
     return found
   }
 
-  /// Whether the member runs a release before 0.4, which neither relays nor hands over its vote.
-  var predatesRelays: Bool { release?.hasPrefix("0.3.") ?? true }
-
-  /// Whether the member runs a release before 0.5, which keeps no `ClusterUID`.
-  package var predatesClusterUID: Bool { predatesRelays || release?.hasPrefix("0.4.") == true }
-
-  /// Whether the member runs a release before 0.6, which learns no rules from its cluster.
-  var predatesRoles: Bool { predatesClusterUID || release?.hasPrefix("0.5.") == true }
-
   var profile: ElectionProfile? {
     var found: ElectionProfile?
     eachField(FieldTag.recordProfile) { field throws(WireError) in found = try ElectionProfile(from: &field) }
@@ -324,12 +315,6 @@ extension MemberRecord {
     }
     return found
   }
-
-  /// Whether the member runs a release before 0.5, which knows no `subscribe` frame.
-  var predatesFeeds: Bool { predatesClusterUID }
-
-  /// Whether the member can take part in a feed, and serve the member list to others' joiners.
-  var takesFeeds: Bool { !predatesFeeds && !lacksStreams }
 
   /// The length of the record as an update with its field, in bytes; up to eight bytes too many.
   var updateBytes: Int { bytes.count }
@@ -389,9 +374,6 @@ extension MemberRecord {
     eachField(FieldTag.recordNoPlacement) { _ throws(WireError) in found = true }
     return found
   }
-
-  /// Whether the member certainly runs placement. For members of releases before 0.4, this is not known.
-  var runsPlacement: Bool { !lacksPlacement && !predatesRelays }
 
   /// The name of the member's election strategy; nil for the built-in rule.
   var election: String? {
