@@ -9,8 +9,9 @@ struct SafeCommand: AsyncParsableCommand {
     abstract: "Check whether a member can be restarted safely now.",
     discussion: """
       A restart is safe if it does not break the quorum, other live members have complete replicas of all the \
-      member's keys, and the member knows of no reason why it would not start again. With --wait, the command returns once that has been true for five seconds. Without a name, it \
-      checks whether any single member can be restarted. Exits with status 1 if the restart is not safe.
+      member's keys, and the member knows of no reason why it would not start again. With --wait, the command \
+      returns once that has been true for five seconds. Without a name, it checks whether any single member can be \
+      restarted. Exits with status 1 if the restart is not safe.
 
         shoal safe db-2 --wait && ssh db-2 systemctl restart shoal
       """)

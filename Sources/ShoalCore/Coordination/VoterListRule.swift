@@ -1,5 +1,4 @@
-/// Decides whether a member takes a list of voters in place of the one that it has. Each list that a member stores
-/// has passed this rule.
+/// Decides whether a member replaces its list of voters with another. Each stored list has passed this rule.
 ///
 /// - A member never takes a list of another cluster.
 /// - Once its cluster has had a coordinator, it never takes a list with fewer changes, nor a new first list.

@@ -120,8 +120,8 @@ struct VoterPlanner {
     return replacedVoter(of: seats, zones, in: context).map { name in (seats.names.filter { $0 != name }, seats.size) }
   }
 
-  /// Returns the voter that a spare replaces next: one that has left, has been missing for `voterTimeout`, drains or
-  /// leaves, is less fit, or is in a crowded zone.
+  /// Returns the voter that a spare replaces next. A voter is replaced if it has left, has been missing for
+  /// `voterTimeout`, drains or leaves, is less fit, or is in a crowded zone.
   private func replacedVoter(of seats: VoterSet, _ zones: VoterZones, in context: borrowing EngineContext) -> UInt64? {
     for name in seats.names {
       guard let since = missingSince[name] else { continue }

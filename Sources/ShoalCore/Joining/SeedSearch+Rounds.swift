@@ -290,7 +290,6 @@ extension SeedSearch {
   }
 
   /// Handles a seed's refusal after which this process may ask other seeds.
-  ///
   mutating func refused(
     _ id: StreamID, seed: DialledSeed, peer: NodeID, refusal: Refusal, fields: FrameFields,
     in context: inout EngineContext
