@@ -161,6 +161,25 @@ import Testing
     if case .unknown = table.outcome(of: first) {} else { Issue.record("the outcome is not unknown") }
   }
 
+  @Test("after all replicas have restarted, only a change from before the restart stays in doubt")
+  func changesAroundRestart() {
+    var table = pair(members: 3)
+    table.loses = { message, _, _ in if case .answer = message { true } else { false } }
+    let before = table.add(1, at: 2)
+    table.run(for: .milliseconds(100))
+    table.loses = { message, _, _ in if case .call = message { true } else { false } }
+    for member in [0, 1] { table.restart(member) }
+    table.place([0, 1])
+    table.run(for: .seconds(2))
+    let after = table.add(10, at: 2)
+    table.run(for: .milliseconds(100))
+    table.loses = { _, _, _ in false }
+    table.place([1, 0])
+    table.run(for: .seconds(5))
+    #expect(table.isDone(after) && table.value(at: 1) == 11)
+    if case .unknown = table.outcome(of: before) {} else { Issue.record("the outcome is not unknown") }
+  }
+
   /// A change to a value of 40 KB. Two of them fill a message to a copy that lacks them.
   private func long(_ value: UInt8) -> StoreOperation {
     .set([value] + [UInt8](repeating: 0, count: 40_000), life: nil, condition: .always)

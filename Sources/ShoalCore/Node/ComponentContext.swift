@@ -65,6 +65,11 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
       from: max(coordinator?.epoch ?? 0, CoordinatorCandidateIndex.clockLimit), to: epoch)
   }
 
+  /// Whether a process is this member, or one of `peers`. O(log members).
+  package func isLiving(_ id: NodeID) -> Bool {
+    id == nodeID || peers[PeerList.place(of: id, in: peers, from: 0)...].first == id
+  }
+
   /// Sends bytes to the component of the same name on another member.
   ///
   /// Bytes over `MessagingConfiguration.messageLimit`, or to a process that is not a living member, are not delivered.

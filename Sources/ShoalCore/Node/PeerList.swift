@@ -43,7 +43,7 @@ struct PeerList {
   }
 
   /// The first place, from `start` on, with this NodeID or a higher one.
-  private static func place(of id: NodeID, in ids: [NodeID], from start: Int) -> Int {
+  static func place(of id: NodeID, in ids: [NodeID], from start: Int) -> Int {
     var (low, high) = (start, ids.count)
     while low < high {
       let middle = (low + high) / 2

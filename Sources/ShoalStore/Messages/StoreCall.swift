@@ -18,6 +18,9 @@ package struct StoreCall {
   let sending: UInt64
   /// Whether a call that lists all stores is for a backup, and does not come from a new owner that fetches entries.
   var needsOwner = false
+  /// For a repeated change: the caller's partition map at the first attempt that may have been carried out. Nil from
+  /// releases before 0.6.
+  var firstMap: PlacementMap.Version?
 
   private static let repeatedFlag: UInt8 = 0x80
   private enum Kind: UInt8 { case get, set, remove, update, list, compare, merge }
@@ -26,6 +29,7 @@ package struct StoreCall {
   func write(to bytes: inout [UInt8]) {
     writeOperation(to: &bytes)
     bytes.writeVarint(sending)
+    let start = bytes.count
     // Members of earlier releases do not read this byte. They answer when all copies have the change.
     if operation.isAnsweredByMajority { bytes.write(1 as UInt8) }
     // They do not know this one either, and answer only as the owner.
@@ -36,6 +40,9 @@ package struct StoreCall {
       bytes.writeVarint(floor)
     }
     if needsOwner { bytes.write(4 as UInt8) }
+    guard let firstMap else { return }
+    if bytes.count == start { bytes.write(0 as UInt8) }
+    firstMap.write(to: &bytes)
   }
 
   private func writeOperation(to bytes: inout [UInt8]) {
@@ -114,6 +121,7 @@ extension StoreCall {
     if option == 2, operation == .get { operation = .getNearest }
     if option == 3, kind == .remove { operation = .raise(above: min(try reader.readVarint(), 1 << 60)) }
     needsOwner = option == 4 && kind == .list
+    if isRepeated, option <= 4, reader.remaining > 0 { firstMap = try PlacementMap.Version(from: &reader) }
   }
 
   private static func readCondition(_ reader: inout ByteReader) throws(WireError) -> StoreCondition {

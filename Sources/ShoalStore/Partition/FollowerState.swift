@@ -147,6 +147,7 @@ extension LocalPartition {
     // results are dropped: their calls were not carried out, and may be repeated.
     if patch.isWhole, !holder.isWhole {
       replica.forgetResults(until: patch.isForgetful ? context.now + Self.memoryOfCalls : nil)
+      replica.keepResults(since: holder.leaderEpoch)
     }
     for note in patch.notes { replica.note(note) }
     replica.extendReach(by: patch)

@@ -34,7 +34,7 @@ extension LocalPartition {
       return answer(
         id, note.outcome, .ofAll, after: note.version, isReading: false, isForMajority: isForMajority, in: &context)
     }
-    if call.isRepeated, call.operation.isChange, let end = replica.forgetsUntil, context.now < end {
+    if replica.mayHaveForgotten(call, at: context.now) {
       return answer(id, .notApplied(.forgotten), verdict, after: 0, isReading: false, in: &context)
     }
     switch call.operation {
@@ -302,6 +302,7 @@ extension LocalPartition {
     // All copies have every change before this version, and the version itself belongs to no change.
     replica.settle(first)
     replica.completeReach()
+    replica.keepResults(since: ownerEpoch)
     keepState(in: &context)
     if context.isOnDisk { records.append(first, in: context.node) }
     owner?.beginTerm(at: first)

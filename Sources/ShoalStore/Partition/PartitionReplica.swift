@@ -21,8 +21,9 @@ struct PartitionReplica {
   /// While another member sends all of its entries, the keys in this copy that it has not sent yet; nil at other times.
   /// Their entries are removed only at the end, since this member may have to go on alone before.
   private var unnamed: Set<EntryKey>?
-  /// Until when repeated calls are refused, after results of calls were lost; nil when none were lost.
-  private(set) var forgetsUntil: Duration?
+  /// Set after results of calls were lost. Repeated calls are refused until `end`, unless their first attempt was made
+  /// under the partition map `knownSince` or a later one.
+  private var lostResults: (end: Duration, knownSince: PlacementMap.Version?)?
   /// Earlier values of entries that this member has changed as the owner, oldest first. They are kept only without a
   /// quorum, and until all copies have the latest change.
   private var former: [EntryKey: [StoredEntry]] = [:]
@@ -99,13 +100,25 @@ struct PartitionReplica {
   /// Drops the results of all calls.
   ///
   /// - Parameter end: until when repeated calls are refused; nil when no results were lost.
-  mutating func forgetResults(until end: Duration?) { (results, forgetsUntil) = (CallResults(), end) }
+  mutating func forgetResults(until end: Duration?) { (results, lostResults) = (CallResults(), end.map { ($0, nil) }) }
 
-  func isForgetful(at now: Duration) -> Bool { forgetsUntil.map { now < $0 } ?? false }
+  func isForgetful(at now: Duration) -> Bool { lostResults.map { now < $0.end } ?? false }
+
+  /// Whether an earlier attempt of a change may have been carried out, although this copy has no result of it.
+  func mayHaveForgotten(_ call: StoreCall, at now: Duration) -> Bool {
+    guard call.isRepeated, call.operation.isChange, isForgetful(at: now) else { return false }
+    guard let first = call.firstMap, let knownSince = lostResults?.knownSince else { return true }
+    return first < knownSince
+  }
+
+  /// Notes that this copy gets the result of each call of an owner's term, which began with this partition map.
+  mutating func keepResults(since ownerEpoch: PlacementMap.Version?) {
+    if lostResults?.knownSince == nil { lostResults?.knownSince = ownerEpoch }
+  }
 
   /// Refuses repeated calls for a while, since this copy has changes without the results of their calls. Known results
   /// stay.
-  mutating func refuseRepeatedCalls(until end: Duration) { forgetsUntil = end }
+  mutating func refuseRepeatedCalls(until end: Duration) { lostResults = (end, nil) }
 
   /// Drops the recorded results of a member's calls.
   mutating func forget(_ caller: NodeID) { results.forget(caller) }

@@ -58,6 +58,8 @@ struct OutgoingStoreCall {
   var isDoubtful = false
   /// When the call was first sent to an owner that may have carried it out.
   var sentAt = Duration.zero
+  /// The version of this member's partition map at `sentAt`.
+  var firstMap: PlacementMap.Version?
   /// Why the call was not carried out so far.
   var refusal = StoreRefusal.noOwner
 

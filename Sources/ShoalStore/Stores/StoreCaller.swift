@@ -129,8 +129,11 @@ struct StoreCaller {
     guard var call = calls[number] else { return nil }
     let isMisplaced = call.token != nil && homes.unmetRegion(of: call.key.store, in: map) != nil
     let partition = Self.partition(of: call, in: map)
-    let owner = isMisplaced ? nil : call.member ?? map.partitions[partition].owner
-    if call.asked != nil { call.isDoubtful = true } else if !call.isDoubtful { call.sentAt = context.now }
+    // A message to an owner that is gone would not arrive, and would still leave the call's outcome in doubt.
+    let named = isMisplaced ? nil : Self.owner(of: call, in: map)
+    let owner = named.flatMap { context.isLiving($0) ? $0 : nil }
+    if call.asked != nil { call.isDoubtful = true }
+    if !call.isDoubtful { (call.sentAt, call.firstMap) = (context.now, map.version) }
     (call.asked, call.askedAt) = (owner, context.now)
     var patience = owner == nil ? StoreSettings.pause : Self.patience
     if owner != nil, case .list(_, waits: true) = call.operation { patience = Self.longPatience }
@@ -142,7 +145,8 @@ struct StoreCaller {
     let message = StoreCall(
       number: number, answeredBelow: calls.findOldestChange(), map: map.version,
       partition: partition, key: call.key, operation: call.operation,
-      isRepeated: call.isDoubtful, sending: call.sendings, needsOwner: call.token != nil && call.key == "")
+      isRepeated: call.isDoubtful, sending: call.sendings, needsOwner: call.token != nil && call.key == "",
+      firstMap: call.isDoubtful && call.operation.isChange ? call.firstMap : nil)
     guard owner != nodeID else { return message }
     context.send(StoreMessage.call(message).bytes, to: owner)
     return nil
