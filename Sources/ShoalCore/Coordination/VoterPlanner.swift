@@ -14,6 +14,8 @@ struct VoterPlanner {
   private var departuresSince: Instant?
   /// The version of the members' coordination data for which the list last needed no change.
   private var checkedVersion: UInt64?
+  /// The running voter whose successor was added last, and that loses its vote next.
+  private var outgoing: UInt64?
 
   func isDue(in context: borrowing EngineContext) -> Bool {
     checkedVersion != context.members.table.coordination.version || due.map { context.now >= $0 } ?? false
@@ -22,7 +24,7 @@ struct VoterPlanner {
   mutating func lookAgain() { checkedVersion = nil }
 
   /// Forgets what this member has seen in its earlier terms.
-  mutating func beginTerm() { (missingSince, checkedVersion) = ([:], nil) }
+  mutating func beginTerm() { (missingSince, checkedVersion, outgoing) = ([:], nil, nil) }
 
   /// Notes that the list needs no change now, and plans the next look for better voters. A look passes over all members, so there is at most one a second.
   mutating func planImprovement(of seats: VoterSet, in context: borrowing EngineContext) {
@@ -56,7 +58,8 @@ struct VoterPlanner {
 
   /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
   /// possible now.
-  func nextVoters(after seats: VoterSet, in context: borrowing EngineContext) -> (names: [UInt64], size: Int)? {
+  mutating func nextVoters(after seats: VoterSet, in context: borrowing EngineContext) -> (names: [UInt64], size: Int)?
+  {
     switch context.settings.quorum {
     case .none: return nil
     case .voters: return nextVoters(after: seats, towards: context.settings.voters ?? [], in: context)
@@ -88,9 +91,11 @@ struct VoterPlanner {
     return left.count(where: holds) >= (seats.size - 1) / 2 + 1 ? (left, seats.size - 1) : nil
   }
 
-  /// Moves the list of voters towards `size` servers. Only one name changes at a time: a voter first loses its vote, and
-  /// the best spare then gets the free one.
-  private func nextVoters(after seats: VoterSet, towards size: Int, in context: borrowing EngineContext) -> (
+  /// Moves the list of voters towards `size` servers. Only one name changes at a time.
+  ///
+  /// A missing voter first loses its vote, and the best spare then gets the free one. For a running voter, the spare
+  /// gets an additional vote first. A free vote would cost the majority if other voters had just crashed unnoticed.
+  private mutating func nextVoters(after seats: VoterSet, towards size: Int, in context: borrowing EngineContext) -> (
     names: [UInt64], size: Int
   )? {
     let zones = VoterZones(seats, in: context)
@@ -108,30 +113,42 @@ struct VoterPlanner {
     }
     if seats.size > size, seats.names.count < seats.size { return (seats.names, seats.size - 1) }
     if seats.size > size {
-      // There are more voters than configured. Remove a missing voter first, if there is one.
-      let missing = seats.names.first { missingSince[$0] != nil }
-      guard let given = missing ?? seats.names.first(where: { $0 != context.members.me.nameHash }) else { return nil }
-      return (seats.names.filter { $0 != given }, seats.size)
+      let missing = seats.names.filter { missingSince[$0] != nil }
+      let keepsMajority = seats.size - missing.count - 1 > (seats.size - 1) / 2
+      let others = seats.names.filter { $0 != context.members.me.nameHash }
+      let order = [keepsMajority ? outgoing : nil].compactMap(\.self) + missing + zones.retiring + others
+      guard let given = order.first(where: seats.contains) else { return nil }
+      outgoing = nil
+      return (seats.names.filter { $0 != given }, seats.size - 1)
     }
     if seats.names.count < size {
       return zones.next(wanted: size, in: context).map { (seats.names + [$0.name], seats.size) }
     }
     guard seats.names.count > seats.majority, haveAllAnnounced else { return nil }
-    return replacedVoter(of: seats, zones, in: context).map { name in (seats.names.filter { $0 != name }, seats.size) }
+    guard let (voter, spare) = replacement(in: seats, zones, in: context) else { return nil }
+    guard missingSince[voter] == nil, size < VoterSet.sizeLimit else {
+      return (seats.names.filter { $0 != voter }, size)
+    }
+    outgoing = voter
+    return (seats.names + [spare], size + 1)
   }
 
-  /// Returns the voter that a spare replaces next. A voter is replaced if it has left, has been missing for
-  /// `voterTimeout`, drains or leaves, is less fit, or is in a crowded zone.
-  private func replacedVoter(of seats: VoterSet, _ zones: VoterZones, in context: borrowing EngineContext) -> UInt64? {
+  /// Returns the voter that is replaced next, and the spare that replaces it. A voter is replaced if it has left, has
+  /// been missing for `voterTimeout`, drains or leaves, is less fit, or is in a crowded zone.
+  private func replacement(in seats: VoterSet, _ zones: VoterZones, in context: borrowing EngineContext) -> (
+    voter: UInt64, spare: UInt64
+  )? {
     for name in seats.names {
       guard let since = missingSince[name] else { continue }
       let hasLeft = context.members.table.departedName(among: [name]) != nil
       guard hasLeft || context.now >= since + context.settings.voterTimeout,
         let successor = zones.successor(of: name, in: context)
       else { continue }
-      if !successor.isLeaving, hasLeft || successor.isStable { return name }
+      if !successor.isLeaving, hasLeft || successor.isStable { return (name, successor.name) }
     }
-    return zones.retiring.first { zones.successor(of: $0, in: context)?.isRetiring == false }
-      ?? (context.now >= nextImprovement ? zones.surplus(in: context) : nil)
+    for name in zones.retiring {
+      if let successor = zones.successor(of: name, in: context), !successor.isRetiring { return (name, successor.name) }
+    }
+    return context.now >= nextImprovement ? zones.surplus(in: context) : nil
   }
 }

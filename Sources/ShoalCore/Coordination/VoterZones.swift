@@ -79,21 +79,28 @@ struct VoterZones {
     return best(offering: mayBeAny ? [] : needs, in: context)
   }
 
-  /// Returns the best spare: the fittest one, then a stable one, then the most senior one in
-  /// the region and the zone with the fewest voters. Members that drain or leave come last. O(members).
+  /// Returns the best spare. A member that may not coordinate must be a better voter than the best one that may.
+  /// Members that drain or leave come last. O(members).
   private func best(offering needs: VoterFitness, in context: borrowing EngineContext) -> Candidate? {
-    let takesTieBreaker = holders.count(where: \.isEligible) >= seats.majority
-    var best: (spare: Candidate, fit: (Int, Int, Int, Int), place: (Int, Int, Int, UInt64, NodeID))?
-    for spare in spares(in: context) where spare.offers(needs) {
-      let (region, zone) = crowd(at: spare.zone)
-      let excluded = spare.isEligible ? 0 : 1
-      let essential: Int = spare.isRetiring ? .max : -spare.fitness.essentialRank
-      let fit = (essential, takesTieBreaker ? 0 : excluded, -spare.fitness.rank, spare.isStable ? 0 : 1)
-      let place = (region, zone, excluded, spare.record.seniority, spare.record.id)
-      if let best, best.fit == fit ? best.place < place : best.fit < fit { continue }
-      best = (spare, fit, place)
+    let spares = spares(in: context).filter { $0.offers(needs) }
+    let server = spares.filter(\.isEligible).min(by: precedes)
+    let tieBreaker = spares.filter { !$0.isEligible }.min(by: precedes)
+    guard let server, let tieBreaker else { return server ?? tieBreaker }
+    guard server.isRetiring == tieBreaker.isRetiring else { return server.isRetiring ? tieBreaker : server }
+    return improves(tieBreaker, on: server, in: context) ? tieBreaker : server
+  }
+
+  /// The order of spares: the fittest one, then a stable one, then the most senior one in the region and the zone with
+  /// the fewest voters.
+  private func precedes(_ one: Candidate, _ other: Candidate) -> Bool {
+    func fit(_ spare: Candidate) -> (Int, Int) {
+      (spare.isRetiring ? .max : -spare.fitness.rank, spare.isStable ? 0 : 1)
     }
-    return best?.spare
+    func place(_ spare: Candidate) -> (Int, Int, UInt64, NodeID) {
+      let (region, zone) = crowd(at: spare.zone)
+      return (region, zone, spare.record.seniority, spare.record.id)
+    }
+    return fit(one) == fit(other) ? place(one) < place(other) : fit(one) < fit(other)
   }
 
   /// Returns the best member that may take a voter's vote; nil if the vote must wait for its voter. O(members).
@@ -148,9 +155,9 @@ struct VoterZones {
     }
   }
 
-  /// Returns a voter that should give its vote to a spare, because it is less fit, or because its own region or zone
-  /// has too many voters. Nil if no change is an improvement, or if it would leave no living majority. O(members).
-  func surplus(in context: borrowing EngineContext) -> UInt64? {
+  /// Returns a voter and the spare that should get its vote, because the voter is less fit, or its region or zone has
+  /// too many voters. Nil if no change is an improvement, or if it would leave no living majority. O(members).
+  func surplus(in context: borrowing EngineContext) -> (voter: UInt64, spare: UInt64)? {
     guard holders.count > seats.majority else { return nil }
     for spare in [best(offering: [], in: context), best(offering: .eligible, in: context)] {
       guard let spare, !spare.isRetiring else { continue }
@@ -159,12 +166,12 @@ struct VoterZones {
         guard left.fitness == right.fitness else { return left.fitness.rawValue > right.fitness.rawValue }
         return (one.region, one.zone, left.name) < (other.region, other.zone, right.name)
       }
-      if let worst { return worst.name }
+      if let worst { return (worst.name, spare.name) }
     }
     return nil
   }
 
-  /// Whether `best` would prefer a spare to a voter, if the voter's vote were free.
+  /// Whether a spare would be a better voter than `holder`, which has the vote or would get it otherwise.
   private func improves(_ spare: Candidate, on holder: Candidate, in context: borrowing EngineContext) -> Bool {
     let (held, offered) = (holder.fitness, spare.fitness)
     guard held.essentialRank == offered.essentialRank else { return held.essentialRank < offered.essentialRank }
