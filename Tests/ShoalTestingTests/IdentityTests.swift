@@ -288,6 +288,7 @@ struct IdentityTests {
       try await everyRequestIsAnswered()
       #expect(cluster.timeline.count { $0.contains("could not reload the identity") } == 1)
       #expect(cluster[1].health.summary.contains("cannot reload its identity"))
+      #expect(await cluster[0].restartRisk(of: cluster[1].myself)?.hasPrefix("it would not start again") == true)
       try issuer.issue("node-1")
       issuer.trust([issuer.authority, next])
       try await everyRequestIsAnswered()

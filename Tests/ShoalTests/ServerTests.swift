@@ -59,6 +59,75 @@ import Testing
     }
   }
 
+  @Test(
+    "the voters change the lease, however many eligible workers keep the old one", arguments: [3, 6], [false, true])
+  func newLease(count: Int, hasPlacement: Bool) async throws {
+    try await TestCluster.run(members: count) {
+      Self.server(&$0)
+      if !hasPlacement { $0.placement = nil }
+    } test: { cluster in
+      for _ in 0..<4 { try await cluster.addMember { ($0.placement, $0.stateFile) = (nil, nil) } }
+      for number in 0..<count {
+        await cluster.leave(number)
+        try await cluster.run(for: .seconds(3))
+        try await cluster.restart(number) { $0.coordination.leaseTime = .seconds(3) }
+        try await cluster.run(for: .seconds(20))
+        #expect(!hasPlacement || (0..<count).contains { cluster[$0].isCoordinator })
+      }
+      #expect((0..<count).contains { cluster[$0].isCoordinator })
+      let workers = (count..<count + 4).map { "node-\($0)" }.joined(separator: ", ")
+      #expect(cluster[0].health.summary.contains("lease of \(workers) differs"))
+    }
+  }
+
+  @Test("joiners with other settings of placement change none, and health names them", arguments: 0..<3)
+  func otherPlacement(kind: Int) async throws {
+    let name = ["--copies", "--lost-partition-wait", "--shared-home"][kind]
+    let change: Settings = {
+      switch kind {
+      case 0: $0.placement?.copies = 1
+      case 1: $0.placement?.lostPartitionWait = nil
+      default: $0.placement?.home = .preferred("eu")
+      }
+    }
+    try await TestCluster.run(members: 3) {
+      Self.server(&$0)
+      $0.coordination.policy = .highestID
+    } test: { cluster in
+      let term = cluster[0].coordinator
+      for _ in 0..<5 { try await cluster.addMember(configure: change) }
+      try await cluster.run(for: .seconds(60))
+      #expect(
+        cluster[0].coordinator == term && cluster[0].placement.map.partitions.allSatisfy { $0.holders.count == 3 })
+      #expect((3..<8).allSatisfy { !cluster[$0].myself.isEligible })
+      #expect(cluster[1].health.summary.contains("\(name) of node-3, node-4, node-5, node-6, node-7 differs"))
+      for number in 0..<3 {
+        await cluster.leave(number)
+        try await cluster.restart(number, configure: change)
+        try await cluster.run(for: .seconds(20))
+      }
+      #expect(cluster.members.allSatisfy { $0.myself.isEligible && !$0.health.summary.contains("differs") })
+    }
+  }
+
+  @Test("one server removes the quorum of servers that were replaced by members without the setting")
+  func removedUnderNewNames() async throws {
+    try await TestCluster.run(members: 3, configure: Self.server) { cluster in
+      try await cluster[0].store("s", of: Int.self).set("k", 1)
+      for number in 0..<3 {
+        try await cluster.addMember { $0.coordination.quorum = .none }
+        try await cluster.run(for: .seconds(5))
+        await cluster.leave(number)
+      }
+      try await cluster.wait { cluster[3].health.summary.contains("Quorum lost") }
+      try await cluster.addMember { $0.seeds = Self.seeds([3]) }.acceptDataLoss()
+      await cluster.leave(6)
+      try await cluster.restart(6) { $0.coordination.quorum = .none }
+      try await cluster.wait { cluster.isSettled && cluster.members.allSatisfy { $0.quorum == .none } }
+      #expect(try await cluster[3].store("s", of: Int.self).get("k")?.value == 1)
+    }
+  }
+
   @Test("a rolling restart removes the quorum, and adds it again", arguments: [3, 5], [false, true])
   func removed(count: Int, namesVoters: Bool) async throws {
     let quorum: Quorum = namesVoters ? .voters(Set(Self.servers)) : .expectedSize(3)
@@ -157,6 +226,52 @@ import Testing
       }
       try await cluster.run(for: .seconds(40))
       #expect(Self.voters(at: cluster[0]) == ["node-0", "node-2", "node-4"] && cluster[0].health.level == .well)
+    }
+  }
+
+  @Test("a free vote goes to a server that has just joined, and not to an older member that may not coordinate")
+  func newServer() async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.placement) = (.expectedSize(3), nil)
+    } test: { cluster in
+      try await cluster.addMember(configure: Self.derived)
+      try await cluster.run(for: .seconds(20))
+      try await cluster.addMember()
+      await cluster.leave(1)
+      try await cluster.run(for: .seconds(2))
+      #expect(Self.voters(at: cluster[0]) == ["node-0", "node-2", "node-4"])
+    }
+  }
+
+  @Test("a vote that moves costs no quorum if another voter has just crashed", arguments: [false, true], 0..<4)
+  func moveBesideCrash(isForZone: Bool, step: Int) async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.placement, $0.tags["zone"]) = (.expectedSize(3), nil, "a")
+    } test: { cluster in
+      try await cluster.run(for: .seconds(20))
+      try await cluster.addMember { $0.tags["zone"] = isForZone ? "b" : "a" }
+      // A spare in a new zone gets a vote after 10 s.
+      try await cluster.run(for: .milliseconds(9_000 + step / 2 * 700))
+      await cluster.powerOff(1 + step % 2)
+      if !isForZone { try await cluster[2 - step % 2].drain() }
+      try await cluster.run(for: .seconds(10))
+      #expect(cluster[0].isCoordinator && cluster[0].seats.count == 3)
+    }
+  }
+
+  @Test("soon after a restart of all servers, writes wait for the successor of an owner that is known to be gone")
+  func goneOwner() async throws {
+    try await TestCluster.run(members: 3, configure: Self.server) { cluster in
+      try await cluster[0].store("s", of: Int.self).set("k", 1)
+      for number in 0..<3 { await cluster.crash(number) }
+      for number in 0..<3 { try await cluster.restart(number) }
+      try await cluster.settle()
+      let gone = try #require((0..<3).first { cluster[$0].isCoordinator })
+      let (id, writer) = (cluster[gone].id, cluster[(gone + 1) % 3])
+      await cluster.crash(gone)
+      try await cluster.wait { writer.status(of: id) == .dead }
+      let writes = (0..<20).map { key in cluster.task { try await writer.store("s", of: Int.self).set("\(key)", key) } }
+      for write in writes { _ = try await write.value }
     }
   }
 

@@ -1,7 +1,7 @@
 /// The settings of a layer that starts with its member. Each conforming type is also a `FeatureLayerFactory`.
 protocol FeatureLayerSettings: Sendable {
-  /// Whether the member's record tells others that it runs placement.
-  var runsPlacement: Bool { get }
+  /// The settings of placement that the member's record tells others; nil if this layer runs no placement.
+  var placementSettings: UInt64? { get }
   /// Throws an error if these settings are invalid, or cannot work with the member's.
   func validate(in configuration: MeshConfiguration) throws(MeshError)
 }

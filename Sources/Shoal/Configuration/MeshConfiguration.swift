@@ -124,7 +124,7 @@ public struct MeshConfiguration: Sendable {
   var layers: [any FeatureLayerSettings] = builtInLayers
 
   /// Whether the member keeps data of its cluster, in stores or in components.
-  var holdsData: Bool { layers.contains(where: \.runsPlacement) || !components.isEmpty }
+  var holdsData: Bool { layers.contains { $0.placementSettings != nil } || !components.isEmpty }
 
   /// Whether the member is a declared worker without data. Its state file binds it to no name and no machine.
   package var isDisposable: Bool { coordination.role == .worker && !holdsData }

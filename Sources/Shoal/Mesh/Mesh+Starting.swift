@@ -85,13 +85,14 @@ extension Mesh {
   ) async throws(MeshError) -> (LocalMemberInfo, [SeedAddress]) {
     let seeds = try configuration.discovery.addresses()
     let advertised = try await advertisedEndpoint(configuration, bound: bound, seeds: seeds, on: loop)
+    let placement = configuration.layers.lazy.compactMap(\.placementSettings).first
     var identity = LocalMemberInfo(
       id: credential?.nodeID ?? configuration.runtime.randomID(), name: configuration.name, endpoint: advertised,
       followsSeenAddress: configuration.advertise == nil && bound.isUnspecified,
       salt: configuration.runtime.randomNumber(), role: configuration.role, tags: configuration.tags,
       metadata: configuration.metadata, takesAES: NoiseCipher.Function.aesGCM.isAvailable,
-      lacksPlacement: !configuration.layers.contains(where: \.runsPlacement), credential: credential?.recordField)
-    identity.holdsData = configuration.holdsData
+      lacksPlacement: placement == nil, credential: credential?.recordField)
+    (identity.holdsData, identity.placementSettings) = (configuration.holdsData, placement)
     do { try identity.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
     for case .endpoint(let seed) in seeds where seed.family != bound.family {
       throw MeshError(

@@ -167,7 +167,9 @@ package struct ClusterHealthInputs: Sendable {
       return Finding(
         level: .failing,
         cause: "\(joined) of \(count) expected \(joined == living ? "members" : "servers") have started.",
-        effect: "No coordinator is elected until all \(count) have joined.", remedy: "Start the others.")
+        effect: joined == living
+          ? "No coordinator is elected until all \(count) have joined." : "There is no coordinator.",
+        remedy: "Start the others.")
     }
     guard let quorum else { return nil }
     guard !quorum.missing.isEmpty else {
@@ -221,8 +223,11 @@ package struct ClusterHealthInputs: Sendable {
       level: .degraded,
       cause: "The role, quorum, policy or lease of \(Self.list(otherRules)) differs from the cluster's.",
       effect: "The cluster keeps its own, and members that differ do not coordinate.",
-      remedy: "Restart them with the cluster's settings, or finish the rolling restart that changes those.")
+      remedy: Self.settingsRemedy)
   }
+
+  static let settingsRemedy =
+    "Restart them with the cluster's settings, or finish the rolling restart that changes those."
 
   var foreignFinding: ClusterHealth.Finding? {
     guard !links.foreign.isEmpty, joinFailure == nil else { return nil }
@@ -295,7 +300,8 @@ package struct ClusterHealthInputs: Sendable {
           cause:
             "All members of zone \(Self.list(massFailure.zones)) are dead: \(Self.list(dead, further: massFailure.forgotten)).",
           effect: "They may still be running behind a network partition.",
-          remedy: "Check the network between the zones."))
+          remedy: "Check the network between the zones. If that works, restart them, "
+            + "or run \"shoal evict NAME\" for each that is gone for good."))
     } else if !dead.isEmpty {
       findings.append(
         Finding(

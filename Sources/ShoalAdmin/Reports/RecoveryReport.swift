@@ -54,7 +54,8 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
       lines += [
         "The quorum is lost: it lacks \(lostVoters.joined(separator: ", ")).",
         "  Bring them back. If they are gone for good, \"shoal recover --accept-data-loss\" evicts them, and gives the",
-        "  votes to live servers; start one if none is left. Writes, locks and jobs that only the absent members have are then lost.",
+        "  votes to live servers; start one if none is left. Writes, locks and jobs that only the absent members have",
+        "  are then lost.",
         "  \(Self.splitWarning)",
       ]
     }

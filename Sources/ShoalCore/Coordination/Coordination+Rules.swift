@@ -1,11 +1,12 @@
 /// How the rules of election belong to the cluster, whatever members join it.
 ///
-/// The rules in force are the settings of most candidates, as in earlier releases. With a quorum, a member whose
-/// settings differ stands back unless it has a vote: it sets its flag `notEligible`, and so is no candidate.
+/// The rules in force are the settings of most candidates, as in earlier releases. With a quorum, the voters decide: a
+/// member without a vote whose settings differ from theirs stands back. It sets its flag `notEligible`, and so is no
+/// candidate.
 ///
 /// ```
 /// a joiner with other settings  ─▶ is admitted with that flag ─▶ learns the rules, which stay as they are
-/// a voter restarts with others  ─▶ stays a candidate          ─▶ they apply once most candidates have them
+/// a voter restarts with others  ─▶ stays a candidate          ─▶ they apply once most voters have them
 /// most voters without a quorum  ─▶ all members forget the voters and the UID
 /// ```
 extension Coordination {
@@ -113,12 +114,20 @@ extension Coordination {
     // A voter that restarts without the setting counts for the quorum's removal. A worker that gets a vote does not.
     guard record.hasQuorumSetting != false else { return !hasVote || standsBackNow || !isEstablished(in: context) }
     guard isEstablished(in: context) else { return false }
-    let differs = !hasVote && record.rules != context.rules.hash
     // A side of a network partition without a majority changes nothing.
-    guard let list, list.livingCount(in: context) >= list.majority else { return differs || standsBackNow }
-    return differs && context.members.table.coordination.hasCandidates
-      || record.lacksPlacement
-        && list.livingRecords(in: context).contains { isCandidate($0, in: context) && !$0.lacksPlacement }
+    guard let list, list.livingCount(in: context) >= list.majority else {
+      return standsBackNow || !hasVote && record.rules != context.rules.hash
+    }
+    let servers = list.livingRecords(in: context).filter {
+      CoordinatorCandidate.isEligible($0) && $0.hasQuorumSetting != false
+    }
+    if record.lacksPlacement, servers.contains(where: { !$0.lacksPlacement }) { return true }
+    guard !hasVote else { return false }
+    if let model = servers.first(where: { model in servers.count(where: model.hasSettings(of:)) >= list.majority }) {
+      return !record.hasSettings(of: model)
+    }
+    guard servers.isEmpty || servers.contains(where: record.hasSettings(of:)) else { return true }
+    return record.rules != context.rules.hash && context.members.table.coordination.hasCandidates
   }
 
   private func haveVotersRemovedQuorum(in context: borrowing EngineContext) -> Bool {

@@ -26,7 +26,9 @@ extension VoterFitness {
     self = []
     if profile?.isEligible ?? !record.flags.contains(.notEligible) { insert(.eligible) }
     if record.location.region != 0 { insert(.region) }
-    if record.rules == context.rules.hash { insert(.rulesInForce) }
+    if record.rules == context.rules.hash, !record.differsInPlacement(from: context.members.me) {
+      insert(.rulesInForce)
+    }
     // Earlier releases do not tell, and their servers must keep their votes during an upgrade.
     if profile?.hasStateFile ?? contains(.eligible) { insert(.stateFile) }
     if profile?.role == .server { insert(.declaredServer) }

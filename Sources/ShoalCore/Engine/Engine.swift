@@ -65,6 +65,7 @@ package struct Engine: ~Copyable {
       flags: flags, metadata: metadataStamp,
       rules: settings.coordinationRules, release: ShoalVersion.current)
     if identity.lacksPlacement { me = me.withoutPlacement() }
+    if let placement = identity.placementSettings { me = me.with(placementSettings: placement) }
     if settings.coordinationRules != 0 || settings.profile.role != nil { me = me.with(profile: settings.profile) }
     if settings.ranking.policy != .oldest { me = me.with(policy: settings.ranking.policy.name) }
     if let election { me = me.with(election: election) }

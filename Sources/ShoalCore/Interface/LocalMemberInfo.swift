@@ -18,6 +18,8 @@ package struct LocalMemberInfo: Sendable {
   package var takesAES: Bool
   /// Whether to tell other members that this one runs without placement. Default false.
   package var lacksPlacement: Bool
+  /// See `MemberRecord.placementSettings`. Default nil.
+  package var placementSettings: UInt64?
   /// The member's certificate and the signed key of its process, as its record holds them. Default nil: no identity.
   package var credential: [UInt8]?
   /// Whether the process has data of its cluster, such as entries of stores, so that it must stay with that cluster.

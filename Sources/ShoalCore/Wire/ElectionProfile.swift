@@ -43,4 +43,13 @@ extension MemberRecord {
     // Earlier releases have a UID or voters in their records only with that setting.
     return predatesRoles && (cluster != nil || reign?.seats != nil) ? true : nil
   }
+
+  /// Whether both members have the same policy, quorum and lease, and do not differ in their settings of placement.
+  func hasSettings(of other: MemberRecord) -> Bool { rules == other.rules && !differsInPlacement(from: other) }
+
+  /// Whether both members tell their settings of placement, and these differ.
+  func differsInPlacement(from other: MemberRecord) -> Bool {
+    guard let own = placementSettings, let theirs = other.placementSettings else { return false }
+    return own != theirs
+  }
 }

@@ -78,6 +78,9 @@ package enum FieldTag {
   package static let recordProfile: UInt8 = 16
   /// Field of a member's record: the name of its coordinator policy, as text; absent for the default policy.
   package static let recordPolicy: UInt8 = 17
+  /// Field of a member's record: its settings of placement that must agree (8 bytes); absent without placement, and
+  /// before release 0.6.
+  package static let recordPlacement: UInt8 = 18
 }
 
 extension [UInt8] {

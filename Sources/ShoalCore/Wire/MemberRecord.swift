@@ -16,8 +16,8 @@
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`TermClaim`) · 5
 /// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty) ·
 /// 10 credential · 11 election (text) · 12 cluster (8) · 13 no streams (empty) · 14 partitions (`PartitionMapSummary`) ·
-/// 15 origin (8) · 16 profile (`ElectionProfile`) · 17 policy (text). A malformed field 1 or 2 makes the record
-/// malformed. Other fields that cannot be read count as absent.
+/// 15 origin (8) · 16 profile (`ElectionProfile`) · 17 policy (text) · 18 placement (8). A malformed field 1 or 2 makes
+/// the record malformed. Other fields that cannot be read count as absent.
 ///
 /// A `MemberRecord` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
@@ -182,6 +182,12 @@ package struct MemberRecord: Equatable, Sendable {
     return with(field: FieldTag.recordPolicy, content)
   }
 
+  func with(placementSettings: UInt64) -> MemberRecord {
+    var content: [UInt8] = []
+    content.write(placementSettings)
+    return with(field: FieldTag.recordPlacement, content)
+  }
+
   func with(lacksStreams: Bool) -> MemberRecord { with(field: FieldTag.recordNoStreams, lacksStreams ? [] : nil) }
 
   package func with(partitions: PartitionMapSummary?) -> MemberRecord {
@@ -197,8 +203,8 @@ package struct MemberRecord: Equatable, Sendable {
   /// Returns this record without the fields that the cluster can do without, if it is longer than `bodyLimit`.
   package func shortened() -> MemberRecord {
     [
-      FieldTag.recordPolicy, FieldTag.recordOrigin, FieldTag.recordPartitions, FieldTag.recordCluster,
-      FieldTag.recordMarker, FieldTag.recordProfile,
+      FieldTag.recordPlacement, FieldTag.recordPolicy, FieldTag.recordOrigin, FieldTag.recordPartitions,
+      FieldTag.recordCluster, FieldTag.recordMarker, FieldTag.recordProfile,
     ].reduce(self) { $0.body.count > Self.bodyLimit ? $0.with(field: $1, nil) : $0 }
   }
 
@@ -372,6 +378,13 @@ extension MemberRecord {
   var lacksPlacement: Bool {
     var found = false
     eachField(FieldTag.recordNoPlacement) { _ throws(WireError) in found = true }
+    return found
+  }
+
+  /// The member's settings of placement that must agree, in a form that the core only compares; nil if it tells none.
+  package var placementSettings: UInt64? {
+    var found: UInt64?
+    eachField(FieldTag.recordPlacement) { field throws(WireError) in found = try field.readUInt64() }
     return found
   }
 

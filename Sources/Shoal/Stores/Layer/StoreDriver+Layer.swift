@@ -38,6 +38,7 @@ extension StoreDriver: StoreDriverProvider {
     let living = member.members(living: true)
     health.layers.regionFindings += placement.homeFindings(among: living)
     health.add(partitionFacts(among: living))
+    health.addPlacementDifferences(among: living, term: member.coordinator)
   }
 
   private func partitionFacts(among living: [Member]) -> PartitionFacts {

@@ -28,7 +28,13 @@ struct StoreLayerSettings: FeatureLayerFactory {
   var placement: PlacementConfiguration?
   var entryStorage: (any EntryStorage)?
 
-  var runsPlacement: Bool { placement != nil }
+  var placementSettings: UInt64? { settings.map { SharedPlacementSettings($0).raw } }
+
+  private var settings: PlacementConfiguration? {
+    var settings = placement
+    settings?.isOnDisk = entryStorage != nil
+    return settings
+  }
 
   func validate(in configuration: MeshConfiguration) throws(MeshError) {
     if placement != nil, let name = configuration.components.electionName {
@@ -52,10 +58,9 @@ struct StoreLayerSettings: FeatureLayerFactory {
   }
 
   func prepare(for configuration: MeshConfiguration) -> PreparedFeatureLayer {
-    guard var settings = placement else { return PreparedFeatureLayer(make: StorelessLayer.init) }
+    guard let settings else { return PreparedFeatureLayer(make: StorelessLayer.init) }
     let runtime = configuration.runtime
     let view = PlacementView(settings) { runtime.monotonic }
-    settings.isOnDisk = entryStorage != nil
     let stateFile = settings.hasStores ? configuration.stateFile.map(runtime.disk.target) : nil
     let setAside = stateFile.map { QuarantinedEntryFiles(beside: $0, on: runtime.disk) }
     return PreparedFeatureLayer(

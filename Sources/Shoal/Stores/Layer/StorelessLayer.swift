@@ -39,6 +39,7 @@ final class StorelessLayer: StoreDriverProvider {
       health.layers.caveat =
         "\(health.name) runs without placement, and does not know the state of keys; ask \(other.name)."
     }
+    health.addPlacementDifferences(among: living, term: member.coordinator)
   }
 
   private func facts(among living: [Member]) -> PlacementHealthInputs? {

@@ -26,6 +26,7 @@ extension Mesh {
     guard case .told(let keys) = await askForPartitions() else { return health }
     var facts = membershipFacts
     facts.add(keys)
+    facts.addPlacementDifferences(among: members, term: coordinator)
     for layer in layers.all where !(layer is StorelessLayer) { layer.report(to: &facts) }
     return ClusterHealth(facts)
   }
