@@ -6,6 +6,8 @@ extension Fleet {
   enum Procedure: CaseIterable {
     case rollingRestart
     case rollingChangeOfLease
+    case rollingChangeOfCopies
+    case addOddServer
     case addWorkers
     case replaceWorkers
     case crashServers
@@ -41,6 +43,12 @@ extension Fleet {
     case .rollingChangeOfLease:
       lease = lease == .seconds(2) ? .seconds(3) : .seconds(2)
       try await restartInTurn(shuffled(servers))
+    case .rollingChangeOfCopies:
+      copies = 5 - copies
+      try await restartInTurn(shuffled(servers))
+    case .addOddServer:
+      try await start([try await add(Machine(joinsOnly: true, copies: 1))])
+      try await pause(upTo: 20)
     case .addWorkers: try await startWorkers(draw(1...4))
     case .replaceWorkers:
       let old = workers

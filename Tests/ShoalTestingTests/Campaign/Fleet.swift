@@ -28,6 +28,9 @@ final class Fleet: @unchecked Sendable {
     var worker: Worker?
     var hasStateFile = true
     var joinsOnly = false
+    var zone: String?
+    /// A number of replicas that differs from the fleet's.
+    var copies: Int?
     var isRunning = false
     /// Whether the machine will never start again.
     var isGone = false
@@ -43,7 +46,9 @@ final class Fleet: @unchecked Sendable {
   let quorum: Quorum
   let hasStores: Bool
   let declaresServers: Bool
+  let hasZones: Bool
   var lease = Duration.seconds(2)
+  var copies = 3
   var machines: [Machine] = []
   private let service = Service()
   private var random: PRNG
@@ -57,6 +62,7 @@ final class Fleet: @unchecked Sendable {
       default: .expectedSize(3)
       }
     (hasStores, declaresServers) = (random.below(4) > 0, random.below(2) == 0)
+    hasZones = random.below(3) == 0
     (self.cluster, self.random) = (cluster, random)
   }
 
@@ -86,6 +92,7 @@ final class Fleet: @unchecked Sendable {
   func add(_ machine: Machine) async throws -> Int {
     if !machines.isEmpty { try await cluster.addMember(configure: Self.apart) }
     machines.append(machine)
+    if hasZones { machines[machines.count - 1].zone = pick(["a", "b", "c"]) }
     await cluster.crash(machines.count - 1)
     listServers()
     return machines.count - 1
@@ -134,17 +141,17 @@ final class Fleet: @unchecked Sendable {
   private func listServers() { service.listed.withLock { $0 = servers.map { "10.0.0.\($0 + 1):7946" } } }
 
   private func settings(of machine: Machine) -> @Sendable (inout MeshConfiguration) -> Void {
-    { [service, quorum, lease, hasStores, declaresServers] configuration in
+    { [service, quorum, lease, copies, hasStores, declaresServers] configuration in
       (configuration.seeds, configuration.seedProviders) = ([], [service])
       configuration.coordination = CoordinationConfiguration()
       configuration.stateFile = machine.hasStateFile ? "state" : nil
-      configuration.placement = nil
+      (configuration.placement, configuration.tags["zone"]) = (nil, machine.zone)
       if [nil, .withQuorum, .diskless].contains(machine.worker) {
         (configuration.coordination.quorum, configuration.coordination.leaseTime) = (quorum, lease)
       }
       switch machine.worker {
       case nil:
-        if hasStores { configuration.placement = Self.placement }
+        if hasStores { configuration.placement = Self.placement(copies: machine.copies ?? copies) }
         if declaresServers { configuration.coordination.role = .server }
         configuration.membership.joinsOnly = machine.joinsOnly
       case .plain, .diskless: break
@@ -159,9 +166,9 @@ final class Fleet: @unchecked Sendable {
     }
   }
 
-  private static var placement: PlacementConfiguration {
+  private static func placement(copies: Int) -> PlacementConfiguration {
     var placement = PlacementConfiguration()
-    (placement.copies, placement.partitions, placement.storeMemoryLimit) = (3, 16, 1 << 24)
+    (placement.copies, placement.partitions, placement.storeMemoryLimit) = (copies, 16, 1 << 24)
     return placement
   }
 }

@@ -78,12 +78,13 @@ final class StatementJudge: @unchecked Sendable {
         fleet.machines[number].worker = .diskless
       }
       for number in differing {
+        fleet.machines[number].copies = nil
         try await fleet.leave([number])
         try await fleet.start([number])
       }
     } else if text.contains("all other members are down: start them") || text.contains("has not joined") {
       try await fleet.start(fleet.servers.filter { !fleet.machines[$0].isRunning })
-    } else if finding.remedy.hasPrefix("Start") || finding.remedy.contains("Restart it") {
+    } else if finding.remedy.hasPrefix("Start") || finding.remedy.contains(/[Rr]estart (it|them),/) {
       try await fleet.start(stopped.filter { !fleet.machines[$0].isGone })
       for number in stopped where fleet.machines[number].isGone && finding.remedy.contains("shoal evict") {
         if let member = mesh.latestMember(named: "node-\(number)") { try? await mesh.evict(member.id) }
@@ -122,7 +123,14 @@ final class StatementJudge: @unchecked Sendable {
   private func expectVotesAtServers() throws {
     guard fleet.runningServers.count >= fleet.quorum.seatCount else { return }
     let voters = cluster[fleet.runningServers[0]].seats.compactMap(\.name)
-    guard Set(fleet.servers.map { "node-\($0)" }).isSuperset(of: voters), voters.count == fleet.quorum.seatCount else {
+    let machines = fleet.running.filter { voters.contains("node-\($0)") }.map { fleet.machines[$0] }
+    let servers = machines.filter { $0.worker == nil }
+    // A tie-breaker has all that the servers have, except for eligibility, and a zone of its own.
+    let tieBreakers = machines.filter { machine in
+      machine.worker == .withQuorum && machine.hasStateFile && !fleet.hasStores && !fleet.declaresServers
+        && !servers.contains { $0.zone == machine.zone }
+    }
+    guard servers.count + tieBreakers.count == fleet.quorum.seatCount, servers.count >= fleet.quorum.majority else {
       throw BrokenStatement("the voters are \(voters), and the servers \(fleet.servers)")
     }
   }
@@ -142,8 +150,12 @@ final class StatementJudge: @unchecked Sendable {
     let voters = Set(cluster[fleet.runningServers[0]].seats.compactMap(\.name))
     let victims = Array(fleet.shuffled(fleet.running.filter { voters.contains("node-\($0)") }).prefix(count))
     await fleet.crash(victims)
+    // An operator may drain a server before the crashes are noticed.
+    let drained = fleet.runningServers.count > 1 && fleet.toss() ? cluster[fleet.pick(fleet.runningServers)] : nil
+    try await drained?.drain()
     try await cluster.run(for: .seconds(10))
     try await expectService("tolerates \(count) more failures")
+    try await drained?.undrain()
     try await fleet.start(victims)
   }
 
