@@ -80,6 +80,38 @@ import Testing
     }
   }
 
+  @Test("joiners with other rules get no vote, although they would be better voters")
+  func betterJoiners() async throws {
+    try await TestCluster.run(members: 3) {
+      $0.coordination.quorum = .expectedSize($0.name <= "node-2" ? 3 : 1)
+      if $0.name <= "node-2" { $0.placement = nil }
+    } test: { cluster in
+      for _ in 0..<3 { try await cluster.addMember() }
+      try await cluster.run(for: .seconds(60))
+      #expect(Self.voters(at: cluster[0]) == Self.servers && cluster[0].isCoordinator)
+    }
+  }
+
+  @Test("one voter of three does not change the settings", arguments: 0..<3, [false, true])
+  func oddVoter(kind: Int, hasTieBreaker: Bool) async throws {
+    try await TestCluster.run(members: hasTieBreaker ? 4 : 3) {
+      $0.coordination.quorum = .voters(Set(Self.servers))
+      $0.coordination.isEligible = !hasTieBreaker || $0.name != "node-2"
+    } test: { cluster in
+      await cluster.leave(1)
+      try await cluster.restart(1) {
+        if kind == 0 { $0.placement?.copies = 1 } else { $0.coordination.leaseTime = .seconds(2 + kind) }
+      }
+      try await cluster.run(for: .seconds(10))
+      try await cluster[0].drain()
+      try await cluster.run(for: .seconds(10))
+      #expect(cluster[hasTieBreaker ? 3 : 2].isCoordinator)
+      try await cluster[0].undrain()
+      try await cluster.run(for: .seconds(10))
+      #expect(!cluster[1].myself.isEligible && cluster[0].health.summary.contains("of node-1 differs"))
+    }
+  }
+
   @Test("joiners with other settings of placement change none, and health names them", arguments: 0..<3)
   func otherPlacement(kind: Int) async throws {
     let name = ["--copies", "--lost-partition-wait", "--shared-home"][kind]

@@ -75,8 +75,8 @@ extension Coordination {
     guard me.cluster != uid, context.settings.isCoordinating, uid == nil || vote.seats != nil,
       context.random.below(context.members.livingCount) < Self.publishersPerPeriod
     else { return }
-    let newer = me.with(incarnation: me.incarnation + 1).withoutCluster().with(cluster: uid)
-    if newer.body.count <= MemberRecord.bodyLimit { context.publish(newer, asChange: true) }
+    let newer = me.with(incarnation: me.incarnation + 1).withoutCluster().with(cluster: uid).shortened()
+    if newer.cluster == uid { context.publish(newer, asChange: true) }
   }
 
   /// Makes this worker a member of another cluster. Its record says so at once, so that the former cluster refuses it.

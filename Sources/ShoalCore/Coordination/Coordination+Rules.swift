@@ -1,12 +1,11 @@
 /// How the rules of election belong to the cluster, whatever members join it.
 ///
-/// The rules in force are the settings of most candidates, as in earlier releases. With a quorum, the voters decide: a
-/// member without a vote whose settings differ from theirs stands back. It sets its flag `notEligible`, and so is no
-/// candidate.
+/// The rules in force are the settings of most candidates, as in earlier releases. With a quorum, a member whose
+/// settings differ from those of most voters stands back: it sets its flag `notEligible`, and so is no candidate.
 ///
 /// ```
 /// a joiner with other settings  ─▶ is admitted with that flag ─▶ learns the rules, which stay as they are
-/// a voter restarts with others  ─▶ stays a candidate          ─▶ they apply once most voters have them
+/// a voter restarts with others  ─▶ keeps its vote             ─▶ they apply once most voters have them
 /// most voters without a quorum  ─▶ all members forget the voters and the UID
 /// ```
 extension Coordination {
@@ -118,16 +117,23 @@ extension Coordination {
     guard let list, list.livingCount(in: context) >= list.majority else {
       return standsBackNow || !hasVote && record.rules != context.rules.hash
     }
-    let servers = list.livingRecords(in: context).filter {
-      CoordinatorCandidate.isEligible($0) && $0.hasQuorumSetting != false
+    let voters = list.livingRecords(in: context).filter { $0.hasQuorumSetting != false }
+    let models = voters.filter { voters.count(where: $0.hasSettings(of:)) >= list.majority }
+    let (model, ruling) = (models.first { $0.placementSettings != nil } ?? models.first, context.rules.hash)
+    func isConformingCandidate(_ other: MemberRecord) -> Bool {
+      CoordinatorCandidate.isEligible(other) && model?.hasSettings(of: other) ?? (other.rules == ruling)
     }
-    if record.lacksPlacement, servers.contains(where: { !$0.lacksPlacement }) { return true }
-    guard !hasVote else { return false }
-    if let model = servers.first(where: { model in servers.count(where: model.hasSettings(of:)) >= list.majority }) {
-      return !record.hasSettings(of: model)
+    if record.lacksPlacement, voters.contains(where: { isConformingCandidate($0) && !$0.lacksPlacement }) {
+      return true
     }
-    guard servers.isEmpty || servers.contains(where: record.hasSettings(of:)) else { return true }
-    return record.rules != context.rules.hash && context.members.table.coordination.hasCandidates
+    guard let model else {
+      // While the voters disagree, the rules in force stay.
+      let isForeign = !voters.contains(where: record.hasSettings(of:)) && voters.contains(where: isConformingCandidate)
+      return !hasVote && (isForeign || record.rules != ruling && context.members.table.coordination.hasCandidates)
+    }
+    // Other settings are better than no coordinator.
+    return !record.hasSettings(of: model)
+      && context.members.living.contains { isConformingCandidate(context.members.record($0)) }
   }
 
   private func haveVotersRemovedQuorum(in context: borrowing EngineContext) -> Bool {

@@ -8,8 +8,8 @@ extension Coordination {
     // Coordinators of earlier releases move a vote only after its member has left.
     guard coordinator?.predatesRelays != true, coordinator?.hasQuorumSetting != false else { return false }
     let zones = VoterZones(seats, in: context)
-    if seats.contains(name), coordinator?.predatesRoles != true,
-      seats.size > size || zones.superfluous(wanted: size, in: context) != nil
+    if seats.contains(name),
+      seats.size > size || coordinator?.predatesRoles != true && zones.superfluous(wanted: size, in: context) != nil
     {
       return true
     }

@@ -44,8 +44,8 @@ struct PartitionSummaryPublisher {
   func publish(in context: inout EngineContext) {
     let me = context.members.me
     guard context.phase == .admitted, own != me.partitions else { return }
-    let newer = me.with(incarnation: me.incarnation + 1).with(partitions: own)
-    if newer.body.count <= MemberRecord.bodyLimit { context.publish(newer, asChange: true) }
+    let newer = me.with(incarnation: me.incarnation + 1).with(partitions: own).shortened()
+    if newer.partitions == own { context.publish(newer, asChange: true) }
   }
 }
 

@@ -14,8 +14,8 @@ struct VoterPlanner {
   private var departuresSince: Instant?
   /// The version of the members' coordination data for which the list last needed no change.
   private var checkedVersion: UInt64?
-  /// The running voter whose successor was added last, and that loses its vote next.
-  private var outgoing: UInt64?
+  /// The running voter that loses its vote next, and its successor, which has been added to the list.
+  private var handover: (voter: UInt64, spare: UInt64)?
 
   func isDue(in context: borrowing EngineContext) -> Bool {
     checkedVersion != context.members.table.coordination.version || due.map { context.now >= $0 } ?? false
@@ -24,7 +24,7 @@ struct VoterPlanner {
   mutating func lookAgain() { checkedVersion = nil }
 
   /// Forgets what this member has seen in its earlier terms.
-  mutating func beginTerm() { (missingSince, checkedVersion, outgoing) = ([:], nil, nil) }
+  mutating func beginTerm() { (missingSince, checkedVersion, handover) = ([:], nil, nil) }
 
   /// Notes that the list needs no change now, and plans the next look for better voters. A look passes over all members, so there is at most one a second.
   mutating func planImprovement(of seats: VoterSet, in context: borrowing EngineContext) {
@@ -115,10 +115,11 @@ struct VoterPlanner {
     if seats.size > size {
       let missing = seats.names.filter { missingSince[$0] != nil }
       let keepsMajority = seats.size - missing.count - 1 > (seats.size - 1) / 2
-      let others = seats.names.filter { $0 != context.members.me.nameHash }
-      let order = [keepsMajority ? outgoing : nil].compactMap(\.self) + missing + zones.retiring + others
-      guard let given = order.first(where: seats.contains) else { return nil }
-      outgoing = nil
+      let (voter, spare) = (handover?.voter, handover?.spare)
+      let planned = missing.first { $0 == spare } ?? seats.names.first { $0 == voter && keepsMajority }
+      let worst = zones.worstFirst.first { $0 != context.members.me.nameHash }
+      guard let given = planned ?? missing.first ?? zones.retiring.first ?? worst else { return nil }
+      handover = nil
       return (seats.names.filter { $0 != given }, seats.size - 1)
     }
     if seats.names.count < size {
@@ -129,7 +130,7 @@ struct VoterPlanner {
     guard missingSince[voter] == nil, size < VoterSet.sizeLimit else {
       return (seats.names.filter { $0 != voter }, size)
     }
-    outgoing = voter
+    handover = (voter, spare)
     return (seats.names + [spare], size + 1)
   }
 

@@ -79,7 +79,7 @@ struct VoterZones {
     return best(offering: mayBeAny ? [] : needs, in: context)
   }
 
-  /// Returns the best spare. A member that may not coordinate must be a better voter than the best one that may.
+  /// Returns the best spare. A tie-breaker is chosen only if it is a better voter than the best server.
   /// Members that drain or leave come last. O(members).
   private func best(offering needs: VoterFitness, in context: borrowing EngineContext) -> Candidate? {
     let spares = spares(in: context).filter { $0.offers(needs) }
@@ -161,19 +161,26 @@ struct VoterZones {
     guard holders.count > seats.majority else { return nil }
     for spare in [best(offering: [], in: context), best(offering: .eligible, in: context)] {
       guard let spare, !spare.isRetiring else { continue }
-      let worst = holders.filter { improves(spare, on: $0, in: context) }.max { left, right in
-        let (one, other) = (crowd(at: left.zone), crowd(at: right.zone))
-        guard left.fitness == right.fitness else { return left.fitness.rawValue > right.fitness.rawValue }
-        return (one.region, one.zone, left.name) < (other.region, other.zone, right.name)
-      }
+      let worst = holders.filter { improves(spare, on: $0, in: context) }.min(by: isWorse)
       if let worst { return (worst.name, spare.name) }
     }
     return nil
   }
 
+  /// The living voters, beginning with the one that the quorum needs least.
+  var worstFirst: [UInt64] { holders.sorted(by: isWorse).map(\.name) }
+
+  private func isWorse(_ left: Candidate, than right: Candidate) -> Bool {
+    guard left.fitness == right.fitness else { return left.fitness.rawValue < right.fitness.rawValue }
+    let (one, other) = (crowd(at: left.zone), crowd(at: right.zone))
+    return (one.region, one.zone, left.name) > (other.region, other.zone, right.name)
+  }
+
   /// Whether a spare would be a better voter than `holder`, which has the vote or would get it otherwise.
   private func improves(_ spare: Candidate, on holder: Candidate, in context: borrowing EngineContext) -> Bool {
     let (held, offered) = (holder.fitness, spare.fitness)
+    // Otherwise joiners could change the rules by being fitter than the voters.
+    guard offered.contains(.rulesInForce) || !held.contains(.rulesInForce) else { return false }
     guard held.essentialRank == offered.essentialRank else { return held.essentialRank < offered.essentialRank }
     let takesTieBreaker = holders.count { $0.isEligible && $0.name != holder.name } >= seats.majority
     if spare.isEligible != holder.isEligible, !takesTieBreaker { return spare.isEligible }

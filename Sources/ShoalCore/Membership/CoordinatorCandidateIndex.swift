@@ -26,7 +26,7 @@ struct CoordinatorCandidateIndex {
   private var rules: [(hash: UInt64, count: Int)] = []
   /// A hash of the settings that most candidates have for choosing a coordinator; in a tie, the lower hash. Only
   /// members with these settings coordinate. So in a rolling restart, new settings take effect all at once. With a
-  /// quorum, a member with other settings is a candidate only while it has a vote.
+  /// quorum, members whose settings differ from those of most voters are no candidates.
   private(set) var ruling: UInt64 = 0
   /// Rises with every change that matters to the choice of a coordinator.
   private(set) var version: UInt64 = 0

@@ -6,7 +6,7 @@ import ShoalCore
 /// |---|---|
 /// | 0–4 | `copies` |
 /// | 5 · 6 · 7 | has stores · keeps them on disk · `keepsData` |
-/// | 8–39 | `lostPartitionWait` in seconds; all ones for never |
+/// | 8–39 | `lostPartitionWait` in seconds; all ones for never; 0 without a disk, where it has no effect |
 /// | 40–55 | a hash of `home`; 0 for none |
 ///
 /// Higher bits are zero.
@@ -21,8 +21,7 @@ package struct SharedPlacementSettings {
   package init(raw: UInt64) { self.raw = raw }
 
   package init(_ settings: PlacementConfiguration) {
-    // The wait has no effect without a disk.
-    let wait = (settings.isOnDisk ? settings : PlacementConfiguration()).lostPartitionWait
+    let wait = settings.isOnDisk ? settings.lostPartitionWait : .zero
     let values: [UInt64] = [
       UInt64(clamping: settings.copies), settings.hasStores ? 1 : 0, settings.isOnDisk ? 1 : 0,
       settings.keepsData ? 1 : 0, wait.map { UInt64(clamping: $0.components.seconds) } ?? .max,
@@ -31,8 +30,10 @@ package struct SharedPlacementSettings {
     raw = zip(Self.fields, values).reduce(0) { $0 | ($1.1 & (1 << $1.0.width - 1)) << $1.0.shift }
   }
 
-  /// The names of the settings that differ from those of another member.
+  /// The names of the settings that differ from those of another member. The wait counts only if both have disks.
   package func differences(from other: SharedPlacementSettings) -> [String] {
-    Self.fields.filter { (raw ^ other.raw) >> $0.shift & (1 << $0.width - 1) != 0 }.map(\.name)
+    let differing = raw ^ other.raw
+    let comparable = differing & 1 << 6 == 0 ? differing : differing & ~(UInt64(UInt32.max) << 8)
+    return Self.fields.filter { comparable >> $0.shift & (1 << $0.width - 1) != 0 }.map(\.name)
   }
 }

@@ -18,8 +18,8 @@ package struct StoreCall {
   let sending: UInt64
   /// Whether a call that lists all stores is for a backup, and does not come from a new owner that fetches entries.
   var needsOwner = false
-  /// For a repeated change: the caller's partition map at the first attempt that may have been carried out. Nil from
-  /// releases before 0.6.
+  /// For a repeated change: the version of the caller's partition map at the first attempt that may have been carried
+  /// out. Nil from releases before 0.6.
   var firstMap: PlacementMap.Version?
 
   private static let repeatedFlag: UInt8 = 0x80

@@ -2,7 +2,7 @@ import ShoalCore
 import ShoalStore
 
 extension ClusterHealthInputs {
-  /// Reports the members whose settings of placement differ from the coordinator's, which apply to the cluster.
+  /// Reports the members whose settings of placement differ from the coordinator's.
   mutating func addPlacementDifferences(among living: [Member], term: Reign?) {
     let coordinator = living.first { $0.id == term?.coordinator }
     guard let applied = coordinator?.record.placementSettings.map(SharedPlacementSettings.init(raw:)) else { return }
@@ -14,7 +14,8 @@ extension ClusterHealthInputs {
     layers.findings += names.sorted { $0.key < $1.key }.map { setting, names in
       ClusterHealth.Finding(
         level: .degraded, cause: "The setting \(setting) of \(Self.list(names.sorted())) differs from the cluster's.",
-        effect: "The value of the coordinator, \(coordinator?.name ?? ""), applies.", remedy: Self.settingsRemedy)
+        effect: "Keys are placed by the settings of the coordinator, \(coordinator?.name ?? "").",
+        remedy: Self.settingsRemedy)
     }
   }
 }
