@@ -261,6 +261,19 @@ import Testing
     }
   }
 
+  @Test("servers that are shut down in turn do not leave the quorum to a newer tie-breaker")
+  func shutdownBesideTieBreaker() async throws {
+    try await TestCluster.run(members: 4) {
+      ($0.coordination.quorum, $0.placement, $0.tags["zone"]) = (.expectedSize(3), nil, "a")
+    } test: { cluster in
+      try await cluster.addMember { ($0.tags["zone"], $0.coordination.isEligible) = ("b", false) }
+      try await cluster.wait { cluster[0].seats.count == 3 && Self.voters(at: cluster[0]).contains("node-4") }
+      for number in [3, 2, 1, 0, 4] { await cluster.leave(number) }
+      for number in 0..<4 { try await cluster.restart(number) }
+      try await cluster.wait { cluster[0].coordinator != nil }
+    }
+  }
+
   @Test("a free vote goes to a server that has just joined, and not to an older member that may not coordinate")
   func newServer() async throws {
     try await TestCluster.run(members: 3) {

@@ -129,16 +129,16 @@ struct VoterZones {
   /// Returns a voter whose vote ends without a successor, because the servers are being replaced and the old ones would
   /// take the majority with them. The list grows again as further servers join. O(members).
   ///
-  /// That needs a server beyond the list, and only newer voters that stay. So a fixed set of servers keeps all its
+  /// That needs a server beyond the list, and only newer servers that stay. So a fixed set of servers keeps all its
   /// votes when it is shut down.
   func superfluous(wanted size: Int, in context: borrowing EngineContext) -> UInt64? {
     let (leaving, staying) = (holders.filter(\.isLeaving), holders.filter { !$0.isLeaving })
-    guard let last = leaving.max(by: { $0.record.seniority < $1.record.seniority }), size >= 3,
-      (1..<seats.majority).contains(staying.count), seats.names.count == seats.size,
-      staying.allSatisfy({ $0.record.seniority > last.record.seniority && $0.offers(needs(of: last.name, in: context)) }
-      ),
+    guard let last = leaving.max(by: { $0.record.seniority < $1.record.seniority }) else { return nil }
+    let needs = last.fitness.intersection(.server)
+    guard size >= 3, (1..<seats.majority).contains(staying.count), seats.names.count == seats.size,
+      staying.allSatisfy({ $0.record.seniority > last.record.seniority && $0.offers(needs) }),
       missing.allSatisfy({ context.members.table.departedName(among: [$0]) != nil }),
-      seats.size < size || hasHadSpare(offering: needs(of: last.name, in: context), in: context)
+      seats.size < size || hasHadSpare(offering: needs, in: context)
     else { return nil }
     return missing.first ?? last.name
   }
