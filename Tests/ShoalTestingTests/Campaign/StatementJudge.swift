@@ -125,10 +125,14 @@ final class StatementJudge: @unchecked Sendable {
     let voters = cluster[fleet.runningServers[0]].seats.compactMap(\.name)
     let machines = fleet.running.filter { voters.contains("node-\($0)") }.map { fleet.machines[$0] }
     let servers = machines.filter { $0.worker == nil }
-    // A tie-breaker has all that the servers have, except for eligibility, and a zone of its own.
+    let spares = fleet.runningServers.filter { !voters.contains("node-\($0)") }.map { fleet.machines[$0] }
+    // A tie-breaker has all that the servers have, except for eligibility. It is the only voter in its zone, or each
+    // spare server would add to a fuller zone.
     let tieBreakers = machines.filter { machine in
-      machine.worker == .withQuorum && machine.hasStateFile && !fleet.hasStores && !fleet.declaresServers
-        && !servers.contains { $0.zone == machine.zone }
+      func others(in zone: String?) -> Int { machines.count { $0.zone == zone } - (zone == machine.zone ? 1 : 0) }
+      let crowd = others(in: machine.zone)
+      return machine.worker == .withQuorum && machine.hasStateFile && !fleet.hasStores && !fleet.declaresServers
+        && (crowd == 0 || spares.allSatisfy { others(in: $0.zone) > crowd })
     }
     guard servers.count + tieBreakers.count == fleet.quorum.seatCount, servers.count >= fleet.quorum.majority else {
       throw BrokenStatement("the voters are \(voters), and the servers \(fleet.servers)")

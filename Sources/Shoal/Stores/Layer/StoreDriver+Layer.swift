@@ -62,7 +62,9 @@ extension StoreDriver: StoreDriverProvider {
     let regions = placement.neededByRegion.mapValues {
       "stores are pinned to the region \($0), and reject writes with fewer than two members there"
     }
-    let partitions = placement.partitionsAtRisk.mapValues { "\($0) of its partitions have no other in-sync replica" }
+    let partitions = placement.partitionsAtRisk.mapValues {
+      "\($0) of its partitions are under-replicated, or have no other in-sync replica"
+    }
     return regions.merging(partitions) { region, _ in region }
   }
 
