@@ -274,6 +274,33 @@ import Testing
     }
   }
 
+  @Test("a tie-breaker gives its vote at once to a server in its zone")
+  func tieBreakerYields() async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.coordination.isEligible) = (.expectedSize(3), $0.name != "node-2")
+    } test: { cluster in
+      try await cluster.run(for: .seconds(20))
+      try await cluster.addMember()
+      try await cluster.wait(within: .seconds(3)) { Self.voters(at: cluster[0]) == ["node-0", "node-1", "node-3"] }
+    }
+  }
+
+  @Test("a vote does not move while the longer list would need members that have just started, and abstain")
+  func moveBesideRestart() async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.coordination.leaseTime) = (.expectedSize(3), .seconds(5))
+      ($0.placement, $0.tags["zone"]) = (nil, "a")
+    } test: { cluster in
+      await cluster.crash(1)
+      try await cluster.run(for: .seconds(10))
+      try await cluster.restart(1)
+      try await cluster.addMember { $0.tags["zone"] = "b" }
+      try await cluster.run(for: .seconds(4))
+      #expect(Self.voters(at: cluster[0]) == Self.servers)
+      try await cluster.wait { Self.voters(at: cluster[0]).contains("node-3") }
+    }
+  }
+
   @Test("a free vote goes to a server that has just joined, and not to an older member that may not coordinate")
   func newServer() async throws {
     try await TestCluster.run(members: 3) {

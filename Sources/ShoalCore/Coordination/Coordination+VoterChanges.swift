@@ -6,7 +6,7 @@ extension Coordination {
     voterPlan.noteMissingVoters(of: lease, in: context)
     let uid = missingUID(under: lease, in: context)
     // Before its first term, a coordinator only adds the UID.
-    let next = role.isCoordinator ? voterPlan.nextVoters(after: lease.seats, in: context) : nil
+    let next = role.isCoordinator ? voterPlan.nextVoters(under: lease, in: context) : nil
     guard let (names, size) = uid == nil ? next : (lease.seats.names, lease.seats.size) else {
       return voterPlan.planImprovement(of: lease.seats, in: context)
     }

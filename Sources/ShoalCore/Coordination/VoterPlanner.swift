@@ -58,12 +58,13 @@ struct VoterPlanner {
 
   /// Returns the list of voters after one change of a name or of the size. Returns nil when no change is needed, or
   /// possible now.
-  mutating func nextVoters(after seats: VoterSet, in context: borrowing EngineContext) -> (names: [UInt64], size: Int)?
-  {
+  mutating func nextVoters(under lease: CoordinatorLease, in context: borrowing EngineContext) -> (
+    names: [UInt64], size: Int
+  )? {
     switch context.settings.quorum {
     case .none: return nil
-    case .voters: return nextVoters(after: seats, towards: context.settings.voters ?? [], in: context)
-    case .expectedSize(let size): return nextVoters(after: seats, towards: size, in: context)
+    case .voters: return nextVoters(after: lease.seats, towards: context.settings.voters ?? [], in: context)
+    case .expectedSize(let size): return nextVoters(under: lease, towards: size, in: context)
     }
   }
 
@@ -95,10 +96,12 @@ struct VoterPlanner {
   ///
   /// A missing voter first loses its vote, and the best spare then gets the free one. For a running voter, the spare
   /// gets an additional vote first. A free vote would cost the majority if other voters had just crashed unnoticed.
-  private mutating func nextVoters(after seats: VoterSet, towards size: Int, in context: borrowing EngineContext) -> (
+  private mutating func nextVoters(
+    under lease: CoordinatorLease, towards size: Int, in context: borrowing EngineContext
+  ) -> (
     names: [UInt64], size: Int
   )? {
-    let zones = VoterZones(seats, in: context)
+    let (seats, zones) = (lease.seats, VoterZones(lease.seats, in: context))
     let haveAllAnnounced = departuresSince.map { context.now >= $0 + Self.departurePatience } ?? true
     if haveAllAnnounced, let name = zones.superfluous(wanted: size, in: context),
       zones.successor(of: name, in: context)?.isRetiring != false
@@ -130,14 +133,16 @@ struct VoterPlanner {
     guard missingSince[voter] == nil, size < VoterSet.sizeLimit else {
       return (seats.names.filter { $0 != voter }, size)
     }
-    handover = (voter, spare)
-    return (seats.names + [spare], size + 1)
+    // A member that has just started abstains, and the longer list needs a larger majority.
+    guard spare.isStable || lease.grantCount(at: context.now) > (size + 1) / 2 else { return nil }
+    handover = (voter, spare.name)
+    return (seats.names + [spare.name], size + 1)
   }
 
   /// Returns the voter that is replaced next, and the spare that replaces it. A voter is replaced if it has left, has
   /// been missing for `voterTimeout`, drains or leaves, is less fit, or is in a crowded zone.
   private func replacement(in seats: VoterSet, _ zones: VoterZones, in context: borrowing EngineContext) -> (
-    voter: UInt64, spare: UInt64
+    voter: UInt64, spare: VoterZones.Candidate
   )? {
     for name in seats.names {
       guard let since = missingSince[name] else { continue }
@@ -145,10 +150,10 @@ struct VoterPlanner {
       guard hasLeft || context.now >= since + context.settings.voterTimeout,
         let successor = zones.successor(of: name, in: context)
       else { continue }
-      if !successor.isLeaving, hasLeft || successor.isStable { return (name, successor.name) }
+      if !successor.isLeaving, hasLeft || successor.isStable { return (name, successor) }
     }
     for name in zones.retiring {
-      if let successor = zones.successor(of: name, in: context), !successor.isRetiring { return (name, successor.name) }
+      if let successor = zones.successor(of: name, in: context), !successor.isRetiring { return (name, successor) }
     }
     return context.now >= nextImprovement ? zones.surplus(in: context) : nil
   }

@@ -157,12 +157,12 @@ struct VoterZones {
 
   /// Returns a voter and the spare that should get its vote, because the voter is less fit, or its region or zone has
   /// too many voters. Nil if no change is an improvement, or if it would leave no living majority. O(members).
-  func surplus(in context: borrowing EngineContext) -> (voter: UInt64, spare: UInt64)? {
+  func surplus(in context: borrowing EngineContext) -> (voter: UInt64, spare: Candidate)? {
     guard holders.count > seats.majority else { return nil }
     for spare in [best(offering: [], in: context), best(offering: .eligible, in: context)] {
       guard let spare, !spare.isRetiring else { continue }
       let worst = holders.filter { improves(spare, on: $0, in: context) }.min(by: isWorse)
-      if let worst { return (worst.name, spare.name) }
+      if let worst { return (worst.name, spare) }
     }
     return nil
   }
@@ -185,8 +185,11 @@ struct VoterZones {
     let takesTieBreaker = holders.count { $0.isEligible && $0.name != holder.name } >= seats.majority
     if spare.isEligible != holder.isEligible, !takesTieBreaker { return spare.isEligible }
     guard held.rank == offered.rank else { return held.rank < offered.rank }
-    guard holder.name != context.members.me.nameHash, spare.isStable || !holder.isStable else { return false }
+    let isServerBack = spare.isEligible && !holder.isEligible
+    guard holder.name != context.members.me.nameHash, spare.isStable || !holder.isStable || isServerBack else {
+      return false
+    }
     let (here, there) = (crowd(at: holder.zone, besides: holder.name), crowd(at: spare.zone, besides: holder.name))
-    return here > there || here == there && spare.isEligible && !holder.isEligible
+    return here > there || here == there && isServerBack
   }
 }
