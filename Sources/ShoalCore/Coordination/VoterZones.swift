@@ -159,7 +159,9 @@ struct VoterZones {
   /// too many voters. Nil if no change is an improvement, or if it would leave no living majority. O(members).
   func surplus(in context: borrowing EngineContext) -> (voter: UInt64, spare: Candidate)? {
     guard holders.count > seats.majority else { return nil }
-    for spare in [best(offering: [], in: context), best(offering: .eligible, in: context)] {
+    // Any server may replace a tie-breaker, also one that has just joined.
+    let servers = holders.allSatisfy(\.isEligible) ? [] : spares(in: context).filter(\.isEligible)
+    for spare in [best(offering: [], in: context), best(offering: .eligible, in: context)] + servers {
       guard let spare, !spare.isRetiring else { continue }
       let worst = holders.filter { improves(spare, on: $0, in: context) }.min(by: isWorse)
       if let worst { return (worst.name, spare) }
