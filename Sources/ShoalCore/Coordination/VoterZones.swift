@@ -159,7 +159,7 @@ struct VoterZones {
   /// too many voters. Nil if no change is an improvement, or if it would leave no living majority. O(members).
   func surplus(in context: borrowing EngineContext) -> (voter: UInt64, spare: Candidate)? {
     guard holders.count > seats.majority else { return nil }
-    // Any server may replace a tie-breaker, also one that has just joined.
+    // A server may replace a tie-breaker as soon as it has joined.
     let servers = holders.allSatisfy(\.isEligible) ? [] : spares(in: context).filter(\.isEligible)
     for spare in [best(offering: [], in: context), best(offering: .eligible, in: context)] + servers {
       guard let spare, !spare.isRetiring else { continue }
@@ -169,7 +169,7 @@ struct VoterZones {
     return nil
   }
 
-  /// The living voters, beginning with the one that the quorum needs least.
+  /// The living voters, beginning with the least fit voter in the most crowded zone.
   var worstFirst: [UInt64] { holders.sorted(by: isWorse).map(\.name) }
 
   private func isWorse(_ left: Candidate, than right: Candidate) -> Bool {
