@@ -15,6 +15,7 @@
 @_exported public import struct ShoalCore.Explanation
 @_exported public import struct ShoalCore.FailureDetectionConfiguration
 @_exported public import struct ShoalCore.GossipConfiguration
+@_exported public import struct ShoalCore.Impairments
 @_exported public import struct ShoalCore.LeaseState
 @_exported public import enum ShoalCore.LeaveReason
 @_exported public import struct ShoalCore.Member

@@ -61,9 +61,7 @@ public struct StickySessions<State: Codable & Sendable>: Sendable {
   /// - Throws: `StoreError`, and what `begin` throws.
   public func open(_ id: String, _ begin: () throws -> State) async throws -> Session {
     let former = try await find(id, begin)?.value
-    let hosts = mesh.members.filter { member in
-      member.isAvailable && tags.allSatisfy { member.tags[$0] == $1 }
-    }
+    let hosts = mesh.servingMembers(tagged: tags)
     if let former, hosts.contains(where: { $0.id == former.member }) { return former }
     let state = try former?.state ?? begin()
     var generator = mesh.clock.runtime.generator

@@ -47,7 +47,7 @@ final class ClientDriver: @unchecked Sendable {
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery(), reporter: reporter))
     self.configuration = configuration
-    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds)
+    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds, panicThreshold: configuration.panicThreshold)
     failedCalls = RecentlyFailedPeers(runtime)
     subscriber = ClientTopicSubscriber(clock: runtime.clock)
     placements = PlacementView(PlacementConfiguration()) { runtime.monotonic }

@@ -130,6 +130,13 @@ public final class MeshClient: MessageSender, ClockedSender {
       living: { driver.members }, member: { id in driver.read { $0.member(id) } })
   }
 
+  /// Chooses the member for a key, as `Mesh.pick(forKey:tagged:)` does, among the members that `home` has listed last.
+  public func pick(forKey key: String, tagged tags: [String: String] = [:]) -> Member? {
+    driver.publisher.pools.pick(
+      .hash(key), among: .init(tags: tags, excluded: nil, isConsistent: true), avoiding: [], with: outlet.dice(),
+      living: { driver.members }, member: { _ in nil })
+  }
+
   /// The members that can take work, as `Mesh.availableMembers(tagged:)` lists them. The lists come from `home`, and are
   /// up to `client.refreshInterval` old.
   public func availableMembers(tagged tags: [String: String] = [:]) -> AvailableMembers {

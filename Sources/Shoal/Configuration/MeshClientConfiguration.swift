@@ -16,6 +16,8 @@ public struct MeshClientConfiguration: Sendable {
   public var seedHeaders: [String: String] = [:]
   /// Handlers for messages from members. Default: none, so requests are refused.
   public var handlers = MessageHandlers()
+  /// The share of healthy members below which impaired ones get calls too; see `MeshConfiguration.panicThreshold`.
+  public var panicThreshold: Double = 0
   /// Timings with which the client searches for a member that accepts it, and asks that member for the list of all
   /// members.
   public var client = ClientConfiguration()
@@ -46,6 +48,7 @@ public struct MeshClientConfiguration: Sendable {
       throw MeshError(.invalidConfiguration, "clusterID is \"\(clusterID)\", but must be 1 to 64 bytes of UTF-8")
     }
     try handlers.validate()
+    try PanicThreshold.validate(panicThreshold)
     do {
       try client.validate()
       try messaging.validate()

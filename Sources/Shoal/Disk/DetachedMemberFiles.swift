@@ -41,7 +41,10 @@ package struct DetachedMemberFiles {
   /// The files that belong to a state file.
   private static func files(beside path: String) -> [String] {
     let disk = SystemDisk()
-    let endings = [".shoal.", ".set-aside-", "+log.", "+plugin.", "+keys", StateFile.copyMark, StateFile.uidEnding]
+    let endings = [
+      ".shoal.", ".set-aside-", "+log.", "+plugin.", "+keys", StateFile.copyMark, StateFile.uidEnding,
+      DrainNote.fileEnding,
+    ]
     let logged = disk.files(beginningWith: path + "+log.").map { path + $0.dropFirst(path.count + "+log".count) }
     return endings.flatMap { disk.files(beginningWith: path + $0) } + logged
   }

@@ -21,6 +21,8 @@ final class MemberFiles: @unchecked Sendable {
   private let records: (any ComponentRecordStorage)?
   private let logs: [String: WriteAheadLogFile]
   private let memory: StateWriter<DurableVoteState>
+  /// Writes the `DrainNote`; nil until a drain persists.
+  private var drain: StateWriter<[UInt8]>?
   private var writers: [String: StateWriter<ComponentStateChange>] = [:]
 
   /// The largest file of a component that is read, in bytes. A longer file counts as damaged.
@@ -88,8 +90,20 @@ final class MemberFiles: @unchecked Sendable {
     writer.write(state, version: state.version)
   }
 
+  func write(_ note: DrainNote?, of name: String, version: UInt64) {
+    if drain == nil {
+      let (path, disk) = (stateFile + DrainNote.fileEnding, owner.reporter.runtime.disk)
+      drain = StateWriter(
+        owner: owner, consequence: "cannot write the drain file; a restart would undo the change",
+        save: { try disk.replace(path, with: $0) }, written: { [unowned owner] in owner.drainWritten($0) })
+    }
+    drain?.write(note?.bytes(of: name) ?? [], version: version)
+  }
+
   /// Stops writing. The futures complete when the writes in progress have ended.
-  func stop() -> [EventLoopFuture<Void>] { [memory.stop()] + writers.valuesInOrder.map { $0.stop() } }
+  func stop() -> [EventLoopFuture<Void>] {
+    [memory.stop(), drain?.stop()].compactMap(\.self) + writers.valuesInOrder.map { $0.stop() }
+  }
 
   private func makeWriter(_ name: String) -> StateWriter<ComponentStateChange> {
     let path = Self.path(of: name, beside: stateFile)

@@ -6,6 +6,8 @@ protocol StateWriterDelegate: AnyObject, Sendable {
   func noteStateFailure(_ failure: String?, of consequence: String)
   /// Called when the member's votes and epochs are safe from a crash.
   func memoryWritten(_ version: UInt64)
+  /// Called when the operator's drain, or its end, is safe from a crash.
+  func drainWritten(_ version: UInt64)
   /// Called when the state of a component, a state machine beside membership, is safe from a crash.
   func componentWritten(_ version: UInt64, of name: String)
 }

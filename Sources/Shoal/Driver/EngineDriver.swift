@@ -25,8 +25,8 @@ final class EngineDriver: @unchecked Sendable {
   private(set) var files: MemberFiles?
   /// Nil before the start and after the stop.
   private(set) var layers: MemberFeatureLayers?
-  /// Whether the checks run that follow a failure of the disk or the service.
-  var isWatchingSelf = false
+  /// Repeats the health check; nil without one.
+  var healthChecks: Task<Void, Never>?
   /// Set after a stall, until the waiting datagrams have been read. Meanwhile the engine does not advance.
   var stallRecovery: StallRecovery?
   var addressWatch = LocalAddressMonitor()
@@ -55,7 +55,7 @@ final class EngineDriver: @unchecked Sendable {
     components: [any Component], records: (any ComponentRecordStorage)?, observer: (any DriverObserver)?
   ) throws(MeshError) {
     let (runtime, keyring, clusterID) = (reporter.runtime, try configuration.keyring(), configuration.clusterID)
-    var stateFile: StateFile?
+    var (identity, stateFile, drain) = (identity, StateFile?.none, DrainNote?.none)
     var (components, logs) = (components, [String: WriteAheadLogFile]())
     var states: [String: PersistedComponentData]?
     if let path = configuration.stateFile {
@@ -63,6 +63,8 @@ final class EngineDriver: @unchecked Sendable {
         path: path, cluster: clusterID, name: configuration.name, isDisposable: configuration.isDisposable,
         on: runtime.disk)
       stateFile = file
+      drain = try DrainNote.load(of: configuration.name, beside: file.path, from: runtime.disk)
+      identity.isDrained = drain != nil
       states = try MemberFiles.load(&components, beside: file.path, records: records, from: runtime.disk)
       logs = try MemberFiles.restoreLogs(of: &components, beside: file.path, from: runtime.disk)
     }
@@ -86,7 +88,8 @@ final class EngineDriver: @unchecked Sendable {
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery, reporter: reporter))
     datagrams = DatagramEncryptionLayer(
       port, identity: identity, clusterID: clusterID, keyring: keyring, pairs: pairs, reporter: reporter)
-    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds)
+    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds, panicThreshold: configuration.panicThreshold)
+    publisher.publish([]) { $0.drain = drain }
     executor = LoopExecutor(reporter.eventLoop, afterwards: runtime.executor)
     log = MembershipEventLogger(reporter, name: identity.name, tracer: configuration.tracer)
     outcome = JoinOutcome(promise: reporter.eventLoop.makePromise())
@@ -119,6 +122,10 @@ final class EngineDriver: @unchecked Sendable {
     datagrams.port?.start(self)
     messages.serve(as: self, node: node)
     loop.start(for: self)
+    if let drain = publisher.read({ $0.drain }) {
+      logger.notice(
+        "this member is still drained; undrain it to end that", metadata: ["reason": "\(drain.reason ?? "none")"])
+    }
     let join = NodeCommand.join(seeds: seeds, formerPeers: configuration.formerPeers)
     step { node, now, outbox in node.engine.perform(join, now: now, into: &outbox) }
     // The search for seeds may wait for a silent name server, but the caller of `Mesh.start` should not.
@@ -130,6 +137,7 @@ final class EngineDriver: @unchecked Sendable {
   func close(reason: MeshStopReason) -> EventLoopFuture<Void> {
     eventLoop.preconditionInEventLoop()
     let wasClosed = loop.isClosed
+    healthChecks.take()?.cancel()
     executor.close()
     let closed = loop.close(afterWrites: false)
     if !wasClosed {
@@ -145,6 +153,7 @@ final class EngineDriver: @unchecked Sendable {
 
   /// Releases what `close` would release, when the event loop has shut down and can run nothing.
   func abandon() {
+    healthChecks.take()?.cancel()
     executor.close()
     layers.take()?.stop()
     loop.abandon()

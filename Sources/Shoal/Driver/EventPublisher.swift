@@ -13,8 +13,11 @@ final class EventPublisher: Sendable {
     /// The reasons why state cannot be written to disk, each under a text that says what this member cannot do
     /// meanwhile.
     var stateFailures: [String: String] = [:]
-    /// Why the health check of the application finds this member's service unhealthy; nil while it is healthy.
-    var serviceFailure: String?
+    var check = HealthCheckFacts()
+    /// What an operator has said about this member's drain; nil while it is not drained.
+    var drain: DrainNote?
+    /// The number of changes of a drain that persists, and how many of them are on disk.
+    var drainVersions: (latest: UInt64, written: UInt64) = (0, 0)
     /// Why the settings that the next start would read are invalid; nil if they are not known to be.
     var settingsFailure: String?
     /// The clusters that this worker has moved from, the latest four.
@@ -53,12 +56,14 @@ final class EventPublisher: Sendable {
   /// When this process began to look for its cluster, in milliseconds since 1970.
   let startedAt: UInt64
   let memberLists = MemberLists()
-  let pools = CandidatePools()
+  let pools: CandidatePools
   let load = CPUUsageMeter()
   let results = ComponentResults()
   private let state = Mutex(State())
 
-  init(startedAt: UInt64) { self.startedAt = startedAt }
+  init(startedAt: UInt64, panicThreshold: Double) {
+    (self.startedAt, pools) = (startedAt, CandidatePools(panic: PanicThreshold(share: panicThreshold)))
+  }
 
   func read<Value: Sendable>(_ body: @Sendable (borrowing State) -> Value) -> Value {
     state.withLock { body($0) }

@@ -173,13 +173,18 @@ final class MemberEventMailbox: Sendable {
     }
   }
 
-  /// Drops all unread events.
-  func skipAll() {
+  /// Drops all unread events, and returns the members whose metadata they would have announced.
+  func skipAll() -> Set<NodeID> {
     // The events are released outside of the lock, for which the event loop may wait.
-    _ = state.withLock { state in
+    var skipped = state.withLock { state in
       let empty = State(isFinished: state.isFinished, waiter: state.waiter)
       return exchange(&state, with: empty)
     }
+    var ids = Set(skipped.members.lazy.filter(\.value.hasNewMetadata).map(\.key))
+    while let event = skipped.ready.popFirst() {
+      if case .metadataChanged(let member) = event { ids.insert(member.id) }
+    }
+    return ids
   }
 
   var isFinished: Bool { state.withLock { $0.isFinished } }

@@ -6,11 +6,20 @@ extension Mesh {
   /// ```swift
   /// for await servers in mesh.availableMembers(tagged: ["role": "orders"]) { pool.replace(with: servers) }
   /// ```
-  /// A list has the members that are alive, answer, and neither drain nor leave; see `Member.isAvailable`.
+  /// A list has the members that are `Member.isAvailable`, and below `MeshConfiguration.panicThreshold` the impaired
+  /// ones too. A list also comes when the metadata of one of its members has arrived.
   ///
   /// - Parameter tags: tags that the members must have.
   public func availableMembers(tagged tags: [String: String] = [:]) -> AvailableMembers {
     AvailableMembers(publisher: driver.publisher, tags: tags) { [driver] in driver.members(living: true) }
+  }
+
+  /// Waits until a condition on the members holds, this member stops, or the task is cancelled.
+  ///
+  /// - Parameter pause: the shortest time between two tests of the condition.
+  package func waitForMembers(pause: Duration, until condition: () -> Bool) async {
+    let events = publisher.subscribe()
+    while !condition(), (try? await clock.sleep(for: pause)) != nil, await events.next() != nil { _ = events.skipAll() }
   }
 }
 
@@ -37,11 +46,15 @@ public struct AvailableMembers: AsyncSequence, Sendable {
 
     public mutating func next() async -> [Member]? {
       while true {
-        if last != nil, await mailbox.nextOfService() == nil { return nil }
+        let event = last == nil ? nil : await mailbox.nextOfService()
+        if last != nil, event == nil { return nil }
         guard !lists.publisher.read({ $0.isStopped }) else { return nil }
-        mailbox.skipAll()
-        let list = lists.living().filter { $0.isAvailable(tagged: lists.tags) }
-        if exchange(&last, with: list) != list { return list }
+        var withNewMetadata = mailbox.skipAll()
+        if case .metadataChanged(let member) = event { withNewMetadata.insert(member.id) }
+        let list = lists.publisher.pools.panic.serving(lists.living().filter { $0.has(tags: lists.tags) })
+        if exchange(&last, with: list) != list || list.contains(where: { withNewMetadata.contains($0.id) }) {
+          return list
+        }
       }
     }
   }

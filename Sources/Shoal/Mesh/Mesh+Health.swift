@@ -88,8 +88,7 @@ extension Mesh {
     if cutRegions.isEmpty {
       facts.links.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name)
     }
-    facts.links.lossy = living.filter { $0.losesPackets && $0.flags.contains(.draining) }.map(\.name)
-    facts.links.withoutStreams = living.filter(\.lacksStreams).map(\.name)
+    facts.impairments = .init(of: living, at: myself, lastFailure: publisher.read { $0.check.lastFailure })
     facts.links.foreign = foreignContacts.compactMap(\.endpoint).filter { endpoint in
       !living.contains { $0.endpoint == endpoint }
     }
@@ -102,7 +101,7 @@ extension Mesh {
     let deaths = Dictionary(grouping: dead.compactMap(\.zoneTitle)) { $0 }.filter { $0.value.count > 1 }
     facts.massFailure.zones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()
     let (seats, quorum, hasPlacement) = (seats, quorum, living.contains(where: \.runsPlacement))
-    facts.candidates = living.count { $0.isEligible && !(hasPlacement && $0.lacksPlacement) }
+    facts.candidates = living.count { $0.couldCoordinate && !(hasPlacement && $0.lacksPlacement) }
     if !seats.isEmpty {
       facts.quorum = .init(size: seats.count, missing: missingVoters().map(\.description))
       facts.quorum?.wantedSize = quorum.seatCount
@@ -116,8 +115,8 @@ extension Mesh {
         facts.awaitedVoters = driver.read { (size, $0.serverCount, $0.awaitedFounder?.name) }
       }
     }
-    facts.mayAnybodyCoordinate = living.contains { $0.isEligible }
-    facts.hasCoordinator = coordinator != nil
+    facts.mayAnybodyCoordinate = living.contains(where: \.couldCoordinate)
+    facts.hasCoordinator = coordinator != nil || !configuration.coordination.isEnabled
     if let until = driver.read({ $0.reignHistory.last?.until }) {
       facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
     }
@@ -128,7 +127,6 @@ extension Mesh {
   private var applicationFacts: ApplicationHealthInputs {
     let (backpressure, error) = driver.publisher.read { ($0.backpressure, $0.jobFailures.last?.error) }
     var facts = ApplicationHealthInputs(backpressure: backpressure, lowEpoch: driver.read { $0.lowEpoch })
-    facts.serviceFailure = driver.publisher.read { $0.serviceFailure }
     if let member = coordinator.flatMap({ member($0.coordinator) }), member.hasFailedJob {
       facts.failedJob = (member.name, member.id == id ? error : nil)
     }
@@ -154,6 +152,11 @@ extension NodePhase {
 extension Member {
   /// The member's zone, after its region if it has one, since regions may have zones of the same names.
   fileprivate var zoneTitle: String? { zone.map { zone in region.map { "\($0)/\(zone)" } ?? zone } }
+
+  /// Whether the member is eligible, or only stands aside while better members are.
+  fileprivate var couldCoordinate: Bool {
+    role == .member && !isDrained && flags.isDisjoint(with: [.notEligible, .abdicated])
+  }
 
   /// Whether this member, though living, does not answer the process from which this record comes.
   package var isSilent: Bool { status == .suspect || !isResponsive }

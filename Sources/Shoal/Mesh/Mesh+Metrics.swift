@@ -25,58 +25,77 @@ extension Mesh {
         "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
         labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
     }
-    return byStatus + byDistance + loadMetrics + layers.all.flatMap(\.metrics) + identityMetrics + [
-      MeshMetric(
-        "members_silent", .gauge, "Live members that are not responding to messages.",
-        Double(living.count { $0.status == .alive && !$0.isResponsive })),
-      MeshMetric(
-        "health", .gauge, "Cluster health as this member sees it: 0 healthy, 1 degraded, 2 failing.",
-        Double(health.level.rawValue)),
-      MeshMetric(
-        "regions_unreachable", .gauge, "Other regions that this member cannot reach, including those declared dead.",
-        Double(driver.read { $0.regionCuts.count } + lostRegions.count)),
-      MeshMetric("admitted", .gauge, "1 while this process is a member of its cluster.", isSo(phase == .admitted)),
-      MeshMetric("isolated", .gauge, "1 while this member cannot reach any other member.", isSo(isIsolated)),
-      MeshMetric(
-        "converged", .gauge, "1 while this member has the same member list as the peers it last heard from.",
-        isSo(isConverged)),
-      MeshMetric(
-        "draining", .gauge, "1 while an operator drains this member.", isSo(drainProgress.isDraining)),
-      MeshMetric("coordinating", .gauge, "1 while this member is the coordinator (leader).", isSo(isCoordinator)),
-      MeshMetric("coordinator_known", .gauge, "1 while this member follows a coordinator.", isSo(coordinator != nil)),
-      MeshMetric(
-        "coordinator_epoch", .gauge, "Epoch (term number) of the coordinator that this member follows.",
-        Double(coordinator?.epoch ?? 0)
-      ),
-      MeshMetric(
-        "local_health", .gauge,
-        "Lifeguard's local health score, which rises when this member is slow: 0 is healthy, 8 is worst.",
-        Double(localHealthScore)
-      ),
-      MeshMetric(
-        "clients", .gauge, "Clients connected to this member.", Double(driver.read { $0.clientCount })),
-      MeshMetric(
-        "info", .gauge, "Always 1; the label holds the Shoal version.", labels: ["version": ShoalVersion.current], 1),
-      MeshMetric("members_died", .counter, "Member deaths that this member has seen.", Double(times.died)),
-      MeshMetric("suspicions_refuted", .counter, "Suspicions that turned out to be wrong.", Double(times.refuted)),
-      MeshMetric(
-        "verdict_seconds", .counter, "Seconds from suspicion to death, summed over all dead members.",
-        times.verdictSeconds),
-      MeshMetric(
-        "timer_lag_seconds", .counter,
-        "Total event loop lag, in seconds. Divide by shoal_timers_total for the mean.", times.lagSeconds
-      ),
-      MeshMetric(
-        "channel_faults", .counter,
-        "Message connections closed for a fault, such as invalid data from the peer or both sides connecting at once.",
-        Double(faults)
-      ),
-      MeshMetric("timers", .counter, "Timers that fired in this process.", Double(times.timers)),
-    ]
+    return byStatus + byDistance + loadMetrics + impairmentMetrics(of: living) + layers.all.flatMap(\.metrics)
+      + identityMetrics + [
+        MeshMetric(
+          "members_silent", .gauge, "Live members that are not responding to messages.",
+          Double(living.count { $0.status == .alive && !$0.isResponsive })),
+        MeshMetric(
+          "health", .gauge, "Cluster health as this member sees it: 0 healthy, 1 degraded, 2 failing.",
+          Double(health.level.rawValue)),
+        MeshMetric(
+          "regions_unreachable", .gauge, "Other regions that this member cannot reach, including those declared dead.",
+          Double(driver.read { $0.regionCuts.count } + lostRegions.count)),
+        MeshMetric("admitted", .gauge, "1 while this process is a member of its cluster.", isSo(phase == .admitted)),
+        MeshMetric("isolated", .gauge, "1 while this member cannot reach any other member.", isSo(isIsolated)),
+        MeshMetric(
+          "converged", .gauge, "1 while this member has the same member list as the peers it last heard from.",
+          isSo(isConverged)),
+        MeshMetric(
+          "draining", .gauge, "1 while an operator drains this member.", isSo(drainProgress.isDraining)),
+        MeshMetric("coordinating", .gauge, "1 while this member is the coordinator (leader).", isSo(isCoordinator)),
+        MeshMetric("coordinator_known", .gauge, "1 while this member follows a coordinator.", isSo(coordinator != nil)),
+        MeshMetric(
+          "coordinator_epoch", .gauge, "Epoch (term number) of the coordinator that this member follows.",
+          Double(coordinator?.epoch ?? 0)
+        ),
+        MeshMetric(
+          "local_health", .gauge,
+          "Lifeguard's local health score, which rises when this member is slow: 0 is healthy, 8 is worst.",
+          Double(localHealthScore)
+        ),
+        MeshMetric(
+          "clients", .gauge, "Clients connected to this member.", Double(driver.read { $0.clientCount })),
+        MeshMetric(
+          "info", .gauge, "Always 1; the label holds the Shoal version.", labels: ["version": ShoalVersion.current], 1),
+        MeshMetric("members_died", .counter, "Member deaths that this member has seen.", Double(times.died)),
+        MeshMetric("suspicions_refuted", .counter, "Suspicions that turned out to be wrong.", Double(times.refuted)),
+        MeshMetric(
+          "verdict_seconds", .counter, "Seconds from suspicion to death, summed over all dead members.",
+          times.verdictSeconds),
+        MeshMetric(
+          "timer_lag_seconds", .counter,
+          "Total event loop lag, in seconds. Divide by shoal_timers_total for the mean.", times.lagSeconds
+        ),
+        MeshMetric(
+          "channel_faults", .counter,
+          "Message connections closed for a fault, such as invalid data from the peer or both sides connecting at once.",
+          Double(faults)
+        ),
+        MeshMetric("timers", .counter, "Timers that fired in this process.", Double(times.timers)),
+      ]
       + counted.filter { $0.name != "clients" && !$0.name.hasPrefix(faultPrefix) && !$0.name.hasPrefix(distancePrefix) }
       .map { name, value in
         MeshMetric(name, .counter, MetricHelpTexts.texts[name] ?? name, Double(value))
       }
+  }
+
+  private func impairmentMetrics(of living: [Member]) -> [MeshMetric] {
+    let (own, all, check) = (myself.impairments, living.map(\.impairments), publisher.read { $0.check })
+    let byCause = Impairments.named.flatMap { impairment, name in
+      [
+        MeshMetric(
+          "impaired", .gauge, "1 while this member is impaired, by cause: service, starting, disk, packetLoss or tcp.",
+          labels: ["cause": name], own.contains(impairment) ? 1 : 0),
+        MeshMetric(
+          "members_impaired", .gauge, "Live members that are impaired, by cause.", labels: ["cause": name],
+          Double(all.count { $0.contains(impairment) })),
+      ]
+    }
+    return byCause + [
+      MeshMetric("health_checks", .counter, "Health checks of this member's service.", Double(check.runs)),
+      MeshMetric("health_check_failures", .counter, "Health checks that failed or timed out.", Double(check.failures)),
+    ]
   }
 
   private var loadMetrics: [MeshMetric] {

@@ -4,45 +4,12 @@ public import ShoalCore
 /// Operations on membership and coordination, for operators. An operation that is not possible is refused with a
 /// reason, and changes nothing.
 extension Mesh {
-  /// Takes this member out of leader election until `undrain()`. All members see it as `draining`, and elect another
-  /// coordinator.
-  ///
-  /// Returns at once. If this member coordinates, its term continues until the last fencing token has been returned,
-  /// but at most for `timeout`. `drainProgress` shows the progress. Draining again restarts the timeout. If no other
-  /// member may coordinate, the cluster has no coordinator.
-  ///
-  /// - Parameter timeout: 0 to 1 h. Default 30 s. With 0 the term ends at once, whatever tokens are in use.
-  /// - Throws: `MeshError` with code `.invalidConfiguration` for another timeout, `.operationRefused` when this process
-  ///   is not a member, `.stopped` when it has stopped.
-  public func drain(timeout: Duration = .seconds(30)) async throws(MeshError) {
-    guard timeout >= .zero, timeout <= .seconds(3_600) else {
-      throw MeshError(.invalidConfiguration, "the timeout of a drain is \(timeout), but must be 0 to 1 h")
-    }
-    try await perform(.drain(timeout: Nanoseconds(timeout)))
-  }
-
   /// Runs `body`, which handles a request from outside the cluster, as part of the trace that the request's headers
   /// name.
   package func continuingTrace<Result: Sendable>(
     of headers: [String: String], _ body: () async throws -> Result
   ) async rethrows -> Result {
     try await driver.messages.tracing.continuing(headers, body)
-  }
-
-  /// Ends the drain of this member, so that it may coordinate again. Does nothing on a member that is not drained.
-  ///
-  /// - Throws: `MeshError` as `drain` does.
-  public func undrain() async throws(MeshError) { try await perform(.undrain) }
-
-  /// The progress of draining this member.
-  public var drainProgress: DrainProgress {
-    let now = driver.runtime.monotonic
-    return driver.read { engine in
-      DrainProgress(
-        isDraining: engine.myself.flags.contains(.draining), isCoordinator: engine.isCoordinator(at: now),
-        openTokens: engine.openTokens,
-        timeLeft: engine.drainTimeLeft(at: now).map { .nanoseconds(Int64(clamping: $0)) })
-    }
   }
 
   /// Makes this member step down (abdicate) as coordinator. Another member takes over, and this one does not coordinate
@@ -109,7 +76,10 @@ extension Mesh {
     }
   }
 
-  func perform(_ operation: ShoalCore.OperatorRequest) async throws(MeshError) {
+  /// - Parameter done: runs on the event loop if the operation is carried out.
+  func perform(_ operation: ShoalCore.OperatorRequest, done: @escaping @Sendable () -> Void = {})
+    async throws(MeshError)
+  {
     let refusal: OperationRefusal?
     do {
       refusal = try await driver.eventLoop.flatSubmit { [driver] in
@@ -126,25 +96,13 @@ extension Mesh {
             outcome.succeed(error)
           }
         }
-        return outcome.futureResult
+        return outcome.futureResult.always { if case .success(nil) = $0 { done() } }
       }.get()
     } catch { throw MeshError(.stopped, "the node stopped during the request: \(error)") }
     guard let refusal else { return }
     guard phase != .stopped else { throw MeshError(.stopped, "the node has already stopped") }
     throw MeshError(refusal, name: myself.name)
   }
-}
-
-/// The progress of draining a member, which takes it out of leader election.
-public struct DrainProgress: Sendable, Hashable {
-  /// Whether an operator has taken the member out of leader election.
-  public let isDraining: Bool
-  /// Whether the member still coordinates.
-  public let isCoordinator: Bool
-  /// The number of fencing tokens that are still in use.
-  public let openTokens: Int
-  /// The longest time for which fencing tokens in use can still keep the member coordinating; nil when they do not.
-  public let timeLeft: Duration?
 }
 
 extension MeshError {

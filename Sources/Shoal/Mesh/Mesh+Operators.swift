@@ -20,6 +20,8 @@ extension Mesh {
         cpu: driver.publisher.load.cores(of: driver.runtime), memoryBytes: driver.runtime.residentBytes,
         openCalls: driver.messages.receiver.openRequestCount))
     facts.startFailure = startFailure
+    facts.check = configuration.healthCheck == nil ? nil : publisher.read { $0.check }
+    facts.drain = publisher.read { $0.drain }
     for layer in layers.all { layer.report(to: &facts) }
     return facts
   }
@@ -41,9 +43,15 @@ extension Mesh {
     return try? await ask(Array(question), of: member.id)
   }
 
-  /// Drains another member; see `drain(timeout:)`.
-  package func drain(_ member: Member, timeout: Duration) async throws(MeshError) {
-    try await operate(.drain(seconds: timeout / .seconds(1)), on: member)
+  /// Drains another member; see `drain(timeout:reason:persists:)`.
+  package func drain(_ member: Member, timeout: Duration, reason: String? = nil, persists: Bool = false)
+    async throws(MeshError)
+  {
+    guard !member.record.predatesRoles || reason == nil && !persists else {
+      throw MeshError(
+        .operationRefused, "\(member.name) runs a release before 0.6, whose drains have no reason and end at a restart")
+    }
+    try await operate(.drain(seconds: timeout / .seconds(1), reason: reason, persists: persists), on: member)
   }
 
   /// Ends the drain of another member.
@@ -112,12 +120,12 @@ extension Mesh {
     case .identities: return PeerQuestion.encoded(await identityObstacles())
     case .observations(let seconds): return await observations(within: seconds).flatMap { PeerQuestion.encoded($0) }
     case .history: return driver.publisher.read { $0.history }?() ?? []
-    case .drain(let seconds):
+    case .drain(let seconds, let reason, let persists):
       return await outcome { () throws(MeshError) in
         guard (0...3_600).contains(seconds) else {
           throw MeshError(.invalidConfiguration, "the timeout of a drain is \(seconds) s, but must be 0 to 1 h")
         }
-        try await drain(timeout: .seconds(seconds))
+        try await drain(timeout: .seconds(seconds), reason: reason, persists: persists ?? false)
       }
     case .formQuorum: return await outcome { () throws(MeshError) in try await forceQuorum() }
     case .partitions, .writeBack:

@@ -4,8 +4,9 @@ extension Mesh {
   /// Chooses another member for a request, without network traffic. Its cost does not grow with the cluster, so call it
   /// for each request.
   ///
-  /// Dead, silent, draining and leaving members are never chosen. A member that failed a request from this process in
-  /// the last 2 s is avoided, unless all of them did.
+  /// Dead, silent, draining and leaving members are never chosen. Impaired members are chosen only below
+  /// `MeshConfiguration.panicThreshold`. A member that failed a request from this process in the last 2 s is avoided,
+  /// unless all of them did.
   ///
   /// ```swift
   /// guard let server = mesh.pick(.leastLoaded, tagged: ["role": "smtp"]) else { throw NoServer() }
@@ -19,6 +20,30 @@ extension Mesh {
     pick(rule, tagged: tags, excluding: id)
   }
 
+  /// Chooses the member for a key, which may be this one. All members and clients choose the same one once they have
+  /// the same member list, and a member gets its keys back when it restarts under its name.
+  ///
+  /// ```swift
+  /// let owner = mesh.pick(forKey: "user:7", tagged: ["role": "cache"])
+  /// ```
+  /// When a member comes or goes, only its own keys move. What only this process has noticed, such as a failed request,
+  /// has no effect. Give all callers the same `panicThreshold`.
+  ///
+  /// - Returns: nil when no member matches.
+  public func pick(forKey key: String, tagged tags: [String: String] = [:]) -> Member? {
+    let query = CandidatePools.Query(tags: tags, excluded: nil, isConsistent: true)
+    let chosen = publisher.pools.pick(
+      .hash(key), among: query, avoiding: [], with: dice, living: { members }, member: member(_:))
+    return chosen.map(driver.judged)
+  }
+
+  package var panicThreshold: PanicThreshold { publisher.pools.panic }
+
+  /// Returns the members with some tags that get calls now, sorted by name. Costs a pass over all members.
+  package func servingMembers(tagged tags: [String: String]) -> [Member] {
+    panicThreshold.serving(members.filter { $0.has(tags: tags) })
+  }
+
   /// Chooses a member with some tags. Unless it is `excluded`, this member may be chosen.
   package func pick(_ rule: PickRule, tagged tags: [String: String], excluding excluded: NodeID?) -> Member? {
     let (query, publisher) = (CandidatePools.Query(tags: tags, excluded: excluded), driver.publisher)
@@ -29,7 +54,7 @@ extension Mesh {
     guard chosen == nil, publisher.read({ $0.membersRevision }) != driver.read({ $0.membersRevision }) else {
       return chosen
     }
-    return pick(rule, from: members.filter(query.matches))
+    return pick(rule, from: servingMembers(tagged: tags).filter { $0.id != excluded })
   }
 
   /// Chooses one of these members, which are sorted by name and may include this one.

@@ -2,11 +2,17 @@ import ShoalCore
 
 /// What a member tells load balancers and deploy tools: whether it takes work, and whether a member may be restarted.
 extension Mesh {
-  /// Why this process should get no work; nil while it is a member that neither drains nor leaves.
+  /// Why this process should get no work; nil while it is a member that is not drained, and does not leave. An
+  /// impaired member gets work only if several members are like it, and too few of them are healthy.
   package var unreadiness: String? {
     if phase != .admitted { return "the node is \(phase)" }
     if driver.read({ $0.isOutnumbered }) { return "most of the node's seeds belong to another cluster" }
-    return drainProgress.isDraining ? "the node is draining" : nil
+    let me = myself
+    if me.isDrained { return "the node is draining" }
+    guard !me.impairments.isEmpty else { return nil }
+    let peers = members.filter { $0.record.condition.hasCheck == me.record.condition.hasCheck }
+    let isNeeded = peers.count > 1 && panicThreshold.serving(peers).contains { $0.id == me.id }
+    return isNeeded ? nil : "the node is impaired: \(me.impairments.names.joined(separator: ", "))"
   }
 
   /// Why this process would fail to start with its present files; nil if no reason is known.

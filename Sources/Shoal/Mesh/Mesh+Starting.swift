@@ -75,7 +75,7 @@ extension Mesh {
       type(of: component).startPlugin(in: mesh)
     }
     MetricsReporter.begin(for: mesh, factory: configuration.metrics)
-    configuration.healthCheck?.run(on: configuration.runtime) { mesh.driver.noteServiceFailure($0) }
+    if configuration.healthCheck != nil { loop.execute { mesh.driver.startHealthCheck() } }
     return mesh
   }
 
@@ -93,6 +93,7 @@ extension Mesh {
       metadata: configuration.metadata, takesAES: NoiseCipher.Function.aesGCM.isAvailable,
       lacksPlacement: placement == nil, credential: credential?.recordField)
     (identity.holdsData, identity.placementSettings) = (configuration.holdsData, placement)
+    if let check = configuration.healthCheck { identity.condition = check.firstCondition }
     do { try identity.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
     for case .endpoint(let seed) in seeds where seed.family != bound.family {
       throw MeshError(

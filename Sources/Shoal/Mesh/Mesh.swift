@@ -215,6 +215,32 @@ public final class Mesh: MessageSender {
     try await perform(.setTags(tags))
   }
 
+  /// Changes some of this member's tags. Tasks that do so at the same time do not undo each other's changes.
+  ///
+  /// ```swift
+  /// try await mesh.updateTags { $0["shard"] = "7" }
+  /// ```
+  /// - Parameter change: runs once on the event loop, so it must return quickly, and never block.
+  /// - Returns: the new tags.
+  /// - Throws: `MeshError` as `setTags(_:)` does.
+  @discardableResult
+  public func updateTags(_ change: @escaping @Sendable (inout [String: String]) -> Void) async throws(MeshError)
+    -> [String: String]
+  {
+    let result = try? await driver.eventLoop.submit { [driver] () -> Result<[String: String], MeshError>? in
+      guard driver.engine.phase != .stopped else { return nil }
+      var tags = driver.engine.myself.tags
+      change(&tags)
+      do { try RecordLimits.validate(tags, hasIdentity: driver.keys.trust != nil) } catch {
+        return .failure(MeshError(.invalidConfiguration, "\(error)"))
+      }
+      driver.step { [tags] node, now, outbox in node.engine.perform(.setTags(tags), now: now, into: &outbox) }
+      return .success(tags)
+    }.get()
+    guard let result, phase != .stopped else { throw MeshError(.stopped, "the node has already stopped") }
+    return try result.get()
+  }
+
   /// Calls a component of this member, a state machine beside membership, on the event loop. `body` must return
   /// quickly, and never block.
   ///

@@ -9,21 +9,54 @@ package final class CandidatePools: Sendable {
     let tags: [String: String]
     /// A member that is never chosen.
     let excluded: NodeID?
-
-    func matches(_ member: Member) -> Bool { member.id != excluded && member.isAvailable(tagged: tags) }
+    /// Whether all callers must choose alike: by the members' names, and without regard to which answer this process.
+    var isConsistent = false
   }
 
   private struct Pool {
+    private let query: Query
     var candidates: LoadBalancingCandidates
     /// Matching members that have just failed a request. They are chosen only if there is no candidate.
-    var avoided: [NodeID: Member] = [:]
+    private(set) var avoided: [NodeID: Member] = [:]
     /// The members that had just failed a request at the time of the last pick.
     var failed: Set<NodeID> = []
+    /// The reachable members with the query's tags, and the impaired ones among them. The excluded member counts too.
+    private var (reachable, impaired) = (Set<NodeID>(), Set<NodeID>())
+    /// Whether impaired members are candidates.
+    private var isInPanic = false
 
-    mutating func follow(_ member: Member, matching query: Query) {
-      let (isMatch, hasFailed) = (query.matches(member), failed.contains(member.id))
+    /// - Parameter living: sorted by name and NodeID.
+    init(_ query: Query, among living: [Member], panic: PanicThreshold) {
+      (self.query, candidates) = (query, LoadBalancingCandidates([]))
+      let members = living.filter { count($0) }
+      isInPanic = isOutdated(by: panic)
+      candidates = LoadBalancingCandidates(members.filter(isCandidate), hashesNames: query.isConsistent)
+    }
+
+    /// Whether the share of healthy members has crossed the threshold since the pool was built.
+    func isOutdated(by panic: PanicThreshold) -> Bool {
+      isInPanic != panic.isReached(healthy: reachable.count - impaired.count, of: reachable.count)
+    }
+
+    mutating func follow(_ member: Member) {
+      let (isMatch, hasFailed) = (count(member) && isCandidate(member), failed.contains(member.id))
       candidates.set(member, isIncluded: isMatch && !hasFailed)
       avoided[member.id] = isMatch && hasFailed ? member : nil
+    }
+
+    /// Notes a member's health, and returns whether it is reachable and has the query's tags.
+    private mutating func count(_ member: Member) -> Bool {
+      let member = query.isConsistent ? member.with(isResponsive: true) : member
+      reachable.remove(member.id)
+      impaired.remove(member.id)
+      guard member.isReachable, member.has(tags: query.tags) else { return false }
+      reachable.insert(member.id)
+      if !member.isAvailable { impaired.insert(member.id) }
+      return true
+    }
+
+    private func isCandidate(_ member: Member) -> Bool {
+      member.id != query.excluded && (isInPanic || !impaired.contains(member.id))
     }
   }
 
@@ -37,7 +70,9 @@ package final class CandidatePools: Sendable {
   /// the event loop does not wait while a pool is built.
   private let changes = Mutex<[Member]?>(nil)
 
-  package init() {}
+  let panic: PanicThreshold
+
+  package init(panic: PanicThreshold = PanicThreshold(share: 0)) { self.panic = panic }
 
   /// Whether a caller has picked a member since the pools were last dropped.
   var isInUse: Bool { changes.withLock { $0 != nil } }
@@ -65,11 +100,11 @@ package final class CandidatePools: Sendable {
       update(&pools)
       if pools.count >= Self.poolLimit, pools[query] == nil { pools = [:] }
       // The pool is taken out of the dictionary while it changes. Otherwise it would be copied.
-      var pool =
-        pools.removeValue(forKey: query) ?? Pool(candidates: LoadBalancingCandidates(living().filter(query.matches)))
+      var pool = pools.removeValue(forKey: query) ?? Pool(query, among: living(), panic: panic)
+      if pool.isOutdated(by: panic) { pool = Pool(query, among: living(), panic: panic) }
       defer { pools[query] = pool }
       for id in exchange(&pool.failed, with: failed).symmetricDifference(failed).sorted() {
-        if let member = member(id) ?? pool.avoided[id] { pool.follow(member, matching: query) }
+        if let member = member(id) ?? pool.avoided[id] { pool.follow(member) }
       }
       if pool.candidates.members.isEmpty {
         all = MemberLists.sorted(Array(pool.avoided.values))
@@ -89,7 +124,7 @@ package final class CandidatePools: Sendable {
     guard let changed = changes.withLock({ exchange(&$0, with: []) }) else { return pools = [:] }
     guard !changed.isEmpty else { return }
     for query in Array(pools.keys) {
-      for member in changed { pools[query]?.follow(member, matching: query) }
+      for member in changed { pools[query]?.follow(member) }
     }
   }
 
@@ -119,11 +154,11 @@ extension RecentlyFailedPeers {
     LoadBalancingCandidates.Dice(runtime: gate.runtime, turn: nextTurn, load: gate.requestCount, proximity: proximity)
   }
 
-  /// Chooses one of the available members in a list that is sorted by name. Costs a pass over the list.
+  /// Chooses one of the members in a list that is sorted by name. Costs a pass over the list.
   func pick(_ rule: PickRule, from members: [Member], with dice: LoadBalancingCandidates.Dice) -> Member? {
-    let (available, failed) = (members.filter(\.isAvailable), avoided)
-    let willing = available.filter { !failed.contains($0.id) }
-    var candidates = LoadBalancingCandidates(willing.isEmpty ? available : willing)
+    let failed = avoided
+    let willing = members.filter { !failed.contains($0.id) }
+    var candidates = LoadBalancingCandidates(willing.isEmpty ? members : willing)
     return candidates.choose(by: rule, with: dice)
   }
 }

@@ -1,14 +1,5 @@
 import ShoalCore
 
-extension Member {
-  /// Whether the member is available and has all of these tags.
-  func isAvailable(tagged wanted: [String: String]) -> Bool {
-    guard isAvailable else { return false }
-    let tags = wanted.isEmpty ? [:] : tags
-    return wanted.allSatisfy { tags[$0] == $1 }
-  }
-}
-
 /// The members among which a `PickRule` chooses. A choice costs at most a binary search.
 ///
 /// Each rule builds its index when it is first used. Adding or removing a member costs a copy of the arrays behind it.
@@ -24,7 +15,7 @@ struct LoadBalancingCandidates {
     let proximity: () -> Proximity?
   }
 
-  /// How many members the rule `hash` compares: those that follow the string on a ring of NodeIDs.
+  /// How many members the rule `hash` compares: those that follow the string on the ring.
   private static let hashWindow = 256
 
   /// Sorted by name and NodeID.
@@ -34,18 +25,22 @@ struct LoadBalancingCandidates {
   private var weightSums: [UInt64]?
   /// The members of each zone, sorted as `members` is.
   private var zones: [(location: MemberLocation, members: [Member])]?
-  /// The members, sorted by the low half of their NodeIDs.
+  /// The members, sorted by their positions.
   private var ring: [Point]?
+  /// Whether a member's position on the ring is a hash of its name. Otherwise it is the low half of its NodeID.
+  private let hashesNames: Bool
 
   private struct Point {
     let position: UInt64
     let member: Member
-
-    init(_ member: Member) { (position, self.member) = (member.id.low, member) }
   }
 
   /// - Parameter members: sorted by name and NodeID.
-  init(_ members: [Member]) { self.members = members }
+  init(_ members: [Member], hashesNames: Bool = false) { (self.members, self.hashesNames) = (members, hashesNames) }
+
+  private func point(of member: Member) -> Point {
+    Point(position: hashesNames ? StableHash.finalize(StableHash.hash(of: member.name)) : member.id.low, member: member)
+  }
 
   // MARK: Changing the members
 
@@ -58,7 +53,8 @@ struct LoadBalancingCandidates {
     members.insert(member, at: place)
     weights?.insert(UInt64(member.weight), at: place)
     weightSums = nil
-    if let spot = ring?.firstPlace(where: { $0.position >= member.id.low }) { ring?.insert(Point(member), at: spot) }
+    let point = point(of: member)
+    if let spot = ring?.firstPlace(where: { $0.position >= point.position }) { ring?.insert(point, at: spot) }
     if zones?.contains(where: { $0.location == member.location }) == false { zones?.append((member.location, [])) }
     changeZone(of: member) { $0.insert(member, at: $1) }
   }
@@ -67,7 +63,8 @@ struct LoadBalancingCandidates {
     let member = members.remove(at: place)
     weights?.remove(at: place)
     weightSums = nil
-    if let from = ring?.firstPlace(where: { $0.position >= member.id.low }),
+    let position = point(of: member).position
+    if let from = ring?.firstPlace(where: { $0.position >= position }),
       let spot = ring?[from...].firstIndex(where: { $0.member.id == member.id })
     {
       ring?.remove(at: spot)
@@ -143,7 +140,7 @@ struct LoadBalancingCandidates {
 
   /// Rendezvous hashing (Thaler and Ravishankar 1998) among the members that follow the hash on the ring.
   private mutating func owner(of hash: UInt64) -> Member {
-    let points = ring ?? members.map(Point.init).sorted { $0.position < $1.position }
+    let points = ring ?? members.map(point(of:)).sorted { $0.position < $1.position }
     ring = points
     let start = StableHash.finalize(hash)
     var place = points.firstPlace { $0.position >= start }

@@ -23,7 +23,7 @@ package import ShoalCore
 package enum PeerQuestion: Codable {
   case facts
   case history
-  case drain(seconds: Double)
+  case drain(seconds: Double, reason: String?, persists: Bool?)
   case undrain
   case evict(name: String)
   case marker(UInt64, origin: NodeID)

@@ -15,7 +15,8 @@ public enum PickRule: Sendable {
   /// region, or else of the region with the shortest round trip. A client counts from the member that it is connected to.
   case nearest
   /// Chooses the same member for the same string while that member is available. When members join or leave, only few
-  /// strings move to another member.
+  /// strings move to another member. Callers choose differently, because each leaves itself out; they agree on
+  /// `Mesh.pick(forKey:tagged:)`.
   case hash(String)
   /// Lets a function choose among the available members. They are sorted by name, and there is at least one.
   case custom(@Sendable ([Member]) -> Member?)

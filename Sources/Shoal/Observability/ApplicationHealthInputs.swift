@@ -8,8 +8,6 @@ struct SlowSubscriberStatus: Sendable {
 
 /// What a member knows about problems in the application's code, for the health of its cluster.
 struct ApplicationHealthInputs: Sendable {
-  /// Why the health check of the application finds this member's service unhealthy; nil while it is healthy.
-  var serviceFailure: String?
   var backpressure = SlowSubscriberStatus()
   /// The coordinator, if one of its jobs has failed. Only the coordinator itself knows the error.
   var failedJob: (coordinator: String, error: String?)?

@@ -8,10 +8,6 @@ package struct ClusterHealthInputs: Sendable {
     package var broken: [String] = []
     /// All members that report a broken link.
     package var brokenEnds: [String] = []
-    /// The members that drain while they lose most of their packets.
-    package var lossy: [String] = []
-    /// The members that have lost TCP.
-    package var withoutStreams: [String] = []
     /// The addresses of processes of other clusters that this member has met lately.
     package var foreign: [String] = []
     /// Whether most seeds refuse this member as foreign.
@@ -77,6 +73,7 @@ package struct ClusterHealthInputs: Sendable {
   package var massFailure: (zones: [String], forgotten: Int) = ([], 0)
   var regions = RegionHealthInputs()
   var application = ApplicationHealthInputs()
+  var impairments = ImpairmentHealthInputs()
   package var quorum: Quorum?
   /// The number of servers that must have joined before any of them votes, those that have, and the founder if it is
   /// dead; nil once there are voters.
@@ -141,17 +138,13 @@ package struct ClusterHealthInputs: Sendable {
           effect: "It runs with the previous ones, but would not start again.",
           remedy: "Correct them, and run \"shoal reload\"."))
     }
-    if let serviceFailure = application.serviceFailure {
-      findings.append(
-        Finding(
-          level: .degraded, cause: "The service at \(name) is unhealthy: \(serviceFailure).",
-          effect: "Other members take over its leadership, keys and requests.", remedy: "Check that service."))
-    }
+    findings += impairments.ownFindings(at: name)
     if let diskFailure {
       findings.append(
         Finding(
           level: .degraded, cause: "\(name) cannot write to its disk: \(diskFailure).",
-          effect: "Other members take over its leadership and keys.", remedy: "Free disk space, or repair the disk."))
+          effect: "Other members take over its leadership and keys if they can.",
+          remedy: "Free disk space, or repair the disk."))
     }
     return findings
   }
@@ -267,21 +260,7 @@ package struct ClusterHealthInputs: Sendable {
           remedy: "Run \"shoal why \(silent[0])\"."))
     }
     if !links.broken.isEmpty || !links.brokenEnds.isEmpty { findings.append(linkFinding) }
-    if !links.withoutStreams.isEmpty {
-      findings.append(
-        Finding(
-          level: .degraded,
-          cause: "TCP is failing on \(Self.list(links.withoutStreams)), although UDP works.",
-          effect: "No message arrives there, so other members take over the work if they can.",
-          remedy: "Check the firewall, the sidecar and the limit of open files there."))
-    }
-    if !links.lossy.isEmpty {
-      findings.append(
-        Finding(
-          level: .degraded, cause: "Heavy packet loss on \(Self.list(links.lossy)).",
-          effect: "Other members get the work until the loss has ended.",
-          remedy: "Check the network card, the cable and the switch port there."))
-    }
+    findings += impairments.memberFindings(at: name)
     for difference in Set(mismatches.values).sorted() {
       let names = mismatches.filter { $0.value == difference }.keys.sorted()
       findings.append(
@@ -333,7 +312,7 @@ package struct ClusterHealthInputs: Sendable {
     let workers = deadWorkers == 0 ? "" : " \(deadWorkers) \(deadWorkers == 1 ? "worker has" : "workers have") died."
     let margin = toleratedFailures.map { " The cluster tolerates \(Self.failures($0))." } ?? ""
     return (living == 1 ? "1 member is alive" : "\(deadWorkers == 0 ? "All " : "")\(living) members are alive")
-      + "\(seats)\(layers.praise).\(workers)\(margin)"
+      + "\(seats)\(layers.praise).\(workers)\(impairments.remark)\(margin)"
   }
 
   /// How many members of any kind may fail at once; nil without a quorum and stores. A majority of the voters with

@@ -125,8 +125,8 @@ final class MembershipEventLogger {
       reporter.complain(
         "giving up leadership, because this node cannot reach most voters; check its network")
     case .losesPackets:
-      reporter.complain("heavy packet loss; draining this member until it ends; check its network")
-    case .packetLossEnded: logger.notice("packet loss has ended; no longer draining because of it")
+      reporter.complain("heavy packet loss; callers avoid this member until it ends; check its network")
+    case .packetLossEnded: logger.notice("packet loss has ended")
     case .clustersMet(let ours, let theirs):
       reporter.complain(
         "two clusters merged, because their name and key are the same; to keep clusters apart, give them different names (--cluster)",
@@ -144,8 +144,8 @@ final class MembershipEventLogger {
         "this node's state file is a copy of a running member's, and will not be used again; run \"shoal detach\"")
     case .streamsLost:
       reporter.complain(
-        "all TCP connections fail; draining this member until they work; check its firewall or sidecar")
-    case .streamsRestored: logger.notice("TCP works again; no longer draining because of it")
+        "all TCP connections fail; callers avoid this member until they work; check its firewall or sidecar")
+    case .streamsRestored: logger.notice("TCP works again")
     case .otherElection(let name, let election):
       reporter.complain(
         "rejected a node with a different election strategy; give all members the same one",

@@ -17,6 +17,20 @@ package struct PeerFacts: Codable, Sendable, Hashable {
   package var load: MemberLoad?
   /// Why the member would fail to start with its present files; nil if it knows of no reason.
   package var startFailure: String?
+  /// Nil without a health check.
+  package var check: HealthCheckFacts?
+  /// Nil unless an operator has drained the member.
+  package var drain: DrainNote?
+}
+
+/// The results of a member's health check since its process started.
+package struct HealthCheckFacts: Codable, Sendable, Hashable {
+  package var runs: UInt64 = 0
+  package var failures: UInt64 = 0
+  /// The error of the latest check that failed; nil if none has.
+  package var lastFailure: String?
+  /// When that check ended, in milliseconds since 1970 by the member's clock.
+  package var lastFailureAt: UInt64?
 }
 
 /// How busy a member is.

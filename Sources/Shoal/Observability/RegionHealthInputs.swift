@@ -79,7 +79,8 @@ struct RegionHealthInputs: Sendable {
           level: .degraded, cause: "\(cut).",
           effect:
             "\(members(cut, "was", "were")) declared dead, and may have stopped, or run on as a separate cluster.",
-          remedy: "Start them, or repair the network to that region; they then rejoin by themselves.")
+          remedy: "Start them, or repair the network to that region; they then rejoin by themselves. "
+            + "Run \"shoal evict NAME\" for each that is gone for good.")
       }
   }
 }

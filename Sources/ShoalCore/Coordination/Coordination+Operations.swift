@@ -15,32 +15,12 @@ extension Coordination {
     keepsTermWhileDrained(in: context) ? operators.drainDue.map { $0.since(now) } : nil
   }
 
-  mutating func undrain(in context: inout EngineContext) {
-    (operators.drainDue, operators.drainCauses) = (nil, [])
-    change(flags: context.members.me.flags.subtracting(.draining), in: &context)
-  }
-
-  /// Drains this member for a cause of its own, unless an operator has drained it. Returns whether the cause is new.
-  mutating func drain(because cause: DrainCause, in context: inout EngineContext) -> Bool {
-    if operators.drainCauses.isEmpty {
-      guard !context.members.me.flags.contains(.draining) else { return false }
-      drain(for: 0, in: &context)
-    }
-    return operators.drainCauses.insert(cause).inserted
-  }
-
-  /// Ends one cause of this member's drain, and the drain with the last one. Returns whether the cause had applied.
-  mutating func undrain(after cause: DrainCause, in context: inout EngineContext) -> Bool {
-    guard operators.drainCauses.remove(cause) != nil else { return false }
-    if operators.drainCauses.isEmpty { undrain(in: &context) }
-    return true
-  }
-
-  mutating func drain(for timeout: Nanoseconds, in context: inout EngineContext) {
-    let due = context.now + timeout
-    (operators.drainDue, operators.drainCauses) = (due, [])
-    armCoordination(at: due, in: &context)
-    change(flags: context.members.me.flags.union(.draining), in: &context)
+  /// Lets this member, which an operator drains, stay coordinator for a while if fencing tokens are in use. With nil,
+  /// ends that time.
+  mutating func keepTerm(for timeout: Nanoseconds?, in context: inout EngineContext) {
+    operators.drainDue = timeout.map { context.now + $0 }
+    operators.version += 1
+    if let due = operators.drainDue { armCoordination(at: due, in: &context) }
   }
 
   /// Whether this draining member stays coordinator for now, because fencing tokens that it has issued are still in use

@@ -82,16 +82,6 @@ extension Coordination {
     self.change(flags: me.flags.union(.notEligible), in: &context)
   }
 
-  /// Whether another member would be a candidate if this one drained. It may stand back now for lack of placement.
-  func hasSubstitute(in context: borrowing EngineContext) -> Bool {
-    isAnotherEligible(in: context)
-      || context.members.living.contains { index in
-        let record = context.members.record(index)
-        return index != context.members.myIndex && record.hasQuorumSetting == true && record.role == .member
-          && record.profile?.isEligible == true && record.flags.isDisjoint(with: [.draining, .abdicated])
-      }
-  }
-
   private mutating func learnRules(in context: inout EngineContext) {
     let ruling = context.members.table.coordination.ruling
     guard ruling != context.rules.hash, context.members.table.coordination.hasCandidates else { return }

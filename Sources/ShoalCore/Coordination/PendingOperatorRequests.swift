@@ -3,8 +3,6 @@ struct PendingOperatorRequests {
   /// Until when this draining member may stay coordinator while fencing tokens that it has issued are still in use; nil
   /// when it may not.
   var drainDue: Instant?
-  /// Why this member has drained itself; empty once an operator has drained or undrained it.
-  var drainCauses: DrainCause = []
   /// The highest epoch that this member had followed when it abdicated.
   var abdicatedAfter: UInt64 = 0
   /// Until when this member tries to begin a new epoch as coordinator, because an operator has asked for an election;

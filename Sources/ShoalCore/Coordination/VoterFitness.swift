@@ -42,6 +42,6 @@ extension MemberRecord {
   /// have the settings of `server`.
   func mayVote(beside server: MemberRecord) -> Bool { role == .member && hasQuorumSetting ?? (rules == server.rules) }
 
-  /// Whether the member drains, or has announced that it leaves.
-  var isRetiring: Bool { !flags.isDisjoint(with: [.draining, .leaving]) }
+  /// Whether the member's vote should move: it is drained, has announced that it leaves, or its disk or network fails.
+  var isRetiring: Bool { flags.contains(.leaving) || isDrained || !condition.impairments.isDisjoint(with: .ofMachine) }
 }

@@ -109,8 +109,7 @@ struct VoterPlanner {
       return (seats.names.filter { $0 != name }, seats.size - 1)
     }
     if seats.size < size {
-      if zones.stayingCount > (seats.size + 1) / 2 { return (seats.names, seats.size + 1) }
-      // With one more free vote the living voters would be no majority, so a member must take a vote first.
+      // A further vote comes with its voter. A free one would only raise the majority.
       guard let next = zones.next(wanted: size, in: context), !next.isLeaving else { return nil }
       return (seats.names + [next.name], max(seats.size, seats.names.count + 1))
     }

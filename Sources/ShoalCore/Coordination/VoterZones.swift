@@ -50,8 +50,6 @@ struct VoterZones {
 
   /// Whether any voter has announced that it leaves.
   var isAnyLeaving: Bool { holders.contains(where: \.isLeaving) }
-  /// The number of living voters that do not leave.
-  var stayingCount: Int { holders.count { !$0.isLeaving } }
 
   /// The living members that may get a vote and have none. O(members).
   private func spares(in context: borrowing EngineContext) -> [Candidate] {

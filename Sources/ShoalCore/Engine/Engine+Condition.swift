@@ -1,7 +1,20 @@
-/// Drains this member while it loses most of its packets, or has lost TCP; see `PacketLossDetector` and `TCPOutageDetector`.
+/// Finds out whether this member loses most of its packets or has lost TCP, and publishes its `OwnCondition`.
 extension Engine {
   /// The flags of about this many members show whether the loss is widespread.
   private static let lossSample = 512
+
+  /// Brings this member's record up to date with its impairments, and with those of the other members.
+  mutating func watchCondition() {
+    guard context.phase == .admitted, !context.isDownloading, mayChangeRecord else { return }
+    publishCondition(isDrained: context.members.me.isDrained)
+  }
+
+  mutating func publishCondition(isDrained: Bool) {
+    guard
+      let record = condition.record(isDrained: isDrained, vacantPeriods: coordination.terms.vacantPeriods, in: context)
+    else { return }
+    context.publish(record, asChange: true)
+  }
 
   mutating func watchLoss() {
     guard context.uses(.adaptiveTimeout), mayChangeRecord, let verdict = detector.loss.beginPeriod(in: &context) else {
@@ -10,10 +23,9 @@ extension Engine {
     var flags = context.members.me.flags
     if verdict == .cleared { flags.remove(.losesPackets) } else { flags.insert(.losesPackets) }
     coordination.change(flags: flags, in: &context)
-    if verdict == .confirmed, !isLastCandidate, !isLossWidespread {
-      if coordination.drain(because: .packetLoss, in: &context) { context.outbox.warnings.append(.losesPackets) }
-    } else if coordination.undrain(after: .packetLoss, in: &context) {
-      context.outbox.warnings.append(.packetLossEnded)
+    let isImpaired = verdict == .confirmed && !isLossWidespread
+    if condition.set(.packetLoss, isPresent: isImpaired, at: context.now) {
+      context.outbox.warnings.append(isImpaired ? .losesPackets : .packetLossEnded)
     }
   }
 
@@ -31,23 +43,13 @@ extension Engine {
     if watch.isLost != me.lacksStreams {
       context.publish(me.with(incarnation: me.incarnation + 1).with(lacksStreams: watch.isLost), asChange: true)
     }
-    let flagged = context.members.living.count {
-      $0 != context.members.myIndex && context.members.record($0).lacksStreams
-    }
-    if watch.isConfirmed, !isLastCandidate, 2 * flagged < context.members.livingCount - 1 {
-      if coordination.drain(because: .noStreams, in: &context) { context.outbox.warnings.append(.streamsLost) }
-    } else if coordination.undrain(after: .noStreams, in: &context) {
-      context.outbox.warnings.append(.streamsRestored)
+    if condition.set(.tcp, isPresent: watch.isConfirmed, at: context.now) {
+      context.outbox.warnings.append(watch.isConfirmed ? .streamsLost : .streamsRestored)
     }
   }
 
-  /// Whether the cluster has no coordinator while this member drains.
-  private var isLastCandidate: Bool {
-    context.members.me.role == .member && !context.members.me.flags.contains(.notEligible) && !isAnotherEligible
-  }
-
-  /// Whether more than an eighth of the other members in this region say that they lose many packets, too. True as well
-  /// when fewer than two of them run a release that would say so.
+  /// Whether more than an eighth of the other members in this region say that they lose many packets, too. The
+  /// network is then at fault. True as well when fewer than two of them run a release that would say so.
   private var isLossWidespread: Bool {
     var home = context.hasRegions ? [] : context.members.living
     if context.hasRegions { context.members.locations.forEachMember(ofRegion: context.myRegion) { home.append($0) } }

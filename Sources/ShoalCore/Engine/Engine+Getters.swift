@@ -226,9 +226,6 @@ extension Engine {
   /// runs out.
   package func isCoordinator(at now: Instant) -> Bool { coordination.isCoordinator(at: now, in: context) }
 
-  /// Whether another living member may coordinate.
-  package var isAnotherEligible: Bool { coordination.hasSubstitute(in: context) }
-
   /// The epoch under which this member coordinates; nil when it does not.
   package func ownEpoch(at now: Instant) -> UInt64? { isCoordinator(at: now) ? context.members.me.reign?.epoch : nil }
 

@@ -17,6 +17,7 @@ extension Engine {
     enter(as: context.members.me.with(incarnation: joiner.asked + 1, seniority: 1))
     joiner.end(in: &context)
     coordination.admitted(by: nil, voters: nil, absentNames: [], in: &context)
+    watchCondition()
     context.outbox.events.append(.admitted(myself, founded: true))
     seeds.close(except: nil, in: &context)
     seeds.admitted(in: &context)
@@ -121,6 +122,7 @@ extension Engine {
   mutating func joinEnded(keeping link: StreamID? = nil) {
     joiner.end(keeping: link, in: &context)
     joiner.noteJoined(amongMany: dissemination.feed.startedAt != nil, in: context)
+    watchCondition()
     context.outbox.events.append(.admitted(myself, founded: false))
     seeds.admitted(in: &context)
     endRoundIfOver()

@@ -18,6 +18,7 @@ package struct Engine: ~Copyable {
   var antiEntropy: AntiEntropy
   var metadata: MetadataExchange
   var coordination: Coordination
+  var condition: OwnCondition
 
   /// Searches for a cluster to join, and later for seeds that are not among the members.
   var seeds: SeedSearch
@@ -59,6 +60,11 @@ package struct Engine: ~Copyable {
     let metadataStamp = identity.metadata.isEmpty ? nil : MetadataStamp(version: 1, of: identity.metadata)
     var flags: MemberFlags = settings.profile.isEligible ? [] : .notEligible
     if identity.takesAES { flags.insert(.takesAES) }
+    var firstCondition = identity.condition
+    // Until this member knows the others, it assumes that they can do its work.
+    firstCondition.standsAside = !firstCondition.impairments.isEmpty && !identity.isDrained
+    if firstCondition.standsAside || identity.isDrained { flags.insert(.draining) }
+    condition = OwnCondition(firstCondition.impairments)
     var me = MemberRecord(
       id: identity.id, incarnation: 1, seniority: 0, role: identity.role, versions: identity.versions,
       salt: identity.salt, endpoint: identity.endpoint, name: identity.name, tags: identity.tags, supersedes: nil,
@@ -73,6 +79,7 @@ package struct Engine: ~Copyable {
     let cluster = settings.keepsClusterUID ? memory?.cluster : nil
     me = me.with(cluster: cluster)
     if let origin = memory?.origin { me = me.with(origin: origin) }
+    me = me.with(condition: firstCondition)
     context = EngineContext(
       settings: settings, me: me.shortened(), followsSeenAddress: identity.followsSeenAddress, interner: interner,
       proofs: proofs, randomSeed: randomSeed, time: now)
@@ -102,6 +109,7 @@ package struct Engine: ~Copyable {
   }
 
   mutating func end(_ outbox: inout Outbox) {
+    if condition.isCalledBack(in: context) { watchCondition() }
     followChanges()
     coordination.settle(in: &context)
     followChanges()
@@ -132,6 +140,8 @@ package struct Engine: ~Copyable {
     case .setJobFailure(let hasFailed):
       let flags = hasFailed ? me.flags.union(.hasFailedJob) : me.flags.subtracting(.hasFailedJob)
       if context.phase == .admitted { coordination.change(flags: flags, in: &context) }
+    case .setImpairments(let impairments, let isPresent):
+      if condition.set(impairments, isPresent: isPresent, at: context.now) { watchCondition() }
     case .leave: leave()
     case .renewSalt(let salt): context.publish(me.with(incarnation: me.incarnation + 1, salt: salt))
     case .setTags(let tags):
@@ -211,6 +221,7 @@ package struct Engine: ~Copyable {
     watchRelays()
     watchLoss()
     watchStreams()
+    watchCondition()
     coordination.watchPartitions(in: &context)
     if mayChangeRecord { coordination.publishPartitions(in: &context) }
     followChanges()

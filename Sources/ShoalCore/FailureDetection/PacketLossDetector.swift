@@ -1,16 +1,16 @@
 /// Finds out whether this member loses most of its own packets.
 ///
 /// Retries, helpers and TCP get most probes of such a member through, so no other member declares it dead. Its calls
-/// are slow all the same. So it tests itself, and drains until the loss has ended.
+/// are slow all the same. So it tests itself, and is impaired until the loss has ended.
 ///
 /// ```
-/// calm ── most first pings unanswered ─▶ test ── bad ─▶ flagged ── two very bad tests, few others flagged ─▶ drained
+/// calm ── most first pings unanswered ─▶ test ── bad ─▶ flagged ── two very bad tests, few others flagged ─▶ impaired
 ///   ▲─────────────────────────────────────┘ else           │                                                  │
 ///   └──────────────────────────── three good tests in a row ┴──────────────────────────────────────────────────┘
 /// ```
 /// A test pings the last members that have answered directly, and counts only members that answer at least once. So
 /// dead members, broken links and blocked UDP do not look like loss. If many members have the flag, the network is at
-/// fault, and none drains.
+/// fault, and none is impaired.
 struct PacketLossDetector {
   /// What a finished test has shown.
   enum Verdict {
@@ -117,7 +117,7 @@ struct PacketLossDetector {
     let percent = reached < 2 ? nil : 100 * targets.reduce(0) { $0 + $1.answers } / sent
     targets.removeAll(keepingCapacity: true)
     guard verdict != .cleared || percent ?? 100 <= Self.badPercent else { return clear() }
-    // A test without a result counts as good, so that a drain ends when fewer than two members answer directly.
+    // A test without a result counts as good, so that the impairment ends when fewer than two members answer directly.
     goodTests = percent ?? 100 > Self.goodPercent ? goodTests + 1 : 0
     guard goodTests < Self.goodTestsToClear else { return clear() }
     if verdict == .cleared { verdict = .suspected }

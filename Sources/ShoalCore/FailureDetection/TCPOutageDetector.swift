@@ -2,7 +2,7 @@
 ///
 /// ```
 /// a peer is silent on TCP, or asks in vain for a connection ─▶ dial three members, every 2 s
-///   two tests fail ─▶ flag in the record ─▶ two more fail ─▶ drain, unless half of the others have the flag too
+///   two tests fail ─▶ flag in the record ─▶ two more fail ─▶ impaired
 /// ```
 /// Any new connection with a member, and any frame from a member, ends all that.
 struct TCPOutageDetector {
@@ -10,7 +10,7 @@ struct TCPOutageDetector {
   private static let testedLimit = 3
   private static let testTime = Nanoseconds.seconds(2)
   private static let testsToFlag = 2
-  private static let testsToDrain = 4
+  private static let testsToConfirm = 4
 
   /// The peer that gave the first reason for a test, and when; nil while TCP is known to work.
   private var doubt: (peer: NodeID, since: Instant)?
@@ -20,7 +20,7 @@ struct TCPOutageDetector {
 
   var isInDoubt: Bool { doubt != nil }
   var isLost: Bool { failedTests >= Self.testsToFlag }
-  var isConfirmed: Bool { failedTests >= Self.testsToDrain }
+  var isConfirmed: Bool { failedTests >= Self.testsToConfirm }
 
   mutating func noteTrouble(with peer: NodeID, at now: Instant) { if doubt == nil { doubt = (peer, now) } }
 
@@ -34,7 +34,7 @@ struct TCPOutageDetector {
   ) -> [SlotIndex] {
     guard let doubt, context.now >= max(testEnd, doubt.since + Self.testTime / 2) else { return [] }
     let isConclusive = tested.count { answers($0, context) } >= 2
-    failedTests = isConclusive ? min(failedTests + 1, Self.testsToDrain) : failedTests
+    failedTests = isConclusive ? min(failedTests + 1, Self.testsToConfirm) : failedTests
     guard context.members.livingCount >= 3, failedTests > 0 || tested.isEmpty && answers(doubt.peer, context) else {
       self = TCPOutageDetector()
       return []

@@ -24,6 +24,10 @@ package struct LocalMemberInfo: Sendable {
   package var credential: [UInt8]?
   /// Whether the process has data of its cluster, such as entries of stores, so that it must stay with that cluster.
   package var holdsData = true
+  /// The member's health at its start.
+  package var condition = MemberCondition()
+  /// Whether the member starts drained, because an operator's drain lasts through restarts.
+  package var isDrained = false
 
   package init(
     id: NodeID, name: String, endpoint: Endpoint, followsSeenAddress: Bool = false, salt: UInt64,

@@ -18,6 +18,8 @@ package enum NodeCommand: Sendable {
   case announceLeave
   /// Tell all members whether a job that this node runs as coordinator has failed.
   case setJobFailure(Bool)
+  /// Report that impairments of this node have begun or ended.
+  case setImpairments(Impairments, isPresent: Bool)
   /// Use a new salt in the nonces of this node's datagrams. Raises the incarnation and tells all members.
   case renewSalt(UInt64)
   /// Replace this node's tags; raises the incarnation, unless the tags are unchanged.

@@ -31,9 +31,9 @@ package enum OperatorWarning: Sendable, Equatable {
   case noCoordinator
   /// This node lets another member coordinate, since it reaches most voters only through helpers.
   case steppedAside
-  /// This node drains itself, since most of its packets get lost.
+  /// This node is impaired, since most of its packets get lost.
   case losesPackets
-  /// This node has ended the drain that it began because of lost packets.
+  /// This node is no longer impaired by lost packets.
   case packetLossEnded
   /// Two clusters that did not know each other have become one. `ours` and `theirs` are their coordinators.
   case clustersMet(ours: String, theirs: Member)
@@ -41,9 +41,9 @@ package enum OperatorWarning: Sendable, Equatable {
   case otherCluster(ForeignClusterContact)
   /// The process that has written this node's state file still runs, so the file is a copy.
   case copiedState
-  /// This node drains itself, since none of its TCP connections works.
+  /// This node is impaired, since none of its TCP connections works.
   case streamsLost
-  /// This node has ended the drain that it began because TCP did not work.
+  /// This node is no longer impaired by failing TCP.
   case streamsRestored
   /// Most members were started with other rules of coordination: with another policy, quorum or lease.
   case settingsDiffer

@@ -34,7 +34,7 @@ extension Encoder {
 extension Member: Codable {
   private enum Key: String, CodingKey {
     case name, id, address, status, leaveReason, responsive, incarnation, seniority, role, flags, eligible, tags
-    case metadataVersion, release, quorumRole
+    case metadataVersion, release, quorumRole, available, impairments, drained
   }
 
   /// Writes an object of the same form as `GET /v1/members`.
@@ -55,6 +55,10 @@ extension Member: Codable {
     try container.encode(metadataVersion, forKey: .metadataVersion)
     try container.encodeIfPresent(release, forKey: .release)
     try container.encodeIfPresent(quorumRole?.rawValue, forKey: .quorumRole)
+    try container.encode(isAvailable, forKey: .available)
+    guard !impairments.isEmpty else { return }
+    try container.encode(impairments.names, forKey: .impairments)
+    try container.encode(isDrained, forKey: .drained)
   }
 
   /// Reads the JSON that `encode(to:)` writes. Names that only later releases know are replaced: an unknown flag is
@@ -81,6 +85,13 @@ extension Member: Codable {
       release: try container.decodeIfPresent(String.self, forKey: .release))
     if let role = try container.decodeIfPresent(String.self, forKey: .quorumRole).flatMap(QuorumRole.init) {
       record = record.with(profile: ElectionProfile(role: role))
+    }
+    if let names = try container.decodeIfPresent([String].self, forKey: .impairments) {
+      var condition = MemberCondition()
+      condition.impairments = Impairments(names: names)
+      condition.standsAside =
+        try record.flags.contains(.draining) && container.decodeIfPresent(Bool.self, forKey: .drained) != true
+      record = record.with(condition: condition)
     }
     self.init(
       record, status: status,

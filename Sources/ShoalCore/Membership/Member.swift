@@ -58,8 +58,15 @@ extension Member {
     return member
   }
 
-  /// Whether the member is a good choice for new work: alive, answering, and neither draining nor leaving.
-  public var isAvailable: Bool { status == .alive && isResponsive && flags.isDisjoint(with: [.draining, .leaving]) }
+  /// Whether the member is a good choice for new work: alive, answering, not impaired, and neither draining nor leaving.
+  public var isAvailable: Bool {
+    status == .alive && isResponsive && flags.isDisjoint(with: [.draining, .leaving]) && impairments.isEmpty
+  }
+
+  /// What the member has found wrong with its service, disk or network. Members of releases before 0.6 tell nothing.
+  public var impairments: Impairments { record.condition.impairments }
+  /// Whether an operator has drained the member. A member of a release before 0.6 may also have drained itself.
+  public var isDrained: Bool { record.isDrained }
 
   /// The identity of the process. It changes when the process restarts.
   public var id: NodeID { record.id }

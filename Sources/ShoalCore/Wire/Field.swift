@@ -81,6 +81,9 @@ package enum FieldTag {
   /// Field of a member's record: its settings of placement that must agree (8 bytes); absent without placement, and
   /// before release 0.6.
   package static let recordPlacement: UInt8 = 18
+  /// Field of a member's record: its `MemberCondition`; absent without a health check or an impairment, and before
+  /// release 0.6.
+  package static let recordCondition: UInt8 = 19
 }
 
 extension [UInt8] {

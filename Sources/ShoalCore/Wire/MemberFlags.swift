@@ -6,8 +6,8 @@ public struct MemberFlags: OptionSet, Sendable, Hashable, BitwiseCopyable {
 
   /// The member does not coordinate: its settings exclude it, or it is no server of its cluster's quorum.
   public static let notEligible = MemberFlags(rawValue: 1 << 0)
-  /// The member takes no new work and does not coordinate. An operator has drained it, or it has drained itself because
-  /// its health check, its disk or its network fails.
+  /// The member takes no new work and does not coordinate. An operator has drained it, or it stands aside because
+  /// of its `Member.impairments`. An impaired member may lack this flag, so choose members by `Member.isAvailable`.
   public static let draining = MemberFlags(rawValue: 1 << 1)
   /// The member stepped down as coordinator on an operator's request. It does not coordinate again until the next
   /// coordinator has stopped.

@@ -6,8 +6,8 @@ extension MemberRecord {
   /// Whether the member runs a release before 0.5, which keeps no `ClusterUID`.
   package var predatesClusterUID: Bool { predatesRelays || release?.hasPrefix("0.4.") == true }
 
-  /// Whether the member runs a release before 0.6, which learns no rules from its cluster.
-  var predatesRoles: Bool { predatesClusterUID || release?.hasPrefix("0.5.") == true }
+  /// Whether the member runs a release before 0.6, which learns no rules from its cluster, and knows no `Impairments`.
+  package var predatesRoles: Bool { predatesClusterUID || release?.hasPrefix("0.5.") == true }
 
   /// Whether the member runs a release before 0.5, which knows no `subscribe` frame.
   var predatesFeeds: Bool { predatesClusterUID }

@@ -16,8 +16,8 @@
 /// Fields: 1 a tag (name, value) · 2 supersedes (NodeID) · 3 metadata (`MetadataStamp`) · 4 reign (`TermClaim`) · 5
 /// flags (1, `MemberFlags`) · 6 rules (8) · 7 release (text) · 8 marker (varint) · 9 no placement (empty) ·
 /// 10 credential · 11 election (text) · 12 cluster (8) · 13 no streams (empty) · 14 partitions (`PartitionMapSummary`) ·
-/// 15 origin (8) · 16 profile (`ElectionProfile`) · 17 policy (text) · 18 placement (8). A malformed field 1 or 2 makes
-/// the record malformed. Other fields that cannot be read count as absent.
+/// 15 origin (8) · 16 profile (`ElectionProfile`) · 17 policy (text) · 18 placement (8) · 19 condition
+/// (`MemberCondition`). A malformed field 1 or 2 makes the record malformed. Other fields that cannot be read count as absent.
 ///
 /// A `MemberRecord` is only a reference to these bytes, because every member table has a record of every member. Its values
 /// are decoded when they are read.
@@ -176,6 +176,10 @@ package struct MemberRecord: Equatable, Sendable {
 
   func with(profile: ElectionProfile) -> MemberRecord { with(field: FieldTag.recordProfile, profile.bytes) }
 
+  func with(condition: MemberCondition) -> MemberRecord {
+    with(field: FieldTag.recordCondition, condition == MemberCondition() ? nil : condition.bytes)
+  }
+
   func with(policy: String) -> MemberRecord {
     var content: [UInt8] = []
     content.writeString(policy)
@@ -310,6 +314,12 @@ extension MemberRecord {
   var profile: ElectionProfile? {
     var found: ElectionProfile?
     eachField(FieldTag.recordProfile) { field throws(WireError) in found = try ElectionProfile(from: &field) }
+    return found
+  }
+
+  package var condition: MemberCondition {
+    var found = MemberCondition()
+    eachField(FieldTag.recordCondition) { field throws(WireError) in found = try MemberCondition(from: &field) }
     return found
   }
 

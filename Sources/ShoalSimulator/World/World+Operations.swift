@@ -5,7 +5,7 @@ extension World {
   /// Bars a node from coordinating, as an operator does before maintenance. Ends with the node's process.
   @discardableResult
   public func drain(_ name: String, timeout: Duration = .seconds(30)) -> Bool {
-    guard let node = node(named: name), node.isAdmitted, !node.engine.myself.flags.contains(.draining) else {
+    guard let node = node(named: name), node.isAdmitted, !node.engine.myself.isDrained else {
       return false
     }
     return operate(.drain(timeout: Nanoseconds(timeout)), at: node, counting: \.drains)
@@ -14,7 +14,7 @@ extension World {
   /// Lets a drained node coordinate again.
   @discardableResult
   public func undrain(_ name: String) -> Bool {
-    guard let node = node(named: name), node.isAdmitted, node.engine.myself.flags.contains(.draining) else {
+    guard let node = node(named: name), node.isAdmitted, node.engine.myself.isDrained else {
       return false
     }
     return operate(.undrain, at: node, counting: \.undrains)

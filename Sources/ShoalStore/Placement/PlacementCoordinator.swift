@@ -281,7 +281,9 @@ struct PlacementCoordinator {
     return living.map { id in
       let weight = participants.contains(id) ? members[id]?.placementWeight ?? 0 : 0
       let isLeaving = configuration.hasData && members[id]?.flags.contains(.leaving) == true
-      return .init(id: id, weight: weight, region: members[id]?.region, zone: members[id]?.zone, isLeaving: isLeaving)
+      return .init(
+        id: id, weight: weight, region: members[id]?.region, zone: members[id]?.zone, isLeaving: isLeaving,
+        relief: .init(for: members[id], configuration))
     }
   }
 

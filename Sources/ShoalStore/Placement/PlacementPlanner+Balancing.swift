@@ -16,7 +16,7 @@ extension PlacementPlanner {
   }
 
   private func nextTransfer(_ held: [[Int]]) -> (partition: Int, from: Int, to: Int)? {
-    let targets = nodes.indices.filter { nodes[$0].weight > 0 && hasRoom($0) }.sorted {
+    let targets = nodes.indices.filter { isHealthyTaker($0) && hasRoom($0) }.sorted {
       let (left, right) = ((loads[$0] + 1) * nodes[$1].weight, (loads[$1] + 1) * nodes[$0].weight)
       return (left, $0) < (right, $1)
     }
@@ -55,7 +55,7 @@ extension PlacementPlanner {
   }
 
   /// Whether moving a copy from one member to another puts no more copies into one region or zone.
-  private func staysSpread(_ number: Int, from: Int, to: Int) -> Bool {
+  func staysSpread(_ number: Int, from: Int, to: Int) -> Bool {
     let others = others(partitions[number].holders, besides: nodes[from].id)
     return crowd(to, among: others) <= crowd(from, among: others)
   }
@@ -70,7 +70,7 @@ extension PlacementPlanner {
   }
 
   private func ownerPath() -> [(partition: Int, next: Int)]? {
-    let takers = nodes.indices.filter { nodes[$0].weight > 0 }
+    let takers = nodes.indices.filter(isHealthyTaker)
     guard
       let emptiest = takers.min(by: { (owned[$0] + 1) * nodes[$1].weight < (owned[$1] + 1) * nodes[$0].weight })
     else { return nil }
@@ -106,7 +106,7 @@ extension PlacementPlanner {
       }
       for number in property[node] {
         for other in partitions[number].holders.dropFirst().compactMap({ places[$0] })
-        where other != from && steps[other] == nil && nodes[other].weight > 0
+        where other != from && steps[other] == nil && isHealthyTaker(other)
           && (isPreferred(other) || !isPreferred(node))
         {
           steps[other] = (number, node)

@@ -15,14 +15,19 @@ package struct PlacementPlanner {
     package let id: NodeID
     /// The member's share of the partitions, relative to other members: weight 2 gets twice as many as weight 1. With
     /// weight 0, a member gets none, and gives up those that it has.
-    package fileprivate(set) var weight: Int
+    package internal(set) var weight: Int
     package let region: String?
     package let zone: String?
     /// Whether the member is about to stop, perhaps for a restart. Its weight is 0, but its partitions are copied only
     /// as far as they would have fewer than two copies without it.
     package let isLeaving: Bool
+    package fileprivate(set) var relief: Relief
 
-    package init(id: NodeID, weight: Int = 1, region: String? = nil, zone: String? = nil, isLeaving: Bool = false) {
+    package init(
+      id: NodeID, weight: Int = 1, region: String? = nil, zone: String? = nil, isLeaving: Bool = false,
+      relief: Relief = .none
+    ) {
+      self.relief = relief
       self.region = region
       self.isLeaving = isLeaving
       self.id = id
@@ -64,6 +69,8 @@ package struct PlacementPlanner {
     isAwaited: @escaping (NodeID, Bool) -> Bool = { _, _ in false },
     mayTake: @escaping (Int, NodeID) -> Bool = { _, _ in true }
   ) {
+    var nodes = nodes
+    Self.retire(.everything, among: &nodes, remaining: min(copies, StoreSettings.leastCopies), hasData: true)
     self.nodes = nodes
     places = Dictionary(nodes.enumerated().map { ($1.id, $0) }, uniquingKeysWith: { first, _ in first })
     self.copies = min(copies, nodes.count { $0.weight > 0 } + undecided)
@@ -101,6 +108,8 @@ package struct PlacementPlanner {
   /// The partitions after the next changes; equal to `current` when there is nothing to do.
   package mutating func plan(_ current: [PlacementMap.Partition]) -> [PlacementMap.Partition] {
     partitions = current
+    Self.retire(.replicas, among: &nodes, remaining: copies, hasData: awaitsData)
+    if !nodes.indices.contains(where: isHealthyTaker) { for node in nodes.indices { nodes[node].relief = .none } }
     count()
     for partition in partitions.indices { settle(partition) }
     count()
@@ -111,6 +120,7 @@ package struct PlacementPlanner {
     if regions.count > 1, !regions.contains(nil) || preferredRegion != nil {
       for partition in partitions.indices where !isBlocked(partition) { spread(partition) }
     }
+    relieveOwners()
     even()
     evenOwners()
     for partition in partitions.indices { renewMoves(partition) }
@@ -196,10 +206,12 @@ package struct PlacementPlanner {
     }
   }
 
-  /// The holder that should become the owner: one in the preferred region, and with few partitions for its weight.
-  private func leastOwning(_ holders: [NodeID]) -> NodeID {
+  /// The holder that should become the owner: a healthy one, in the preferred region, and with few partitions for its
+  /// weight.
+  func leastOwning(_ holders: [NodeID]) -> NodeID {
     holders.min { left, right in
       guard let left = places[left], let right = places[right] else { return false }
+      if nodes[left].relief != nodes[right].relief { return nodes[left].relief < nodes[right].relief }
       if isPreferred(left) != isPreferred(right) { return isPreferred(left) }
       return owned[left] * nodes[right].weight < owned[right] * nodes[left].weight
     } ?? holders[0]
@@ -297,11 +309,13 @@ package struct PlacementPlanner {
 
   /// The member that should get a partition: if possible in a region, or else a zone, without a copy, and with the lowest
   /// load for its weight.
-  private func emptiest(for number: Int, besides replaced: NodeID?) -> Int? {
+  ///
+  /// - Parameter candidates: the members to choose from; nil for all.
+  func emptiest(for number: Int, besides replaced: NodeID?, among candidates: [Int]? = nil) -> Int? {
     let planned = planned(partitions[number])
     let others = others(planned, besides: replaced)
     var best: (node: Int, crowd: (Int, Int))?
-    for node in nodes.indices where nodes[node].weight > 0 {
+    for node in candidates ?? Array(nodes.indices) where nodes[node].weight > 0 {
       let crowd = crowd(node, among: others)
       if let best {
         guard crowd < best.crowd || crowd == best.crowd && isBetter(node, than: best.node, for: number) else {

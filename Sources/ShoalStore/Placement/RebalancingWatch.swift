@@ -81,7 +81,9 @@ struct RebalancingWatch {
     let present = Set(map.partitions.flatMap { $0.holders + $0.moves.map(\.target) })
     let planner = PlacementPlanner(
       nodes: present.sorted().map {
-        .init(id: $0, weight: members[$0]?.placementWeight ?? 1, region: members[$0]?.region, zone: members[$0]?.zone)
+        .init(
+          id: $0, weight: members[$0]?.placementWeight ?? 1, region: members[$0]?.region, zone: members[$0]?.zone,
+          relief: .init(for: members[$0], configuration))
       }, copies: map.copies, movesPerTarget: .max, awaitsData: configuration.hasData,
       leastHolders: configuration.hasStores ? StoreSettings.leastCopies : 0, isAwaited: { _, _ in true })
     let next = planner.plan(map, home: configuration.home)
@@ -105,7 +107,7 @@ struct RebalancingWatch {
     // Members that have lost their partitions, and absent members that no longer get theirs back when they return.
     let gone = before.union(wereAway.subtracting(areAway)).subtracting(after).filter { !namesAfter.contains(name($0)) }
     let retiring = map.partitions.flatMap { $0.moves.compactMap(\.replaced) }.filter {
-      members[$0]?.placementWeight == 0
+      members[$0]?.givesUpPartitions == true
     }
     for id in gone.union(retiring) {
       guard let change = Self.loss(of: members[id], isAway: areAway.contains(id)) else { continue }
@@ -119,9 +121,13 @@ struct RebalancingWatch {
   private static func loss(of member: Member?, isAway: Bool) -> PlacementMap.Rebalancing.Change? {
     guard let member, member.status != .dead else { return .died }
     if member.status == .left || member.flags.contains(.leaving) { return .left }
-    if member.placementWeight == 0 { return .drained }
+    if member.givesUpPartitions { return .drained }
     return isAway || member.status == .suspect ? .silent : nil
   }
+}
+
+extension Member {
+  fileprivate var givesUpPartitions: Bool { placementWeight == 0 || !impairments.isEmpty }
 }
 
 extension PlacementMap {

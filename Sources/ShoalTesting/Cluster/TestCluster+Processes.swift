@@ -163,6 +163,14 @@ extension TestCluster {
     machine.process?.runtime.setClock(offset: offset)
   }
 
+  /// Makes all writes to a member's disk fail, or work again. A restart repairs the disk too. The member notices the
+  /// failure at its next write.
+  public func setDisk(of member: some TestMember, isFailing: Bool) {
+    guard let machine = memberMachine(member) else { return }
+    history.note(fault: "the disk of \(machine.name) \(isFailing ? "fails" : "works")")
+    machine.process?.disk.isFailing.store(isFailing, ordering: .relaxed)
+  }
+
   /// Stops a member or client and all its tasks until `resume`, as SIGSTOP does. Its machine still accepts connections.
   /// A call to the paused process waits.
   public func pause(_ member: some TestMember) {

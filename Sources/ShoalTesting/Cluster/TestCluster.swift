@@ -142,16 +142,17 @@ public final class TestCluster: Sendable {
   /// Whether all work has stayed on the cluster's thread, so that the random seed reproduces this run.
   public var isRepeatable: Bool { scheduler.strayCount == 0 }
 
-  /// Whether the cluster has converged: all running members see each other and no others, follow one coordinator, and
-  /// have all replicas in place.
+  /// Whether the cluster has converged: all running members see each other and no others, follow one coordinator
+  /// unless their coordination is off, and have all replicas in place.
   public var isSettled: Bool {
     let members = members
+    let following = members.filter(\.configuration.coordination.isEnabled)
     return members.allSatisfy { mesh in
       mesh.phase == .admitted && mesh.fingerprint == members[0].fingerprint && mesh.members.count == members.count
-        && mesh.coordinator == members[0].coordinator
         && (!mesh.placement.isEnabled
           || mesh.placement.isComplete && mesh.placement.map.version == members[0].placement.map.version)
-    } && members.contains(where: \.isCoordinator)
+    } && following.allSatisfy { $0.coordinator == following[0].coordinator }
+      && (following.contains(where: \.isCoordinator) || following.isEmpty && !members.isEmpty)
   }
 
   /// Lets virtual time pass.

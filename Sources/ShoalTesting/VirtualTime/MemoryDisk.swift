@@ -12,7 +12,11 @@ final class MemoryDisk: StateFileSystem, DiskThread, EntryStorage {
   /// Virtual time that a write takes. A crash meanwhile loses the write.
   private static let writeTime = TimeAmount.milliseconds(2)
 
+  private struct Failure: Error, CustomStringConvertible { let description = "input/output error" }
+
   private let content = Mutex(Content())
+  /// Whether the writes of the running process fail.
+  let isFailing = Atomic(false)
 
   /// Returns a disk with what has been written so far. Later writes to this disk do not reach it.
   func copy() -> MemoryDisk {
@@ -45,7 +49,10 @@ final class MemoryDisk: StateFileSystem, DiskThread, EntryStorage {
   func makeThread() -> any DiskThread { self }
 
   func run(on eventLoop: any EventLoop, _ write: @escaping @Sendable () throws -> Void) -> EventLoopFuture<Void> {
-    eventLoop.scheduleTask(in: Self.writeTime, write).futureResult
+    eventLoop.scheduleTask(in: Self.writeTime) { [self] in
+      if isFailing.load(ordering: .relaxed) { throw Failure() }
+      try write()
+    }.futureResult
   }
 
   func stop(then stopped: @escaping @Sendable () -> Void) { stopped() }

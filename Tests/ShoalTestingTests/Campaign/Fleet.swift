@@ -42,6 +42,19 @@ final class Fleet: @unchecked Sendable {
     func addresses() -> [String] { listed.withLock { $0 } }
   }
 
+  /// The health check of each machine.
+  private final class Checks: Sendable {
+    struct Failure: Error {}
+
+    let failing = Mutex<Set<String>>([])
+
+    func check(of name: String, startsUnavailable: Bool) -> HealthCheck {
+      HealthCheck(startsUnavailable: startsUnavailable) { [self] in
+        if failing.withLock({ $0.contains(name) }) { throw Failure() }
+      }
+    }
+  }
+
   let cluster: TestCluster
   let quorum: Quorum
   let hasStores: Bool
@@ -51,6 +64,7 @@ final class Fleet: @unchecked Sendable {
   var copies = 3
   var machines: [Machine] = []
   private let service = Service()
+  private let checks = Checks()
   private var random: PRNG
 
   init(_ cluster: TestCluster) {
@@ -133,6 +147,10 @@ final class Fleet: @unchecked Sendable {
     }
   }
 
+  func setService(of number: Int, isFailing: Bool) {
+    checks.failing.withLock { if isFailing { $0.insert("node-\(number)") } else { $0.remove("node-\(number)") } }
+  }
+
   func discard(_ numbers: [Int]) {
     for number in numbers { machines[number].isGone = true }
     listServers()
@@ -141,11 +159,13 @@ final class Fleet: @unchecked Sendable {
   private func listServers() { service.listed.withLock { $0 = servers.map { "10.0.0.\($0 + 1):7946" } } }
 
   private func settings(of machine: Machine) -> @Sendable (inout MeshConfiguration) -> Void {
-    { [service, quorum, lease, copies, hasStores, declaresServers] configuration in
+    { [service, checks, seed = cluster.seed, quorum, lease, copies, hasStores, declaresServers] configuration in
       (configuration.seeds, configuration.seedProviders) = ([], [service])
       configuration.coordination = CoordinationConfiguration()
       configuration.stateFile = machine.hasStateFile ? "state" : nil
       (configuration.placement, configuration.tags["zone"]) = (nil, machine.zone)
+      configuration.tags["role"] = machine.worker == nil ? "server" : "worker"
+      configuration.healthCheck = checks.check(of: configuration.name, startsUnavailable: seed.isMultiple(of: 2))
       if [nil, .withQuorum, .diskless].contains(machine.worker) {
         (configuration.coordination.quorum, configuration.coordination.leaseTime) = (quorum, lease)
       }

@@ -5,10 +5,10 @@ import TestSupport
 import Testing
 
 /// Servers and unequal workers under operators' procedures and firewalls. After each, `StatementJudge` acts on what
-/// Shoal says about the cluster.
+/// Shoal says about the cluster. At the end, `RemedyJudge` plays an outage.
 @Suite struct ServerCampaignTests {
   @Test(
-    "health, its margin and its remedies, safe restarts and readiness are true, and votes stay with the servers",
+    "health, its margin and its remedies, safe restarts and readiness are true, votes stay with the servers, and remedies do no harm",
     arguments: randomSeeds("SHOAL_SERVER_SEEDS", count: 16))
   func guarantees(seed: UInt64) async {
     let played = Mutex<[Fleet.Procedure]>([])
@@ -25,6 +25,8 @@ import Testing
           try await fleet.play(procedure)
           try await judge.judge()
         }
+        try await RemedyJudge(fleet).judge()
+        try await judge.judge()
         watch.cancel()
         if case .failure(let error as BrokenStatement) = await watch.result { throw error }
       }

@@ -1,0 +1,51 @@
+/// The part of a member's record that tells its health. Members without a health check or an impairment have none.
+///
+/// | bytes | field |
+/// |---|---|
+/// | 1 | `Impairments` |
+/// | 1 | flags: 1 has a health check · 2 that check is for another process · 4 stands aside |
+///
+/// Bytes behind these are fields of later versions and are skipped.
+package struct MemberCondition: Equatable, Sendable {
+  package var impairments: Impairments = []
+  package var hasCheck = false
+  /// Whether the checked service runs beside the member, as beside an agent, and so does not serve the member's data.
+  package var checksOtherProcess = false
+  /// Whether the member has set its flag `draining` because of an impairment. Otherwise an operator has set it.
+  var standsAside = false
+
+  package init() {}
+
+  var bytes: [UInt8] {
+    [impairments.rawValue, (hasCheck ? 1 : 0) | (checksOtherProcess ? 2 : 0) | (standsAside ? 4 : 0)]
+  }
+
+  init(from reader: inout ByteReader) throws(WireError) {
+    impairments = Impairments(rawValue: try reader.readUInt8())
+    let flags = try reader.readUInt8()
+    (hasCheck, checksOtherProcess, standsAside) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
+  }
+}
+
+extension MemberRecord {
+  /// Whether an operator has drained the member. Releases before 0.6 do not tell why they drain, so that counts too.
+  package var isDrained: Bool { flags.contains(.draining) && !condition.standsAside }
+}
+
+extension Impairments {
+  /// Returns the impairments that most members have, and at least two. Their cause is probably a shared dependency.
+  /// Members that have no health check do not count for `service` and `starting`.
+  package static func shared(by records: some Sequence<MemberRecord>) -> Impairments {
+    var (counts, all, checked) = (named.map { _ in 0 }, 0, 0)
+    for record in records {
+      let condition = record.condition
+      all += 1
+      // Earlier releases do not tell whether they have a check.
+      if condition.hasCheck || record.predatesRoles { checked += 1 }
+      for place in named.indices where condition.impairments.contains(named[place].impairment) { counts[place] += 1 }
+    }
+    return Impairments(
+      zip(named.map(\.impairment), counts).filter { $1 >= 2 && 2 * $1 > (ofMachine.contains($0) ? all : checked) }
+        .map(\.0))
+  }
+}
