@@ -238,6 +238,49 @@ import Testing
     }
   }
 
+  @Test(
+    "workers back off in an outage, so few tasks become dead letters, and the rest keep their order",
+    arguments: [(3, 0), (120, 3)])
+  func outage(seconds: Int, deadLetters: Int) async throws {
+    struct DatabaseIsDown: Error {}
+    let handled = Mutex<[UInt64]>([])
+    try await withTopic { cluster, topic in
+      for byte: UInt8 in 1...100 { try await topic.publish([byte]) }
+      let end = cluster.elapsed + .seconds(seconds)
+      for worker in 0..<3 {
+        cluster.task(on: worker) { mesh in
+          var consumer = DurableTopic("log", on: mesh, of: [UInt8].self).consumer("a")
+          consumer.deadLetterTopic = "dead"
+          while !Task.isCancelled, mesh.phase != .stopped {
+            try? await consumer.run { batch in
+              guard cluster.elapsed >= end else { throw DatabaseIsDown() }
+              handled.withLock { $0 += batch.publications.map(\.offset) }
+            }
+          }
+        }
+      }
+      try await cluster.run(for: .seconds(seconds + 35))
+      let dead = try await DurableTopic("dead", on: cluster[0], of: [UInt8].self).read().count
+      #expect(dead <= deadLetters && handled.withLock(\.self) == Array(UInt64(dead + 1)...100))
+      #expect(cluster.members.contains { $0.health.summary.contains("have failed in a row") } == (dead > 1))
+    }
+  }
+
+  @Test("a fetch backs off no longer than it waits, and other batches pass one that backs off")
+  func backoff() async throws {
+    try await withTopic { cluster, topic in
+      for byte: UInt8 in 1...2 { try await topic.publish([byte]) }
+      var consumer = topic.consumer("a")
+      (consumer.batchSize, consumer.maxInFlight, consumer.retryDelay) = (1, 2, .seconds(30))
+      let first = try await consumer.fetch()
+      try await consumer.release(first?.token ?? "")
+      let start = cluster.elapsed
+      #expect(offsets(try await consumer.fetch(waiting: .seconds(5))) == [2])
+      #expect(offsets(try await consumer.fetch(waiting: .seconds(5))) == [1])
+      #expect((.seconds(4) ... .seconds(6)).contains(cluster.elapsed - start))
+    }
+  }
+
   @Test("a full store still lets consumers fetch and acknowledge, and grants locks")
   func fullStore() async throws {
     try await TestCluster.run(members: 1, configure: { $0.placement?.storeMemoryLimit = 64 << 10 }) { cluster in

@@ -9,6 +9,8 @@ struct ConsumerCursor: Codable, Equatable, Sendable {
     var firstUntil: UInt64?
     /// How often a single publication was delivered in a batch of its own; nil for never.
     var attempts: Int?
+    /// When a worker gave the offsets back after a failure, in milliseconds since 1970; nil otherwise.
+    var failedAt: UInt64?
   }
 
   /// The generation of the topic; 0 until the topic exists.
@@ -20,6 +22,8 @@ struct ConsumerCursor: Codable, Equatable, Sendable {
   private(set) var claims: [Claim] = []
   /// Whether the topic's offsets have gone back, and the consumer has not acknowledged a batch since.
   private(set) var isReset = false
+  /// The number of batches that have failed since a worker last handled one; nil for none.
+  private(set) var failures: Int?
 
   var resumeOffset: UInt64 { claims.first?.offsets.lowerBound ?? next }
 
@@ -30,25 +34,26 @@ struct ConsumerCursor: Codable, Equatable, Sendable {
     return ConsumerCursor(generation: head.generation, next: 1, isReset: isReset || generation != 0)
   }
 
-  /// The offsets to deliver next: those of the first lease that has ended, or else the new ones.
-  func due(in head: LogHead, at time: UInt64) -> Range<UInt64> {
-    claims.first { $0.until <= time }?.offsets ?? next..<head.nextOffset
-  }
-
   mutating func add(_ claim: Claim, segment: UInt64) {
     removeClaims(claim.offsets)
     claims = (claims + [claim]).sorted { $0.offsets.lowerBound < $1.offsets.lowerBound }
     if claim.offsets.upperBound > next { (next, self.segment) = (claim.offsets.upperBound, segment) }
   }
 
-  mutating func acknowledge(_ claim: Claim) {
+  /// - Parameter isHandled: false for a dead letter, which says nothing about the health of the workers.
+  mutating func acknowledge(_ claim: Claim, isHandled: Bool) {
     removeClaims(claim.offsets)
+    if isHandled { failures = nil }
     isReset = false
   }
 
   /// Ends a lease, unless its offsets were delivered again meanwhile.
-  mutating func release(_ claim: Claim) {
-    if let place = place(of: claim) { (claims[place].until, claims[place].firstUntil) = (0, nil) }
+  ///
+  /// - Parameter failedAt: nil if the worker has not tried the batch.
+  mutating func release(_ claim: Claim, failedAt: UInt64?) {
+    guard let place = place(of: claim) else { return }
+    (claims[place].until, claims[place].firstUntil, claims[place].failedAt) = (0, nil, failedAt)
+    if failedAt != nil { failures = min(failures ?? 0, 1_000_000) + 1 }
   }
 
   /// Extends a lease. Returns false if its offsets were acknowledged, released or delivered again.

@@ -26,6 +26,8 @@ final class TopicActivity: MeshPlugin {
     var counts: [Event: Int] = [:]
     /// When each event last happened, and to which topic.
     var latest: [Event: (time: MeshClock.Instant, topic: String)] = [:]
+    /// When publications last became dead letters one after the other, and in which topic.
+    var outage: (time: MeshClock.Instant, topic: String)?
     /// The number of batches that handlers have now.
     var batches = 0
     var isLeaving = false
@@ -50,9 +52,20 @@ final class TopicActivity: MeshPlugin {
     }
   }
 
+  /// Notes that a publication has become a dead letter, and that no batch was handled since the previous one.
+  func noteOutage(in topic: String) { state.withLock { $0.outage = (clock.now, topic) } }
+
   var healthFindings: [ClusterHealth.Finding] {
     let recent = state.withLock(\.latest).filter { clock.now - $1.time < .seconds(60) }.mapValues(\.topic)
+    // With the default backoff, further dead letters follow within two minutes.
+    let outage = state.withLock(\.outage).flatMap { clock.now - $0.time < .seconds(120) ? $0.topic : nil }
     return [
+      outage.map {
+        .init(
+          level: .degraded, cause: "Several publications of the durable topic \($0) have failed in a row.",
+          effect: "They were moved to the dead-letter topic, and may be good.",
+          remedy: "Check what the workers depend on, such as a database. Then publish the dead letters again.")
+      },
       recent[.missed].map {
         .init(
           level: .degraded, cause: "A consumer of the durable topic \($0) has missed publications.",

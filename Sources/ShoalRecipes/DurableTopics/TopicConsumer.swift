@@ -40,6 +40,9 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   public var deadLetterTopic: String?
   /// How often a publication is delivered alone before it moves to `deadLetterTopic`. Default 3, 1 to 1,000.
   public var maxAttempts: Int = 3
+  /// The backoff before a released batch is delivered again. It doubles with each further failure, up to 64 times this
+  /// value, until a batch is acknowledged. A fetch backs off no longer than it waits. Default 500 ms, 0 to 1 min.
+  public var retryDelay: Duration = .milliseconds(500)
 
   private var log: DurableTopicLog { topic.log }
   private var key: String {
@@ -64,7 +67,7 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     while activity?.isLeaving != true, let batch = try await nextBatch() {
       activity?.beginBatch()
       defer { activity?.endBatch() }
-      guard activity?.isLeaving != true else { return (try? await release(batch.token)) ?? () }
+      guard activity?.isLeaving != true else { return (try? await giveBack(batch)) ?? () }
       do {
         try await withThrowingTaskGroup(of: Void.self) { group in
           if renewsLease { group.addTask { await keepLease(of: batch) } }
@@ -72,8 +75,8 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
           try await handler(batch)
         }
       } catch {
+        if error is CancellationError, Task.isCancelled { return (try? await giveBack(batch)) ?? () }
         try? await release(batch.token)
-        if error is CancellationError, Task.isCancelled { return }
         throw error
       }
       try await persistently { try await acknowledge(batch.token) }
@@ -120,6 +123,9 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     try DurableTopics.check(maxInFlight, "maxInFlight")
     try DurableTopics.check(maxAttempts, "maxAttempts")
     try checkLease()
+    guard (.zero ... .seconds(60)).contains(retryDelay) else {
+      throw StoreError(.invalidInput, "retryDelay is \(retryDelay), but must be 0 to 1 min")
+    }
     try deadLetterTopic.map { name throws(StoreError) in try DurableTopicLog.check(name, of: "dead-letter topic") }
     guard deadLetterTopic != log.name else {
       throw StoreError(.invalidInput, "\(log.name) cannot be its own dead-letter topic; name another topic")
@@ -128,7 +134,7 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
     guard let turn = try? await queue.waitForTurn(atMost: (wait, log.clock)) else { return nil }
     defer { turn.end() }
     while !Task.isCancelled {
-      let (batch, obstacle) = try await claim()
+      let (batch, obstacle) = try await claim(longestBackoff: wait)
       if let missed = batch?.missed, !missed.isEmpty {
         log.activity?.note(.missed, count: Int(clamping: missed.upperBound - missed.lowerBound), in: log.name)
       }
@@ -136,7 +142,7 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
         try await moveToDeadLetters(batch)
       } else if let batch {
         guard Task.isCancelled else { return batch }
-        try await release(batch.token)
+        try await giveBack(batch)
       } else if let obstacle {
         guard log.clock.now < end else { break }
         try await obstacle.store.waitForChange(
@@ -164,22 +170,41 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
       metadata: [
         "topic": "\(log.name)", "consumer": "\(name)", "offset": "\(publication.offset)", "to": "\(deadLetterTopic)",
       ])
-    try await acknowledge(batch.token)
+    var failures = 0
+    try await settle(batch.token) { cursor, claim in
+      cursor.acknowledge(claim, isHandled: false)
+      failures = cursor.failures ?? 0
+    }
+    if failures > maxAttempts + 1 { log.activity?.noteOutage(in: log.name) }
   }
 
   /// Tries once to take a batch. Returns neither a batch nor an obstacle if another worker was faster.
-  private func claim() async throws(StoreError) -> (TopicBatch<Value>?, Obstacle?) {
+  private func claim(longestBackoff: Duration) async throws(StoreError) -> (TopicBatch<Value>?, Obstacle?) {
     let stored = try await topic.cursors.get(key)
     let (head, version) = try await log.head()
     var cursor = if let stored { stored.value.following(head) } else { try await newCursor(in: head) }
     let time = log.now
-    let (due, leases) = (cursor.due(in: head, at: time), cursor.claims.map(\.until).filter { $0 > time })
+    // A batch that backs off counts as held, so that it keeps its place in the order.
+    let ends = cursor.claims.map { end(of: $0, failures: cursor.failures ?? 0, longestBackoff: longestBackoff) }
+    let due = zip(cursor.claims, ends).first { $1 <= time }?.0.offsets ?? cursor.next..<head.nextOffset
+    let leases = ends.filter { $0 > time }
     let batch = due.isEmpty || leases.count >= maxInFlight ? nil : try await take(due, of: head, with: &cursor)
     if cursor != stored?.value { return (try await replace(stored, by: cursor) ? batch : nil, nil) }
     // Only one entry is watched, so the other one is read again after 5 s at the latest.
     let patience = Duration.milliseconds(min((leases.min() ?? .max) - time, 5_000))
     guard leases.count < maxInFlight else { return (nil, (topic.cursors.bytes, try key, stored?.version, patience)) }
     return (nil, (log.heads.bytes, log.name, version, patience))
+  }
+
+  /// Returns when a claim's lease or backoff ends, in milliseconds since 1970.
+  private func end(of claim: ConsumerCursor.Claim, failures: Int, longestBackoff: Duration) -> UInt64 {
+    let attempts = claim.attempts ?? 0
+    let count = max(failures, attempts)
+    guard let failedAt = claim.failedAt, count > 0, deadLetterTopic == nil || attempts < maxAttempts else {
+      return claim.until
+    }
+    let backoff = min(retryDelay * (1 << min(count - 1, 6)), longestBackoff)
+    return backoff > .zero ? failedAt &+ backoff.milliseconds : 0
   }
 
   private func newCursor(in head: LogHead) async throws(StoreError) -> ConsumerCursor {
@@ -205,10 +230,19 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   }
 
   /// Notes that a batch is done, also after its lease has ended. Repeating the call is safe.
-  public func acknowledge(_ token: String) async throws(StoreError) { try await settle(token) { $0.acknowledge($1) } }
+  public func acknowledge(_ token: String) async throws(StoreError) {
+    try await settle(token) { $0.acknowledge($1, isHandled: true) }
+  }
 
-  /// Gives a batch back, so that it is delivered again before its lease ends.
-  public func release(_ token: String) async throws(StoreError) { try await settle(token) { $0.release($1) } }
+  /// Gives a batch back, so that it is delivered again after `retryDelay` instead of at the end of its lease.
+  public func release(_ token: String) async throws(StoreError) {
+    try await settle(token) { $0.release($1, failedAt: log.now) }
+  }
+
+  /// Gives back a batch that has not failed, so that another worker gets it at once.
+  private func giveBack(_ batch: TopicBatch<Value>) async throws(StoreError) {
+    try await settle(batch.token) { $0.release($1, failedAt: nil) }
+  }
 
   /// Lets a batch's lease end `lease` from now. The token stays the same.
   ///
