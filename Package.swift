@@ -169,7 +169,7 @@ let package = Package(
       options, logging, products("Yams", of: "Yams", when: tools)),
     library("ShoalConfiguration", ["Shoal", "ShoalOptions"], options, configurationFiles, logging),
     library(
-      "ShoalAdmin", ["Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], heap,
+      "ShoalAdmin", ["CResolver", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], heap,
       products("Hummingbird", "HummingbirdCore", of: "hummingbird", when: tools),
       products("InMemoryTracing", of: "swift-distributed-tracing", when: tools), tls, tracing, nio, http, logging,
       lifecycle, pages: pageFiles),

@@ -69,6 +69,7 @@ extension MemberOptions {
       configuration.detection.toleratedFreeze)
     if let crossRegionTimeout { configuration.detection.crossRegionTimeout = .seconds(crossRegionTimeout) }
     if suspicion == .phi { configuration.detection.suspicionPolicy = PhiAccrualPolicy() }
+    configuration.panicThreshold = (panicThreshold ?? 0) / 100
     if compress { configuration.compression = .zlib }
     coordination.apply(to: &configuration)
     configuration.coordination.isEligible = !notEligible

@@ -186,6 +186,20 @@ package struct MemberOptions: ParsableArguments {
       valueName: "policy"))
   package var suspicion = SuspicionOption.lifeguard
 
+  @Option(
+    help: ArgumentHelp(
+      "Send calls to unhealthy members too while less than this share of the members is healthy, 0 to 100. Default: only when none is.",
+      valueName: "percent"),
+    transform: { text in
+      guard let percent = Double(text.hasSuffix("%") ? String(text.dropLast()) : text),
+        percent == 0 || (1...100).contains(percent)
+      else {
+        throw ValidationError("write a percentage: 0, or 1 to 100")
+      }
+      return percent
+    })
+  package var panicThreshold: Double?
+
   @Flag(help: "Compress messages and store entries above 1 KiB if both members set this option. For slow links.")
   package var compress = false
 

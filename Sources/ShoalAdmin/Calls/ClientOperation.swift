@@ -14,7 +14,7 @@ package enum ClientOperation: String, Sendable, CaseIterable {
   case getTopic = "GetTopic", deleteTopic = "DeleteTopic", deleteConsumer = "DeleteConsumer"
   case fetchBatch = "FetchBatch", acknowledgeBatch = "AcknowledgeBatch", releaseBatch = "ReleaseBatch"
   case renewBatch = "RenewBatch"
-  /// Waits for the next placement map, or keeps a stream of gRPC's health or reflection open.
+  /// Waits for the next placement map or list of members, or keeps a stream of gRPC's health or reflection open.
   case awaitChange
   /// Reads the state of the cluster, such as its health, its metrics or its coordinator.
   case inspect

@@ -34,7 +34,7 @@ package struct DurableTopicAPIService: Sendable {
   /// Returns a consumer with a client's settings. Nil takes the default.
   package func consumer(
     _ name: String, of topic: String, batchSize: Int? = nil, lease: Duration? = nil, maxInFlight: Int? = nil,
-    deadLetterTopic: String? = nil, maxAttempts: Int? = nil
+    deadLetterTopic: String? = nil, maxAttempts: Int? = nil, retryDelay: Duration? = nil
   ) throws(AdminFailure) -> TopicConsumer<[UInt8]> {
     var consumer = try self.topic(topic).consumer(name)
     if let batchSize { consumer.batchSize = batchSize }
@@ -44,6 +44,7 @@ package struct DurableTopicAPIService: Sendable {
       throw AdminFailure(.invalid, "A number of attempts has no effect without a dead-letter topic; name one.")
     }
     if let maxAttempts { consumer.maxAttempts = maxAttempts }
+    if let retryDelay { consumer.retryDelay = retryDelay }
     consumer.deadLetterTopic = deadLetterTopic
     return consumer
   }

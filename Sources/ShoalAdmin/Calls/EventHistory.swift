@@ -4,7 +4,7 @@ import Shoal
 import ShoalCore
 
 /// The events of the last day about members, coordinators and partitions, oldest first. Updates of a member's record
-/// are kept only where they begin or end a drain.
+/// are kept only where they begin or end a drain or an impairment.
 struct EventHistory: Sendable {
   /// Longest time for which an event is kept, in milliseconds.
   private static let span: UInt64 = 86_400_000
@@ -18,20 +18,26 @@ struct EventHistory: Sendable {
   private var inherited: (bytes: [UInt8], start: UInt64)?
   /// The time from which on events are known, in milliseconds since 1970.
   private var since = EventReport("").time
-  /// Living members that an operator drains.
-  private var draining: Set<NodeID> = []
+  /// Living members that are drained or impaired.
+  private var conditions: [NodeID: Condition] = [:]
+
+  private struct Condition: Equatable {
+    var isDrained = false
+    var impairments: Impairments = []
+  }
 
   mutating func append(_ event: EventReport) {
-    let isDrainChange = event.member.map { noteDrain(of: $0) } ?? false
-    guard event.kind == "updated" ? isDrainChange : event.kind != "admitted" else { return }
+    let isNewCondition = event.member.map { noteCondition(of: $0) } ?? false
+    guard event.kind == "updated" ? isNewCondition : event.kind != "admitted" else { return }
     events.append(event)
     trim(now: event.time)
   }
 
-  /// Notes whether a member is draining. Returns whether that has changed.
-  private mutating func noteDrain(of member: MemberReport) -> Bool {
-    member.status.isLiving && member.flags.contains(.draining)
-      ? draining.insert(member.id).inserted : draining.remove(member.id) != nil
+  /// Notes whether a member is drained or impaired. Returns whether that has changed.
+  private mutating func noteCondition(of member: MemberReport) -> Bool {
+    let condition = Condition(isDrained: member.isDrained, impairments: member.impairments)
+    let kept = member.status.isLiving && condition != Condition() ? condition : nil
+    return exchange(&conditions[member.id], with: kept) != kept
   }
 
   /// Takes over the events that another member has recorded before this member started.

@@ -124,17 +124,25 @@ package struct AdminClient: Sendable {
   /// Makes the agent drain, for maintenance. Returns when the drain has begun; the agent may still coordinate then.
   ///
   /// - Parameter timeout: how long it may stay coordinator while fencing tokens are in use, in seconds.
-  package func drain(timeout: Double) async throws(AdminError) -> DrainReport {
-    try await ask("POST", "/v1/drain?timeout=\(timeout)", for: DrainReport.self)
+  package func drain(timeout: Double, reason: String? = nil, persists: Bool = false) async throws(AdminError)
+    -> DrainReport
+  {
+    try await ask("POST", "/v1/\(Self.drain(timeout, reason, persists))", for: DrainReport.self)
   }
 
   /// Drains another member, or ends its drain. Returns when the member has begun to drain, or has ended its drain.
   ///
   /// - Parameter timeout: how long it may stay coordinator while fencing tokens are in use, in seconds; nil to end the
   ///   drain.
-  package func drain(_ name: String, timeout: Double?) async throws(AdminError) -> RemoteDrainReport {
-    let operation = timeout.map { "drain?timeout=\($0)" } ?? "undrain"
+  package func drain(_ name: String, timeout: Double?, reason: String? = nil, persists: Bool = false)
+    async throws(AdminError) -> RemoteDrainReport
+  {
+    let operation = timeout.map { Self.drain($0, reason, persists) } ?? "undrain"
     return try await ask("POST", "/v1/members/\(Self.encoded(name))/\(operation)", for: RemoteDrainReport.self)
+  }
+
+  private static func drain(_ timeout: Double, _ reason: String?, _ persists: Bool) -> String {
+    "drain?timeout=\(timeout)" + (reason.map { "&reason=\(encoded($0))" } ?? "") + (persists ? "&persist=true" : "")
   }
 
   package func roundTrips() async throws(AdminError) -> RoundTripMatrix {

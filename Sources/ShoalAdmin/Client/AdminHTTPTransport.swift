@@ -171,7 +171,7 @@ package struct AdminHTTPTransport: Sendable {
     body = Data(rest)
   }
 
-  private static func reason(for error: any Error) -> String {
+  static func reason(for error: any Error) -> String {
     switch error {
     case let error as NIOConnectionError:
       if let first = error.connectionErrors.first { return reason(for: first.error) }

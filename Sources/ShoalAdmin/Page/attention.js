@@ -1,9 +1,20 @@
 // The list "Needs attention": a card for each member in trouble, until it is back, replaced, forgotten or dismissed.
 
-const urgency = ['dead', 'suspect', 'silent', 'draining'];
+const urgency = ['dead', 'suspect', 'silent', 'impaired', 'draining'];
+
+// What each impairment of a member means, and what to do about it.
+const impairments = {
+  disk: ['disk fails', 'Free disk space, or repair the disk.'],
+  tcp: ['TCP fails', 'Check its firewall and its sidecar.'],
+  packetLoss: ['heavy packet loss', 'Check its network card, cable and switch port.'],
+  service: ['health check fails', 'Check its service. This command shows the last failure.'],
+  starting: ['service is starting', 'It gets calls when its health check has passed.'],
+};
+const impairmentOf = member => Object.entries(impairments).find(([name]) => member.impairments?.includes(name))?.[1];
 
 // Returns what is wrong with a member, in a few words from the agent's evidence `why`, and what to do about it.
-function diagnose({ standing, why, details }, lostZone) {
+function diagnose({ standing, member, why, details }, lostZone) {
+  if (standing === 'impaired') return impairmentOf(member) ?? ['cause unknown', 'Read its log.'];
   if (standing === 'draining') {
     return ['drained by an operator', details?.partitions ? `It still has ${count(details.partitions, 'partition')}.`
       : 'End the drain when the maintenance is over.'];
@@ -44,7 +55,8 @@ function findLostZones() {
 // Returns the agent's sentence that it cannot reach a member's region; undefined while it can.
 function cutOf({ process: { member, standing } }) {
   const end = ` cannot reach ${member.tags.region || '(no region)'}.`;
-  return standing === 'draining' ? undefined : status.health?.findings.find(({ cause }) => cause.endsWith(end))?.cause;
+  return ['draining', 'impaired'].includes(standing) ? undefined
+    : status.health?.findings.find(({ cause }) => cause.endsWith(end))?.cause;
 }
 
 // Cards that the user has dismissed: each member's ID, with the status that the member had at that time.

@@ -14,16 +14,19 @@ let isRearranged = true;
 let status = {};
 
 const isLiving = member => member.status === 'alive' || member.status === 'suspect';
+// An impaired member may have the flag `draining` too, although no operator has drained it.
+const isDrained = member => member?.drained ?? member?.flags?.includes('draining') ?? false;
 const isReplaced = member => ['superseded', 'nameConflict'].includes(member.leaveReason);
 
-// Returns a member's state for the page: alive, draining, silent, suspect, dead or left.
+// Returns a member's state for the page: alive, impaired, draining, silent, suspect, dead or left.
 function standingOf(member) {
   if (member.status !== 'alive') return member.status;
   if (member.responsive === false) return 'silent';
-  return member.flags?.includes('draining') ? 'draining' : 'alive';
+  if (isDrained(member)) return 'draining';
+  return member.impairments?.length ? 'impaired' : 'alive';
 }
 
-const signs = { alive: '•', draining: '‖', silent: '…', suspect: '?', dead: '✕', left: '–' };
+const signs = { alive: '•', impaired: '⚠', draining: '‖', silent: '…', suspect: '?', dead: '✕', left: '–' };
 const isChief = entry => status.coordinator?.id === entry.process.member.id;
 
 function touch(entry) {

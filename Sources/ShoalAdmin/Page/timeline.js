@@ -133,12 +133,15 @@ function tellRecovery({ time }, before) {
   return ['warnings', '✓', `was ${trouble}, and answered after ${length}`];
 }
 
-// Describes for the timeline what an operator has changed: tags, or a drain. Other updates are not shown there.
+// Describes for the timeline a change of tags, of a drain or of an impairment. Other updates are not shown there.
 function tellUpdate({ member }, before) {
   const old = before?.member.id === member.id ? before.member : null;
-  const drains = record => record?.flags?.includes('draining') ?? false;
-  if (drains(old) !== drains(member)) {
-    return drains(member) ? ['other', signs.draining, 'began to drain'] : ['other', '✓', 'ended its drain'];
+  if (isDrained(old) !== isDrained(member)) {
+    return isDrained(member) ? ['other', signs.draining, 'began to drain'] : ['other', '✓', 'ended its drain'];
+  }
+  const impairment = impairmentOf(member);
+  if (impairmentOf(old ?? {}) !== impairment) {
+    return impairment ? ['warnings', signs.impaired, `is impaired: ${impairment[0]}`] : ['other', '✓', 'is healthy'];
   }
   const tags = old ? [...new Set([...Object.keys(old.tags), ...Object.keys(member.tags)])] : [];
   const changes = tags.filter(tag => old.tags[tag] !== member.tags[tag])

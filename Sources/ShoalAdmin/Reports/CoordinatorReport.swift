@@ -144,7 +144,7 @@ extension CoordinatorReport {
     case "isolated": "the previous coordinator was isolated"
     case "leaseLost": "the previous coordinator lost its quorum"
     case "merged": "a network partition healed"
-    case "drained": "an operator drained the previous coordinator"
+    case "drained": "the previous coordinator was drained or impaired"
     case "abdicated": "the previous coordinator stepped down"
     case "forced": "an operator forced an election"
     default: "this agent did not see the previous term end"

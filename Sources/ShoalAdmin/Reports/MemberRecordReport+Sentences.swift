@@ -1,6 +1,7 @@
 #if Tools
 import Foundation
-import ShoalCore
+import Shoal
+package import ShoalCore
 
 extension MemberRecordReport {
   /// The record in plain sentences, for operators: the status, its beginning, the accuser, and the evidence.
@@ -15,6 +16,7 @@ extension MemberRecordReport {
         "\(cut): no member of its region answered within the cross-region timeout, so all were declared dead."
       ]
     }
+    if member.status.isLiving { sentences += condition }
     if let cut { sentences.append("\(cut), so this node gets no direct answer from any member there.") }
     if let suspicion { sentences.append(suspicion) }
     if suspectedHere, member.status == .alive {
@@ -36,6 +38,22 @@ extension MemberRecordReport {
       sentences.append(evidence.pathSentence)
     }
     if let verdict { sentences.append(verdict) }
+    return sentences
+  }
+
+  /// Sentences about the member's impairments, its health check and its drain.
+  private var condition: [String] {
+    var sentences = member.impairments.phrases.map { "It is not available: \($0)." }
+    if let check {
+      let failure = check.lastFailure.map {
+        " The last failure, at \(Self.clock(check.lastFailureAt ?? 0)): \(TerminalText.line($0))"
+      }
+      sentences.append("\(check.failures) of its \(check.runs) health checks have failed.\(failure ?? "")")
+    }
+    if member.isDrained {
+      let reason = drain?.reason.map { " Reason: \(TerminalText.line($0))" } ?? ""
+      sentences.append("It is drained\(drain?.persists == true ? ", also after a restart" : "").\(reason)")
+    }
     return sentences
   }
 
@@ -101,6 +119,18 @@ extension MemberRecordReport {
     case ..<86_400: return "\(seconds / 3_600) h \(seconds / 60 % 60) min"
     default: return "\(seconds / 86_400) d \(seconds / 3_600 % 24) h"
     }
+  }
+}
+
+extension Impairments {
+  /// Each impairment as a part of a sentence about a member.
+  package var phrases: [String] {
+    let all: [(Impairments, String)] = [
+      (.service, "its health check fails"), (.starting, "its health check has not passed yet"),
+      (.disk, "it cannot write to its disk"), (.packetLoss, "it loses most of its packets"),
+      (.tcp, "its TCP connections fail"),
+    ]
+    return all.filter { contains($0.0) }.map(\.1)
   }
 }
 

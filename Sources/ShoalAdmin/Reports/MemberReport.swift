@@ -45,19 +45,45 @@ package struct MembersReport: Codable, Sendable, Hashable {
   package var members: [MemberReport]
   /// Where the next page begins. Absent in JSON on the last page, and without paging.
   package var nextPageToken: String?
+  /// A hash of what callers use of the listed members, to wait for a change. Absent in pages.
+  package var version: String?
+  /// True if too few members are healthy, so that a list of available ones has impaired ones too. Otherwise absent.
+  package var panic: Bool?
+  /// The reporting member's `MeshConfiguration.panicThreshold`; absent for 0.
+  package var panicThreshold: Double?
 
   /// Members in a page whose request names no size.
   private static let usualPageSize = 1_000
 
-  package init(_ mesh: Mesh) { self.init(mesh, listing: mesh.members + mesh.departed) }
+  package init(_ mesh: Mesh, selecting selection: MemberSelection = MemberSelection()) {
+    let (members, isInPanic) = selection.apply(to: mesh.members + mesh.departed, panic: mesh.panicThreshold)
+    self.init(mesh, listing: members)
+    (version, panic) = (Self.version(of: members), isInPanic ? true : nil)
+  }
+
+  private static func version(of members: [Member]) -> String {
+    Hexadecimal.digits(
+      members.reduce(0) { hash, member in
+        let tags = member.tags.sorted { $0.key < $1.key }.map {
+          "\($0.key.debugDescription)=\($0.value.debugDescription)"
+        }
+        let words = [
+          "\(member.id) \(member.endpoint) \(member.status) \(member.isResponsive) \(member.flags.rawValue)",
+          "\(member.impairments.rawValue) \(member.isDrained) \(member.metadataVersion)",
+        ]
+        return StableHash.combine(hash, StableHash.hash(of: (words + tags).joined(separator: " ")))
+      })
+  }
 
   /// One page of the members, sorted by NodeID, or all members when neither size nor token is given. A change of status
   /// does not move a member to another page.
   ///
   /// - Parameter token: the `nextPageToken` of the previous page; nil or empty for the first page.
-  package init(_ mesh: Mesh, pageSize: Int?, after token: String?) throws(AdminFailure) {
+  package init(_ mesh: Mesh, selecting selection: MemberSelection, pageSize: Int?, after token: String?)
+    throws(AdminFailure)
+  {
     guard pageSize != nil || token != nil else {
-      self.init(mesh)
+      self.init(mesh, selecting: selection)
       return
     }
     let token = token ?? ""
@@ -65,9 +91,11 @@ package struct MembersReport: Codable, Sendable, Hashable {
     guard let last else {
       throw AdminFailure(.invalid, "pageToken is \(token.debugDescription), but must be the nextPageToken of a page.")
     }
-    var rest = Heap(mesh.readEngine { $0.knownIDs }.filter { $0 > last })
+    let selected = selection.isEmpty ? nil : MembersReport(mesh, selecting: selection)
+    var rest = Heap((selected?.members.map(\.id) ?? mesh.readEngine { $0.knownIDs }).filter { $0 > last })
     let page = (0..<min(pageSize ?? Self.usualPageSize, rest.count)).compactMap { _ in rest.popMin() }
     self.init(mesh, listing: page.compactMap { mesh.member($0) })
+    panic = selected?.panic
     if !rest.isEmpty { nextPageToken = page.last?.description }
   }
 
@@ -85,6 +113,7 @@ package struct MembersReport: Codable, Sendable, Hashable {
     fingerprint = Hexadecimal.digits(mesh.fingerprint)
     converged = mesh.isConverged
     isolated = mesh.isIsolated
+    panicThreshold = mesh.panicThreshold.share == 0 ? nil : mesh.panicThreshold.share
     members = listed.map { MemberReport($0, myself: myself) }
   }
 }

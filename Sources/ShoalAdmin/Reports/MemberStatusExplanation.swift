@@ -54,6 +54,10 @@ package struct MemberRecordReport: Codable, Sendable, Hashable {
   package var connectsItselfSince: UInt64?
   /// The cut between regions that hides the member, or for which it was declared dead, as `OURS cannot reach THEIRS`.
   package var cut: String?
+  /// The results of the member's health check; nil without one, and if the member has not answered.
+  package var check: HealthCheckFacts?
+  /// What the operator who drained the member has said; nil if it is not drained, or has not answered.
+  package var drain: DrainNote?
 
   /// A way around a broken link between two living members.
   package struct Detour: Codable, Sendable, Hashable {

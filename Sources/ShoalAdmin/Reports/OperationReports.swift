@@ -17,6 +17,10 @@ package struct DrainReport: Codable, Sendable, Hashable {
   package var secondsLeft: Double?
   /// What the member has not handed over yet; nil unless it drains.
   package var handover: HandoverReport?
+  /// The operator's reason for the drain; nil if none was given.
+  package var reason: String?
+  /// True if the drain lasts through restarts; otherwise nil.
+  package var persists: Bool?
 
   package init(_ mesh: Mesh) {
     let progress = mesh.drainProgress
@@ -24,6 +28,7 @@ package struct DrainReport: Codable, Sendable, Hashable {
     draining = progress.isDraining
     coordinating = progress.isCoordinator
     openTokens = progress.openTokens
+    (reason, persists) = (progress.reason, progress.persists ? true : nil)
     secondsLeft = progress.timeLeft.map { $0 / .seconds(1) }
     handover = draining ? HandoverReport(of: mesh.myself, in: mesh) : nil
   }

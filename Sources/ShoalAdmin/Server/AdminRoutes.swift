@@ -3,6 +3,7 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import Shoal
+import ShoalCore
 import Synchronization
 
 /// The routes of the HTTP API. Bodies are JSON, except for metadata, entries, metrics, streams, the page, and texts
@@ -19,12 +20,7 @@ enum AdminRoutes {
     let errors = AdminErrors()
     router.add(middleware: errors)
     router.add(middleware: RequestGate(makeGuard: makeGuard, budgets: budgets))
-    router.get("v1/members") { request, _ in
-      let parameters = try QueryParameters(of: request, texts: ["pageSize", "pageToken"])
-      try mesh.requireJoined()
-      let (size, token) = (try parameters.count("pageSize"), parameters.text("pageToken"))
-      return try answer(try MembersReport(mesh, pageSize: size, after: token))
-    }
+    MemberListRoute(mesh: mesh).add(to: router)
     router.get("v1/members/:name") { request, context in
       try QueryParameters(of: request)
       try mesh.requireJoined()
@@ -107,9 +103,17 @@ enum AdminRoutes {
       throw AdminFailure(.notFound, "\(mesh.myself.name) knows no member \"\(name)\".")
     }
     let now = Date().timeIntervalSince1970 * 1_000
-    return MemberStatusExplanation(
+    var report = MemberStatusExplanation(
       explanations, names: mesh.names(in: explanations),
       myself: mesh.myself.id, now: UInt64(max(0, now)))
+    // Only the member itself knows why its check fails, or why it is drained.
+    if let member = mesh.member(explanations[0].member.id), member.status == .alive, member.isResponsive,
+      member.record.condition.hasCheck || member.isDrained
+    {
+      let facts = member.id == mesh.id ? mesh.facts : await mesh.facts(of: member)
+      (report.records[0].check, report.records[0].drain) = (facts?.check, facts?.drain)
+    }
+    return report
   }
 
   // MARK: Answers

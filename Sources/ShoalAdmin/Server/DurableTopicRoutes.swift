@@ -49,12 +49,14 @@ struct DurableTopicRoutes: Sendable {
   private func addConsumers(to router: Router<BasicRequestContext>) {
     router.post("v1/topics/:topic/consumers/:consumer/fetch") { request, context in
       let parameters = try QueryParameters(
-        of: request, texts: ["batchSize", "lease", "wait", "maxInFlight", "deadLetterTopic", "maxAttempts"])
+        of: request,
+        texts: ["batchSize", "lease", "wait", "maxInFlight", "deadLetterTopic", "maxAttempts", "retryDelay"])
       let wait = try parameters.seconds("wait", in: 0...ClientAPIService.longestWait) ?? .zero
       let consumer = try topics.consumer(
         AdminRoutes.text("consumer", in: context), of: name(in: context), batchSize: parameters.count("batchSize"),
         lease: parameters.seconds("lease", in: JobAPIService.leases), maxInFlight: parameters.count("maxInFlight"),
-        deadLetterTopic: parameters.text("deadLetterTopic"), maxAttempts: parameters.count("maxAttempts"))
+        deadLetterTopic: parameters.text("deadLetterTopic"), maxAttempts: parameters.count("maxAttempts"),
+        retryDelay: parameters.seconds("retryDelay", in: 0...60))
       let batch = try await ClientConnection.whileOpen { try await consumer.fetch(waiting: wait) }
       return try batch.map { try AdminRoutes.answer(TopicFetchResponse($0)) } ?? Response(status: .noContent)
     }

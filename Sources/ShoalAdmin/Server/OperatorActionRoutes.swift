@@ -18,8 +18,7 @@ struct OperatorActionRoutes: Sendable {
       return try AdminRoutes.answer(DrainReport(mesh))
     }
     router.post("v1/drain") { request, _ in
-      let timeout = try Self.timeout(of: request)
-      try await orRefuse { () async throws(MeshError) in try await mesh.drain(timeout: timeout) }
+      try await drain(mesh.myself, as: request)
       return try AdminRoutes.answer(DrainReport(mesh))
     }
     router.post("v1/undrain") { request, _ in
@@ -29,16 +28,14 @@ struct OperatorActionRoutes: Sendable {
     }
     for isDrain in [true, false] {
       router.post("v1/members/:name/\(isDrain ? "drain" : "undrain")") { request, context in
-        let timeout = isDrain ? try Self.timeout(of: request) : .zero
-        if !isDrain { try QueryParameters(of: request) }
+        try QueryParameters(
+          of: request, flags: isDrain ? ["persist"] : [], texts: isDrain ? ["timeout", "reason"] : [])
         let member = try mesh.livingMember(try AdminRoutes.name(in: context))
-        if isDrain { try requirePartitions(of: member) }
-        try await orRefuse { () async throws(MeshError) in
-          switch (isDrain, member.id == mesh.id) {
-          case (true, true): try await mesh.drain(timeout: timeout)
-          case (true, false): try await mesh.drain(member, timeout: timeout)
-          case (false, true): try await mesh.undrain()
-          case (false, false): try await mesh.undrain(member)
+        if isDrain {
+          try await drain(member, as: request)
+        } else {
+          try await orRefuse { () async throws(MeshError) in
+            if member.id == mesh.id { try await mesh.undrain() } else { try await mesh.undrain(member) }
           }
         }
         return try AdminRoutes.answer(report(on: member, isDraining: isDrain))
@@ -48,7 +45,7 @@ struct OperatorActionRoutes: Sendable {
       try QueryParameters(of: request)
       let member = try mesh.livingMember(try AdminRoutes.name(in: context))
       try requirePartitions(of: member)
-      return try AdminRoutes.answer(report(on: member, isDraining: member.flags.contains(.draining)))
+      return try AdminRoutes.answer(report(on: member, isDraining: member.isDrained))
     }
     router.post("v1/abdicate") { request, _ in
       try QueryParameters(of: request)
@@ -84,12 +81,11 @@ struct OperatorActionRoutes: Sendable {
       do { return try AdminRoutes.answer(await reload()) } catch { throw AdminFailure(.refused, "\(error)") }
     }
     router.post("v1/tags") { request, _ in
-      var tags = mesh.myself.tags
       let changes = try QueryParameters(of: request, lists: ["set"]).pairs("set")
       guard !changes.isEmpty else { throw AdminFailure(.invalid, "There is no change; write ?set=KEY=VALUE.") }
-      for (key, value) in changes { tags[key] = value.isEmpty ? nil : value }
-      let changed = tags
-      try await orRefuse { () async throws(MeshError) in try await mesh.setTags(changed) }
+      let changed = try await orRefuse { () async throws(MeshError) in
+        try await mesh.updateTags { tags in for (key, value) in changes { tags[key] = value.isEmpty ? nil : value } }
+      }
       return try AdminRoutes.answer(TagsReport(name: mesh.myself.name, tags: changed))
     }
     router.post("v1/join") { request, _ in
@@ -152,10 +148,20 @@ struct OperatorActionRoutes: Sendable {
     return StepDownReport(name: mesh.myself.name, coordinator: next.map { TermReport($0) })
   }
 
-  /// Reads the query parameter `timeout=` of a request, in seconds.
-  private static func timeout(of request: Request) throws -> Duration {
-    try QueryParameters(of: request, texts: ["timeout"]).seconds("timeout", in: 0...3_600)
-      ?? DrainReport.standardTimeout
+  private func drain(_ member: Member, as request: Request) async throws {
+    let query = try QueryParameters(of: request, flags: ["persist"], texts: ["timeout", "reason"])
+    let timeout = try query.seconds("timeout", in: 0...3_600) ?? DrainReport.standardTimeout
+    let (reason, persists) = (query.text("reason"), query.flag("persist"))
+    guard reason?.utf8.count ?? 0 <= DrainNote.reasonLimit else {
+      throw AdminFailure(.invalid, "reason is too long; it may have \(DrainNote.reasonLimit) bytes.")
+    }
+    try requirePartitions(of: member)
+    try await orRefuse { () async throws(MeshError) in
+      guard member.id != mesh.id else {
+        return try await mesh.drain(timeout: timeout, reason: reason, persists: persists)
+      }
+      try await mesh.drain(member, timeout: timeout, reason: reason, persists: persists)
+    }
   }
 
   @discardableResult

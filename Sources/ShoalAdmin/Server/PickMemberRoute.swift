@@ -12,11 +12,13 @@ struct PickMemberRoute: Sendable {
   func add(to router: Router<BasicRequestContext>) {
     router.get("v1/pick") { request, _ in
       let query = try QueryParameters(of: request, texts: ["rule", "key"], lists: ["tag"])
-      let (rule, tags) = (try Self.rule(in: query), try query.pairs("tag"))
+      let key = query.text("rule") == "consistent" ? query.text("key") : nil
+      let (rule, tags) = (key == nil ? try Self.rule(in: query) : .weighted, try query.pairs("tag"))
       try mesh.requireJoined()
       let required = Dictionary(tags.map { ($0.key, $0.value) }) { $1 }
       guard tags.allSatisfy({ required[$0.key] == $0.value }),
-        let member = mesh.pick(rule, tagged: required, excluding: nil)
+        let member = key.map({ mesh.pick(forKey: $0, tagged: required) })
+          ?? mesh.pick(rule, tagged: required, excluding: nil)
       else {
         let wanted = tags.map { "\($0.key)=\($0.value)" }.joined(separator: " and ")
         throw AdminFailure(.unavailable, "No member\(tags.isEmpty ? "" : " with \(wanted)") is available.")
@@ -37,7 +39,9 @@ struct PickMemberRoute: Sendable {
     case (nil, let key?): .hash(key)
     case (nil, nil), ("weighted", nil): .weighted
     case ("nearest", nil): .nearest
-    default: throw AdminFailure(.invalid, "Give rule=weighted, rule=nearest, or a key without a rule.")
+    default:
+      throw AdminFailure(
+        .invalid, "Give rule=weighted, rule=nearest, rule=consistent with a key, or a key without a rule.")
     }
   }
 }

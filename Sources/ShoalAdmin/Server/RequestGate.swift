@@ -111,6 +111,7 @@ extension ClientOperation {
         ("POST", "/v1/members/{name}/drain"), ("POST", "/v1/members/{name}/undrain"), ("POST", "/v1/log"):
         .maintain
       case ("GET", "/v1/placement/{key}"): .findKey
+      case ("GET", "/v1/members") where parameters.contains { $0.percentDecoded == "wait" }: .awaitChange
       // A query may be percent-encoded, so any parameter counts as a wait.
       case ("GET", "/v1/placement") where !parameters.isEmpty: .awaitChange
       case ("GET", _) where route.hasPrefix("/v1/stores/"): .getEntry

@@ -32,6 +32,8 @@ struct AgentCommand: AsyncParsableCommand {
 
   @OptionGroup var member: MemberOptions
 
+  @OptionGroup var service: CheckOptions
+
   @Option(help: ArgumentHelp("Address of the HTTP API. Port 0 picks a free port.", valueName: "host:port"))
   var admin = "\(AdminAddress.standard)"
 
@@ -250,6 +252,7 @@ struct AgentCommand: AsyncParsableCommand {
     do {
       var configuration = try member.configuration(keys: keys, logger: logger)
       configuration.secureSender = { try await SeedDiscoveryHTTPSClient.send($0) }
+      configuration.healthCheck = try service.healthCheck()
       return configuration
     } catch { throw Agent.explained(error) }
   }

@@ -14,12 +14,15 @@ extension AgentOption {
       config name bind advertise transport register-command cluster key-file identity ca-file identities role \
       metadata-file preset found-alone-after policy expected-size lease voter-timeout state copies store-limit \
       store-file lost-partition-wait partitions shared-home tolerated-freeze tolerated-pause cross-region-timeout \
-      suspicion admin admin-token-file admin-tls-cert admin-tls-key admin-tls-client-ca grpc otlp log-level log-format
+      suspicion admin admin-token-file admin-tls-cert admin-tls-key admin-tls-client-ca grpc otlp log-level log-format \
+      panic-threshold check-http check-tcp check-command check-interval check-timeout check-failures check-successes
       """
     return single.utf8.split(separator: UInt8(ascii: " ")).map { AgentOption(String(Substring($0))) }
       + ["seed", "voter", "store-home", "admin-allow-origin"].map { AgentOption($0, isRepeating: true) }
       + ["tag", "seed-header", "otlp-header"].map { AgentOption($0, isRepeating: true, hasNames: true) }
-      + ["not-eligible", "join-only", "compress", "insecure"].map { AgentOption($0, isFlag: true) }
+      + ["not-eligible", "join-only", "compress", "insecure", "check-starts-unavailable"].map {
+        AgentOption($0, isFlag: true)
+      }
   }()
 
   static func named(_ name: String) -> AgentOption? { all.first { $0.name == name } }

@@ -126,7 +126,7 @@ extension CommandLineOptionValue {
   /// A warning if the value names a shell variable, since variables are not replaced in files; nil otherwise.
   fileprivate var warning: String? {
     guard let value = values.first(where: { $0.contains(/\$\{?[A-Za-z_]/) }), !value.hasPrefix("exec:"),
-      name != "register-command"
+      !name.hasSuffix("-command")
     else {
       return nil
     }

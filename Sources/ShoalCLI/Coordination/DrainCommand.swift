@@ -15,7 +15,7 @@ struct DrainCommand: AsyncParsableCommand {
       moved for a minute. Without a name, it drains the agent that it connects to. Needs that agent's token.
 
         shoal drain --timeout 60
-        shoal drain db-2
+        shoal drain db-2 --persist --reason "new disk"
       """)
 
   @Argument(
@@ -31,6 +31,12 @@ struct DrainCommand: AsyncParsableCommand {
     transform: UnitParser.seconds)
   var timeout = DrainReport.standardTimeout / .seconds(1)
 
+  @Option(help: ArgumentHelp("A note for other operators, which \"shoal why\" shows.", valueName: "text"))
+  var reason: String?
+
+  @Flag(help: "Stay drained through restarts, until \"shoal undrain\". The member needs a state file.")
+  var persist = false
+
   @Flag(help: "Print the final state as JSON.")
   var json = false
 
@@ -41,11 +47,13 @@ struct DrainCommand: AsyncParsableCommand {
   func run() async throws {
     let client = try agent.client()
     guard let node else {
-      let first = try await agent.ask("to drain", timeout: .seconds(15)) { try await $0.drain(timeout: timeout) }
+      let first = try await agent.ask("to drain", timeout: .seconds(15)) {
+        try await $0.drain(timeout: timeout, reason: reason, persists: persist)
+      }
       return try await follow(first) { try await client.drainProgress() }
     }
     let first = try await agent.ask("to drain \(node)", timeout: .seconds(15)) {
-      try await $0.drain(node, timeout: timeout)
+      try await $0.drain(node, timeout: timeout, reason: reason, persists: persist)
     }
     var isKnown = false
     try await follow(first) {

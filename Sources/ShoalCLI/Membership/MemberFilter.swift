@@ -1,5 +1,6 @@
 #if Tools
 import ArgumentParser
+import Shoal
 import ShoalAdmin
 import ShoalCore
 import ShoalOptions
@@ -17,23 +18,29 @@ struct MemberFilter: ParsableArguments {
       "Only members with this status: alive, suspect, dead or left; repeatable.",
       valueName: "status"),
     transform: { text in
-      // Serf and Consul call dead members failed.
-      let name = text.lowercased() == "failed" ? "dead" : text.lowercased()
-      guard let status = [MemberStatus.alive, .suspect, .dead, .left].first(where: { $0.name == name }) else {
-        throw ValidationError("write alive, suspect, dead or left")
+      guard let status = MemberSelection.status(named: text) else {
+        throw ValidationError("write \(MemberSelection.statusNames)")
       }
       return status
     })
   var statuses: [MemberStatus] = []
 
+  @Flag(help: "Only members that get calls: the healthy ones that are not drained, or all if too few are healthy.")
+  var available = false
+
   /// Returns the members that match.
   ///
   /// - Parameter includesDeparted: whether dead and left members match when no status is given.
-  func select(from members: [MemberReport], includesDeparted: Bool = false) -> [MemberReport] {
-    members.filter { member in
-      (statuses.isEmpty ? includesDeparted || member.status.isLiving : statuses.contains(member.status))
-        && tags.allSatisfy { member.tags[$0.name] == $0.value }
-    }
+  func select(from report: MembersReport, includesDeparted: Bool = false) -> (members: [MemberReport], isInPanic: Bool)
+  {
+    let selection = MemberSelection(
+      tags: tags.map { ($0.name, $0.value) },
+      statuses: statuses.isEmpty && !includesDeparted ? [.alive, .suspect] : statuses,
+      isAvailable: available ? true : nil)
+    let (members, isInPanic) = selection.apply(
+      to: report.members.map(\.member), panic: PanicThreshold(share: report.panicThreshold ?? 0))
+    let ids = Set(members.map(\.id))
+    return (report.members.filter { ids.contains($0.id) }, isInPanic)
   }
 }
 #endif

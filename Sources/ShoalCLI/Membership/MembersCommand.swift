@@ -16,7 +16,7 @@ struct MembersCommand: AsyncParsableCommand {
 
         shoal members
         shoal members --all
-        shoal members --tag role=web --status alive
+        shoal members --tag role=web --available
         shoal members --json --admin 127.0.0.1:7957
       """)
 
@@ -39,7 +39,8 @@ struct MembersCommand: AsyncParsableCommand {
     let client = try agent.client()
     let report = try await client.members()
     var shown = report
-    shown.members = filter.select(from: report.members, includesDeparted: all || json)
+    let (members, isInPanic) = filter.select(from: report, includesDeparted: all || json)
+    (shown.members, shown.panic) = (members, isInPanic ? true : nil)
     guard !json else { return try StandardOutput.say(jsonText(shown)) }
     let living = report.members.filter { $0.status.isLiving }
     let leadership = try? await client.coordinator()
@@ -53,6 +54,7 @@ struct MembersCommand: AsyncParsableCommand {
       let rest = dead.count > Self.deadShown ? ", and more; --all lists them" : ""
       try StandardOutput.say("\(dead.count) dead: \(dead.prefix(Self.deadShown).joined(separator: ", "))\(rest)")
     }
+    if isInPanic { try StandardOutput.say("panic: too few members are healthy, so impaired ones get calls too") }
     if report.isolated {
       try StandardOutput.say("isolated: this agent cannot reach any other member, so this list may be stale")
     }
@@ -90,7 +92,11 @@ enum MemberTableFormatter {
       ("voter", member.status.isLiving && leadership?.quorum?.present?.contains(member.name) == true),
       ("silent", member.status == .alive && !member.isResponsive),
     ]
-    return (member.flags.names + marks.filter(\.1).map(\.0)).joined(separator: ",")
+    let flags = member.isDrained ? member.flags : member.flags.subtracting(.draining)
+    let impairments = member.impairments.names.map {
+      $0 == "service" ? "unhealthy" : $0 == "starting" ? $0 : "impaired:\($0)"
+    }
+    return (flags.names + impairments + marks.filter(\.1).map(\.0)).joined(separator: ",")
   }
 
   private static func tags(_ member: MemberReport) -> String {

@@ -8,7 +8,8 @@ struct WhyCommand: AsyncParsableCommand {
     abstract: "Explain a member's status: which members suspected it, which confirmed that, and over which paths.",
     discussion: """
       NODE is a name, or at least the first eight digits of an ID. If several processes have used the name, all are \
-      shown, newest first. Each agent reports only what it knows, so two agents may name different accusers.
+      shown, newest first. Each agent reports only what it knows, so two agents may name different accusers. \
+      For a live member, it also shows the last failure of its health check, and the reason for its drain.
 
         shoal why orders-2
       """)

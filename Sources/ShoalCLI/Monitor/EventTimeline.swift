@@ -105,9 +105,10 @@ struct EventTimeline {
 
   /// What a member has changed about itself; nil for changes that are of no interest to operators.
   private static func change(from before: Member?, to member: Member) -> String? {
-    let drains = member.flags.contains(.draining)
-    if before?.flags.contains(.draining) ?? false != drains {
-      return drains ? "is draining" : "is back in service"
+    if before?.isDrained ?? false != member.isDrained { return member.isDrained ? "is draining" : "is back in service" }
+    if before?.impairments ?? [] != member.impairments {
+      return member.impairments.isEmpty
+        ? "is healthy" : "is impaired: \(member.impairments.phrases.joined(separator: ", and "))"
     }
     guard let before, before.tags != member.tags else { return nil }
     let names = Set(before.tags.keys).union(member.tags.keys).filter { before.tags[$0] != member.tags[$0] }

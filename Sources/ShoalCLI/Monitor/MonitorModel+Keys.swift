@@ -56,7 +56,7 @@ extension MonitorModel {
   private mutating func askToDrain() {
     guard let member = chosenMember?.member else { return }
     if member.status.isLiving {
-      mode = .question(member: member.name, drains: !member.flags.contains(.draining))
+      mode = .question(member: member.name, drains: !member.isDrained)
     } else {
       notice = "\(member.name) is dead. Only live members can be drained."
     }

@@ -126,6 +126,7 @@ extension MonitorModel {
       case .suspect: ("?", "suspect", TerminalColours.Tint.yellow, process.why ?? "it has not responded yet")
       case .silent: ("…", "silent", .magenta, "it is not responding to this agent")
       case .dead: ("✕", "dead", .red, process.why ?? "the agent does not know why")
+      case .impaired: ("!", "impaired", .yellow, process.member.impairments.phrases.joined(separator: ", and "))
       case .draining, .alive, .left: ("‖", "draining", .cyan, "it takes no new work")
       }
     let star = status?.coordinator?.name == process.member.name ? " ★" : ""

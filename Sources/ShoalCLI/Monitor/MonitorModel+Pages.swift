@@ -43,6 +43,7 @@ extension MonitorModel {
     "? suspect     probes failed; it may be declared dead",
     "… silent      it is not responding to this agent",
     "✕ dead        it was declared dead",
+    "! impaired    its service, disk or network fails",
     "‖ draining    its work moves to other members",
     "★             the coordinator",
     "",

@@ -86,7 +86,7 @@ struct MonitorModel {
 
 /// A member's state as the monitor shows it, trouble first.
 enum MemberDisplayStatus: Int, Comparable {
-  case suspect, silent, dead, draining, alive, left
+  case suspect, silent, dead, impaired, draining, alive, left
 
   init(_ report: MemberReport) {
     let member = report.member
@@ -94,7 +94,9 @@ enum MemberDisplayStatus: Int, Comparable {
     case .suspect: self = .suspect
     case .dead: self = .dead
     case .left: self = .left
-    case .alive: self = !member.isResponsive ? .silent : member.flags.contains(.draining) ? .draining : .alive
+    case .alive:
+      self =
+        !member.isResponsive ? .silent : member.isDrained ? .draining : member.impairments.isEmpty ? .alive : .impaired
     }
   }
 

@@ -14,7 +14,7 @@ struct WatchCommand: AsyncParsableCommand {
       repeated after 1 s, and then at growing intervals of up to a minute. While the agent is down, nothing runs; \
       the watch reconnects by itself. SIGINT or SIGTERM ends the watch and a running command.
 
-        shoal watch --tag role=web -- /usr/local/bin/update-upstreams
+        shoal watch --tag role=web --available -- /usr/local/bin/update-upstreams
         shoal watch -- jq -c '[.members[].name]'
       """)
 
@@ -89,7 +89,7 @@ struct WatchCommand: AsyncParsableCommand {
     for await _ in changes {
       try await Task.sleep(for: Self.burst)
       let members: [MemberReport]
-      do { members = filter.select(from: try await currentMembers()) } catch {
+      do { members = filter.select(from: try await currentMembers()).members } catch {
         try Task.checkCancellation()
         // `follow` reports a lost connection.
         if (error as? AdminError)?.code != .noAgent, exchange(&lastObstacle, with: "\(error)") != "\(error)" {
@@ -122,14 +122,14 @@ struct WatchCommand: AsyncParsableCommand {
   ///
   /// - Throws: also while the agent is new and alone. An agent without seeds starts a cluster of its own, and finds
   ///   its former peers a moment later.
-  private func currentMembers() async throws -> [MemberReport] {
+  private func currentMembers() async throws -> MembersReport {
     let client = try agent.client()
-    let members = try await client.members().members
-    guard members.count == 1 else { return members }
-    let report = try await client.explanation(of: members[0].id.description)
+    let all = try await client.members()
+    guard all.members.count == 1 else { return all }
+    let report = try await client.explanation(of: all.members[0].id.description)
     guard let since = report.records.first?.statusSince, since <= report.now,
       .milliseconds(report.now - since) < Self.rejoinTime
-    else { return members }
+    else { return all }
     throw CommandFailure("The agent has just started and lists only itself; waiting up to 10 s for other members.")
   }
 
@@ -155,10 +155,12 @@ private struct WatchedMember: Equatable {
   let endpoint: Endpoint
   let status: MemberStatus
   let flags: [String]
+  let impairments: Impairments
   let tags: [String: String]
 
   init(_ member: MemberReport) {
     (id, endpoint, status, flags, tags) = (member.id, member.endpoint, member.status, member.flags.names, member.tags)
+    impairments = member.impairments
   }
 }
 #endif

@@ -245,7 +245,7 @@ nonisolated struct Shoal_V1_Member: Sendable {
 
   var status: Shoal_V1_MemberStatus = .unspecified
 
-  /// Whether the member is a good choice for new work: alive, answering, and neither draining nor leaving.
+  /// Whether the member is a good choice for new work: alive, answering, not impaired, and neither draining nor leaving.
   var available: Bool = false
 
   /// What the member says about itself, such as its `zone`. `service` is the address at which it serves the application.
@@ -253,6 +253,9 @@ nonisolated struct Shoal_V1_Member: Sendable {
 
   /// The Shoal version that the member runs. Empty before 0.3.
   var release: String = String()
+
+  /// What the member has found wrong with itself: `service`, `starting`, `disk`, `packetLoss` or `tcp`.
+  var impairments: [String] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -271,9 +274,28 @@ nonisolated struct Shoal_V1_ListMembersRequest: Sendable {
   /// The `next_page_token` of the previous page; empty for the first page.
   var pageToken: String = String()
 
+  /// Only members with all of these tags.
+  var tags: Dictionary<String,String> = [:]
+
+  /// Only members with one of these statuses. Empty for any.
+  var statuses: [Shoal_V1_MemberStatus] = []
+
+  /// True for only the members that get calls, false for only the others. If too few members with the tags are healthy,
+  /// impaired ones get calls too.
+  var available: Bool {
+    get {_available ?? false}
+    set {_available = newValue}
+  }
+  /// Returns true if `available` has been explicitly set.
+  var hasAvailable: Bool {self._available != nil}
+  /// Clears the value of `available`. Subsequent reads from it will return its default value.
+  mutating func clearAvailable() {self._available = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _available: Bool? = nil
 }
 
 nonisolated struct Shoal_V1_ListMembersResponse: Sendable {
@@ -291,6 +313,9 @@ nonisolated struct Shoal_V1_ListMembersResponse: Sendable {
 
   /// Where the next page begins. Empty on the last page, and without paging.
   var nextPageToken: String = String()
+
+  /// Whether too few members are healthy, so that impaired ones count for the filter `available`.
+  var panic: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1478,9 +1503,22 @@ nonisolated struct Shoal_V1_FetchBatchRequest: Sendable {
   /// Up to 1000. 0 means 3.
   var maxAttempts: UInt32 = 0
 
+  /// The backoff after a released batch, up to 60. It doubles with each further failure, and is at most wait_seconds.
+  /// Default 0.5.
+  var retryDelaySeconds: Double {
+    get {_retryDelaySeconds ?? 0}
+    set {_retryDelaySeconds = newValue}
+  }
+  /// Returns true if `retryDelaySeconds` has been explicitly set.
+  var hasRetryDelaySeconds: Bool {self._retryDelaySeconds != nil}
+  /// Clears the value of `retryDelaySeconds`. Subsequent reads from it will return its default value.
+  mutating func clearRetryDelaySeconds() {self._retryDelaySeconds = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _retryDelaySeconds: Double? = nil
 }
 
 nonisolated struct Shoal_V1_FetchBatchResponse: Sendable {
@@ -1655,7 +1693,7 @@ nonisolated extension Shoal_V1_LimitAlgorithm: SwiftProtobuf._ProtoNameProviding
 
 nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Member"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}status\0\u{1}available\0\u{1}tags\0\u{1}release\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}address\0\u{1}status\0\u{1}available\0\u{1}tags\0\u{1}release\0\u{1}impairments\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1670,6 +1708,7 @@ nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 5: try { try decoder.decodeSingularBoolField(value: &self.available) }()
       case 6: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.tags) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.release) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.impairments) }()
       default: break
       }
     }
@@ -1697,6 +1736,9 @@ nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.release.isEmpty {
       try visitor.visitSingularStringField(value: self.release, fieldNumber: 7)
     }
+    if !self.impairments.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.impairments, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1708,6 +1750,7 @@ nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.available != rhs.available {return false}
     if lhs.tags != rhs.tags {return false}
     if lhs.release != rhs.release {return false}
+    if lhs.impairments != rhs.impairments {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1715,7 +1758,7 @@ nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListMembersRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{1}tags\0\u{1}statuses\0\u{1}available\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1725,24 +1768,43 @@ nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftP
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.pageSize) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.pageToken) }()
+      case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.tags) }()
+      case 4: try { try decoder.decodeRepeatedEnumField(value: &self.statuses) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self._available) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.pageSize != 0 {
       try visitor.visitSingularUInt32Field(value: self.pageSize, fieldNumber: 1)
     }
     if !self.pageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.pageToken, fieldNumber: 2)
     }
+    if !self.tags.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.tags, fieldNumber: 3)
+    }
+    if !self.statuses.isEmpty {
+      try visitor.visitPackedEnumField(value: self.statuses, fieldNumber: 4)
+    }
+    try { if let v = self._available {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: Shoal_V1_ListMembersRequest, rhs: Shoal_V1_ListMembersRequest) -> Bool {
     if lhs.pageSize != rhs.pageSize {return false}
     if lhs.pageToken != rhs.pageToken {return false}
+    if lhs.tags != rhs.tags {return false}
+    if lhs.statuses != rhs.statuses {return false}
+    if lhs._available != rhs._available {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1750,7 +1812,7 @@ nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListMembersResponse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}members\0\u{1}agent\0\u{1}coordinator\0\u{3}next_page_token\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}members\0\u{1}agent\0\u{1}coordinator\0\u{3}next_page_token\0\u{1}panic\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1762,6 +1824,7 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
       case 2: try { try decoder.decodeSingularStringField(value: &self.agent) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.coordinator) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.panic) }()
       default: break
       }
     }
@@ -1780,6 +1843,9 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
     if !self.nextPageToken.isEmpty {
       try visitor.visitSingularStringField(value: self.nextPageToken, fieldNumber: 4)
     }
+    if self.panic != false {
+      try visitor.visitSingularBoolField(value: self.panic, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1788,6 +1854,7 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
     if lhs.agent != rhs.agent {return false}
     if lhs.coordinator != rhs.coordinator {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
+    if lhs.panic != rhs.panic {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4148,7 +4215,7 @@ nonisolated extension Shoal_V1_DeleteTopicResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Shoal_V1_FetchBatchRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".FetchBatchRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topic\0\u{1}consumer\0\u{3}batch_size\0\u{3}lease_seconds\0\u{3}wait_seconds\0\u{3}max_in_flight\0\u{3}dead_letter_topic\0\u{3}max_attempts\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topic\0\u{1}consumer\0\u{3}batch_size\0\u{3}lease_seconds\0\u{3}wait_seconds\0\u{3}max_in_flight\0\u{3}dead_letter_topic\0\u{3}max_attempts\0\u{3}retry_delay_seconds\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4164,12 +4231,17 @@ nonisolated extension Shoal_V1_FetchBatchRequest: SwiftProtobuf.Message, SwiftPr
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.maxInFlight) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.deadLetterTopic) }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.maxAttempts) }()
+      case 9: try { try decoder.decodeSingularDoubleField(value: &self._retryDelaySeconds) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.topic.isEmpty {
       try visitor.visitSingularStringField(value: self.topic, fieldNumber: 1)
     }
@@ -4194,6 +4266,9 @@ nonisolated extension Shoal_V1_FetchBatchRequest: SwiftProtobuf.Message, SwiftPr
     if self.maxAttempts != 0 {
       try visitor.visitSingularUInt32Field(value: self.maxAttempts, fieldNumber: 8)
     }
+    try { if let v = self._retryDelaySeconds {
+      try visitor.visitSingularDoubleField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4206,6 +4281,7 @@ nonisolated extension Shoal_V1_FetchBatchRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.maxInFlight != rhs.maxInFlight {return false}
     if lhs.deadLetterTopic != rhs.deadLetterTopic {return false}
     if lhs.maxAttempts != rhs.maxAttempts {return false}
+    if lhs._retryDelaySeconds != rhs._retryDelaySeconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -67,7 +67,9 @@ extension ShoalGRPCService {
       lease: seconds(asked.leaseSeconds, in: JobAPIService.leases, "lease_seconds"),
       maxInFlight: stated(asked.maxInFlight),
       deadLetterTopic: asked.deadLetterTopic.isEmpty ? nil : asked.deadLetterTopic,
-      maxAttempts: stated(asked.maxAttempts)
+      maxAttempts: stated(asked.maxAttempts),
+      retryDelay: asked.hasRetryDelaySeconds
+        ? seconds(asked.retryDelaySeconds, in: 0...60, "retry_delay_seconds") ?? .zero : nil
     )
     var answer = Calls.FetchBatch.Output()
     if let batch = try await obeyingClient({ try await consumer.fetch(waiting: wait) }) {

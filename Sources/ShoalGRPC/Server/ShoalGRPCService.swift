@@ -22,11 +22,17 @@ struct ShoalGRPCService: Shoal_V1_Shoal.ServiceProtocol {
   ) async throws -> ServerResponse<Calls.ListMembers.Output> {
     let mesh = try admin.calls.mesh
     let (size, token) = (Int(request.message.pageSize), request.message.pageToken)
-    let report = try MembersReport(mesh, pageSize: size == 0 ? nil : size, after: token.isEmpty ? nil : token)
+    let asked = request.message
+    let selection = MemberSelection(
+      tags: Array(asked.tags), statuses: try asked.statuses.map(MemberStatus.init),
+      isAvailable: asked.hasAvailable ? asked.available : nil)
+    let report = try MembersReport(
+      mesh, selecting: selection, pageSize: size == 0 ? nil : size, after: token.isEmpty ? nil : token)
     return ServerResponse(
       message: .with { answer in
         answer.members = report.members.map { Shoal_V1_Member($0.member) }
         answer.nextPageToken = report.nextPageToken ?? ""
+        answer.panic = report.panic ?? false
         answer.agent = mesh.id.description
         answer.coordinator = mesh.coordinator?.coordinator.description ?? ""
       })
@@ -94,6 +100,19 @@ func obeyingClient<Result: Sendable>(_ work: @escaping @Sendable () async throws
   }
 }
 
+extension MemberStatus {
+  fileprivate init(_ status: Shoal_V1_MemberStatus) throws(AdminFailure) {
+    switch status {
+    case .alive: self = .alive
+    case .suspect: self = .suspect
+    case .dead: self = .dead
+    case .left: self = .left
+    case .unspecified, .UNRECOGNIZED:
+      throw AdminFailure(.invalid, "statuses has \(status.rawValue), but each must be \(MemberSelection.statusNames).")
+    }
+  }
+}
+
 extension Shoal_V1_Member {
   init(_ member: Member) {
     self.init()
@@ -108,6 +127,7 @@ extension Shoal_V1_Member {
       case .left: .left
       }
     available = member.isAvailable
+    impairments = member.impairments.names
     tags = member.tags
     release = member.release ?? ""
   }

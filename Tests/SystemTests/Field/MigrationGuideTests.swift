@@ -35,7 +35,7 @@ extension DataFieldTests {
         try network.startNginx(
           "include \(folder)/web.conf; \(services) server { listen 127.0.0.1:8080; location / { proxy_pass http://web; } }",
           on: "n1", reloads: true)
-        try network.startScript("exec shoal watch --tag role=web -- sh update", on: "n1", as: "watch")
+        try network.startScript("exec shoal watch --tag role=web --available -- sh update", on: "n1", as: "watch")
         try network.startAgent(on: "n1")
         try startWeb(2)
         try await awaitAnswers(from: "n2")

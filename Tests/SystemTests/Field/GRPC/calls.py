@@ -80,6 +80,17 @@ class Calls(unittest.TestCase):
         self.assertEqual([member.name for member in next(events).members], ["a", "b"])
         events.cancel()
 
+    def test_member_filters(self):
+        """Members are filtered by tag, status and availability."""
+        def names(**filters):
+            return [member.name for member in a.ListMembers(pb.ListMembersRequest(**filters)).members]
+
+        self.assertEqual(names(tags={"role": "test"}, statuses=[pb.MEMBER_STATUS_ALIVE], available=True), ["a", "b"])
+        for filters in {"tags": {"role": "web"}}, {"statuses": [pb.MEMBER_STATUS_DEAD]}, {"available": False}:
+            self.assertEqual(names(**filters), [])
+            self.assertEqual(names(**filters, page_size=1), [])
+        self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.ListMembers, pb.ListMembersRequest(statuses=[9]))
+
     def test_member_pages(self):
         """Members and the first events come in pages."""
         first = a.ListMembers(pb.ListMembersRequest(page_size=1))

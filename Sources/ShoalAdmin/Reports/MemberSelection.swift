@@ -1,0 +1,40 @@
+#if Tools
+package import Shoal
+import ShoalCore
+
+/// The filters of a list of members, for HTTP, gRPC and the command line. A member must pass all of them.
+package struct MemberSelection: Sendable {
+  package var tags: [(key: String, value: String)] = []
+  /// Empty for any status.
+  package var statuses: [MemberStatus] = []
+  /// True for the members that get calls, false for the others, nil for both. Below the panic threshold, impaired
+  /// members get calls too.
+  package var isAvailable: Bool?
+
+  package init(tags: [(key: String, value: String)] = [], statuses: [MemberStatus] = [], isAvailable: Bool? = nil) {
+    (self.tags, self.statuses, self.isAvailable) = (tags, statuses, isAvailable)
+  }
+
+  package static let statusNames = "alive, suspect, dead or left"
+
+  /// Returns the status of this name, in any case. Serf and Consul call dead members failed.
+  package static func status(named text: String) -> MemberStatus? {
+    let name = text.lowercased() == "failed" ? "dead" : text.lowercased()
+    return [MemberStatus.alive, .suspect, .dead, .left].first { $0.name == name }
+  }
+
+  var isEmpty: Bool { tags.isEmpty && statuses.isEmpty && isAvailable == nil }
+
+  /// Returns the members that pass, and whether impaired ones among those with the tags get calls.
+  package func apply(to members: [Member], panic: PanicThreshold) -> (members: [Member], isInPanic: Bool) {
+    let tagged = members.filter { member in tags.allSatisfy { member.tags[$0.key] == $0.value } }
+    let serving = isAvailable == nil ? [] : panic.serving(tagged)
+    let ids = Set(serving.map(\.id))
+    let passed = tagged.filter { member in
+      (statuses.isEmpty || statuses.contains(member.status))
+        && isAvailable.map { $0 == ids.contains(member.id) } ?? true
+    }
+    return (passed, serving.contains { !$0.isAvailable })
+  }
+}
+#endif

@@ -1,0 +1,57 @@
+#if Tools
+import Hummingbird
+import Shoal
+
+/// Lists the members, with filters, in pages, or after the next change.
+struct MemberListRoute: Sendable {
+  let mesh: Mesh
+
+  /// Shortest time between two comparisons of a long poll. Each costs a pass over all members.
+  private static let comparisonPause = Duration.milliseconds(100)
+
+  func add(to router: Router<BasicRequestContext>) {
+    router.get("v1/members") { request, _ in
+      let query = try QueryParameters(
+        of: request, flags: ["available"], texts: ["pageSize", "pageToken", "after", "wait"], lists: ["tag", "status"])
+      let selection = try Self.selection(in: query)
+      let wait = try query.seconds("wait", in: 0...ClientAPIService.longestWait)
+      try mesh.requireJoined()
+      let (size, token) = (try query.count("pageSize"), query.text("pageToken"))
+      guard size == nil, token == nil else {
+        guard wait == nil, query.text("after") == nil else {
+          throw AdminFailure(.invalid, "A page cannot wait for a change; leave out pageSize and pageToken.")
+        }
+        return try AdminRoutes.answer(try MembersReport(mesh, selecting: selection, pageSize: size, after: token))
+      }
+      var report = MembersReport(mesh, selecting: selection)
+      let isKnown =
+        HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(report.version ?? "", weakly: true) ?? false
+      let known = query.text("after") ?? (isKnown ? report.version : nil)
+      if let wait, known == report.version {
+        try await ClientConnection.whileOpen {
+          await mesh.clock.limit(to: wait) {
+            await mesh.waitForMembers(pause: Self.comparisonPause) {
+              MembersReport(mesh, selecting: selection).version != known
+            }
+          }
+        }
+        report = MembersReport(mesh, selecting: selection)
+      }
+      var response = report.version == known ? Response(status: .notModified) : try AdminRoutes.answer(report)
+      response.headers[.eTag] = "W/\"\(report.version ?? "")\""
+      return response
+    }
+  }
+
+  private static func selection(in query: QueryParameters) throws -> MemberSelection {
+    let statuses = try query.list("status").map { text in
+      guard let status = MemberSelection.status(named: text) else {
+        throw AdminFailure(.invalid, "status is \(text.debugDescription), but must be \(MemberSelection.statusNames).")
+      }
+      return status
+    }
+    return MemberSelection(
+      tags: try query.pairs("tag"), statuses: statuses, isAvailable: query.text("available").map { $0 == "true" })
+  }
+}
+#endif
