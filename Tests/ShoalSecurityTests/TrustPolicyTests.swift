@@ -136,7 +136,11 @@ struct TrustPolicyTests {
     let seats = VoterSet(
       change: VoterSet.changeLimit - 1, epoch: 1 << 45, size: Quorum.seatLimit,
       names: (1...Quorum.seatLimit).map(UInt64.init), cluster: ClusterUID(1))
-    let longest = record.with(reign: TermClaim(epoch: 1 << 45, reason: .forced, seats: seats)).with(origin: 1)
+    var condition = MemberCondition()
+    condition.hasCheck = true
+    let longest = record.with(condition: condition).with(
+      reign: TermClaim(epoch: 1 << 45, reason: .forced, seats: seats)
+    ).with(origin: 1)
       .with(cluster: ClusterUID(1)).with(partitions: PartitionMapSummary(.hasStores, firstEpoch: 1 << 45)).shortened()
     #expect(longest.body.count <= MemberRecord.bodyLimit && longest.reign != nil && longest.credential != nil)
   }

@@ -240,8 +240,8 @@ import Testing
 
   @Test(
     "workers back off in an outage, so few tasks become dead letters, and the rest keep their order",
-    arguments: [(3, 0), (120, 3)])
-  func outage(seconds: Int, deadLetters: Int) async throws {
+    arguments: [(5, 1, 0), (5, 100, 0), (120, 100, 3)])
+  func outage(seconds: Int, batchSize: Int, deadLetters: Int) async throws {
     struct DatabaseIsDown: Error {}
     let handled = Mutex<[UInt64]>([])
     try await withTopic { cluster, topic in
@@ -250,7 +250,7 @@ import Testing
       for worker in 0..<3 {
         cluster.task(on: worker) { mesh in
           var consumer = DurableTopic("log", on: mesh, of: [UInt8].self).consumer("a")
-          consumer.deadLetterTopic = "dead"
+          (consumer.deadLetterTopic, consumer.batchSize) = ("dead", batchSize)
           while !Task.isCancelled, mesh.phase != .stopped {
             try? await consumer.run { batch in
               guard cluster.elapsed >= end else { throw DatabaseIsDown() }

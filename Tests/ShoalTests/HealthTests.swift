@@ -126,14 +126,14 @@ struct HealthTests {
   func healthCheck() async throws {
     enum State { case well, sick, hanging }
     let state = Mutex(State.well)
-    let (answers, answer) = AsyncStream.makeStream(of: Void.self)
+    let hanging = Mutex<AsyncStream<Void>.Continuation?>(nil)
     try await withCluster(2) { configuration in
       guard configuration.name == "node-0" else { return }
       configuration.healthCheck = HealthCheck(interval: .milliseconds(20), timeout: .milliseconds(100)) {
         switch state.withLock({ $0 }) {
         case .well: break
         case .sick: throw DatabaseAway()
-        case .hanging: for await _ in answers {}
+        case .hanging: for await _ in AsyncStream(Void.self, { answer in hanging.withLock { $0 = answer } }) {}
         }
       }
     } test: { cluster in
@@ -144,7 +144,6 @@ struct HealthTests {
         try await cluster.wait { other.isCoordinator && other.member(sick.id)?.isAvailable == false }
         #expect(sick.health.findings.contains { $0.cause.contains("The service at node-0 is unhealthy: \(reason)") })
         state.withLock { $0 = .well }
-        if trouble == .hanging { answer.finish() }
         try await cluster.wait { other.member(sick.id)?.isAvailable == true }
       }
     }

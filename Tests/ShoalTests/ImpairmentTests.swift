@@ -98,6 +98,8 @@ import Testing
     try await withServers(3) { cluster in
       services.fail([0, 1])
       try await cluster.wait { cluster[2].isCoordinator }
+      // A drain of the only healthy member must wait for its handover, although the others stand aside now.
+      #expect(cluster[2].members.filter { $0.id != cluster[2].id }.canElect(with: nil))
       await cluster.crash(2)
       try await cluster.wait(within: .seconds(10)) { cluster[0].isCoordinator }
       try await cluster[1].store("s").set("k", [1])
@@ -136,7 +138,7 @@ import Testing
   }
 
   @Test(
-    "failing disks are replaced, or left out while two replicas remain; when most fail, no replica moves",
+    "writes go on without a failing disk, which is replaced if possible; when most fail, no replica moves",
     arguments: [(5, 1, 3), (3, 1, 2), (5, 4, 3)])
   func disks(count: Int, failing: Int, replicas: Int) async throws {
     try await withServers(count) { cluster in

@@ -61,6 +61,24 @@ import Testing
     }
   }
 
+  @Test("as coordinator, it drops no replica of a healthy member", arguments: 1...8)
+  func replicas(seed: UInt64) async throws {
+    try await TestCluster.run(members: 6, seed: seed) { configuration in
+      configuration.coordination.quorum = .expectedSize(3)
+      configuration.placement?.copies = 3
+    } test: { cluster in
+      try await cluster.run(for: .seconds(15))
+      let lossy = try #require(cluster.members.first { $0.isCoordinator })
+      let healthy = lossy.placement.map.partitions.map { $0.holders.count { $0 != lossy.id } }
+      Self.lose(0.8, from: lossy, in: cluster)
+      for _ in 0..<200 {
+        try await cluster.run(for: .milliseconds(200))
+        let counts = cluster[5].placement.map.partitions.map(\.holders.count)
+        try #require(zip(counts, healthy).allSatisfy { $0 >= $1 })
+      }
+    }
+  }
+
   @Test("with a failing health check as well, it drains until both have ended", arguments: [true, false])
   func healthCheck(endsLossFirst: Bool) async throws {
     let isWell = Mutex(true)

@@ -153,11 +153,6 @@ extension Member {
   /// The member's zone, after its region if it has one, since regions may have zones of the same names.
   fileprivate var zoneTitle: String? { zone.map { zone in region.map { "\($0)/\(zone)" } ?? zone } }
 
-  /// Whether the member is eligible, or only stands aside while better members are.
-  fileprivate var couldCoordinate: Bool {
-    role == .member && !isDrained && flags.isDisjoint(with: [.notEligible, .abdicated])
-  }
-
   /// Whether this member, though living, does not answer the process from which this record comes.
   package var isSilent: Bool { status == .suspect || !isResponsive }
 }

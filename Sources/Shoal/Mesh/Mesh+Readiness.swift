@@ -2,17 +2,24 @@ import ShoalCore
 
 /// What a member tells load balancers and deploy tools: whether it takes work, and whether a member may be restarted.
 extension Mesh {
-  /// Why this process should get no work; nil while it is a member that is not drained, and does not leave. An
-  /// impaired member gets work only if several members are like it, and too few of them are healthy.
+  /// Why this process should get no work; nil while it is a member that is not drained, and does not leave. An impaired
+  /// member gets work only if too few of the members with its tag `role` are healthy.
   package var unreadiness: String? {
+    let me = myself
+    guard absence == nil, !me.impairments.isEmpty else { return absence }
+    let (role, hasCheck) = (me.tags["role"], me.record.condition.hasCheck)
+    let peers = members.filter { $0.record.condition.hasCheck == hasCheck && $0.tags["role"] == role }
+    // One failing check says nothing about a shared dependency.
+    let isAlone = peers.count == 1 && (me.impairments.contains(.service) || members.count > 1)
+    guard isAlone || !panicThreshold.serving(peers).contains(where: { $0.id == me.id }) else { return nil }
+    return "the node is impaired: \(me.impairments.names.joined(separator: ", "))"
+  }
+
+  /// Why this process takes no part in its cluster's work, whatever its health; nil while it does.
+  package var absence: String? {
     if phase != .admitted { return "the node is \(phase)" }
     if driver.read({ $0.isOutnumbered }) { return "most of the node's seeds belong to another cluster" }
-    let me = myself
-    if me.isDrained { return "the node is draining" }
-    guard !me.impairments.isEmpty else { return nil }
-    let peers = members.filter { $0.record.condition.hasCheck == me.record.condition.hasCheck }
-    let isNeeded = peers.count > 1 && panicThreshold.serving(peers).contains { $0.id == me.id }
-    return isNeeded ? nil : "the node is impaired: \(me.impairments.names.joined(separator: ", "))"
+    return myself.isDrained ? "the node is draining" : nil
   }
 
   /// Why this process would fail to start with its present files; nil if no reason is known.

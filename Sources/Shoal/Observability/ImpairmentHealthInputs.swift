@@ -44,15 +44,17 @@ struct ImpairmentHealthInputs: Sendable {
       findings.append(.init(level: .degraded, cause: cause, effect: effect, remedy: remedy))
     }
     if shared.contains(.service), let first = names[.service]?.first {
+      let failing = ClusterHealthInputs.list((names[.service, default: []] + names[.starting, default: []]).sorted())
       suspect(
-        "The health check fails at most members: \(list(.service)).",
+        "The health check fails at most members: \(failing).",
         "Check what their services have in common, such as a database. \"shoal why \(first)\" shows the error.")
     }
     if shared.contains(.disk) {
       suspect("Most members cannot write to their disks: \(list(.disk)).", "Check the storage that they share.")
     }
     if shared.contains(.tcp) {
-      suspect("TCP fails at most members: \(list(.tcp)).", "Check the firewall or the sidecars that they share.")
+      suspect(
+        "TCP is failing on \(list(.tcp)), although UDP works.", "Check the firewall or the sidecars that they share.")
     }
     if isLossShared { suspect("Most members lose many packets.", "Check the switches and the load of their network.") }
     if own.contains(.service) {

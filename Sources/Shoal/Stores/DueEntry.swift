@@ -221,7 +221,8 @@ extension Store {
     guard let member = stores?.member, let version = try? await claim(due, for: pause, due.version),
       let offer = try? serializer.encode(DueOffer(key: due.key, version: version))
     else { return }
-    let others = member.members(living: true).filter { $0.id != member.identity.id && $0.isAvailable }
+    let others = member.publisher.pools.panic.serving(
+      member.members(living: true).filter { $0.id != member.identity.id })
     var generator = bytes.runtime.generator
     for other in others.shuffled(using: &generator).prefix(DueOffer.count) {
       try? member.gate.submit(

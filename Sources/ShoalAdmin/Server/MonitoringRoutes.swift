@@ -2,6 +2,7 @@
 import Foundation
 import Hummingbird
 import Shoal
+import ShoalCore
 
 /// Routes for monitoring systems and orchestrators.
 package enum MonitoringRoutes {
@@ -54,7 +55,10 @@ package enum MonitoringRoutes {
 
   /// Why the next member should not be restarted yet; nil when a restart is safe.
   private static func risk(in mesh: Mesh) -> String? {
-    if let reason = mesh.unreadiness { return reason }
+    // A failing service beside an agent must not hold up the restart that mends it.
+    let isHindered =
+      !mesh.myself.impairments.isDisjoint(with: .ofMachine) || !mesh.myself.record.condition.checksOtherProcess
+    if let reason = isHindered ? mesh.unreadiness : mesh.absence { return reason }
     if mesh.isHeldDead { return "other members declared it dead after it lost its network" }
     if let failure = mesh.stateFailure { return "its state cannot be written to disk: \(failure)" }
     if let failure = mesh.startFailure { return "this agent would not start again: \(failure)" }

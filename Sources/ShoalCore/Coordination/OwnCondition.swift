@@ -64,7 +64,9 @@ struct OwnCondition {
     var own = me.condition
     own.impairments = impairments
     let isShared = impairments.isSubset(of: .shared(by: others + [me.with(condition: own)]))
-    guard me.role == .member, !me.flags.contains(.notEligible) else { return !isShared }
+    guard me.role == .member, !me.flags.contains(.notEligible) else {
+      return !isShared || impairments.contains(.starting)
+    }
     // Earlier releases would send all calls, and move all replicas, to the few members without the flag.
     guard !isNeededByElection, !isShared || !others.contains(where: \.predatesRoles) else { return false }
     let handicap = Self.handicap(of: impairments)

@@ -9,6 +9,8 @@ extension Engine {
     case .probe(let id):
       guard context.phase == .admitted, isLivingPeer(id), let index = context.members.find(id) else { return }
       detector.probeNow(index, in: &context)
+    case .proveNetwork(let witnesses):
+      if context.phase == .admitted { detector.networkProof.begin(with: witnesses, in: &context) }
     case .rejoin: detector.comeBackAtOnce(endsReign: coordination.role.isSuspended, in: &context)
     case .coordinate(let mandate): coordination.take(mandate)
     case .summarize(let summary):

@@ -29,6 +29,8 @@ extension Engine {
     }
   }
 
+  package var networkProvenUntil: Instant { detector.networkProof.validUntil }
+
   package var doubtsStreams: Bool { detector.streams.isInDoubt }
 
   package mutating func noteWorkingStream() { detector.streams.noteSuccess() }

@@ -189,6 +189,7 @@ extension Engine {
     _ sequence: UInt32, by sender: NodeID, over way: DatagramPath
   ) -> Bool {
     if way == .datagram, detector.loss.takeAck(sequence, from: sender) { return false }
+    if way == .datagram, detector.networkProof.takeAck(sequence, from: sender, at: context.now) { return false }
     if detector.probeAnswered(sequence, by: sender, over: way, in: &context) { return false }
     let ping = context.pings.take(sequence: sequence, from: sender)
     detector.answerCame(from: sender, isLate: ping == nil, in: &context)

@@ -17,6 +17,7 @@ struct FailureDetector {
   var probeEpoch: UInt64 = 0
   var suspicions = SuspicionTable()
   var health: LocalHealth
+  var networkProof = NetworkProof()
   var accusationBudget: TokenBucket
   var recentContacts: RecentContacts
   var damping: FlapDamping

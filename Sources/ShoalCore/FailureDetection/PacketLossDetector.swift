@@ -100,15 +100,7 @@ struct PacketLossDetector {
 
   private mutating func ping(in context: inout EngineContext) {
     periods += 1
-    for target in targets {
-      guard let index = context.members.find(target.id), context.members.status(index).isLiving,
-        let endpoint = context.members.endpoint(index)
-      else { continue }
-      for _ in 0..<Self.pingsPerPeriod {
-        let start = context.beginDatagram(.ping, sequence: sequence)
-        context.endDatagram(from: start, receiver: target.id, endpoint: endpoint, by: .datagram)
-      }
-    }
+    for target in targets { context.sendPings(Self.pingsPerPeriod, sequence: sequence, to: target.id) }
   }
 
   private mutating func conclude() -> Verdict? {

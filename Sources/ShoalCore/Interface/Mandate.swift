@@ -23,6 +23,8 @@ public struct Candidacy: Sendable, Hashable {
 /// What a component asks of the membership engine.
 package enum ComponentRequest: Sendable {
   case probe(NodeID)
+  /// Tests this member's own network against these witnesses; see `NetworkProof`.
+  case proveNetwork([NodeID])
   case rejoin
   case coordinate(Mandate?)
   case summarize(PartitionMapSummary?)

@@ -87,6 +87,10 @@ extension Member {
   public var flags: MemberFlags { record.flags.subtracting([.takesAES, .hasBrokenLink, .losesPackets, .hasFailedJob]) }
   /// Whether the member may coordinate: its role is `member`, and no flag excludes it.
   public var isEligible: Bool { CoordinatorCandidate.isEligible(record) }
+  /// Whether the member is eligible, or only stands aside while better members are.
+  package var couldCoordinate: Bool {
+    role == .member && !isDrained && flags.isDisjoint(with: [.notEligible, .abdicated])
+  }
   /// The tags of the member: at most 512 bytes in all, names and values together.
   public var tags: [String: String] { record.tags }
   /// The member's tag `region`; nil when it has none.

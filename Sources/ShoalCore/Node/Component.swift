@@ -94,6 +94,6 @@ public struct SeatHolders: Sendable, Hashable {
 extension [Member] {
   /// Whether these living members can have a coordinator: one of them is eligible, and the voters have a majority.
   package func canElect(with voters: SeatHolders?) -> Bool {
-    contains(where: \.isEligible) && voters.map { $0.living.count >= $0.majority } ?? true
+    contains(where: \.couldCoordinate) && voters.map { $0.living.count >= $0.majority } ?? true
   }
 }

@@ -18,6 +18,7 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   package var wallMilliseconds: UInt64 = 0
 
   package var time = Instant.zero
+  var networkProvenUntil = Instant.zero
   /// When the component is to be woken; nil for never.
   var wakeTime: Instant?
   /// Messages to send, each with the version of the state that must be on disk before.
@@ -57,6 +58,14 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
 
   /// Returns the living member that has this name at present.
   public func member(named name: String) -> Member? { directory[name] }
+
+  /// Returns whether this member has just shown that its own network works, and tests that again.
+  ///
+  /// - Parameter witnesses: members that are known to work.
+  package mutating func proveNetwork(with witnesses: [NodeID]) -> Bool {
+    requests.append(.proveNetwork(witnesses))
+    return time < networkProvenUntil
+  }
 
   /// Whether an epoch (number of a coordinator's term) is plausible. An epoch far above the known one must be a
   /// mistake.

@@ -58,6 +58,12 @@ struct ComponentHost {
   private var election: (index: Int, candidacy: Candidacy?, mandate: Mandate?)?
   /// Whether this member is the coordinator now. Each component learns it when it is called.
   var isCoordinating = false
+  var networkProvenUntil = Instant.zero {
+    didSet {
+      guard networkProvenUntil != oldValue else { return }
+      for index in residents.indices { residents[index].context.networkProvenUntil = networkProvenUntil }
+    }
+  }
   /// Number of the latest change of the voters that components know.
   private(set) var voterChanges: UInt32 = 0
   /// This machine's clock, in milliseconds since 1970, as components see it during a call.

@@ -280,6 +280,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
       if components.voterChanges != engine.voterChanges {
         components.follow(engine.seatHolders, after: engine.voterChanges)
       }
+      components.networkProvenUntil = engine.networkProvenUntil
       components.wallMilliseconds = now.wallMilliseconds
     }
     if broadcaster.isSequencing { broadcaster.noteTerm(engine.ownEpoch(at: instant)) }

@@ -33,6 +33,8 @@ package protocol NodeEngine: ~Copyable {
   mutating func streamWritable(_ id: StreamID, _ isWritable: Bool)
   /// Whether this member suspects that it has lost TCP.
   var doubtsStreams: Bool { get }
+  /// Until when this member's own network counts as working, after a `ComponentRequest.proveNetwork`.
+  var networkProvenUntil: Instant { get }
   /// Notes that a frame has arrived from a member.
   mutating func noteWorkingStream()
   /// Handles the end of a client's session.
@@ -76,6 +78,7 @@ extension ClientEngine: NodeEngine {
   package mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func clientGone(_ peer: NodeID) {}
   package var doubtsStreams: Bool { false }
+  package var networkProvenUntil: Instant { .zero }
   package mutating func noteWorkingStream() {}
   package mutating func perform(_ request: RouteRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) {}

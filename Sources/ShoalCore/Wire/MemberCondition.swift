@@ -34,18 +34,21 @@ extension MemberRecord {
 
 extension Impairments {
   /// Returns the impairments that most members have, and at least two. Their cause is probably a shared dependency.
-  /// Members that have no health check do not count for `service` and `starting`.
+  /// `service` and `starting` count together, and only among the members that have a health check.
   package static func shared(by records: some Sequence<MemberRecord>) -> Impairments {
-    var (counts, all, checked) = (named.map { _ in 0 }, 0, 0)
+    let causes: [Impairments] = [[.service, .starting], .disk, .packetLoss, .tcp]
+    var (counts, all, checked, unexplained) = (causes.map { _ in 0 }, 0, 0, 0)
     for record in records {
-      let condition = record.condition
+      let (condition, isEarlier) = (record.condition, record.predatesRoles)
       all += 1
-      // Earlier releases do not tell whether they have a check.
-      if condition.hasCheck || record.predatesRoles { checked += 1 }
-      for place in named.indices where condition.impairments.contains(named[place].impairment) { counts[place] += 1 }
+      // Earlier releases tell neither whether they have a check, nor why they drain.
+      if condition.hasCheck || isEarlier { checked += 1 }
+      if isEarlier, record.isDrained { unexplained += 1 }
+      for place in causes.indices where !condition.impairments.isDisjoint(with: causes[place]) { counts[place] += 1 }
     }
-    return Impairments(
-      zip(named.map(\.impairment), counts).filter { $1 >= 2 && 2 * $1 > (ofMachine.contains($0) ? all : checked) }
-        .map(\.0))
+    let shared = zip(causes, counts).filter { cause, count in
+      count > 0 && 2 * (count + unexplained) > max(2, ofMachine.contains(cause) ? all : checked)
+    }
+    return Impairments(shared.map(\.0))
   }
 }

@@ -176,7 +176,7 @@ package struct MemberRecord: Equatable, Sendable {
 
   func with(profile: ElectionProfile) -> MemberRecord { with(field: FieldTag.recordProfile, profile.bytes) }
 
-  func with(condition: MemberCondition) -> MemberRecord {
+  package func with(condition: MemberCondition) -> MemberRecord {
     with(field: FieldTag.recordCondition, condition == MemberCondition() ? nil : condition.bytes)
   }
 

@@ -199,7 +199,8 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   /// Returns when a claim's lease or backoff ends, in milliseconds since 1970.
   private func end(of claim: ConsumerCursor.Claim, failures: Int, longestBackoff: Duration) -> UInt64 {
     let attempts = claim.attempts ?? 0
-    let count = max(failures, attempts)
+    // A publication that is delivered alone has few attempts, and they must outlast a short outage.
+    let count = max(failures, attempts == 0 ? 0 : attempts + 2)
     guard let failedAt = claim.failedAt, count > 0, deadLetterTopic == nil || attempts < maxAttempts else {
       return claim.until
     }

@@ -14,7 +14,7 @@ extension World {
   /// Lets a drained node coordinate again.
   @discardableResult
   public func undrain(_ name: String) -> Bool {
-    guard let node = node(named: name), node.isAdmitted, node.engine.myself.isDrained else {
+    guard let node = node(named: name), node.isAdmitted, node.engine.myself.flags.contains(.draining) else {
       return false
     }
     return operate(.undrain, at: node, counting: \.undrains)

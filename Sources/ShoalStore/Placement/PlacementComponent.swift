@@ -162,7 +162,7 @@ package struct PlacementComponent: RecordPersisting {
   private mutating func coordinate(in context: inout ComponentContext) {
     if let coordinateAt, context.now < coordinateAt { return wake(at: coordinateAt, in: &context) }
     coordinator?.beginPlanning()
-    coordinator?.look(at: context.now) { members[$0]?.status.isLiving ?? false }
+    coordinator?.look(at: members, in: &context)
     react(to: register.advance(in: &context), in: &context)
     if register.awaitsVoters(in: context) { observer?.fail(.awaitsVoters) }
     coordinator?.giveUpLateMoves(at: context.now)
@@ -394,10 +394,7 @@ package struct PlacementComponent: RecordPersisting {
 
   private mutating func receive(_ message: StoreMessage, from sender: NodeID, in context: inout ComponentContext) {
     if case .report(let time, let version) = message {
-      let isExpected =
-        coordinator?.hasReported(sender) == true && coordinator?.isSilent(sender, at: context.now) == false
-      coordinator?.reported(sender, at: context.now)
-      if !isExpected { replan(in: &context) }
+      if coordinator?.reports.note(from: sender, at: context.now) != false { replan(in: &context) }
       // A member that counts as dead or has an old map gets no permission to serve: others may own its partitions.
       guard context.isCoordinating, register.isLatest(version),
         members[sender]?.status.isLiving == true

@@ -39,18 +39,7 @@ struct PlacementCoordinator {
   /// placement.
   private static let decisionTime = Duration.seconds(3)
 
-  /// When each member that keeps store entries has last reported.
-  private var reports: [NodeID: Duration] = [:]
-  /// Holders of partitions that have never reported to this coordinator, and since when it has waited for each.
-  private var unheard: [NodeID: Duration] = [:]
-  /// When the coordinator last checked for silent members.
-  private var lookedAt: Duration?
-
-  /// Time without a report after which a member that keeps entries loses its partitions until it reports again. It does
-  /// not count as dead, and soon gets what it has missed.
-  private static let silence = Duration.milliseconds(2_500)
-  /// Interval at which the coordinator checks for silent members.
-  private static let looking = Duration.milliseconds(500)
+  var reports = MemberReports()
 
   private struct Refusal: Hashable {
     /// The partition that the member does not get; nil for all partitions.
@@ -64,8 +53,6 @@ struct PlacementCoordinator {
   }
 
   // MARK: Regular reports of members
-
-  mutating func reported(_ member: NodeID, at now: Duration) { (reports[member], unheard[member]) = (now, nil) }
 
   /// Takes what a member says about its replicas, or asks for on behalf of an operator.
   ///
@@ -81,29 +68,10 @@ struct PlacementCoordinator {
     return true
   }
 
-  func hasReported(_ member: NodeID) -> Bool { reports[member] != nil }
-
-  /// Whether a member has not reported recently. A holder of partitions has twice the usual time for its first report.
-  func isSilent(_ member: NodeID, at now: Duration) -> Bool {
-    (reports[member] ?? unheard[member].map { $0 + Self.silence }).map { $0 + Self.silence < now } ?? false
-  }
-
-  /// Begins to wait for reports of the other holders of partitions.
-  private mutating func expectReports(of map: PlacementMap, among peers: [NodeID], at now: Duration) {
-    for member in Set(map.partitions.flatMap(\.holders)).intersection(peers) where reports[member] == nil {
-      unheard[member] = unheard[member] ?? now
-    }
-  }
-
-  /// Removes the reports of members that are gone. After a stall of this process, all other members get more time,
-  /// since their reports may still be unread.
-  mutating func look(at now: Duration, isLiving: (NodeID) -> Bool) {
-    let hasStalled = lookedAt.map { now > $0 + Self.looking * 2 } ?? false
-    lookedAt = now
-    reports = reports.filter { isLiving($0.key) }
-    replicaReports = replicaReports.filter { isLiving($0.key) }
-    unheard = unheard.filter { isLiving($0.key) }
-    if hasStalled { (reports, unheard) = (reports.mapValues { _ in now }, unheard.mapValues { _ in now }) }
+  /// Removes the reports of members that are gone, and finds the silent ones.
+  mutating func look(at members: [NodeID: Member], in context: inout ComponentContext) {
+    replicaReports = replicaReports.filter { members[$0.key]?.status.isLiving == true }
+    reports.look(at: members, in: &context)
   }
 
   /// Counts the living members of which it is not known yet whether they can take partitions.
@@ -115,7 +83,7 @@ struct PlacementCoordinator {
   func nextDeadline(after now: Duration) -> Duration? {
     var due = planAt
     func note(_ time: Duration) { due = min(due ?? time, time) }
-    if !reports.isEmpty || !unheard.isEmpty { note(now + Self.looking) }
+    if !reports.isEmpty { note(now + MemberReports.lookInterval) }
     for deadline in deadlines.values { note(deadline) }
     for time in refusals.values where time > now { note(time) }
     for time in newcomers.values where time + Self.decisionTime > now { note(time + Self.decisionTime) }
@@ -152,8 +120,10 @@ struct PlacementCoordinator {
       }
     }
     endMoves(in: &next)
-    if configuration.hasStores { expectReports(of: latest, among: peers, at: now) }
-    let living = Set(peers.filter { !isSilent($0, at: now) } + [context.nodeID])
+    if configuration.hasStores {
+      reports.expect(from: Set(latest.partitions.flatMap(\.holders)).intersection(peers), at: now)
+    }
+    let living = Set(peers.filter { !reports.silent.contains($0) } + [context.nodeID])
     let replaced = reclaim(&next, members, among: living, at: context.nodeID)
     let nodes = nodes(living.sorted(), at: context.nodeID, for: next, members, participants)
     let staying = Set(nodes.filter { !$0.isLeaving }.map(\.id))
@@ -275,7 +245,7 @@ struct PlacementCoordinator {
     // entries.
     var participants = participants
     if configuration.hasStores {
-      participants = participants.filter { $0 == own || hasReported($0) }
+      participants = participants.filter { $0 == own || reports.has($0) }
     }
     for partition in map.partitions { participants.formUnion(partition.keepers + partition.moves.map(\.target)) }
     return living.map { id in
@@ -301,7 +271,7 @@ struct PlacementCoordinator {
     }
     // With stores, a new process can stand for the former one's replicas once it has reported which disk it has.
     let reported = successors.filter {
-      !configuration.hasStores || ($1 == own ? replicaReports[$1] != nil : hasReported($1))
+      !configuration.hasStores || ($1 == own ? replicaReports[$1] != nil : reports.has($1))
     }
     let heirs = reported.filter { id, successor in
       guard configuration.hasStores else { return true }

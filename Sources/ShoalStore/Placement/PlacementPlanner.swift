@@ -15,7 +15,7 @@ package struct PlacementPlanner {
     package let id: NodeID
     /// The member's share of the partitions, relative to other members: weight 2 gets twice as many as weight 1. With
     /// weight 0, a member gets none, and gives up those that it has.
-    package internal(set) var weight: Int
+    package fileprivate(set) var weight: Int
     package let region: String?
     package let zone: String?
     /// Whether the member is about to stop, perhaps for a restart. Its weight is 0, but its partitions are copied only
@@ -69,8 +69,6 @@ package struct PlacementPlanner {
     isAwaited: @escaping (NodeID, Bool) -> Bool = { _, _ in false },
     mayTake: @escaping (Int, NodeID) -> Bool = { _, _ in true }
   ) {
-    var nodes = nodes
-    Self.retire(.everything, among: &nodes, remaining: min(copies, StoreSettings.leastCopies), hasData: true)
     self.nodes = nodes
     places = Dictionary(nodes.enumerated().map { ($1.id, $0) }, uniquingKeysWith: { first, _ in first })
     self.copies = min(copies, nodes.count { $0.weight > 0 } + undecided)
@@ -108,7 +106,8 @@ package struct PlacementPlanner {
   /// The partitions after the next changes; equal to `current` when there is nothing to do.
   package mutating func plan(_ current: [PlacementMap.Partition]) -> [PlacementMap.Partition] {
     partitions = current
-    Self.retire(.replicas, among: &nodes, remaining: copies, hasData: awaitsData)
+    retirePoorReplicas()
+    let mayCopy = !awaitsData || 2 * nodes.indices.count(where: isHealthyTaker) >= nodes.count { $0.weight > 0 }
     if !nodes.indices.contains(where: isHealthyTaker) { for node in nodes.indices { nodes[node].relief = .none } }
     count()
     for partition in partitions.indices { settle(partition) }
@@ -117,14 +116,23 @@ package struct PlacementPlanner {
     for partition in partitions.indices where !isBlocked(partition) { fill(partition) }
     let regions = Set(nodes.lazy.filter { $0.weight > 0 }.map(\.region))
     // While members get their tags one after the other, the first ones would each look like a whole region.
-    if regions.count > 1, !regions.contains(nil) || preferredRegion != nil {
+    if mayCopy, regions.count > 1, !regions.contains(nil) || preferredRegion != nil {
       for partition in partitions.indices where !isBlocked(partition) { spread(partition) }
     }
-    relieveOwners()
-    even()
+    relieveOwners(mayCopy: mayCopy)
+    if mayCopy { even() }
     evenOwners()
     for partition in partitions.indices { renewMoves(partition) }
     return partitions
+  }
+
+  /// Sets the weight of poor replicas to 0, if the other members are enough for all copies. With data, those must also be
+  /// at least half of the members.
+  private mutating func retirePoorReplicas() {
+    let poor = nodes.indices.filter { nodes[$0].weight > 0 && nodes[$0].relief == .replicas }
+    let others = nodes.count { $0.weight > 0 } - poor.count
+    guard others >= copies, others >= poor.count || !awaitsData else { return }
+    for node in poor { nodes[node].weight = 0 }
   }
 
   private mutating func count() {

@@ -70,18 +70,11 @@ struct RemedyJudge {
     BrokenStatement("with \(cause) failing at \(hit) of \(servers), \(text)")
   }
 
-  /// For each partition, the number of replicas that the cause itself leaves. A member without a working network is no
-  /// replica. Nor is one whose disk fails, unless that would leave only one, or most disks fail.
+  /// For each partition, the number of replicas that the cause itself leaves. A member whose disk or network fails stops
+  /// answering, with or without remedies.
   private func replicaFloors(at mesh: Mesh) -> [Int] {
-    let ids = Set(hit.map { cluster[$0].id })
-    return (fleet.hasStores ? mesh.placement.map.partitions : []).map { partition in
-      let (all, spared) = (partition.holders.count, partition.holders.count { !ids.contains($0) })
-      return switch cause {
-      case .service: all
-      case .disk: 2 * hit.count > servers.count ? all : max(spared, min(all, 2))
-      case .packetLoss, .tcp: spared
-      }
-    }
+    let lost = Set(cause == .service ? [] : hit.map { cluster[$0].id })
+    return (fleet.hasStores ? mesh.placement.map.partitions : []).map { $0.holders.count { !lost.contains($0) } }
   }
 
   private func expect(replicas floors: [Int], voters: Int, at mesh: Mesh) throws {
@@ -109,7 +102,9 @@ struct RemedyJudge {
       guard isRight else { throw broken("\(caller.myself.name) picks \(picked)") }
     }
     let coordinators = fleet.running.filter { cluster[$0].isCoordinator }
-    guard coordinators.count == 1, servers.contains(coordinators[0]), healthy.isEmpty || !hit.contains(coordinators[0])
+    // Without stores, a worker that has the quorum setting may coordinate too.
+    guard coordinators.count == 1, servers.contains(coordinators[0]) || !fleet.hasStores,
+      healthy.isEmpty || !hit.contains(coordinators[0])
     else { throw broken("the coordinators are \(coordinators)") }
     let mesh = cluster[fleet.pick(servers)]
     guard mesh.health.summary.contains("shared dependency") == (hit.count > 1 && 2 * hit.count > fleet.running.count)

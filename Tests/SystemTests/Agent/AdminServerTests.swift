@@ -28,14 +28,14 @@ struct AdminServerTests {
       let answer = try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
         .perform("GET", "/v1/members")
       let object = try #require(try JSONSerialization.jsonObject(with: answer.body) as? [String: Any])
-      #expect(Set(object.keys) == ["fingerprint", "converged", "isolated", "members"])
+      #expect(Set(object.keys) == ["fingerprint", "converged", "isolated", "members", "version"])
       #expect((object["fingerprint"] as? String)?.count == 16)
       let list = try #require(object["members"] as? [[String: Any]])
       #expect(
         list.map { Set($0.keys) } == [
           [
             "name", "id", "address", "status", "responsive", "incarnation", "seniority", "role", "flags", "eligible",
-            "tags", "metadataVersion", "release", "self",
+            "tags", "metadataVersion", "release", "self", "available",
           ]
         ])
       let report = try await AdminClient(address: agent.server.address, timeout: .seconds(60)).members()
