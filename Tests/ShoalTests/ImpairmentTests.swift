@@ -106,6 +106,17 @@ import Testing
     }
   }
 
+  @Test("while all voters are unhealthy, a spare server coordinates, and no member without placement")
+  func spareServer() async throws {
+    try await withServers(5) {
+      if $0.name == "node-3" { $0.placement = nil }
+    } test: { cluster in
+      services.fail(0..<3)
+      try await cluster.run(for: .seconds(30))
+      #expect(cluster[4].isCoordinator)
+    }
+  }
+
   @Test("an unhealthy member owns no keys, and keeps its replicas unless they are the only ones", arguments: 1...3)
   func ownership(copies: Int) async throws {
     try await withServers(4, copies: copies) { cluster in

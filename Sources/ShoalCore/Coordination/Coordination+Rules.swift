@@ -113,7 +113,13 @@ extension Coordination {
     func isConformingCandidate(_ other: MemberRecord) -> Bool {
       CoordinatorCandidate.isEligible(other) && model?.hasSettings(of: other) ?? (other.rules == ruling)
     }
-    if record.lacksPlacement, voters.contains(where: { isConformingCandidate($0) && !$0.lacksPlacement }) {
+    // While the voters stand aside, a server without a vote may be the one with placement.
+    if record.lacksPlacement, voters.contains(where: { !$0.lacksPlacement }),
+      context.members.living.contains(where: { index in
+        let other = context.members.record(index)
+        return !other.lacksPlacement && isConformingCandidate(other)
+      })
+    {
       return true
     }
     guard let model else {

@@ -147,7 +147,7 @@ struct PlacementCoordinator {
       configuration.hasStores && !nodes.contains { $0.region == region && $0.weight > 0 }
     }
     let absentRegions = absences.absentRegions(empty: empty, at: now)
-    let planner = PlacementPlanner(
+    var planner = PlacementPlanner(
       nodes: nodes, undecided: max(undecided, isLastPair ? 1 : 0), copies: configuration.copies,
       movesPerTarget: configuration.hasData ? configuration.movesPerMember : .max,
       awaitsData: configuration.hasData, leastHolders: configuration.hasStores ? StoreSettings.leastCopies : 0,
@@ -155,6 +155,7 @@ struct PlacementCoordinator {
       mayTake: { [refusals] in
         refusals[.init(partition: $0, target: $1)] == nil && refusals[.init(partition: nil, target: $1)] == nil
       })
+    planner.balances = now >= reports.unsteadyUntil
     next.partitions = planner.plan(next, home: configuration.home, absentRegions: absentRegions)
     // Without data there is nothing to copy, so each move is complete at once.
     while !configuration.hasData, next.completeAll() { next.partitions = planner.plan(next, home: configuration.home) }

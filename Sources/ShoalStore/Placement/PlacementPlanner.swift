@@ -40,6 +40,8 @@ package struct PlacementPlanner {
   let places: [NodeID: Int]
   /// How many copies a partition should have, the owner's included.
   package let copies: Int
+  /// Whether partitions may move to make the members' loads more equal.
+  var balances = true
   /// Copies that are being made of partitions outside of this plan.
   private var otherMoves: [PlacementMap.Move] = []
   /// The region in which one copy of each partition, the owner's, should be.
@@ -120,7 +122,7 @@ package struct PlacementPlanner {
       for partition in partitions.indices where !isBlocked(partition) { spread(partition) }
     }
     relieveOwners(mayCopy: mayCopy)
-    if mayCopy { even() }
+    if mayCopy, balances { even() }
     evenOwners()
     for partition in partitions.indices { renewMoves(partition) }
     return partitions

@@ -79,7 +79,10 @@ struct RemedyJudge {
 
   private func expect(replicas floors: [Int], voters: Int, at mesh: Mesh) throws {
     for (partition, floor) in zip(mesh.placement.map.partitions, floors) where partition.holders.count < floor {
-      throw broken("the remedies leave \(partition.holders.count) replicas instead of \(floor)")
+      let (holders, away) = (
+        partition.holders.compactMap { mesh.member($0)?.name }, partition.away.compactMap { mesh.member($0)?.name }
+      )
+      throw broken("the remedies leave the replicas \(holders), with \(away) absent, instead of \(floor)")
     }
     // The vote of a member that is declared dead is free for a moment, until its successor has it.
     let deaths = hit.count { mesh.member(cluster[$0].id)?.status.isLiving != true }
