@@ -84,7 +84,7 @@ struct RaftReport: Sendable {
     let (lagging, name) = (lagging(in: mesh), mesh.myself.name)
     let staying = list.names.compactMap(mesh.member(named:)).filter { $0.name != name && !$0.flags.contains(.leaving) }
     guard hasLeader, list.names.contains(name), !lagging.contains(name) else { return false }
-    let successors = staying.filter { !$0.isSilent && !$0.flags.contains(.draining) }
+    let successors = staying.filter { $0.status == .alive && $0.isResponsive && !$0.flags.contains(.draining) }
     return isLeader && successors.contains { !lagging.contains($0.name) }
       || margin(without: lagging) <= 0 && staying.contains { lagging.contains($0.name) }
   }
