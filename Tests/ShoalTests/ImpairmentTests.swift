@@ -272,6 +272,7 @@ import Testing
       try await cluster[3].drain(reason: "a look")
       for number in [0, 3] { try await cluster.restart(number) }
       try await cluster.wait { cluster[1].members.filter(\.isDrained).map(\.id) == [cluster[0].id] }
+      try await cluster.wait { cluster[1].health.summary.contains("node-0 is drained.") }
       #expect(await cluster[1].facts(of: cluster[0].myself)?.drain?.reason == "new disk")
       cluster.setDisk(of: 0, isFailing: true)
       let error = await #expect(throws: MeshError.self) { try await cluster[0].undrain() }

@@ -25,11 +25,14 @@ extension Mesh {
         "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
         labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
     }
-    return byStatus + byDistance + loadMetrics + impairmentMetrics(of: living) + layers.all.flatMap(\.metrics)
+    return byStatus + byDistance + loadMetrics + checkMetrics + layers.all.flatMap(\.metrics)
       + identityMetrics + [
         MeshMetric(
           "members_silent", .gauge, "Live members that are not responding to messages.",
           Double(living.count { $0.status == .alive && !$0.isResponsive })),
+        MeshMetric(
+          "members_impaired", .gauge, "Live members whose health check, disk or network fails.",
+          Double(living.count { !$0.impairments.isEmpty })),
         MeshMetric(
           "health", .gauge, "Cluster health as this member sees it: 0 healthy, 1 degraded, 2 failing.",
           Double(health.level.rawValue)),
@@ -80,19 +83,11 @@ extension Mesh {
       }
   }
 
-  private func impairmentMetrics(of living: [Member]) -> [MeshMetric] {
-    let (own, all, check) = (myself.impairments, living.map(\.impairments), publisher.read { $0.check })
-    let byCause = Impairments.named.flatMap { impairment, name in
-      [
-        MeshMetric(
-          "impaired", .gauge, "1 while this member is impaired, by cause: service, starting, disk, packetLoss or tcp.",
-          labels: ["cause": name], own.contains(impairment) ? 1 : 0),
-        MeshMetric(
-          "members_impaired", .gauge, "Live members that are impaired, by cause.", labels: ["cause": name],
-          Double(all.count { $0.contains(impairment) })),
-      ]
-    }
-    return byCause + [
+  private var checkMetrics: [MeshMetric] {
+    guard configuration.healthCheck != nil else { return [] }
+    let (isHealthy, check) = (myself.impairments.isDisjoint(with: [.service, .starting]), publisher.read { $0.check })
+    return [
+      MeshMetric("service_healthy", .gauge, "1 while this member's service counts as healthy.", isHealthy ? 1 : 0),
       MeshMetric("health_checks", .counter, "Health checks of this member's service.", Double(check.runs)),
       MeshMetric("health_check_failures", .counter, "Health checks that failed or timed out.", Double(check.failures)),
     ]

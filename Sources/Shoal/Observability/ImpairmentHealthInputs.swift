@@ -8,6 +8,7 @@ struct ImpairmentHealthInputs: Sendable {
   /// The names of the impaired members, for each impairment.
   private var names: [Impairments: [String]] = [:]
   private var shared: Impairments = []
+  private var drained: [String] = []
   /// Whether most members lose many packets, so that none of them takes itself for impaired.
   private var isLossShared = false
 
@@ -19,6 +20,7 @@ struct ImpairmentHealthInputs: Sendable {
       let impairments = member.impairments
       for (one, _) in Impairments.named where impairments.contains(one) { names[one, default: []].append(member.name) }
     }
+    drained = living.filter(\.isDrained).map(\.name)
     names[.tcp] = living.filter(\.lacksStreams).map(\.name)
     // Earlier releases show their packet loss by two flags.
     names[.packetLoss] =
@@ -29,10 +31,11 @@ struct ImpairmentHealthInputs: Sendable {
 
   private func list(_ impairment: Impairments) -> String { ClusterHealthInputs.list(names[impairment] ?? []) }
 
-  /// Sentences for the summary of a healthy cluster. A few unhealthy services do not degrade the cluster.
+  /// Sentences for the summary of a healthy cluster. Drains and a few unhealthy services do not degrade the cluster.
   var remark: String {
     (names[.service] == nil ? "" : " The service is unhealthy at \(list(.service)).")
       + (names[.starting] == nil ? "" : " The service is starting at \(list(.starting)).")
+      + (drained.isEmpty ? "" : " \(ClusterHealthInputs.list(drained)) \(drained.count == 1 ? "is" : "are") drained.")
   }
 
   /// Findings about services, and about causes that hit most members.
@@ -61,7 +64,8 @@ struct ImpairmentHealthInputs: Sendable {
       findings.append(
         .init(
           level: .degraded, cause: "The service at \(name) is unhealthy: \(lastFailure ?? "its check fails").",
-          effect: "Healthy members take over its requests and its leadership.", remedy: "Check that service."))
+          effect: "While enough members are healthy, they take over its requests and its leadership.",
+          remedy: "Check that service."))
     }
     if own.contains(.starting) {
       findings.append(

@@ -10,12 +10,14 @@ final class CheckCommand: Sendable {
 
   private init(shell: pid_t) { self.shell = Mutex(shell) }
 
-  /// Runs a command, and throws unless its exit status is 0. Cancellation kills the command and its children.
+  /// Runs a command, and throws unless its exit status is 0. Its children are killed when it ends, or is cancelled.
   static func run(_ command: String) async throws {
     // While SIGCHLD is ignored, the system keeps no exit status.
     signal(SIGCHLD, SIG_DFL)
     var output: Int32 = -1
-    let shell = unsafe shoal_start_shell_group("exec </dev/null 2>&1; \(command)", &output)
+    // All members can read a command's output, so it gets none of the agent's secrets.
+    let secrets = "SHOAL_KEY SHOAL_TOKEN SHOAL_SEED_HEADER SHOAL_OTLP_HEADER"
+    let shell = unsafe shoal_start_shell_group("exec </dev/null 2>&1; unset \(secrets); \(command)", &output)
     guard shell > 0 else { throw ServiceCheck.Failure("the command could not be started") }
     let run = CheckCommand(shell: shell)
     let (status, text) = await withTaskCancellationHandler { [output] in
@@ -54,6 +56,8 @@ final class CheckCommand: Sendable {
       guard let process = shell, case let result = unsafe waitpid(process, &status, WNOHANG), result != 0 else {
         return nil
       }
+      // A group keeps its ID while it has processes, so this reaches only those that the command has left behind.
+      kill(-process, SIGKILL)
       shell = nil
       return result < 0 ? 127 : status & 0x7F == 0 ? status >> 8 & 0xFF : 128 + status & 0x7F
     }

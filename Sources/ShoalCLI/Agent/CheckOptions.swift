@@ -11,7 +11,7 @@ struct CheckOptions: ParsableArguments {
       "Check the service beside this agent by a GET request; a status of 200 to 399 passes.", valueName: "url"),
     transform: { text in
       guard let check = ServiceCheck(url: text) else {
-        throw ValidationError("write a URL without a password, as in http://127.0.0.1:8080/health")
+        throw ValidationError("write a URL as in http://127.0.0.1:8080/health; for a password, use --check-command")
       }
       return check
     })

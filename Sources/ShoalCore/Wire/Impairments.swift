@@ -24,7 +24,7 @@ public struct Impairments: OptionSet, Sendable, Hashable, BitwiseCopyable {
 
   init(names: [String]) { self = Self(Self.named.filter { names.contains($0.name) }.map(\.impairment)) }
 
-  /// The names as JSON and metrics show them: service, starting, disk, packetLoss, tcp. Impairments of later versions
+  /// The names as JSON and gRPC show them: service, starting, disk, packetLoss, tcp. Impairments of later versions
   /// are left out.
   public var names: [String] { Self.named.filter { contains($0.impairment) }.map(\.name) }
 }

@@ -35,10 +35,10 @@ import Testing
         (String($0.1), String($0.2))
       },
       uniquingKeysWith: { $1 })
-    // Only with TLS, or with an identity.
+    // Only with TLS, an identity or a health check.
     for name in [
       "admin_certificate_end_timestamp_seconds", "certificate_remaining_seconds", "certificate_validity_seconds",
-      "identities_required", "bans",
+      "identities_required", "bans", "service_healthy", "health_checks_total", "health_check_failures_total",
     ] {
       #expect(listed.removeValue(forKey: "shoal_\(name)") != nil)
     }

@@ -67,7 +67,9 @@ extension FieldTests {
         try await awaitAnswers(from: "n1 n2")
         #expect(try network.shoal("n1", "members").text.contains(/n3 +alive .* unhealthy/))
         #expect(
-          network.succeeds(#"curl -s 127.0.0.1:7947/metrics | grep -q 'members_impaired{cause="service"} 1'"#, on: "n1")
+          network.succeeds(
+            "[ $(curl -s 127.0.0.1:7947/metrics | grep -cE '^shoal_(members_impaired 1|service_healthy 0)') = 2 ]",
+            on: "n3")
         )
         let browser = try await Browser.start(on: "n1", in: network)
         try browser.open("http://127.0.0.1:7947/")
@@ -83,7 +85,8 @@ extension FieldTests {
         for (number, name) in zip(1..., Self.names) { try network.addMachine(name, "10.77.0.\(number)") }
         try """
         check-command: |
-          test -e \(folder)/hang && { sleep 600 & echo $! >> \(folder)/sleepers; wait; }
+          sleep 600 & echo $! >> \(folder)/sleepers
+          test -e \(folder)/hang && { echo >> \(folder)/hangs; wait; }
           test ! -e \(folder)/fail || { printf 'no \\033[2J database'; exit 3; }
         check-timeout: 2s
         """.write(toFile: "\(folder)/n2.yaml", atomically: true, encoding: .utf8)
@@ -109,7 +112,7 @@ extension FieldTests {
 
         try network.on("n2", "touch \(folder)/hang")
         try await network.until("a second check runs") {
-          network.succeeds("[ $(wc -l < \(folder)/sleepers) -ge 2 ]", on: "n2")
+          network.succeeds("[ $(wc -l < \(folder)/hangs) -ge 2 ]", on: "n2")
         }
         network.signal("n2", SIGTERM)
         #expect(try await network.ending(of: "n2") == .success)
