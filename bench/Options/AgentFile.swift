@@ -19,7 +19,8 @@ struct AgentFile: Sendable {
   /// Options of an agent beyond those of its member.
   private static let ofAgentAlone: Set = [
     "admin", "admin-token-file", "admin-tls-cert", "admin-tls-key", "admin-tls-client-ca", "admin-allow-origin",
-    "grpc", "otlp", "otlp-header", "log-level", "log-format",
+    "grpc", "otlp", "otlp-header", "log-level", "log-format", "check-http", "check-tcp", "check-command",
+    "check-interval", "check-timeout", "check-failures", "check-successes", "check-starts-unavailable",
   ]
 
   init(_ path: String) throws {
