@@ -266,6 +266,28 @@ import Testing
     #expect(table.longestMessage < 1_400_000)
   }
 
+  @Test("entries that were under way for a copy that was given up do not complete the next one")
+  func latePatch() throws {
+    var table = pair(members: 3)
+    var late: StoreMessage?
+    table.loses = { message, _, receiver in
+      guard case .patch = message, receiver == 2 else { return false }
+      late = message
+      return true
+    }
+    table.place([0, 1], moves: [2])
+    table.run(for: .seconds(1)) { _ in late != nil }
+    table.loses = { _, sender, receiver in sender == 2 || receiver == 2 }
+    table.place([0, 1], away: [2])
+    table.place([0, 1], moves: [2], away: [2])
+    let call = table.set(1, at: 0)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(call) } != nil)
+    table.deliver(try #require(late), from: 0, to: 2)
+    #expect(!table.isComplete(at: 2, from: 0))
+    table.loses = { _, _, _ in false }
+    #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 2, from: 0) } != nil)
+  }
+
   @Test(
     "a new owner answers when the word that holders gave the former one is over, or sooner when that one has stopped")
   func formerLease() throws {

@@ -140,6 +140,11 @@ struct StoreTable {
     run(for: .milliseconds(500))
   }
 
+  /// Delivers a message that `loses` has held back.
+  mutating func deliver(_ message: StoreMessage, from sender: Int, to receiver: Int) {
+    members[receiver].act { [sender = id(sender)] in $0.receive(message, from: sender, in: &$1) }
+  }
+
   /// Ends a process at once, as a loss of power does: what is not on its disk is lost.
   mutating func end(_ number: Int) { members[number].isRunning = false }
 

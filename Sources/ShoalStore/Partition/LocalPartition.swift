@@ -78,9 +78,9 @@ struct LocalPartition {
       resign(in: &context)
     }
     // This member is to copy the partition again. It had lost the partition for a while, perhaps unnoticed, so its copy
-    // may be old.
+    // may be old. So may entries that are still on their way, which must not complete the new copy.
     let isAskedAnew = place.moves.contains { $0.target == nodeID && before?.moves.contains($0) == false }
-    if isAskedAnew, holder.isWhole { tellState(in: &context) }
+    if isAskedAnew, holder.session != 0 { tellState(in: &context) }
     let keepers = place.keepers
     let isNamed =
       keepers.contains(nodeID) || place.moves.contains { $0.target == nodeID }
