@@ -83,6 +83,9 @@ def fill(message):
     for field in message.DESCRIPTOR.fields:
         if draw.random() < 0.15:
             continue
+        if field.type == field.TYPE_MESSAGE and field.message_type.GetOptions().map_entry:
+            getattr(message, field.name).update({name(): name() for _ in range(draw.choice([0, 1, 30]))})
+            continue
         if field.type == field.TYPE_MESSAGE:
             fill(getattr(message, field.name))
             continue
@@ -95,7 +98,8 @@ def fill(message):
         else:
             value = draw.choice([0, 1, 2, 3, 4, 2**31 - 1]) if field.type != field.TYPE_BOOL else draw.random() < 0.5
         if field.is_repeated:
-            getattr(message, field.name).extend([value] + [name() for _ in range(draw.choice([0, 1, 30]))])
+            getattr(message, field.name).extend(
+                [value] + [name() if field.type == field.TYPE_STRING else value for _ in range(draw.choice([0, 1, 30]))])
         else:
             setattr(message, field.name, value)
     return message
