@@ -266,7 +266,7 @@ import Testing
     }
   }
 
-  @Test("a fetch backs off no longer than it waits, and other batches pass one that backs off")
+  @Test("a fetch backs off no longer than it waits, and later batches overtake a released batch meanwhile")
   func backoff() async throws {
     try await withTopic { cluster, topic in
       for byte: UInt8 in 1...2 { try await topic.publish([byte]) }

@@ -43,7 +43,7 @@ struct ImpairmentHealthInputs: Sendable {
     var findings: [ClusterHealth.Finding] = []
     func suspect(_ cause: String, _ remedy: String) {
       let effect =
-        "A shared dependency has probably failed. No replica moves, and all members get calls if too few are healthy."
+        "A shared dependency has probably failed. All members get calls if too few are healthy."
       findings.append(.init(level: .degraded, cause: cause, effect: effect, remedy: remedy))
     }
     if shared.contains(.service), let first = names[.service]?.first {

@@ -5,11 +5,14 @@
 struct NetworkProof {
   /// Most witnesses of one burst. Further ones are not pinged.
   private static let witnessLimit = 3
+  /// Number of pings that each witness gets in one burst.
   private static let pingCount = 12
-  /// With 10 % of the round trips lost, nine bursts of ten reach this number. With 80 %, four of a million do.
+  /// Answers from one witness that prove the network. With 10 % of the round trips lost, nine bursts of ten reach this
+  /// number. With 80 %, about five of a million do.
   private static let answersNeeded = 10
   /// How long a burst may take. No other one begins meanwhile.
   private static let burstTime = Nanoseconds.seconds(1)
+  /// How long a proof holds. Afterwards another burst must pass.
   private static let validity = Nanoseconds.milliseconds(1_500)
 
   private var witnesses: [(id: NodeID, answers: Int)] = []
