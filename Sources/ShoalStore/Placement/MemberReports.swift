@@ -13,9 +13,6 @@ struct MemberReports {
   private static let silence = Duration.milliseconds(2_500)
   /// How long before a member would be silent the coordinator begins to test its own network.
   private static let lead = Duration.seconds(1)
-  /// How long balancing waits after a member has fallen silent. Members on a failing network come and go until they
-  /// have found that out, and would take replicas from healthy ones meanwhile.
-  private static let unsteadyTime = Duration.seconds(30)
 
   /// When each member has last reported.
   private var latest: [NodeID: Duration] = [:]
@@ -23,8 +20,6 @@ struct MemberReports {
   private var unheard: [NodeID: Duration] = [:]
   private var lookedAt: Duration?
   private(set) var silent: Set<NodeID> = []
-  /// Until when partitions are not balanced, because a member has fallen silent.
-  private(set) var unsteadyUntil = Duration.zero
 
   var isEmpty: Bool { latest.isEmpty && unheard.isEmpty }
 
@@ -58,7 +53,6 @@ struct MemberReports {
     let isProven = context.proveNetwork(with: witnesses) || latest.count + unheard.count == 1
     for member in late where isOverdue(member, at: now) && (isProven || members[member]?.reportsOwnFault == true) {
       silent.insert(member)
-      unsteadyUntil = now + Self.unsteadyTime
     }
   }
 

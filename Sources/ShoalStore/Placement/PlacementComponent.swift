@@ -27,6 +27,7 @@ package struct PlacementComponent: RecordPersisting {
   /// All present and former members that may run placement, so that returning members are recognized.
   private var members: [NodeID: Member] = [:]
   private var moves = PendingPartitionMoves()
+  private var pause = BalancingPause()
   /// Records that an earlier process has left on disk, until the stores have taken them.
   private var records = PackedRecords()
   /// Whether the application was told that the cluster has other partitions than configured.
@@ -223,8 +224,7 @@ package struct PlacementComponent: RecordPersisting {
     guard register.mayWrite,
       var next = coordinator?.nextMap(
         after: register.latest, members: members, peers: register.peers(in: context),
-        participants: register.participants,
-        in: context)
+        participants: register.participants, balances: context.now >= pause.end, in: context)
     else { return }
     if configuration.hasStores, !register.latest.hasPast { next.firstEpoch = context.coordinator?.epoch ?? 0 }
     if exchange(&doubtsMap, with: false) || !witnesses.isEmpty && next.firstEpoch > 0, configuration.hasStores {
@@ -285,6 +285,7 @@ package struct PlacementComponent: RecordPersisting {
       observer?.fail(
         map.sharedCount == configuration.partitions ? .otherHomes : .otherPartitions(count: map.sharedCount))
     }
+    if configuration.hasStores { pause.follow(map, members, at: context.now) }
     tellLosses()
     summarize(in: &context)
     let own = map.partitions.enumerated().flatMap { number, partition in

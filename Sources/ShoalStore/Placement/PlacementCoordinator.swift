@@ -104,9 +104,10 @@ struct PlacementCoordinator {
   ///   - members: all present and former members.
   ///   - peers: the other living members that may run placement.
   ///   - participants: members that have answered this coordinator, so that they can take partitions.
+  ///   - balances: whether partitions may move to even out the load. They never do in a map that drops a silent member.
   mutating func nextMap(
     after latest: PlacementMap, members: [NodeID: Member], peers: [NodeID], participants: Set<NodeID>,
-    in context: borrowing ComponentContext
+    balances: Bool, in context: borrowing ComponentContext
   ) -> PlacementMap {
     let now = context.now
     var next = latest
@@ -155,7 +156,7 @@ struct PlacementCoordinator {
       mayTake: { [refusals] in
         refusals[.init(partition: $0, target: $1)] == nil && refusals[.init(partition: nil, target: $1)] == nil
       })
-    planner.balances = now >= reports.unsteadyUntil
+    planner.balances = balances && !latest.partitions.contains { !reports.silent.isDisjoint(with: $0.holders) }
     next.partitions = planner.plan(next, home: configuration.home, absentRegions: absentRegions)
     // Without data there is nothing to copy, so each move is complete at once.
     while !configuration.hasData, next.completeAll() { next.partitions = planner.plan(next, home: configuration.home) }
