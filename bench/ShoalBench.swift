@@ -31,7 +31,8 @@ package struct ShoalBench: ParsableCommand {
         subcommands: [
           AdviseCommand.self, TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self,
           ReportCommand.self,
-          CompareCommand.self, IdentitiesCommand.self, CRDTCommand.self, BuildCommand.self,
+          CompareCommand.self, ViewsCommand.self, LifeguardCommand.self, IdentitiesCommand.self, CRDTCommand.self,
+          BuildCommand.self,
         ]),
       CommandGroup(
         name: "Single nodes",

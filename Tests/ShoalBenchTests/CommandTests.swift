@@ -17,7 +17,7 @@ import Testing
       "detect --runs 0", "converge --over -1", "detect --loss 2", "detect --loss nan", "detect --crash loudly",
       "detect --loss 0.005 --loss-pattern bursts", "detect --preset none", "detect --without juries",
       "detect --expect t50.p50<=1", "split --duration 0", "churn --nodes 7", "disseminate --rate -1",
-      "pause --kind nap",
+      "pause --kind nap", "views --nodes 14", "views --runs 0", "lifeguard --runs 0",
       "anomaly --blocked 126", "rapid --case none", "coordinator --quorum 2", "coordinator --quorum 5 --nodes 4",
       "coordinator --lease 2", "coordinator --quorum 5 --lease nan", "metadata --bytes 0", "nonsense",
       "anomaly --transport loopback", "detect --loss 0.1 --transport loopback",

@@ -232,6 +232,12 @@ final class RealCluster: Cluster {
     try wait { if kind == .mute { try await mesh.standStill(.machine) } else { await mesh.shutdown() } }
   }
 
+  /// Pauses a member's process for good.
+  func pause(_ name: String) throws {
+    let mesh = try remove(name, isHealthy: false)
+    try wait { try await mesh.standStill(.process) }
+  }
+
   func leave(_ name: String) throws {
     let mesh = try remove(name, isHealthy: true)
     try wait { await mesh.leave() }

@@ -142,6 +142,13 @@ final class SimulatedCluster: Cluster {
     world.crash(name, kind == .mute ? .power : .process)
   }
 
+  /// Pauses a member's process for good.
+  func pause(_ name: String) {
+    watch(name)
+    afflict([name])
+    world.pause(name)
+  }
+
   func leave(_ name: String) {
     watch(name)
     leavers.append(name)

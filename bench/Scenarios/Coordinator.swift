@@ -24,6 +24,9 @@ struct Coordinator: BenchScenario {
   @Option(help: "mute: the machine falls silent; killed: it refuses connections to the port.")
   var crash = CrashName.mute
 
+  @Flag(help: "The coordinator's process pauses, as by SIGSTOP, instead of crashing.")
+  var paused = false
+
   @Option(
     parsing: .unconditional,
     help: "Number of voters, 3 to 31. The first nodes vote, including the coordinator that crashes. Default: no quorum."
@@ -56,7 +59,8 @@ struct Coordinator: BenchScenario {
 
   var question: Question {
     Question(
-      event: "The coordinator crashes", knowledge: "follow the next coordinator", origin: "the crash",
+      event: "The coordinator \(paused ? "pauses" : "crashes")", knowledge: "follow the next coordinator",
+      origin: paused ? "the pause" : "the crash",
       metric: .timeToOneCoordinator, length: 8)
   }
 
@@ -83,7 +87,7 @@ struct Coordinator: BenchScenario {
     meshes.removeAll { $0.id == victim.id }
     try cluster.beginMeasuring()
     let start = ContinuousClock.now
-    try cluster.crash(victim.myself.name, crash)
+    if paused { try cluster.pause(victim.myself.name) } else { try cluster.crash(victim.myself.name, crash) }
     var (watch, followedAfter) = (ReignWatch(since: .zero), [NodeID: Duration]())
     var known: Duration?
     _ = cluster.wait(limit: Self.realLimit) {
@@ -107,7 +111,7 @@ struct Coordinator: BenchScenario {
       let victim = world.coordinators.first
     else { throw StepFailure("There is no coordinator; --preset classic elects none.") }
     cluster.beginMeasuring()
-    cluster.crash(victim, crash)
+    if paused { cluster.pause(victim) } else { cluster.crash(victim, crash) }
     var watch = ReignWatch(since: world.now)
     var followedAfter: [String: Duration] = [:]
     world.onEvent = { [since = world.now] world, node, event in
@@ -115,8 +119,11 @@ struct Coordinator: BenchScenario {
     }
     let known = world.run(
       until: { world in
-        watch.note(coordinators: world.coordinators.count, at: world.now)
-        return world.hasOneCoordinator
+        watch.note(coordinators: world.coordinators.count { $0 != victim }, at: world.now)
+        guard paused else { return world.hasOneCoordinator }
+        let next = world.coordinators.filter { $0 != victim }
+        return next.count == 1
+          && world.admitted.allSatisfy { $0 == victim || world.coordinator(at: $0)?.name == next[0] }
       }, limit: SimulatedCluster.limit)
     world.onEvent = nil
     let end = world.now + Self.aftermath

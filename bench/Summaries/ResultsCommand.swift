@@ -84,6 +84,8 @@ struct ResultsCommand: ParsableCommand {
   static let entries: [SeriesEntry] =
     [
       SeriesEntry("memberlist-100", "100 real members beside memberlist", "compare memberlist --nodes 100 --pairs 3"),
+      SeriesEntry("views-real", "Seconds of wrong views", "views --transport loopback"),
+      SeriesEntry("views-simulated", "Seconds of wrong views", "views"),
       SeriesEntry(
         "memberlist-timeouts", "Equal timeouts beside memberlist",
         "compare memberlist --nodes 100 --pairs 3 --scenario shortmute --scenario shortisolate --scenario longmute --scenario longisolate"
@@ -126,6 +128,7 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(Goal.simulatedReport, "Simulated clusters", "goals"),
       SeriesEntry(
         "join-5000", "5,000 simulated members join within ten minutes", "converge --nodes 5000 --over 600 --runs 1"),
+      SeriesEntry("lifeguard", "False deaths in Lifeguard's experiment", "lifeguard"),
       SeriesEntry("ablation", "What each feature is worth", "ablation"),
       SeriesEntry("identities", "What identities cost", "identities"),
       SeriesEntry("crdt", "A replicated value", "crdt"),
@@ -161,6 +164,11 @@ struct ResultsCommand: ParsableCommand {
           "coordinator --crash \(crash)\(quorum) --runs 5 --transport loopback")
       }
     }
+    + [
+      SeriesEntry(
+        "failover-paused", "Failover among 100 real members",
+        "coordinator --paused --quorum 5 --runs 3 --transport loopback")
+    ]
 
   private func path(_ entry: SeriesEntry) -> String { "\(folder)/\(entry.name).json" }
 

@@ -14,6 +14,8 @@ final class FaultyPort: TransportPort, TransportReceiver, @unchecked Sendable {
 
   // MARK: Faults
 
+  /// The share of sent datagrams that are dropped.
+  var lossPercent = 0
   var isStandingStill: Bool { standstill != nil }
   private var sockets: [SocketKind: any Channel] { (inner as? NodeSocketSet)?.channels ?? [:] }
 
@@ -64,7 +66,8 @@ final class FaultyPort: TransportPort, TransportReceiver, @unchecked Sendable {
   }
 
   func send(_ datagram: RawSpan, to endpoint: Endpoint) -> Bool {
-    !isStandingStill && !blocked.contains(endpoint) && inner.send(datagram, to: endpoint)
+    if lossPercent > 0, Int.random(in: 0..<100) < lossPercent { return true }
+    return !isStandingStill && !blocked.contains(endpoint) && inner.send(datagram, to: endpoint)
   }
 
   func connect(to endpoint: Endpoint, timeout: TimeAmount, receiver: any StreamReceiver) -> any TransportStream {

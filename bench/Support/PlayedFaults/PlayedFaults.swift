@@ -75,6 +75,9 @@ extension Mesh {
   /// ends of a link. An empty set heals all links.
   package func cutLinks(to endpoints: Set<Endpoint>) async throws { try await play { $0.cutLinks(to: endpoints) } }
 
+  /// Drops a random share of the datagrams that this member sends.
+  package func loseDatagrams(percent: Int) async throws { try await play { $0.lossPercent = percent } }
+
   private func play<Result: Sendable>(_ fault: @escaping @Sendable (FaultyPort) -> Result) async throws -> Result {
     guard let port = (configuration.transport as? PlayedFaults)?.port else {
       throw MeshError(.invalidConfiguration, "\(myself.name) was started without allowPlayedFaults()")

@@ -55,6 +55,7 @@ type node struct {
 	transport *transport
 	list      *memberlist.Memberlist
 	metadata  atomic.Pointer[[]byte]
+	absent    map[string]bool // members that this node has dropped; under the cluster's mutex
 }
 
 func newCluster(size, suspicion int) *cluster {
@@ -64,7 +65,7 @@ func newCluster(size, suspicion int) *cluster {
 		sizes: make([]int, size), heldDead: map[string]bool{}, suspicion: suspicion,
 	}
 	for i := range c.nodes {
-		c.nodes[i] = &node{cluster: c, index: i}
+		c.nodes[i] = &node{cluster: c, index: i, absent: map[string]bool{}}
 		c.nodes[i].metadata.Store(&[]byte{})
 	}
 	return c

@@ -70,6 +70,7 @@ func (n *node) NotifyJoin(member *memberlist.Node) {
 	c := n.cluster
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
+	delete(n.absent, member.Name)
 	c.sizes[n.index]++
 	if c.sizes[n.index] == c.running {
 		c.complete++
@@ -93,6 +94,7 @@ func (n *node) NotifyLeave(member *memberlist.Node) {
 		c.complete--
 	}
 	c.sizes[n.index]--
+	n.absent[member.Name] = true
 	w := c.watch
 	switch {
 	case isIsolated(n.address()): // What a node concludes without a network does not count.

@@ -34,6 +34,8 @@ OPTIONS:
   --crash KIND         detect: mute (its sockets stay open, but nothing is read, answered or sent any more) or killed (its
                        sockets are closed without a farewell, so that the port refuses). Default mute.
   --suspicion MULTIPLE memberlist's SuspicionMult: the shortest suspicion lasts this multiple of log10(N) seconds. Default 4.
+  --faults LIST        views: EFFECT:MILLISECONDS:GAP:COUNT, separated by commas. The effects are killed, silent, cut,
+                       freeze, pause and loss; see shoal-bench views. A paused node's reads and writes block.
   --json FILE          Where the JSON goes; - is standard output. Default -.
 
 OUTPUT: Progress goes to standard error. One JSON object goes to --json:

@@ -30,6 +30,7 @@ type options struct {
 	crash    string
 	// suspicion is memberlist's SuspicionMult.
 	suspicion int
+	faults    string
 	json      string
 	one       bool
 }
@@ -55,6 +56,9 @@ func perform(chosen scenario, o options) error {
 	if err := raiseFileLimit(o.nodes); err != nil {
 		return err
 	}
+	if chosen.name == "views" {
+		return measureViews(o)
+	}
 	if o.one {
 		return json.NewEncoder(os.Stdout).Encode(measureOnce(chosen, o))
 	}
@@ -77,6 +81,7 @@ func parse(arguments []string) (scenario, options, error) {
 	duration := flags.Int("duration", 0, "")
 	flags.StringVar(&o.crash, "crash", "mute", "")
 	flags.IntVar(&o.suspicion, "suspicion", 4, "")
+	flags.StringVar(&o.faults, "faults", "cut:4000:0:1", "")
 	flags.StringVar(&o.json, "json", "-", "")
 	flags.BoolVar(&o.one, "one", false, "")
 

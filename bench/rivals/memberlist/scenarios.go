@@ -70,6 +70,10 @@ var scenarios = []scenario{
 		measure:  isolate,
 	},
 	{
+		name:     "views",
+		abstract: "Plays --faults in one run, and prints only a JSON array with the seconds of wrong views for each.",
+	},
+	{
 		name:     "leave",
 		abstract: "One member leaves with a farewell, until nobody lists it.",
 		metrics:  []metric{goneEverywhere},

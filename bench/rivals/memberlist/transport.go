@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"log"
+	"math/rand"
 	"net"
 	"os"
 	"strings"
@@ -48,6 +49,8 @@ type transport struct {
 	streams               chan net.Conn
 	packets, bytes, dials atomic.Uint64
 	condition             atomic.Int32
+	// standstill is locked while the node is paused. Its reads and writes then wait, and with them its probes.
+	standstill sync.RWMutex
 
 	mutex sync.Mutex
 	held  []net.Conn // streams of a mute node: collected, they would be closed
@@ -55,6 +58,15 @@ type transport struct {
 
 // isolated has the IP addresses of the nodes that have lost their network.
 var isolated sync.Map
+
+// lossPercent is the share of all datagrams that are dropped.
+var lossPercent atomic.Int32
+
+// awaitRunning blocks while the node is paused.
+func (t *transport) awaitRunning() {
+	t.standstill.RLock()
+	defer t.standstill.RUnlock()
+}
 
 func isIsolated(address string) bool {
 	_, found := isolated.Load(address)
@@ -112,7 +124,8 @@ func (t *transport) WriteTo(b []byte, address string) (time.Time, error) {
 }
 
 func (t *transport) WriteToAddress(b []byte, address memberlist.Address) (time.Time, error) {
-	if !t.is(running) || t.isCut(address.Addr) {
+	t.awaitRunning()
+	if loss := lossPercent.Load(); !t.is(running) || t.isCut(address.Addr) || loss > 0 && rand.Int31n(100) < loss {
 		return time.Now(), nil
 	}
 	t.packets.Add(1)
@@ -125,6 +138,7 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 }
 
 func (t *transport) DialAddressTimeout(address memberlist.Address, timeout time.Duration) (net.Conn, error) {
+	t.awaitRunning()
 	if !t.is(running) {
 		return nil, errCrashed
 	}
@@ -143,6 +157,7 @@ func (t *transport) DialAddressTimeout(address memberlist.Address, timeout time.
 // PacketCh yields nothing when the node is mute. memberlist asks for it before each packet, so at most the packet that
 // it already waits for is read, and the answer to that is not sent.
 func (t *transport) PacketCh() <-chan *memberlist.Packet {
+	t.awaitRunning()
 	if t.is(mute) {
 		return nil
 	}
@@ -158,6 +173,7 @@ type stream struct {
 }
 
 func (s *stream) Write(b []byte) (int, error) {
+	s.node.awaitRunning()
 	if !s.node.is(running) {
 		return len(b), nil
 	}
