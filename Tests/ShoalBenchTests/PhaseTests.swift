@@ -24,7 +24,7 @@ import Testing
       ("split --duration 20s", .timeToOneView, "--latency", "20ms"),
       ("churn --duration 2s", .deadEverywhere, "detection.toleratedFreeze", "4s"),
       ("pause --duration 30s", .timeToOneView, "--latency", "20ms"),
-      ("isolate", .timeToOneView, "detection.returnProof", "40s"),
+      ("isolate", .timeToOneView, "--latency", "20ms"),
       ("outage --duration 40s", .timeToOneView, "--latency", "20ms"),
       ("anomaly", .deadEverywhere, "detection.toleratedFreeze", "4s"),
       ("rapid --duration 10s", .removed, "detection.toleratedFreeze", "4s"),

@@ -103,6 +103,9 @@ extension EngineContext {
   /// Whether processes are joining at present, so that member lists differ for a while.
   var areNewcomersArriving: Bool { members.newcomers.areArriving(at: now, delay: arrivalDelay) }
 
+  /// How long after a mass join members may still lack each other's records and leaves.
+  var unsettledTime: Nanoseconds { min(4 * settings.probeInterval, .seconds(4)) }
+
   /// The time until which more processes are expected to join, because some have just joined.
   var newcomersExpectedUntil: Instant { members.newcomers.expectedUntil(delay: arrivalDelay) }
 

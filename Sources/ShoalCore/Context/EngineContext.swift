@@ -103,6 +103,10 @@ struct EngineContext: ~Copyable {
   /// Extra wait for answers while this process is delayed again and again, as on an overloaded machine. It is 0 to 4 s.
   var patience: Nanoseconds { min(stallMeter.patience(at: now), Self.longestPatience) }
 
+  /// Returns when a wait for an answer ends that begins at `start`, by default now. Leases do not use this, because they
+  /// must keep real time.
+  func deadline(after wait: Nanoseconds, from start: Instant? = nil) -> Instant { (start ?? now) + wait + patience }
+
   /// Extra wait for the answer to a probe. If this process is delayed, it also reads answers late, and repeated pings
   /// would only add to its work.
   var probePatience: Nanoseconds { uses(.adaptiveTimeout) ? patience : 0 }

@@ -39,6 +39,7 @@ package struct EngineCounters: NamedCounters, Sendable, Equatable {
   package var metadataOverLimit: UInt64 = 0
   package var stallsNoticed: UInt64 = 0
   package var suspicionsCleared: UInt64 = 0
+  /// Always 0, since deaths have no rate limit. Its metric stays for existing dashboards.
   package var verdictsPostponed: UInt64 = 0
   package var streamPingsAnswered: UInt64 = 0
   /// Requests that ask a member to connect to this one, because this one could not connect to that member.

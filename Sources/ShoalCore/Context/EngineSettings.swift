@@ -14,7 +14,7 @@ struct EngineSettings {
   let suspicionPolicy: AnySuspicionPolicy?
   /// How long a member that was cut off and declared dead must hear others without a gap before it refutes its death.
   let returnProof: Nanoseconds
-  /// How long a member that hears no other member waits before it declares the others dead.
+  /// How long a member that hears no other member waits before its last call to the others.
   let isolationPatience: Nanoseconds
   /// How long another region may be silent before its members are declared dead.
   let crossRegionTimeout: Nanoseconds

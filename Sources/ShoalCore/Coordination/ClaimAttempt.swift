@@ -31,10 +31,12 @@ struct ClaimAttempt {
   }
 
   /// Returns the pending question, and whether it is to be sent now. After a few attempts, it goes to other members.
-  mutating func advanceQuery(in context: inout EngineContext) -> (query: ViewQuery, isDue: Bool) {
+  mutating func advanceQuery(besides paused: [NodeID], in context: inout EngineContext) -> (
+    query: ViewQuery, isDue: Bool
+  ) {
     if let query, query.againAt > context.now { return (query, false) }
     var next =
-      query.flatMap { $0.attempts < ViewQuery.attemptLimit ? $0 : nil } ?? Self.drawQuery(in: &context)
+      query.flatMap { $0.attempts < ViewQuery.attemptLimit ? $0 : nil } ?? Self.drawQuery(besides: paused, in: &context)
     next.againAt =
       context.now
       + ViewQuery.wait(attempt: next.attempts, roundTripTimeout: context.longestRoundTripTimeout)
@@ -52,18 +54,19 @@ struct ClaimAttempt {
 
   /// Chooses the members that are asked whether they have the same view of the cluster: all others, or eight at random
   /// if there are more.
-  private static func drawQuery(in context: inout EngineContext) -> ViewQuery {
+  private static func drawQuery(besides paused: [NodeID], in context: inout EngineContext) -> ViewQuery {
     var query = ViewQuery(sequence: context.drawSequence())
     guard context.members.livingCount - 1 > ViewQuery.askedLimit else {
       for index in context.members.living where index != context.members.myIndex {
-        query.add(context.members.id(index))
+        if !paused.contains(context.members.id(index)) { query.add(context.members.id(index)) }
       }
       return query
     }
     // Random draws may hit a member twice. So there may be fewer than eight members in the end, which is enough.
     for _ in 0..<8 * ViewQuery.askedLimit where !query.isFull {
       guard let index = context.members.randomLiving(&context.random) else { break }
-      if !query.asked.contains(context.members.id(index)) { query.add(context.members.id(index)) }
+      let id = context.members.id(index)
+      if !query.asked.contains(id), !paused.contains(id) { query.add(id) }
     }
     return query
   }

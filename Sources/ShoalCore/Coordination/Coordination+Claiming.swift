@@ -17,8 +17,7 @@ extension Coordination {
   /// lease is lost, or an operator asks for a new epoch.
   func wantsToClaim(in context: borrowing EngineContext) -> Bool {
     guard context.settings.election == nil, mayCoordinate(in: context), !context.isDownloading,
-      named?.id == context.members.me.id,
-      !context.members.table.coordination.claimants.contains(where: { $0 != context.members.myIndex })
+      named?.id == context.members.me.id, !hasRival(in: context)
     else { return false }
     guard let reign = context.members.me.reign, role.isCoordinator else { return true }
     // This member's record still says that it coordinates, but it holds no lease any more, as after a failed election.
@@ -94,7 +93,7 @@ extension Coordination {
   /// Asks a few members whether they have the same view of the cluster. Members that have not confirmed are asked
   /// again. After a few attempts, other members are asked.
   private mutating func ask(in context: inout EngineContext) {
-    let (query, isDue) = attempt.advanceQuery(in: &context)
+    let (query, isDue) = attempt.advanceQuery(besides: passedOver, in: &context)
     for place in query.asked.indices where isDue && query.isOpen(place) {
       guard let index = context.members.find(query.asked[place]) else { continue }
       sendCoordination(
@@ -163,6 +162,7 @@ extension Coordination {
         ? .first : .other
     }
     if let end = last.end { return end }
+    if passedOver.contains(last.reign.coordinator) { return .leaseLost }
     // This member still follows the previous coordinator. That one has stopped coordinating, so that this member can
     // take over.
     return withdrawal(of: last.reign.coordinator, in: context) ?? .superseded

@@ -100,7 +100,7 @@ extension Coordination {
   /// Finds the member that should coordinate: the first living candidate in the policy's order. Compares only new
   /// candidates with the present choice, or all members when that choice is gone.
   private mutating func nameCoordinator(in context: inout EngineContext) {
-    var named = self.named.flatMap { stillMayCoordinate($0, in: context) ? $0 : nil }
+    var named = favourite.flatMap { stillMayCoordinate($0, in: context) ? $0 : nil }
     if named == nil || context.members.table.coordination.isCrowd {
       named = nil
       for index in context.members.living { named = first(of: named, and: index, in: context) }
@@ -110,7 +110,13 @@ extension Coordination {
       }
     }
     context.members.forgetCandidates()
-    self.named = named
+    (favourite, self.named) = (named, named)
+    guard let named, passedOver.contains(named.id) else { return }
+    var next: Named?
+    for index in context.members.living where !passedOver.contains(context.members.id(index)) {
+      next = first(of: next, and: index, in: context)
+    }
+    self.named = next ?? named
   }
 
   private func stillMayCoordinate(_ named: Named, in context: borrowing EngineContext) -> Bool {
@@ -221,7 +227,7 @@ extension Coordination {
   /// chooses another member, or the coordinator has lost its lease, or this member is isolated while others still
   /// follow the coordinator. A merge of two clusters is no reason, because a quorum never has two coordinators.
   private func endWithQuorum(of reign: Reign, in context: borrowing EngineContext) -> ReignReason {
-    guard named?.id == reign.coordinator else { return .superseded }
+    guard named?.id == reign.coordinator || passedOver.contains(reign.coordinator) else { return .superseded }
     return context.isIsolated || context.isProvingLinks ? .isolated : .leaseLost
   }
 

@@ -51,6 +51,10 @@ extension Coordination {
       answerLease(verdict, sequence: sequence, to: index, in: &context)
       return
     }
+    defer {
+      isGrantWatched = true
+      armCoordination(at: vote.until, in: &context)
+    }
     if grant(request, to: claimant, in: context) {
       writes.hold(grantTo: claimant, sequence: sequence)
       remember(in: &context)

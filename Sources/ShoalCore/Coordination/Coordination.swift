@@ -1,8 +1,14 @@
 /// What a member knows of the coordinator: which member should coordinate, which it follows, and the progress of its
 /// own claim.
 struct Coordination {
-  /// The member that should coordinate: the first living candidate in the policy's order.
+  /// The first living candidate in the policy's order. It depends on the member list alone.
+  var favourite: Named?
+  /// The member that should coordinate: the first living candidate that is not passed over.
   var named: Named?
+  /// The candidates that this member has found paused, while they did not have its vote.
+  var passedOver: [NodeID] = []
+  /// Whether the timer waits for the end of this member's grant to another member.
+  var isGrantWatched = false
   var terms: TermHistory
   /// With a quorum: whether this member has ever followed a coordinator that the quorum elected. If so, a list of
   /// voters exists already, and a claim with a new first list is refused.

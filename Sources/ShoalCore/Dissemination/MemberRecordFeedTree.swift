@@ -54,14 +54,14 @@ struct MemberRecordFeedTree {
 
   /// Whether records that this member adds now reach the others.
   func isOpen(in context: borrowing EngineContext) -> Bool {
-    startedAt != nil && context.now < activeAt + Self.freshTime + context.patience
+    startedAt != nil && context.now < context.deadline(after: Self.freshTime, from: activeAt)
       && context.now < openUntil && (isOrigin || links.contains { $0.isUpstream })
   }
 
   /// The time until which more records are expected.
   func expectedUntil(in context: borrowing EngineContext) -> Instant {
     let quiet = min(Self.idleTime, max(Self.quietTime, .milliseconds(UInt64(context.members.livingCount))))
-    return min(activeAt + quiet + context.patience, (startedAt ?? .zero) + Self.lifetime)
+    return min(context.deadline(after: quiet, from: activeAt), (startedAt ?? .zero) + Self.lifetime)
   }
 
   // MARK: Beginning and ending
@@ -135,7 +135,7 @@ struct MemberRecordFeedTree {
 
   /// Closes an idle link, or sets its timer again.
   func linkDue(_ id: StreamID, in context: inout EngineContext) {
-    let end = activeAt + Self.idleTime + context.patience
+    let end = context.deadline(after: Self.idleTime, from: activeAt)
     if context.now < end { context.timers.set(.stream, key: id.raw, at: end) } else { context.drop(id) }
   }
 
@@ -166,7 +166,9 @@ struct MemberRecordFeedTree {
       log = []
       for place in links.indices { (links[place].sent, links[place].listed) = (0, 0) }
     }
-    if links.isEmpty, context.now >= activeAt + Self.idleTime + context.patience { self = MemberRecordFeedTree() }
+    if links.isEmpty, context.now >= context.deadline(after: Self.idleTime, from: activeAt) {
+      self = MemberRecordFeedTree()
+    }
   }
 
   private func send(_ entries: ArraySlice<SlotIndex>, to link: Link, in context: inout EngineContext) {

@@ -88,9 +88,7 @@ extension Engine {
       context.members.endpoint(former) == newcomer.endpoint, !context.members.record(former).hasName(of: newcomer)
     else { return }
     context.outbox.warnings.append(.addressTaken(context.members.member(former), by: newcomer.name))
-    context.die(
-      former, incarnation: context.members.incarnation(former),
-      evidence: Evidence(accuser: context.members.me.id, paths: [.direct, .refused]), isDecidedHere: false, from: .here)
+    detector.declareDead(former, because: .addressTaken, in: &context)
     followChanges()
   }
 }

@@ -12,6 +12,8 @@ extension Engine {
     }
     detector.heard(helper ?? sender, in: &context)
     coordination.heard(sender, via: helper)
+    // An answer without a question comes from a member that expects this one to coordinate.
+    if header.type == .coordinationAnswer, header.sequence == 0 { probeCandidate() }
     guard header.type.isLease else { return coordination.take(header, from: index, in: &context) }
     let isVoteNeeded = try coordination.takeLease(header, &reader, from: index, in: &context)
     if isVoteNeeded { detector.comeBackAtOnce(endsReign: coordination.role.isSuspended, in: &context) }
@@ -51,6 +53,26 @@ extension Engine {
     try takeCoordination(header, &reader, from: origin, via: helper)
   }
 
+  /// Probes the member that should coordinate, if it does not have this member's vote. It may be paused.
+  mutating func probeCandidate() {
+    if let index = coordination.candidateWithoutGrant(in: context) { detector.probeNow(index, in: &context) }
+  }
+
+  /// Takes paused members out of the election, and tells the next candidate.
+  mutating func passOverPaused() {
+    let before = coordination.named
+    coordination.passOver(in: context, isPaused: detector.findsPaused)
+    coordination.settle(in: &context)
+    if coordination.named != before, coordination.passesOverAny { callCandidate() }
+  }
+
+  /// Makes sure that the member that should coordinate runs, and knows that it is expected to.
+  private mutating func callCandidate() {
+    guard coordination.candidateWithoutGrant(in: context) != nil, coordination.hasVote(in: context) else { return }
+    probeCandidate()
+    if coordination.passesOverAny { coordination.tellNamed(in: &context) }
+  }
+
   /// Checks once a probe period whether enough voters can be reached.
   mutating func watchVoters() {
     coordination.watchVacancy(in: &context)
@@ -61,6 +83,7 @@ extension Engine {
     if context.isProvingLinks, coordination.isVoteMissed(in: context) {
       detector.comeBackAtOnce(endsReign: coordination.role.isSuspended, in: &context)
     }
+    callCandidate()
     coordination.askForPast(in: &context)
     coordination.chooseFirstVotersAsSuccessor(in: &context)
     coordination.callAbsentVoters(in: &context)

@@ -79,5 +79,8 @@ extension Engine {
   }
 
   /// Puts comparisons of member lists off while records are on their way, and plans a comparison for the time after.
-  mutating func awaitFeed() { antiEntropy.hold(until: dissemination.feed.expectedUntil(in: context), in: &context) }
+  mutating func awaitFeed() {
+    antiEntropy.hold(until: dissemination.feed.expectedUntil(in: context), in: &context)
+    detector.noteUnsettledJoin(in: context)
+  }
 }

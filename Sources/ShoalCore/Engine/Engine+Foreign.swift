@@ -16,10 +16,7 @@ extension Engine {
     // A worker takes no member along, so that it never joins two clusters together.
     for index in context.members.living where index != context.members.myIndex {
       guard context.members.isOccupied(index), context.members.status(index).isLiving else { continue }
-      detector.endProbes(of: context.members.id(index), in: &context)
-      context.die(
-        index, incarnation: context.members.incarnation(index),
-        evidence: Evidence(accuser: context.members.me.id, paths: .alone), isDecidedHere: false, from: .here)
+      detector.declareDead(index, because: .leftBehind, in: &context)
       followChanges()
     }
     coordination.move(to: theirs, in: &context)

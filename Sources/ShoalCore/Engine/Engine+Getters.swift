@@ -114,6 +114,12 @@ extension Engine {
   /// A version number that rises when the list `suspects` changes.
   package var suspectsRevision: UInt64 { detector.suspicions.revision + detector.unreachableRegions.revision }
 
+  /// The members that are silent or dead by this member's word alone, since no other member has confirmed it.
+  package var doubted: [NodeID] { detector.doubted(in: context) }
+
+  /// A version number that rises when a verdict among `doubted` is confirmed.
+  package var doubtsRevision: UInt64 { detector.doubts.revision }
+
   /// The other regions that have not answered this member's probes.
   package var regionCuts: [UnreachableRegion] {
     detector.unreachableRegions.entries.filter(\.isConfirmed).map { detector.summary(of: $0, in: context) }.filter {
@@ -231,7 +237,7 @@ extension Engine {
 
   /// The member that should coordinate according to this member's member list, whether or not it has claimed to.
   /// Members with equal lists agree on it.
-  package var namedCoordinator: NodeID? { coordination.named?.id }
+  package var namedCoordinator: NodeID? { (coordination.favourite ?? coordination.named)?.id }
 
   /// A hash of all data that decides which member coordinates, including the rules for choosing it. Members with equal
   /// hashes choose the same one.

@@ -103,7 +103,10 @@ extension Engine {
     joiner.noteFailedDownload()
     if let farewell { joiner.sayGoodbye(for: farewell, in: &context) }
     guard !seeds.found.isEmpty else { return giveUpList() }
-    joiner.awaitList(in: &context)
+    // If the list has died with its first holders, the joiners put it together from their own records.
+    for source in joiner.awaitList(in: &context) where farewell == nil {
+      context.dialRepair(source.endpoint, peer: source.id)
+    }
     if let patience = context.settings.foundsAloneAfter { joiner.giveUp(after: patience, in: &context) }
     serveWaitingJoiners()
     seeds.watch.hurry(for: SeedRedialTracker.departureTime, now: context.now)
@@ -122,6 +125,7 @@ extension Engine {
   mutating func joinEnded(keeping link: StreamID? = nil) {
     joiner.end(keeping: link, in: &context)
     joiner.noteJoined(amongMany: dissemination.feed.startedAt != nil, in: context)
+    if context.now < joiner.unsettledUntil { detector.noteUnsettledJoin(in: context) }
     watchCondition()
     context.outbox.events.append(.admitted(myself, founded: false))
     seeds.admitted(in: &context)

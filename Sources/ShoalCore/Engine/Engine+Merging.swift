@@ -1,5 +1,5 @@
 /// Merges received updates into the member list. `UpdatePrecedence` decides whether an update replaces what this member
-/// knows. The way by which the update came makes no difference.
+/// knows. Only a death that comes by anti-entropy is not believed at once, since it may be from a network partition.
 ///
 /// Most received updates are known already. They are recognized before they are decoded, so that they cost no
 /// allocation.
@@ -155,9 +155,7 @@ extension Engine {
       context.reportsForeign(offered.cluster ?? offered.reign?.seats?.cluster, at: offered.endpoint)
     else { return false }
     if let index = context.members.find(offered.id), context.members.status(index).isLiving {
-      context.die(
-        index, incarnation: context.members.incarnation(index),
-        evidence: Evidence(accuser: context.members.me.id, paths: .direct), isDecidedHere: false, from: .here)
+      detector.declareDead(index, because: .foreign, in: &context)
     }
     return true
   }
@@ -201,7 +199,7 @@ extension Engine {
   // MARK: Accusations, deaths and departures
 
   private mutating func mergeAccusation(
-    _ claim: MembershipUpdate.Claim, status: MemberStatus, evidence: Evidence, from origin: UpdateOrigin
+    _ claim: MembershipUpdate.Claim, status reported: MemberStatus, evidence: Evidence, from origin: UpdateOrigin
   ) {
     guard let index = context.members.find(claim.id) else { return }
     let known = context.members.incarnation(index)
@@ -210,9 +208,11 @@ extension Engine {
       return
     }
     let isLiving = context.members.status(index).isLiving
-    // A report of a death is not believed if the accuser heard no other member at all. This member probes the accused
-    // one itself.
-    let isUntrustedVerdict = status == .dead && evidence.paths.contains(.alone) && isLiving
+    let isHearsay = reported == .dead && isLiving && origin.source == .repair
+    // A report of a death is not believed if the accuser heard no other member at all.
+    let isUntrustedVerdict = reported == .dead && evidence.paths.contains(.alone) && isLiving
+    // Classic SWIM only suspects a member that another member's list holds dead, as memberlist does.
+    let status = isHearsay && !isUntrustedVerdict && !context.uses(.hearsayVerification) ? .suspect : reported
     guard !isUntrustedVerdict,
       UpdatePrecedence(status: status, incarnation: claim.incarnation) > context.members.table.precedence(index)
     else {
@@ -222,7 +222,7 @@ extension Engine {
       context.counters.updatesStale += 1
       return
     }
-    if status == .dead, isLiving, origin.source == .repair, context.uses(.hearsayVerification) {
+    if isHearsay, status == .dead {
       askAccused(index, claim: claim, evidence: evidence)
       return
     }

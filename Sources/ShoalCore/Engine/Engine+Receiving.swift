@@ -160,8 +160,10 @@ extension Engine {
   /// Compares this member's member list with that of a datagram's sender, by their hashes. Returns true when the two
   /// members should exchange the differences of their lists.
   private mutating func observe(_ header: DatagramHeader) -> Bool {
-    antiEntropy.observe(
-      agrees: header.fingerprint == context.members.fingerprint, peerAge: header.age,
+    let agrees = header.fingerprint == context.members.fingerprint
+    if agrees { detector.doubts.noteEqualList() }
+    return antiEntropy.observe(
+      agrees: agrees, peerAge: header.age,
       lastChange: context.members.lastChange, isPatient: context.areNewcomersArriving, now: context.now)
   }
 

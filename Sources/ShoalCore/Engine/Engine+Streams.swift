@@ -22,7 +22,7 @@ extension Engine {
         return
       }
       context.streams[id] = .accepted(peer: peer)
-      context.timers.set(.stream, key: id.raw, at: context.now + context.settings.joinTimeout + context.patience)
+      context.timers.set(.stream, key: id.raw, at: context.deadline(after: context.settings.joinTimeout))
       if let path { context.streams.note(path, of: id) }
       return
     }

@@ -87,7 +87,7 @@ package struct Engine: ~Copyable {
     metadata = MetadataExchange(own: identity.metadata, stamp: metadataStamp, of: identity.id)
     detector = FailureDetector(
       region: settings.features.contains(.regions) ? me.location.region : nil,
-      healthLimit: configuration.detection.localHealthLimit, probeInterval: settings.probeInterval, now: instant)
+      healthLimit: configuration.detection.localHealthLimit, now: instant)
     antiEntropy = AntiEntropy(
       quietTime: Nanoseconds(configuration.membership.repairQuietTime),
       patience: Nanoseconds(configuration.membership.repairPatience), now: instant)
@@ -111,6 +111,7 @@ package struct Engine: ~Copyable {
   mutating func end(_ outbox: inout Outbox) {
     if condition.isCalledBack(in: context) { watchCondition() }
     followChanges()
+    if context.hasQuorum, detector.suspicions.count > 0 || coordination.passesOverAny { passOverPaused() }
     coordination.settle(in: &context)
     followChanges()
     if !detector.unreachableRegions.reports.isEmpty {
@@ -187,7 +188,9 @@ package struct Engine: ~Copyable {
       case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .news: dissemination.flushBatch(in: &context)
       case .treeForward: dissemination.forwardExpired(UInt32(truncatingIfNeeded: timer.key), in: &context)
-      case .coordination: coordination.coordinationDue(in: &context)
+      case .coordination:
+        coordination.coordinationDue(in: &context)
+        if coordination.hasGrantJustExpired(in: &context) { probeCandidate() }
       case .standIn: detector.standIn(for: SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .check: acceptor.checkDue(StreamID(timer.key), in: &context)
       case .checkRound: acceptor.beginRoundOfChecks(in: &context)

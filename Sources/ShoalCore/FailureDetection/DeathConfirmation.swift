@@ -16,16 +16,14 @@ package enum DeathConfirmation {
     package var nacks: Int
     /// The number of members, besides the prober and the suspect, that could have confirmed that the suspect is silent.
     package var possibleWitnesses: Int
-    /// The number of final probes of this suspect so far, this one included, in which no helper answered.
+    /// The number of final probes of this suspect so far, this one included, in which no helper answered
+    /// although the prober heard other members.
     package var inconclusiveTries: Int
-    /// The time since the prober last heard any other member.
-    package var silence: Nanoseconds
 
-    package init(nacks: Int, possibleWitnesses: Int, inconclusiveTries: Int, silence: Nanoseconds) {
+    package init(nacks: Int, possibleWitnesses: Int, inconclusiveTries: Int) {
       self.nacks = nacks
       self.possibleWitnesses = possibleWitnesses
       self.inconclusiveTries = inconclusiveTries
-      self.silence = silence
     }
   }
 
@@ -35,11 +33,9 @@ package enum DeathConfirmation {
   /// After this many final probes without an answer of any helper, the suspect is declared dead without a witness, if
   /// the prober hears other members.
   package static let patience = 6
-  /// The prober's own connection counts as working if it has heard any other member within this time.
-  package static let hearing = Nanoseconds.milliseconds(500)
 
   package static func judge(_ findings: Findings) -> Verdict {
     if findings.nacks > 0 || findings.possibleWitnesses == 0 { return .dead }
-    return findings.inconclusiveTries >= patience && findings.silence < hearing ? .dead : .undecided
+    return findings.inconclusiveTries >= patience ? .dead : .undecided
   }
 }

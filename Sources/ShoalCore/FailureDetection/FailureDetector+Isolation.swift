@@ -1,9 +1,37 @@
+/// What the silence of all other members says about this member's own network.
+enum Connectivity {
+  case connected
+  /// No member was heard for one and a half probe periods. This member accuses no other in public, and blames no region.
+  case doubtful
+  /// No member was heard for three probe periods. This member reports that, and neither votes nor coordinates.
+  case isolated
+}
+
 /// A member that hears no other member is cut off itself. It reports that it is isolated, accuses no member, and waits
 /// for a long time before it declares the others dead.
+///
+/// ```
+/// silence ── 3 periods ─▶ isolated ── `isolationPatience` ─▶ last call: pings all ── a suspicion's timeout ─▶ all dead
+///                                                              ╰─ an answer ─▶ a sweep, with that member as witness
+/// ```
 extension FailureDetector {
+  /// Most pings of the last call in one probe period. In a larger cluster, the call lasts until all had one.
+  private static let lastCallLimit = 256
+
+  /// Always `.connected` without the feature `.isolation`.
+  func connectivity(in context: borrowing EngineContext) -> Connectivity {
+    guard !context.isIsolated else { return .isolated }
+    let isSilent = recentContacts.silence(at: context.now) > context.settings.probeInterval / 2 * 3
+    return isSilent && context.uses(.isolation) ? .doubtful : .connected
+  }
+
   /// Records that this member has received something from another one, which ends its isolation.
   mutating func heard(_ sender: NodeID, in context: inout EngineContext) {
     recentContacts.heard(sender, at: context.now)
+    // Two survivors of a large cluster seldom meet by their regular probes.
+    if exchange(&lastCallPings, with: 0) > 0, sweep == nil, context.uses([.adaptiveTimeout, .shortWindow]) {
+      beginSweep(besides: sender, in: nil, isRefusal: false, in: &context)
+    }
     sweep?.survivors.note(sender)
     guard context.isIsolated else { return }
     context.isIsolated = false
@@ -23,7 +51,7 @@ extension FailureDetector {
     if context.members.livingCount == 1 { recentContacts.restart(at: context.now) }
     guard context.uses(.isolation), context.members.livingCount >= 3 else {
       if context.isIsolated, context.members.livingCount < 3 {
-        context.isIsolated = false
+        (context.isIsolated, lastCallPings) = (false, 0)
         context.outbox.events.append(.isolationEnded)
       }
       return
@@ -39,19 +67,33 @@ extension FailureDetector {
     // The only member of a region cannot tell a cut uplink from a fault of its own connection.
     let cutPatience =
       context.homeCount == 1 ? context.settings.crossRegionTimeout + 2 * context.settings.probeInterval : 0
-    if silence > max(context.settings.isolationPatience, cutPatience) { buryAll(in: &context) }
+    let patience = max(context.settings.isolationPatience, cutPatience)
+    guard silence > patience else { return }
+    let timeout = SuspicionWindow.short(toleratedFreeze: context.settings.toleratedFreeze, possibleWitnesses: 0).maximum
+    if silence - patience > timeout, lastCallPings >= context.members.livingCount {
+      buryAll(in: &context)
+    } else {
+      makeLastCall(in: &context)
+    }
   }
 
-  /// Declares all other members dead, because this member has heard none of them for `isolationPatience`.
-  private mutating func buryAll(in context: inout EngineContext) {
-    let evidence = Evidence(accuser: context.members.me.id, paths: .alone)
-    for index in context.members.living where index != context.members.myIndex {
-      context.counters.deathsDeclared += 1
-      endProbes(of: context.members.id(index), in: &context)
-      context.die(
-        index, incarnation: context.members.incarnation(index), evidence: evidence, isDecidedHere: true, from: .here)
+  /// Pings the next members in turn, so that none is declared dead without a probe.
+  private mutating func makeLastCall(in context: inout EngineContext) {
+    let living = context.members.living
+    for _ in 0..<min(living.count, Self.lastCallLimit) {
+      let index = living[lastCallPings % living.count]
+      lastCallPings += 1
+      guard index != context.members.myIndex else { continue }
+      context.send(.ping, sequence: context.drawSequence(), to: index, introducingMyself: true)
     }
-    context.isIsolated = false
+  }
+
+  /// Declares all other members dead, because none has answered the last call.
+  private mutating func buryAll(in context: inout EngineContext) {
+    for index in context.members.living where index != context.members.myIndex {
+      declareDead(index, because: .unwitnessed, in: &context)
+    }
+    (context.isIsolated, lastCallPings) = (false, 0)
     context.outbox.events.append(.isolationEnded)
   }
 

@@ -23,7 +23,7 @@ extension FailureDetector {
       // This member must refute its death while others still remember it. Otherwise they would treat it as an unknown
       // process.
       let due = min(
-        damping.mayReturnAt(base: context.settings.returnProof, now: context.now),
+        damping.mayReturnAt(base: context.settings.returnProof),
         damping.soundSince + context.settings.tombstoneLifetime / 2)
       guard due <= context.now else {
         if context.pendingReturn == nil { context.timers.set(.comeback, at: due) }

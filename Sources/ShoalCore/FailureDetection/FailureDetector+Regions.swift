@@ -100,9 +100,7 @@ extension FailureDetector {
     cut.helper = probe.bypass ?? cut.helper
     let isChanged = known?.isBypassed != cut.isBypassed
     // If this member hears no other one, its own connection is at fault, and not the region.
-    let isHearing =
-      !context.uses(.isolation) || context.members.livingCount < 3
-      || !context.isIsolated && recentContacts.silence(at: context.now) <= 2 * context.settings.probeInterval
+    let isHearing = context.members.livingCount < 3 || connectivity(in: context) == .connected
     if isHearing, !cut.isConfirmed || isChanged {
       if !cut.isConfirmed { context.counters.regionCuts += 1 }
       cut.isConfirmed = true
@@ -205,14 +203,7 @@ extension FailureDetector {
     unreachableRegions[cut.region] = nil
     var lost: [SlotIndex] = []
     context.members.locations.forEachMember(ofRegion: cut.region) { lost.append($0) }
-    let evidence = Evidence(accuser: context.members.me.id, paths: .regionLost)
-    for index in lost {
-      context.counters.deathsDeclared += 1
-      endProbes(of: context.members.id(index), in: &context)
-      context.die(
-        index, incarnation: context.members.incarnation(index), evidence: evidence, isDecidedHere: true,
-        from: UpdateOrigin(source: .regionLost))
-    }
+    for index in lost { declareDead(index, because: .regionLost, in: &context) }
   }
 
   func summary(of cut: UnreachableRegions.Cut, in context: borrowing EngineContext) -> UnreachableRegion {

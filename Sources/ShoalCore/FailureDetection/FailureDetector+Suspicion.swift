@@ -57,7 +57,9 @@ extension FailureDetector {
   /// `.privatePhase`, the evidence is also sent to other members.
   mutating func support(_ index: SlotIndex, evidence: Evidence, in context: inout EngineContext) {
     let subject = context.members.id(index)
+    let wasWitnessed = suspicions[subject]?.evidence.isWitnessed
     guard suspicions[subject]?.confirm(by: evidence) == true, let suspicion = suspicions[subject] else { return }
+    if wasWitnessed != suspicion.evidence.isWitnessed { doubts.noteFirstWitness() }
     if suspicion.isPublic { context.members.support(index, evidence: suspicion.evidence) }
     if buryIfProven(index, in: &context) { return }
     scheduleSuspicion(index, in: &context)
@@ -107,8 +109,6 @@ extension FailureDetector {
     let instant = context.now
     guard instant >= suspicion.scheduledAt else { return }
     if !suspicion.isPublic {
-      // The accusation budget may have postponed this death.
-      if buryIfProven(index, in: &context) { return }
       let isRipe = instant >= publication(of: suspicion, in: context)
       if isRipe, mayPublish(suspicion, in: context) {
         suspicions[suspicion.subject]?.isPublic = true
@@ -121,7 +121,7 @@ extension FailureDetector {
       }
     } else if !context.uses(.jury) {
       if instant >= suspicion.deadline, instant >= suspicion.nextLook {
-        declareDead(index, in: &context)
+        declareDead(index, because: .silent, in: &context)
         return
       }
     } else if instant >= finalProbeStart(of: suspicion, in: context), instant >= suspicion.nextLook {
@@ -191,7 +191,7 @@ extension FailureDetector {
     return deadline.nanoseconds > lead ? Instant(nanoseconds: deadline.nanoseconds - lead) : deadline
   }
 
-  /// Whether a suspicion may be announced to the cluster. A member that has heard no other member for a period must not
+  /// Whether a suspicion may be announced to the cluster. A member that is not `.connected` must not
   /// accuse. If no other member confirms that the suspect is silent, the accuser has to wait for `isolationPatience`,
   /// because the fault may be in its own connection.
   private func mayPublish(_ suspicion: Suspicion, in context: borrowing EngineContext) -> Bool {
@@ -201,8 +201,7 @@ extension FailureDetector {
     {
       return false
     }
-    return !context.uses(.isolation)
-      || !context.isIsolated && recentContacts.silence(at: context.now) <= context.settings.probeInterval
+    return connectivity(in: context) == .connected
   }
 
   /// Returns how long a suspicion with this evidence lasts before the member is declared dead.

@@ -64,17 +64,24 @@ extension FailureDetector {
     guard sweep == nil, isRefusal || probe.purpose == .final && probe.stream.isSilent && context.patience == 0,
       context.uses([.adaptiveTimeout, .shortWindow]), !probe.helpers.isEmpty, 2 * probe.nackCount <= probe.helpers.count
     else { return }
+    beginSweep(besides: probe.target, in: probe.region, isRefusal: isRefusal, in: &context)
+    for helper in probe.helpers.indices where probe.hasNacked(helper) { sweep?.survivors.note(probe.helpers[helper]) }
+  }
+
+  /// Begins to probe all members of a region, and after a refusal those of the other regions too.
+  ///
+  /// - Parameter region: nil for this member's own region.
+  mutating func beginSweep(besides known: NodeID, in region: UInt32?, isRefusal: Bool, in context: inout EngineContext)
+  {
     var (near, far) = ([NodeID](), [NodeID]())
     for index in context.members.living where index != context.members.myIndex {
       let id = context.members.id(index)
-      guard id != probe.target else { continue }
-      if context.farRegion(of: index) == probe.region { near.append(id) } else if isRefusal { far.append(id) }
+      guard id != known else { continue }
+      if context.farRegion(of: index) == region { near.append(id) } else if isRefusal { far.append(id) }
     }
     context.random.shuffle(&near)
     context.random.shuffle(&far)
-    let others = far + near
-    sweep = ProbeSweep(remaining: others, isRefusal: isRefusal)
-    for helper in probe.helpers.indices where probe.hasNacked(helper) { sweep?.survivors.note(probe.helpers[helper]) }
+    sweep = ProbeSweep(remaining: far + near, isRefusal: isRefusal)
     context.timers.set(.sweep, at: context.now)
   }
 
@@ -121,14 +128,11 @@ extension FailureDetector {
   /// Declares the members dead that refuse connections, when no witness is left. Other members do not believe this.
   private mutating func buryRefusing(in context: inout EngineContext) {
     for subject in suspicions.subjects {
-      guard var evidence = suspicions[subject]?.evidence, suspicions[subject]?.role == .accuser,
-        evidence.paths.contains(.refused), let index = context.members.find(subject)
+      guard let suspicion = suspicions[subject], suspicion.role == .accuser,
+        suspicion.evidence.paths.contains(.refused),
+        let index = context.members.find(subject)
       else { continue }
-      evidence.paths.formUnion(.alone)
-      context.counters.deathsDeclared += 1
-      endProbes(of: subject, in: &context)
-      context.die(
-        index, incarnation: context.members.incarnation(index), evidence: evidence, isDecidedHere: true, from: .here)
+      declareDead(index, because: .unwitnessed, in: &context)
     }
   }
 }

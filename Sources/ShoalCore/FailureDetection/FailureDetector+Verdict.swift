@@ -25,20 +25,17 @@ extension FailureDetector {
   mutating func finalProbeFailed(_ index: SlotIndex, _ probe: Probe, in context: inout EngineContext) {
     let subject = context.members.id(index)
     guard var suspicion = suspicions[subject], suspicion.isPublic else { return }
-    // Without the feature `.isolation`, ignore how long other members have been silent. Otherwise a member that hears
-    // no other one could never end this suspicion.
-    let silence = context.uses(.isolation) ? recentContacts.silence(at: context.now) : 0
+    let isConnected = connectivity(in: context) == .connected
     if probe.nackCount == 0 { suspicion.inconclusiveTries += 1 }
-    if silence > 2 * DeathConfirmation.hearing { suspicion.inconclusiveTries = 0 }
+    if !isConnected { suspicion.inconclusiveTries = 0 }
     if context.uses(.nackWitnesses) { suspicion.evidence.add(nacksOf: probe) }
     suspicion.nextLook = context.now + context.settings.finalProbeInterval
     suspicions[subject] = suspicion
     let findings = DeathConfirmation.Findings(
       nacks: probe.nackCount, possibleWitnesses: max(0, context.members.livingCount - 2),
-      inconclusiveTries: suspicion.inconclusiveTries,
-      silence: silence)
+      inconclusiveTries: suspicion.inconclusiveTries)
     if DeathConfirmation.judge(findings) == .dead, context.now >= suspicion.deadline || suspicion.role != .bystander {
-      declareDead(index, in: &context)
+      declareDead(index, because: .silent, in: &context)
     } else {
       scheduleSuspicion(index, in: &context)
     }
@@ -47,33 +44,11 @@ extension FailureDetector {
   /// Declares a suspected member dead at once if it refused two connections, and another member got no answer from it
   /// either.
   mutating func buryIfProven(_ index: SlotIndex, in context: inout EngineContext) -> Bool {
-    guard context.uses(.streamEvidence), context.uses(.shortWindow),
+    guard context.uses(.streamEvidence), context.uses(.shortWindow), context.now >= distrustsRefusalsUntil,
       let suspicion = suspicions[context.members.id(index)],
       suspicion.role == .accuser, suspicion.evidence.paths.contains(.refused), !suspicion.evidence.witnessList.isEmpty
     else { return false }
-    return declareDead(index, in: &context)
-  }
-
-  /// Declares a suspected member dead. Returns false when this member has declared too many deaths lately. Then it
-  /// tries again soon.
-  @discardableResult
-  mutating func declareDead(_ index: SlotIndex, in context: inout EngineContext) -> Bool {
-    let subject = context.members.id(index)
-    guard let suspicion = suspicions[subject] else { return false }
-    // In a mass failure, few members have to declare many deaths. A witness shows that these are no sick member's errors.
-    let isProven = sweep?.isMassFailure == true && suspicion.confirmations > 0
-    if context.uses(.accusationBudget), !isProven, !accusationBudget.take(at: context.now) {
-      context.counters.verdictsPostponed += 1
-      suspicions[subject]?.nextLook = context.now + context.settings.finalProbeInterval
-      scheduleSuspicion(index, in: &context)
-      return false
-    }
-    context.counters.deathsDeclared += 1
-    if !suspicion.evidence.witnessList.isEmpty, !context.isProvingLinks { damping.foundCompany() }
-    endProbes(of: subject, in: &context)
-    suspicions[subject] = nil
-    context.die(
-      index, incarnation: suspicion.incarnation, evidence: suspicion.evidence, isDecidedHere: true, from: .here)
+    declareDead(index, because: .silent, in: &context)
     return true
   }
 }

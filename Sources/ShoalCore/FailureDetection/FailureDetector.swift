@@ -18,8 +18,13 @@ struct FailureDetector {
   var suspicions = SuspicionTable()
   var health: LocalHealth
   var networkProof = NetworkProof()
-  var accusationBudget: TokenBucket
+  var doubts = Doubts()
+  /// Until this time, a refused connection does not shorten a suspicion. In a mass join, a leave reaches some members
+  /// late, and the helpers of a probe may all be among them.
+  private(set) var distrustsRefusalsUntil = Instant.zero
   var recentContacts: RecentContacts
+  /// How many pings this isolated member has sent in its last call to all others; 0 before that call.
+  var lastCallPings = 0
   var damping: FlapDamping
   var indirectRoutes = IndirectRoutes()
   var unreachableRegions = UnreachableRegions()
@@ -32,10 +37,9 @@ struct FailureDetector {
   var extraProbes = TokenBucket(perSecond: 8, burst: 16)
 
   /// - Parameter region: the region whose members are probed in each period; nil for all members.
-  init(region: UInt32?, healthLimit: Int, probeInterval: Nanoseconds, now: Instant) {
+  init(region: UInt32?, healthLimit: Int, now: Instant) {
     ring = ProbeRing(region: region)
     health = LocalHealth(limit: healthLimit)
-    accusationBudget = DeathDeclarationLimiter.bucket(interval: probeInterval, now: now)
     recentContacts = RecentContacts(now: now)
     damping = FlapDamping(now: now)
   }
@@ -66,6 +70,11 @@ struct FailureDetector {
 
   /// Takes over the probe order of a cluster that has formed already. Used by simulations.
   mutating func adopt(_ ring: ProbeRing) { self.ring = ring }
+
+  /// Notes that member lists differ for a while, because of a mass join.
+  mutating func noteUnsettledJoin(in context: borrowing EngineContext) {
+    distrustsRefusalsUntil = context.now + context.unsettledTime
+  }
 
   mutating func stop() {
     probes.removeAll()

@@ -1,16 +1,17 @@
 /// Decides when a member that others have declared dead may refute this and come back.
 ///
-/// Only a member that has heard no other one is held back, since its own link has failed. A member that was stalled, or
-/// on one side of a network partition with others, comes back at once. A held member must hear others without a gap for
-/// a while, twice as long after each return. Otherwise a member whose link fails every other minute would be declared
-/// dead and come back for ever.
+/// The first return is immediate. A member whose own link fails again soon is held back: it must hear others without a
+/// gap for a while, twice as long after each further return. Otherwise it would be declared dead and come back for ever.
+/// A member that was stalled, or on one side of a network partition with others, always comes back at once.
 package struct FlapDamping: BitwiseCopyable {
   /// The longest time for which a member must hear others without a gap before it may return from the dead.
   package static let longestProof = Nanoseconds.seconds(300)
-  /// The time after which an earlier return from the dead no longer delays the next one.
-  package static let memory = Nanoseconds.seconds(900)
+  /// Each time that a member has heard others for this long without a gap, one of its returns is forgotten.
+  package static let decayTime = Nanoseconds.seconds(60)
+  /// Most returns that are remembered. Further ones do not lengthen the wait.
+  private static let returnLimit = 5
 
-  /// How many times in a row this member has returned after a failure of its link, each within `memory` of the last.
+  /// How many times this member has returned lately after a failure of its link.
   package private(set) var returns = 0
   private var lastReturn: Instant = .zero
   /// The time since which this member has heard others without a gap.
@@ -23,6 +24,7 @@ package struct FlapDamping: BitwiseCopyable {
   /// Records that this member's connection was not stable: it heard no other member, or a probe got neither an ack nor
   /// a nack.
   package mutating func gap(at now: Instant, isIsolated: Bool) {
+    returns -= min(returns, Int(clamping: now.since(max(soundSince, lastReturn)) / Self.decayTime))
     soundSince = now
     if isIsolated { wasIsolated = true }
   }
@@ -32,19 +34,16 @@ package struct FlapDamping: BitwiseCopyable {
   package mutating func foundCompany() { wasIsolated = false }
 
   /// Returns how long this member must have heard others without a gap before it may come back from the dead.
-  package func proof(base: Nanoseconds, now: Instant) -> Nanoseconds {
-    let recent = now.since(lastReturn) < Self.memory ? returns : 0
-    guard wasIsolated else { return 0 }
-    let doublings = UInt64(min(recent, 8))
-    return min(Self.longestProof, base << doublings)
+  package func proof(base: Nanoseconds) -> Nanoseconds {
+    wasIsolated && returns > 0 ? min(Self.longestProof, base << UInt64(returns - 1)) : 0
   }
 
   /// Returns when this member may come back from the dead. A time that has passed means at once.
-  package func mayReturnAt(base: Nanoseconds, now: Instant) -> Instant { soundSince + proof(base: base, now: now) }
+  package func mayReturnAt(base: Nanoseconds) -> Instant { soundSince + proof(base: base) }
 
   package mutating func returned(at now: Instant) {
     guard wasIsolated else { return }
-    returns = now.since(lastReturn) < Self.memory ? min(returns + 1, 64) : 1
+    returns = min(returns + 1, Self.returnLimit)
     lastReturn = now
     wasIsolated = false
   }

@@ -22,14 +22,8 @@ struct PacketLossDetector {
     case cleared
   }
 
-  private struct Target: BitwiseCopyable {
-    let id: NodeID
-    var answers = 0
-  }
-
   /// A test begins when this many of the last eight periodic probes got no answer to their first ping.
   private static let missLimit = 5
-  private static let targetCount = 3
   private static let periodsPerTest = 4
   private static let pingsPerPeriod = 4
   /// A test is bad when at most this share of its pings is answered, in percent.
@@ -46,10 +40,7 @@ struct PacketLossDetector {
   private var misses: UInt8 = 0
   /// The last members that have answered a probe directly, the latest one last.
   private var answerers: [NodeID] = []
-  /// The members that the running test pings; empty while no test runs.
-  private var targets: [Target] = []
-  private var sequence: UInt32 = 0
-  private var periods = 0
+  private var test = SelfTest()
   private var verdict = Verdict.cleared
   private var goodTests = 0
   /// The share of answers in the previous test, in percent; nil when it had no result, or this member was calm.
@@ -57,24 +48,19 @@ struct PacketLossDetector {
   /// The number of periodic probes whose target answered only a repeated ping: a ping or an ack was lost.
   var lostPings: UInt64 = 0
 
-  init() {
-    answerers.reserveCapacity(Self.targetCount)
-    targets.reserveCapacity(Self.targetCount)
-  }
+  init() { answerers.reserveCapacity(SelfTest.peerLimit) }
 
   mutating func noteFirstPing(isAnswered: Bool) { misses = misses << 1 | (isAnswered ? 0 : 1) }
 
   mutating func noteDirectAnswer(from id: NodeID) {
     answerers.removeAll { $0 == id }
-    if answerers.count == Self.targetCount { answerers.removeFirst() }
+    if answerers.count == SelfTest.peerLimit { answerers.removeFirst() }
     answerers.append(id)
   }
 
   /// Counts an ack if it answers a ping of the running test, and returns whether it does.
   mutating func takeAck(_ sequence: UInt32, from sender: NodeID) -> Bool {
-    guard sequence == self.sequence, let position = targets.firstIndex(where: { $0.id == sender }) else { return false }
-    targets[position].answers += 1
-    return true
+    test.takeAck(sequence, from: sender) != nil
   }
 
   /// Sends the pings of this probe period, if a test is due or running.
@@ -86,28 +72,21 @@ struct PacketLossDetector {
     // A process that runs late reads its answers late, although none is lost.
     guard context.patience == 0 else {
       misses = 0
-      targets.removeAll(keepingCapacity: true)
+      test.end()
       return nil
     }
-    let result = !targets.isEmpty && periods == Self.periodsPerTest ? conclude() : nil
-    if targets.isEmpty, answerers.count >= 2, verdict != .cleared || misses.nonzeroBitCount >= Self.missLimit {
-      for id in answerers { targets.append(Target(id: id)) }
-      (sequence, periods) = (context.drawSequence(), 0)
+    let result = test.pingCount == Self.periodsPerTest * Self.pingsPerPeriod ? conclude() : nil
+    if test.peers.isEmpty, answerers.count >= 2, verdict != .cleared || misses.nonzeroBitCount >= Self.missLimit {
+      test.begin(with: answerers)
     }
-    if !targets.isEmpty { ping(in: &context) }
+    if !test.peers.isEmpty { test.ping(times: Self.pingsPerPeriod, in: &context) }
     return result
   }
 
-  private mutating func ping(in context: inout EngineContext) {
-    periods += 1
-    for target in targets { context.sendPings(Self.pingsPerPeriod, sequence: sequence, to: target.id) }
-  }
-
   private mutating func conclude() -> Verdict? {
-    let reached = targets.count { $0.answers > 0 }
-    let sent = reached * Self.periodsPerTest * Self.pingsPerPeriod
-    let percent = reached < 2 ? nil : 100 * targets.reduce(0) { $0 + $1.answers } / sent
-    targets.removeAll(keepingCapacity: true)
+    let reached = test.peers.count { $0.answers > 0 }
+    let percent = reached < 2 ? nil : 100 * test.peers.reduce(0) { $0 + $1.answers } / (reached * test.pingCount)
+    test.end()
     guard verdict != .cleared || percent ?? 100 <= Self.badPercent else { return clear() }
     // A test without a result counts as good, so that the impairment ends when fewer than two members answer directly.
     goodTests = percent ?? 100 > Self.goodPercent ? goodTests + 1 : 0
@@ -119,7 +98,7 @@ struct PacketLossDetector {
   }
 
   private mutating func clear() -> Verdict? {
-    targets.removeAll(keepingCapacity: true)
+    test.end()
     defer { (verdict, misses, lastPercent) = (.cleared, 0, nil) }
     return verdict == .cleared ? nil : .cleared
   }

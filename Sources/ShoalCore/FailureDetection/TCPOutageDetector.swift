@@ -6,15 +6,13 @@
 /// ```
 /// Any new connection with a member, and any frame from a member, ends all that.
 struct TCPOutageDetector {
-  /// Number of members that one test dials.
-  private static let testedLimit = 3
   private static let testTime = Nanoseconds.seconds(2)
   private static let testsToFlag = 2
   private static let testsToConfirm = 4
 
   /// The peer that gave the first reason for a test, and when; nil while TCP is known to work.
   private var doubt: (peer: NodeID, since: Instant)?
-  private var tested: [NodeID] = []
+  private var test = SelfTest()
   private var testEnd = Instant.zero
   private var failedTests = 0
 
@@ -33,18 +31,19 @@ struct TCPOutageDetector {
     in context: inout EngineContext, answers: (NodeID, borrowing EngineContext) -> Bool
   ) -> [SlotIndex] {
     guard let doubt, context.now >= max(testEnd, doubt.since + Self.testTime / 2) else { return [] }
-    let isConclusive = tested.count { answers($0, context) } >= 2
+    let isConclusive = test.peers.count { answers($0.id, context) } >= 2
     failedTests = isConclusive ? min(failedTests + 1, Self.testsToConfirm) : failedTests
-    guard context.members.livingCount >= 3, failedTests > 0 || tested.isEmpty && answers(doubt.peer, context) else {
+    guard context.members.livingCount >= 3, failedTests > 0 || test.peers.isEmpty && answers(doubt.peer, context) else {
       self = TCPOutageDetector()
       return []
     }
     var targets: [SlotIndex] = []
-    for _ in 0..<8 * Self.testedLimit where targets.count < Self.testedLimit {
+    for _ in 0..<8 * SelfTest.peerLimit where targets.count < SelfTest.peerLimit {
       guard let index = context.members.randomLiving(&context.random) else { break }
       if !targets.contains(index), answers(context.members.id(index), context) { targets.append(index) }
     }
-    (tested, testEnd) = (targets.map { context.members.id($0) }, context.now + Self.testTime + context.patience)
+    test.begin(with: targets.map { context.members.id($0) })
+    testEnd = context.deadline(after: Self.testTime)
     if targets.count < 2, !isLost { self = TCPOutageDetector() }
     return targets
   }

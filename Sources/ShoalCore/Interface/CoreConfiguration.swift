@@ -85,12 +85,14 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
   /// How long a process may be paused (SIGSTOP, a garbage collector, a debugger) while its kernel still accepts
   /// connections. Default 10 s, not below `toleratedFreeze`, at most 10 min.
   public var toleratedPause: Duration = .seconds(10)
-  /// How long a member that was declared dead must hear others without a gap before it counts as alive again. Applies
-  /// if the member was cut off from all others. Doubles with each return, up to 5 min. Default 25 s, 0 to 5 min. After a
-  /// stall or a network partition, or when the quorum needs its vote, the member returns at once.
+  /// How long a flapping member must hear others without a gap before it counts as alive again. Default 25 s, 0 to 5 min.
+  ///
+  /// The first return after a cut is immediate. This time applies if the member is cut off again within a minute, and
+  /// doubles with each further return, up to 5 min. Each minute without a gap takes one doubling back. After a stall or
+  /// a network partition, or when the quorum needs its vote, the member returns at once.
   public var returnProof: Duration = .seconds(25)
-  /// How long a member that hears no other member waits before it declares all others dead. Until then, it accuses
-  /// none. Default 30 s, 1 s to 1 h.
+  /// How long a member that hears no other member accuses none. It then pings all others, and declares them dead if none
+  /// answers within three times `toleratedFreeze`. Default 30 s, 1 s to 1 h.
   public var isolationPatience: Duration = .seconds(30)
   /// How long a whole other region may be silent before its members are declared dead. Until then they are not
   /// available for new work. Needs the tag `region`. Default 10 s, 100 ms to 1 h; a value below `toleratedFreeze` acts

@@ -28,8 +28,7 @@ public struct Features: OptionSet, Hashable, Sendable, BitwiseCopyable {
   public static let stallGuard = Features(rawValue: 1 << 7)
   /// A member that hears no other member accuses none for a while, since it may be cut off itself.
   public static let isolation = Features(rawValue: 1 << 8)
-  /// A member declares only a few deaths in a row. A member that is declared dead repeatedly must wait longer each time
-  /// before it returns.
+  /// Flap damping: a member that loses its link again soon after a return must wait longer each time before it returns.
   public static let accusationBudget = Features(rawValue: 1 << 9)
 
   /// A connection that is refused (the process is gone), or accepted and silent (it is paused), counts as evidence
@@ -51,7 +50,8 @@ public struct Features: OptionSet, Hashable, Sendable, BitwiseCopyable {
   public static let joinRedirect = Features(rawValue: 1 << 18)
   /// A member that admits several newcomers at a time announces them together: in one datagram, or in bulk over TCP.
   public static let batchedAnnouncements = Features(rawValue: 1 << 19)
-  /// When anti-entropy reports a member as dead, the member is pinged before the report is believed.
+  /// When anti-entropy reports a member as dead, the member is pinged before the report is believed. Without this
+  /// feature, the member is only suspected.
   public static let hearsayVerification = Features(rawValue: 1 << 20)
 
   /// Members fetch metadata from any member that has a copy, and from its owner only when that fails.

@@ -45,7 +45,7 @@ extension JoinAcceptor {
       ping(candidate, sequence: check.exchange + check.attempts, in: &context)
     }
     // Wait longer if this process runs late, since it also reads answers late.
-    context.timers.set(.check, key: id.raw, at: context.now + check.wait + context.patience)
+    context.timers.set(.check, key: id.raw, at: context.deadline(after: check.wait))
     check.attempts += 1
     candidates[id]?.step = .checking(check)
   }

@@ -7,7 +7,7 @@
 /// ```
 /// The admitting member names the sources of the member list. The joiner dials the first source, and the next one when
 /// that fails or is slow. The admitting member itself is the last source. After that, the joiner waits until it can
-/// exchange member lists with a seed node, or with a member that pings it.
+/// exchange member lists with a seed node, with one of its sources, or with a member that pings it.
 struct Joiner {
   private enum State {
     case idle
@@ -30,6 +30,8 @@ struct Joiner {
   private struct Download {
     /// The sources that were not tried yet.
     var sources: [RedirectTarget]
+    /// All sources that the admitting member has named.
+    let named: [RedirectTarget]
     /// The connection to the admitting member, kept until another source answers.
     var spare: StreamID?
     let acceptor: RedirectTarget
@@ -115,7 +117,7 @@ struct Joiner {
     let start = context.beginDatagram(.ping, sequence: context.drawSequence())
     context.endDatagram(from: start, receiver: checker.id, endpoint: checker.endpoint)
     let wait = max(AddressCheck.firstWait << UInt64(Self.pingLimit - request.pingsLeft), 2 * request.roundTrip)
-    context.timers.set(.joiner, key: request.stream.raw, at: context.now + wait + context.patience)
+    context.timers.set(.joiner, key: request.stream.raw, at: context.deadline(after: wait))
     request.pingsLeft -= 1
     state = .asking(request)
   }
@@ -148,7 +150,8 @@ struct Joiner {
     guard case .asking(let request) = state else { return }
     state = .downloading(
       Download(
-        sources: sources, spare: id, acceptor: acceptor, followsFeed: followsFeed, roundTrip: request.roundTrip,
+        sources: sources, named: sources, spare: id, acceptor: acceptor, followsFeed: followsFeed,
+        roundTrip: request.roundTrip,
         admissionTime: context.now.since(request.askedAt)))
     context.streams[id] = .pulling(peer: acceptor.id)
     context.isDownloading = true
@@ -173,8 +176,8 @@ struct Joiner {
       guard last.isConnected else { return tryNextSource(in: &context) }
       download.dials[download.dials.count - 1].isConnected = false
       state = .downloading(download)
-      let wait = Self.handshakePatience + 2 * download.admissionTime + context.patience
-      context.timers.set(.joiner, key: key, at: context.now + wait)
+      let wait = Self.handshakePatience + 2 * download.admissionTime
+      context.timers.set(.joiner, key: key, at: context.deadline(after: wait))
       return false
     }
   }
@@ -196,8 +199,8 @@ struct Joiner {
       source.id, at: source.endpoint, for: .dialingSource(peer: source.id),
       patience: context.settings.joinTimeout + 2 * download.admissionTime + context.patience)
     download.dials.append((id, false))
-    let wait = max(SeedSearch.redialWait, 2 * download.roundTrip) + context.patience
-    context.timers.set(.joiner, key: id.raw, at: context.now + wait)
+    let wait = max(SeedSearch.redialWait, 2 * download.roundTrip)
+    context.timers.set(.joiner, key: id.raw, at: context.deadline(after: wait))
     return false
   }
 
@@ -241,13 +244,14 @@ struct Joiner {
     return wasCurrent && tryNextSource(in: &context)
   }
 
-  /// Reports that all sources have failed, and waits for the list.
-  mutating func awaitList(in context: inout EngineContext) {
-    guard case .downloading(var download) = state else { return }
+  /// Reports that all sources have failed, and waits for the list. Returns the sources, which may be waiting too.
+  mutating func awaitList(in context: inout EngineContext) -> [RedirectTarget] {
+    guard case .downloading(var download) = state else { return [] }
     close(&download, except: nil, in: &context)
     state = .waiting
     context.outbox.events.append(
       .joinFailed(JoinFailure(seed: download.acceptor.endpoint.description, cause: .noMemberList)))
+    return download.named
   }
 
   /// Tells the source that this process leaves, because the source may still announce this process to others.
@@ -264,7 +268,7 @@ struct Joiner {
   /// Notes that the join is complete, and for how long it counts as unsettled.
   mutating func noteJoined(amongMany: Bool, in context: borrowing EngineContext) {
     guard amongMany || asked > 1 || hasRetriedDownload else { return }
-    unsettledUntil = context.now + min(4 * context.settings.probeInterval, .seconds(4))
+    unsettledUntil = context.now + context.unsettledTime
   }
 
   /// Ends the download after `wait` at the latest.

@@ -36,8 +36,10 @@ struct ListSources {
       let place = trees[region]?.count ?? 0
       trees[region, default: []].append(joiner.id)
       if place > 0 {
-        // The spare source is a random one, so that the joiners below a failed one spread over the others.
-        let fellows = [(place - 1) / Self.fanOut, context.random.below(place)].compactMap { trees[region]?[$0] }
+        // The spare source is a random one, so that the joiners below a failed one spread over the others. The
+        // previous joiner comes last, and keeps all joiners connected if the first ones die.
+        let places = [(place - 1) / Self.fanOut, context.random.below(place), place - 1]
+        let fellows = places.compactMap { trees[region]?[$0] }
         let sources = usable(fellows.filter { $0 != joiner.id }.map { context.members.find($0) }, context)
         if !sources.isEmpty { return sources }
       }

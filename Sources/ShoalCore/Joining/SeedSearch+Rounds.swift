@@ -91,7 +91,7 @@ extension SeedSearch {
 
   /// Dials further addresses of a long list, unless a seed is being asked.
   private mutating func dialBatch(in context: inout EngineContext) {
-    let next = context.now + patience(DialQueue.interval) + context.patience
+    let next = context.deadline(after: patience(DialQueue.interval))
     if context.streams.isAskingSeed {
       queue.postponeBatch(to: next)
     } else {
@@ -147,8 +147,8 @@ extension SeedSearch {
     context.timers.set(.stream, key: id.raw, at: context.now + patience(context.settings.joinTimeout))
     context.outbox.streamActions.append(.dial(id, seed.endpoint, expected: expected))
     if expected == .unknown, seed.earlierDials + 1 < Self.dialLimit {
-      let wait = patience(Self.redialWait) * UInt64(1 + seed.earlierDials) + context.patience
-      context.timers.set(.redial, key: id.raw, at: context.now + wait)
+      let wait = patience(Self.redialWait) * UInt64(1 + seed.earlierDials)
+      context.timers.set(.redial, key: id.raw, at: context.deadline(after: wait))
     }
     return id
   }
@@ -352,8 +352,7 @@ extension SeedSearch {
     guard context.phase == .joining, let target = nextTarget() else { return false }
     let seed = DialledSeed(address: target.endpoint.description, endpoint: target.endpoint)
     let id = dial(seed, expected: target.id, in: &context)
-    let patience = patience(context.settings.probeTimeout) + context.patience
-    context.timers.set(.redirect, key: id.raw, at: context.now + patience)
+    context.timers.set(.redirect, key: id.raw, at: context.deadline(after: patience(context.settings.probeTimeout)))
     return true
   }
 }

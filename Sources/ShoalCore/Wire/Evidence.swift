@@ -16,7 +16,7 @@ public struct Evidence: Hashable, Sendable {
     public static let refused = Paths(rawValue: 8)
     /// The suspect's machine has accepted a connection over TCP, but the process never answered: it is paused.
     public static let stalled = Paths(rawValue: 16)
-    /// No probe. The accuser heard no other member for `isolationPatience`, and declared all of them dead.
+    /// The accuser heard no other member at all, so it had no witness. Other members do not believe this verdict.
     public static let alone = Paths(rawValue: 32)
     /// No member of the suspect's region has answered for `crossRegionTimeout`, so all of them were declared dead.
     public static let regionLost = Paths(rawValue: 64)

@@ -14,18 +14,18 @@ import Testing
     .dead(MembershipUpdate.Claim(id: id, incarnation: incarnation), Evidence(accuser: others[0].id, paths: .direct))
   }
 
-  @Test("a member that was cut off alone and finds itself dead does not come back before its links have proven sound")
+  @Test("a member that was cut off alone and finds itself dead comes back at once, but not a second time")
   func cutOff() {
     var node = LoneNode(name: "me", seed: 1)
     for other in others { node.meet(other) }
-    let me = node.engine.myself
-    node.advance(by: .seconds(5))
-    let isIsolated = node.engine.isIsolated
-    #expect(isIsolated)
-    node.receive(.gossip, carrying: [accusation(of: me.id, incarnation: me.incarnation)], from: others[0].id)
-    node.advance(by: .seconds(2))
-    let incarnation = node.engine.myself.incarnation
-    #expect(incarnation == me.incarnation)
+    for isHeldBack in [false, true] {
+      node.advance(by: .seconds(5))
+      let (me, isIsolated) = (node.engine.myself, node.engine.isIsolated)
+      #expect(isIsolated)
+      node.receive(.gossip, carrying: [accusation(of: me.id, incarnation: me.incarnation)], from: others[0].id)
+      let incarnation = node.engine.myself.incarnation
+      #expect((incarnation == me.incarnation) == isHeldBack)
+    }
   }
 
   @Test("a member that was never cut off and finds itself dead comes back at once")

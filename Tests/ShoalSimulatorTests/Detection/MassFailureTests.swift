@@ -26,8 +26,8 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
-  @Test("deaths over the accusation budget follow as soon as a mass failure is evident", arguments: 6...14)
-  func overBudget(seed: UInt64) {
+  @Test("two survivors declare 18 killed members dead within two seconds", arguments: 6...14)
+  func twoSurvivors(seed: UInt64) {
     let world = formed(20, seed: seed)
     for name in names(2..<20) { world.crash(name) }
     #expect(world.run(until: \.isOneView, limit: .seconds(2)) != nil)

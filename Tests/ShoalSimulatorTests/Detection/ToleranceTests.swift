@@ -95,7 +95,8 @@ import Testing
   }
 
   @Test(
-    "a member that hears nothing every other twenty seconds is removed once and stays out", .enabled(if: isOptimised))
+    "a member that hears nothing every other twenty seconds returns once, and then stays out", .enabled(if: isOptimised)
+  )
   func flapping() {
     let world = formed(40)
     let record = Record(world)
@@ -103,7 +104,7 @@ import Testing
       .flap(.from(.everyone, to: .named(["node-7"])), down: .seconds(20), up: .seconds(20)))
     world.run(for: .seconds(600))
     let deaths = record.deaths.filter { $0.observer != "node-7" }
-    #expect(deaths.count == 39 && deaths.allSatisfy { $0.subject == "node-7" })
+    #expect(deaths.count == 2 * 39 && deaths.allSatisfy { $0.subject == "node-7" })
     let late = record.events.filter { $0.time > .seconds(100) && $0.node != "node-7" }
     #expect(!late.contains { if case .recovered(let member) = $0.event { member.name == "node-7" } else { false } })
   }

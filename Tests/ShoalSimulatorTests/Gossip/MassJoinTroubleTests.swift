@@ -6,8 +6,8 @@ import Testing
 /// Mass joins that lose their seed node or are overloaded, and mass returns after an outage.
 @Suite struct MassJoinTroubleTests {
   /// Starts 60 joiners, and kills the seed node and its first joiners before any member has sent the member list.
-  private func orphanedCohort(_ kind: World.CrashKind, seed: UInt64, configuration: CoreConfiguration = .lan) -> World {
-    let world = World(seed: seed, configuration: configuration)
+  private func orphanedCohort(_ kind: World.CrashKind, seed: UInt64) -> World {
+    let world = World(seed: seed)
     world.start(1)
     world.run(for: .seconds(1))
     for number in 0..<60 { world.join("late-\(number)", through: ["node-0"]) }
@@ -34,35 +34,54 @@ import Testing
     #expect(world.verify().map(\.description) == [])
   }
 
+  /// Starts one joiner, and kills the seed node before it has sent the member list.
+  private func orphan(configuration: CoreConfiguration = .lan) throws -> World {
+    let world = World(seed: 1, configuration: configuration)
+    world.start(1)
+    world.run(for: .seconds(1))
+    world.join("late", through: ["node-0"])
+    _ = world.run(until: { $0.admittedCount == 2 }, limit: .seconds(1))
+    try #require(world.nodes.contains { $0.engine.isFetchingMembers })
+    world.crash("node-0")
+    return world
+  }
+
   @Test(
-    "joiners that get no member list say so, elect no coordinator, and join when the seed node returns",
-    arguments: [World.CrashKind.process, .power], 1...2)
+    "joiners whose member list has died with its first holders form the cluster themselves, and take the seed node back",
+    arguments: [World.CrashKind.process, .power], 1...6)
   func orphans(kind: World.CrashKind, seed: UInt64) {
     let world = orphanedCohort(kind, seed: seed)
-    var (joined, complaining) = (Set<String>(), Set<String>())
-    world.onEvent = { _, name, event in
-      if case .admitted = event { joined.insert(name) }
-      if case .joinFailed(let reason) = event, reason.contains("member list") { complaining.insert(name) }
-    }
-    world.run(for: .seconds(60))
-    #expect(joined.isEmpty && complaining.count == 57 && world.coordinators.isEmpty)
+    var joined = Set<String>()
+    world.onEvent = { _, name, event in if case .admitted = event { joined.insert(name) } }
+    #expect(
+      world.run(until: { $0.isOneView && joined.count == 57 && $0.hasOneCoordinator }, limit: .seconds(40)) != nil)
     world.restart("node-0", .fresh)
     #expect(
       world.run(until: { $0.isOneView && joined.count == 58 && $0.hasOneCoordinator }, limit: .seconds(40)) != nil)
     #expect(world.verify().isEmpty, "\(world.violations.prefix(3))")
   }
 
-  @Test("joiners that get no member list go on alone after foundsAloneAfter, and can leave meanwhile")
-  func impatientOrphans() throws {
+  @Test("a joiner that gets no member list and meets no member says so, elects no coordinator, and waits for its seed")
+  func loneOrphan() throws {
+    let world = try orphan()
+    var reasons: [String] = []
+    world.onEvent = { _, _, event in if case .joinFailed(let reason) = event { reasons.append(reason) } }
+    world.run(for: .seconds(60))
+    #expect(reasons.contains { $0.contains("member list") } && world.coordinators.isEmpty)
+    world.restart("node-0", .fresh)
+    #expect(world.run(until: { $0.isOneView && $0.hasOneCoordinator }, limit: .seconds(40)) != nil)
+  }
+
+  @Test("that joiner goes on alone after foundsAloneAfter, and can leave meanwhile", arguments: [true, false])
+  func impatientOrphan(leaves: Bool) throws {
     var configuration = CoreConfiguration.lan
     configuration.membership.foundsAloneAfter = .seconds(20)
-    let world = orphanedCohort(.process, seed: 1, configuration: configuration)
+    let world = try orphan(configuration: configuration)
     world.run(for: .seconds(10))
     #expect(world.coordinators.isEmpty)
-    let leaver = try #require(world.admitted.last)
-    world.leave(leaver)
-    #expect(world.run(until: { $0.node(named: leaver)?.state != .running }, limit: .seconds(4)) != nil)
-    #expect(world.run(until: { !$0.coordinators.isEmpty }, limit: .seconds(40)) != nil)
+    guard leaves else { return #expect(world.run(until: { !$0.coordinators.isEmpty }, limit: .seconds(40)) != nil) }
+    world.leave("late")
+    #expect(world.run(until: { $0.node(named: "late")?.state != .running }, limit: .seconds(4)) != nil)
   }
 
   @Test("seed nodes that list each other form the cluster also when its founder dies before it sends the member list")
