@@ -14,6 +14,9 @@ extension EngineDriver {
     }
     publish(events)
     tellResponsiveness(of: changed)
+    if exchange(&doubtsRevision, with: suspectsRevision + engine.doubtsRevision) != doubtsRevision {
+      publisher.wakeForDoubts()
+    }
     for warning in warnings {
       if case .firstRelease(let member) = warning { messages.firstRelease.insert(member) }
       if case .copiedState = warning, let path = configuration.stateFile {

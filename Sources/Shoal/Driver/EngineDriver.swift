@@ -38,6 +38,8 @@ final class EngineDriver: @unchecked Sendable {
   var observations = ObservationLog()
   /// The revision of the engine's list of suspects from which `unresponsiveMembers` was last updated.
   var suspectsRevision: UInt64 = 0
+  /// The sum of the revisions of suspects and doubts, when readers were last woken for them.
+  var doubtsRevision: UInt64 = 0
 
   /// Time after which `Mesh.start` returns although the first round of asking seeds is not over. systemd gives up after
   /// 90 s.

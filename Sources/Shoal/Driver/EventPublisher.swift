@@ -51,6 +51,7 @@ final class EventPublisher: Sendable {
 
   fileprivate struct WeakMailbox: Sendable {
     weak var mailbox: MemberEventMailbox?
+    let followsDoubts: Bool
   }
 
   /// When this process began to look for its cluster, in milliseconds since 1970.
@@ -81,6 +82,11 @@ final class EventPublisher: Sendable {
     }
   }
 
+  /// Tells readers of member lists that the doubted members may have changed. No public event stands for that.
+  func wakeForDoubts() {
+    state.withLock { for reader in $0.readers where reader.followsDoubts { reader.mailbox?.put([.isolationEnded]) } }
+  }
+
   func finish() {
     results.finish()
     state.withLock { state in
@@ -93,10 +99,13 @@ final class EventPublisher: Sendable {
   var hasReaders: Bool { pools.isInUse || state.withLock { !$0.readers.isEmpty } }
 
   /// Subscribes a reader to the events. A change that the member lists do not show after this call follows as an event.
-  func subscribe() -> MemberEventMailbox {
+  ///
+  /// - Parameter followsDoubts: whether `wakeForDoubts()` wakes the reader. It must not pass its events on.
+  func subscribe(followsDoubts: Bool = false) -> MemberEventMailbox {
     let mailbox = MemberEventMailbox()
     state.withLock { state in
-      if state.isStopped { mailbox.finish() } else { state.readers.append(WeakMailbox(mailbox: mailbox)) }
+      guard !state.isStopped else { return mailbox.finish() }
+      state.readers.append(WeakMailbox(mailbox: mailbox, followsDoubts: followsDoubts))
     }
     return mailbox
   }

@@ -18,7 +18,7 @@ extension Mesh {
   ///
   /// - Parameter pause: the shortest time between two tests of the condition.
   package func waitForMembers(pause: Duration, until condition: () -> Bool) async {
-    let events = publisher.subscribe()
+    let events = publisher.subscribe(followsDoubts: true)
     while !condition(), (try? await clock.sleep(for: pause)) != nil, await events.next() != nil { _ = events.skipAll() }
   }
 }
@@ -34,9 +34,13 @@ public struct AvailableMembers: AsyncSequence, Sendable {
 
   let publisher: EventPublisher
   let tags: [String: String]
+  /// Whether the list also changes when a verdict is confirmed.
+  var followsDoubts = false
   let living: @Sendable () -> [Member]
 
-  public func makeAsyncIterator() -> Iterator { Iterator(lists: self, mailbox: publisher.subscribe()) }
+  public func makeAsyncIterator() -> Iterator {
+    Iterator(lists: self, mailbox: publisher.subscribe(followsDoubts: followsDoubts))
+  }
 
   /// Reads the lists one by one. The subscription ends when the iterator is released.
   public struct Iterator: AsyncIteratorProtocol, Sendable {

@@ -80,6 +80,9 @@ extension Mesh {
     let lostNames = Set(facts.regions.lost.map(\.theirs))
     if !lostNames.isEmpty { dead.removeAll { lostNames.contains($0.region) } }
     facts.dead = Set(dead.map(\.name)).sorted()
+    let doubted = Set(driver.read { $0.doubted })
+    facts.links.isDeathDoubted = dead.contains { doubted.contains($0.id) }
+    facts.links.isSilenceDoubted = unexplained.contains { doubted.contains($0.id) }
     facts.massFailure.forgotten = driver.read { $0.forgottenDeadCount }
     for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
     facts.links.broken = driver.brokenLinks.compactMap { member($0) }.filter { !cutRegions.contains($0.region) }.map(

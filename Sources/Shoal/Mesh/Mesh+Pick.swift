@@ -62,5 +62,16 @@ extension Mesh {
     outlet.failedCalls.pick(rule, from: members, with: dice)
   }
 
+  /// Chooses among the available ones of `trustedMembers`, which may be this one. Costs a pass over all members.
+  ///
+  /// - Parameter key: a key for which all callers choose alike, as by `pick(forKey:tagged:)`, in place of the rule.
+  package func pickTrusted(_ rule: PickRule, forKey key: String?, tagged tags: [String: String]) -> Member? {
+    let members = trustedMembers.filter { $0.has(tags: tags) }
+    guard let key else { return pick(rule, from: panicThreshold.serving(members)) }
+    var candidates = LoadBalancingCandidates(
+      panicThreshold.serving(members.map { $0.with(isResponsive: true) }), hashesNames: true)
+    return candidates.choose(by: .hash(key), with: dice)
+  }
+
   private var dice: LoadBalancingCandidates.Dice { outlet.dice { [driver] in driver.read { $0.proximity } } }
 }

@@ -14,6 +14,10 @@ package struct ClusterHealthInputs: Sendable {
     package var isOutnumbered = false
     /// Whether the others hold this member for dead, since its connection has not been stable for long enough.
     package var isHeldDead = false
+    /// Whether no other member has confirmed one of the deaths.
+    package var isDeathDoubted = false
+    /// Whether no other member has confirmed that one of the silent members is silent.
+    package var isSilenceDoubted = false
   }
 
   /// What the layers of the member have reported.
@@ -127,7 +131,7 @@ package struct ClusterHealthInputs: Sendable {
     if links.isHeldDead {
       findings.append(
         Finding(
-          level: .failing, cause: "Other members declared \(name) dead after it lost its network.",
+          level: .failing, cause: "Other members declared \(name) dead after it lost its network several times.",
           effect: "It gets no requests and owns no keys.",
           remedy: "It rejoins by itself once its connection has been stable for a while (detection.returnProof)."))
     }
@@ -256,7 +260,8 @@ package struct ClusterHealthInputs: Sendable {
       findings.append(
         Finding(
           level: .degraded, cause: "\(Self.list(silent)) \(silent.count == 1 ? "is" : "are") not responding.",
-          effect: "Calls to \(silent.count == 1 ? "it" : "them") are delayed.",
+          effect: "Calls to \(silent.count == 1 ? "it" : "them") are delayed."
+            + (links.isSilenceDoubted ? " No other member confirms this, so the member list is doubtful." : ""),
           remedy: "Run \"shoal why \(silent[0])\"."))
     }
     if !links.broken.isEmpty || !links.brokenEnds.isEmpty { findings.append(linkFinding) }
@@ -272,7 +277,15 @@ package struct ClusterHealthInputs: Sendable {
           remedy: "Give both sides the same \(difference), and restart the side that you have changed."))
     }
     let dead = dead.filter { mismatches[$0] == nil }
-    if !massFailure.zones.isEmpty, !dead.isEmpty {
+    if links.isDeathDoubted, !dead.isEmpty {
+      findings.append(
+        Finding(
+          level: .degraded,
+          cause: "\(Self.list(dead, further: massFailure.forgotten)) died, but no other member confirms this.",
+          effect: "The member list is doubtful: a firewall or a broken link at \(name) looks the same.",
+          remedy: "Run \"shoal status\" on \(dead[0]). If it runs, check the network between the two. "
+            + "Otherwise restart it."))
+    } else if !massFailure.zones.isEmpty, !dead.isEmpty {
       findings.append(
         Finding(
           level: .degraded,

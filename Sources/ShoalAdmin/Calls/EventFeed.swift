@@ -137,6 +137,7 @@ package final class EventFeed: Sendable {
         report.fingerprint = Hexadecimal.digits(mesh.fingerprint)
         report.converged = mesh.isConverged
         report.isolated = mesh.isIsolated
+        report.doubtful = mesh.isViewDoubtful ? true : nil
         report.coordinator = mesh.coordinator.map { TermReport($0) }
         report.judge(mesh)
         report.packetsPerSecond = (now.sent.packets - before.sent.packets) / seconds

@@ -46,12 +46,12 @@ package struct AdminClient: Sendable {
   }
 
   /// Fetches all members. In pages, so that no answer of a large cluster takes too long.
-  package func members() async throws(AdminError) -> MembersReport {
-    let path = "/v1/members?pageSize=\(Self.membersPerPage)"
+  package func members(trusted: Bool = false) async throws(AdminError) -> MembersReport {
+    let path = "/v1/members?pageSize=\(Self.membersPerPage)\(trusted ? "&trusted=true" : "")"
     var page: MembersReport
     do { page = try await ask("GET", path, for: MembersReport.self) } catch {
       // Agents before 0.4 refuse the parameter.
-      guard error.code == .refused, !error.mayPass else { throw error }
+      guard error.code == .refused, !error.mayPass, !trusted else { throw error }
       return try await ask("GET", "/v1/members", for: MembersReport.self)
     }
     var all = page

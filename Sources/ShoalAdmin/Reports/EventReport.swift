@@ -28,6 +28,8 @@ package struct EventReport: Codable, Sendable, Hashable {
   package var fingerprint: String?
   package var converged: Bool?
   package var isolated: Bool?
+  /// In a status: true while the member list is doubtful. Otherwise absent.
+  package var doubtful: Bool?
   package var health: HealthReport?
   package var packetsPerSecond: UInt64?
   package var bytesPerSecond: UInt64?

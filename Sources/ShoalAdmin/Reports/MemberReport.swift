@@ -42,6 +42,9 @@ package struct MembersReport: Codable, Sendable, Hashable {
   package var converged: Bool
   /// Whether the reporting member hears no other one and takes itself for cut off. Its list of members may then be old.
   package var isolated: Bool
+  /// True if the reporting member has verdicts that no other member has confirmed; see `Mesh.isViewDoubtful`. Otherwise
+  /// absent.
+  package var doubtful: Bool?
   package var members: [MemberReport]
   /// Where the next page begins. Absent in JSON on the last page, and without paging.
   package var nextPageToken: String?
@@ -56,14 +59,16 @@ package struct MembersReport: Codable, Sendable, Hashable {
   private static let usualPageSize = 1_000
 
   package init(_ mesh: Mesh, selecting selection: MemberSelection = MemberSelection()) {
-    let (members, isInPanic) = selection.apply(to: mesh.members + mesh.departed, panic: mesh.panicThreshold)
+    let (members, isInPanic) = selection.apply(to: selection.known(at: mesh), panic: mesh.panicThreshold)
     self.init(mesh, listing: members)
-    (version, panic) = (Self.version(of: members), isInPanic ? true : nil)
+    (version, panic) = (
+      Self.version(of: members, isDoubtful: doubtful == true && !selection.isTrusted), isInPanic ? true : nil
+    )
   }
 
-  private static func version(of members: [Member]) -> String {
+  private static func version(of members: [Member], isDoubtful: Bool) -> String {
     Hexadecimal.digits(
-      members.reduce(0) { hash, member in
+      members.reduce(isDoubtful ? 1 : 0) { hash, member in
         let tags = member.tags.sorted { $0.key < $1.key }.map {
           "\($0.key.debugDescription)=\($0.value.debugDescription)"
         }
@@ -94,7 +99,8 @@ package struct MembersReport: Codable, Sendable, Hashable {
     let selected = selection.isEmpty ? nil : MembersReport(mesh, selecting: selection)
     var rest = Heap((selected?.members.map(\.id) ?? mesh.readEngine { $0.knownIDs }).filter { $0 > last })
     let page = (0..<min(pageSize ?? Self.usualPageSize, rest.count)).compactMap { _ in rest.popMin() }
-    self.init(mesh, listing: page.compactMap { mesh.member($0) })
+    let listed = Dictionary((selected?.members ?? []).map { ($0.id, $0.member) }) { first, _ in first }
+    self.init(mesh, listing: page.compactMap { listed[$0] ?? mesh.member($0) })
     panic = selected?.panic
     if !rest.isEmpty { nextPageToken = page.last?.description }
   }
@@ -102,6 +108,7 @@ package struct MembersReport: Codable, Sendable, Hashable {
   /// Adds the next page. After the last one, the members are in the order of a report without pages.
   mutating func append(_ page: MembersReport) {
     members += page.members
+    doubtful = doubtful ?? page.doubtful
     nextPageToken = page.nextPageToken
     guard nextPageToken == nil else { return }
     let keys = members.map { ($0.status.isLiving ? 0 : 1, $0.name, $0.id) }
@@ -113,6 +120,7 @@ package struct MembersReport: Codable, Sendable, Hashable {
     fingerprint = Hexadecimal.digits(mesh.fingerprint)
     converged = mesh.isConverged
     isolated = mesh.isIsolated
+    doubtful = mesh.isViewDoubtful ? true : nil
     panicThreshold = mesh.panicThreshold.share == 0 ? nil : mesh.panicThreshold.share
     members = listed.map { MemberReport($0, myself: myself) }
   }

@@ -10,9 +10,14 @@ package struct MemberSelection: Sendable {
   /// True for the members that get calls, false for the others, nil for both. Below the panic threshold, impaired
   /// members get calls too.
   package var isAvailable: Bool?
+  /// Whether verdicts that no other member has confirmed are left out; see `Mesh.trustedMembers`.
+  package var isTrusted = false
 
-  package init(tags: [(key: String, value: String)] = [], statuses: [MemberStatus] = [], isAvailable: Bool? = nil) {
-    (self.tags, self.statuses, self.isAvailable) = (tags, statuses, isAvailable)
+  package init(
+    tags: [(key: String, value: String)] = [], statuses: [MemberStatus] = [], isAvailable: Bool? = nil,
+    isTrusted: Bool = false
+  ) {
+    (self.tags, self.statuses, self.isAvailable, self.isTrusted) = (tags, statuses, isAvailable, isTrusted)
   }
 
   package static let statusNames = "alive, suspect, dead or left"
@@ -23,7 +28,15 @@ package struct MemberSelection: Sendable {
     return [MemberStatus.alive, .suspect, .dead, .left].first { $0.name == name }
   }
 
-  var isEmpty: Bool { tags.isEmpty && statuses.isEmpty && isAvailable == nil }
+  var isEmpty: Bool { tags.isEmpty && statuses.isEmpty && isAvailable == nil && !isTrusted }
+
+  /// Returns all members that a mesh knows, the living first, before any filter.
+  func known(at mesh: Mesh) -> [Member] {
+    guard isTrusted else { return mesh.members + mesh.departed }
+    let living = mesh.trustedMembers
+    let ids = Set(living.map(\.id))
+    return living + mesh.departed.filter { !ids.contains($0.id) }
+  }
 
   /// Returns the members that pass, and whether impaired ones among those with the tags get calls.
   package func apply(to members: [Member], panic: PanicThreshold) -> (members: [Member], isInPanic: Bool) {

@@ -12,7 +12,8 @@ struct MemberListRoute: Sendable {
   func add(to router: Router<BasicRequestContext>) {
     router.get("v1/members") { request, _ in
       let query = try QueryParameters(
-        of: request, flags: ["available"], texts: ["pageSize", "pageToken", "after", "wait"], lists: ["tag", "status"])
+        of: request, flags: ["available", "trusted"], texts: ["pageSize", "pageToken", "after", "wait"],
+        lists: ["tag", "status"])
       let selection = try Self.selection(in: query)
       let wait = try query.seconds("wait", in: 0...ClientAPIService.longestWait)
       try mesh.requireJoined()
@@ -51,7 +52,8 @@ struct MemberListRoute: Sendable {
       return status
     }
     return MemberSelection(
-      tags: try query.pairs("tag"), statuses: statuses, isAvailable: query.text("available").map { $0 == "true" })
+      tags: try query.pairs("tag"), statuses: statuses, isAvailable: query.text("available").map { $0 == "true" },
+      isTrusted: query.text("trusted") == "true")
   }
 }
 #endif

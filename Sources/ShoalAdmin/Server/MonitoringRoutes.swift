@@ -59,7 +59,7 @@ package enum MonitoringRoutes {
     let isHindered =
       !mesh.myself.impairments.isDisjoint(with: .ofMachine) || !mesh.myself.record.condition.checksOtherProcess
     if let reason = isHindered ? mesh.unreadiness : mesh.absence { return reason }
-    if mesh.isHeldDead { return "other members declared it dead after it lost its network" }
+    if mesh.isHeldDead { return "other members declared it dead after it lost its network several times" }
     if let failure = mesh.stateFailure { return "its state cannot be written to disk: \(failure)" }
     if let failure = mesh.startFailure { return "this agent would not start again: \(failure)" }
     if let suspect = mesh.members.first(where: \.isSilent) {

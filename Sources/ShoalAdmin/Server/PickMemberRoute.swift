@@ -11,22 +11,25 @@ struct PickMemberRoute: Sendable {
 
   func add(to router: Router<BasicRequestContext>) {
     router.get("v1/pick") { request, _ in
-      let query = try QueryParameters(of: request, texts: ["rule", "key"], lists: ["tag"])
+      let query = try QueryParameters(of: request, flags: ["trusted"], texts: ["rule", "key"], lists: ["tag"])
       let key = query.text("rule") == "consistent" ? query.text("key") : nil
       let (rule, tags) = (key == nil ? try Self.rule(in: query) : .weighted, try query.pairs("tag"))
       try mesh.requireJoined()
       let required = Dictionary(tags.map { ($0.key, $0.value) }) { $1 }
-      guard tags.allSatisfy({ required[$0.key] == $0.value }),
-        let member = key.map({ mesh.pick(forKey: $0, tagged: required) })
-          ?? mesh.pick(rule, tagged: required, excluding: nil)
-      else {
+      let isDoubtful = mesh.isViewDoubtful
+      let chosen =
+        isDoubtful && query.text("trusted") == "true"
+        ? mesh.pickTrusted(rule, forKey: key, tagged: required)
+        : key.map { mesh.pick(forKey: $0, tagged: required) } ?? mesh.pick(rule, tagged: required, excluding: nil)
+      guard tags.allSatisfy({ required[$0.key] == $0.value }), let member = chosen else {
         let wanted = tags.map { "\($0.key)=\($0.value)" }.joined(separator: " and ")
-        throw AdminFailure(.unavailable, "No member\(tags.isEmpty ? "" : " with \(wanted)") is available.")
+        let doubt = isDoubtful ? " The member list is doubtful: no other member confirms its failures." : ""
+        throw AdminFailure(.unavailable, "No member\(tags.isEmpty ? "" : " with \(wanted)") is available.\(doubt)")
       }
       var response = try AdminRoutes.answer(MemberReport(member, myself: mesh.id))
       let headers = [
         ("Shoal-Member", member.name), ("Shoal-Address", "\(member.endpoint)"),
-        ("Shoal-Service", member.tags["service"]),
+        ("Shoal-Service", member.tags["service"]), ("Shoal-Doubtful", isDoubtful ? "true" : nil),
       ]
       for (name, value) in headers { if let name = HTTPField.Name(name) { response.headers[name] = value } }
       return response

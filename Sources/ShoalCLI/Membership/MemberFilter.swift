@@ -28,6 +28,9 @@ struct MemberFilter: ParsableArguments {
   @Flag(help: "Only members that get calls: the healthy ones that are not drained, or all if too few are healthy.")
   var available = false
 
+  @Flag(help: "Keep the last trusted list: ignore failures that no other member confirms. For load balancers.")
+  var trusted = false
+
   /// Returns the members that match.
   ///
   /// - Parameter includesDeparted: whether dead and left members match when no status is given.

@@ -37,7 +37,7 @@ struct MembersCommand: AsyncParsableCommand {
 
   func run() async throws {
     let client = try agent.client()
-    let report = try await client.members()
+    let report = try await client.members(trusted: filter.trusted)
     var shown = report
     let (members, isInPanic) = filter.select(from: report, includesDeparted: all || json)
     (shown.members, shown.panic) = (members, isInPanic ? true : nil)
@@ -55,6 +55,11 @@ struct MembersCommand: AsyncParsableCommand {
       try StandardOutput.say("\(dead.count) dead: \(dead.prefix(Self.deadShown).joined(separator: ", "))\(rest)")
     }
     if isInPanic { try StandardOutput.say("panic: too few members are healthy, so impaired ones get calls too") }
+    if report.doubtful == true {
+      try StandardOutput.say(
+        "doubtful: no other member confirms the failures that this agent sees; "
+          + (filter.trusted ? "this list ignores them" : "check its network"))
+    }
     if report.isolated {
       try StandardOutput.say("isolated: this agent cannot reach any other member, so this list may be stale")
     }

@@ -14,7 +14,10 @@ struct WatchCommand: AsyncParsableCommand {
       repeated after 1 s, and then at growing intervals of up to a minute. While the agent is down, nothing runs; \
       the watch reconnects by itself. SIGINT or SIGTERM ends the watch and a running command.
 
-        shoal watch --tag role=web --available -- /usr/local/bin/update-upstreams
+      If no other member confirms a failure, the agent's own network may be at fault. The input then has "doubtful": true. \
+      With --trusted, such failures do not change the list.
+
+        shoal watch --tag role=web --available --trusted -- /usr/local/bin/update-upstreams
         shoal watch -- jq -c '[.members[].name]'
       """)
 
@@ -60,7 +63,7 @@ struct WatchCommand: AsyncParsableCommand {
   ///
   /// - Throws: before the first answer, an error that waiting cannot fix, such as a wrong token.
   private func follow(_ changed: AsyncStream<Void>.Continuation) async throws {
-    var (hasAnswered, isLost) = (false, false)
+    var (hasAnswered, isLost, isDoubtful) = (false, false, false)
     while true {
       do {
         // Reads the token again for each connection, because an agent that restarts has another token.
@@ -71,6 +74,8 @@ struct WatchCommand: AsyncParsableCommand {
           if exchange(&isLost, with: false) { StandardError.say("Connected to the agent at \(client.address).") }
           hasAnswered = true
           if event.member != nil || event.members != nil { changed.yield() }
+          // No event tells that a verdict is confirmed.
+          if event.kind == "status", exchange(&isDoubtful, with: event.doubtful == true) { changed.yield() }
         }
       } catch {
         try Task.checkCancellation()
@@ -85,11 +90,13 @@ struct WatchCommand: AsyncParsableCommand {
   private func runCommand(after changes: AsyncStream<Void>, again: AsyncStream<Void>.Continuation) async throws {
     // The members of the last run, and when that run is repeated if it has failed.
     var last: (members: [WatchedMember], retryAt: ContinuousClock.Instant?)?
+    // Whether the last run was told of doubts, and whether the log was.
+    var doubt = (isMarked: false, isLogged: false)
     var (retryPause, lastObstacle): (Duration, String?) = (.seconds(1), nil)
     for await _ in changes {
       try await Task.sleep(for: Self.burst)
-      let members: [MemberReport]
-      do { members = filter.select(from: try await currentMembers()).members } catch {
+      let report: MembersReport
+      do { report = try await currentMembers() } catch {
         try Task.checkCancellation()
         // `follow` reports a lost connection.
         if (error as? AdminError)?.code != .noAgent, exchange(&lastObstacle, with: "\(error)") != "\(error)" {
@@ -100,9 +107,18 @@ struct WatchCommand: AsyncParsableCommand {
         continue
       }
       lastObstacle = nil
-      let state = members.map(WatchedMember.init)
-      if let last, last.members == state, last.retryAt.map({ .now < $0 }) ?? true { continue }
-      guard let failure = try await runOnce(with: members, isFirst: last == nil) else {
+      let (members, isDoubtful) = (filter.select(from: report).members, report.doubtful == true)
+      if filter.trusted, exchange(&doubt.isLogged, with: isDoubtful) != isDoubtful {
+        StandardError.say(
+          isDoubtful
+            ? "No other member confirms the failures that the agent sees. Keeping the last trusted list."
+            : "The agent's member list is no longer doubtful.")
+      }
+      let (state, isConfirmed) = (members.map(WatchedMember.init), doubt.isMarked && !isDoubtful)
+      if let last, last.members == state, !isConfirmed, last.retryAt.map({ .now < $0 }) ?? true { continue }
+      doubt.isMarked = isDoubtful && !filter.trusted
+      let input = WatchInput(members: members, doubtful: doubt.isMarked ? true : nil)
+      guard let failure = try await runOnce(with: input, isFirst: last == nil) else {
         (last, retryPause) = ((state, nil), .seconds(1))
         continue
       }
@@ -124,7 +140,7 @@ struct WatchCommand: AsyncParsableCommand {
   ///   its former peers a moment later.
   private func currentMembers() async throws -> MembersReport {
     let client = try agent.client()
-    let all = try await client.members()
+    let all = try await client.members(trusted: filter.trusted)
     guard all.members.count == 1 else { return all }
     let report = try await client.explanation(of: all.members[0].id.description)
     guard let since = report.records.first?.statusSince, since <= report.now,
@@ -136,8 +152,8 @@ struct WatchCommand: AsyncParsableCommand {
   /// Runs the command, and returns why it has failed; nil after a success.
   ///
   /// - Throws: when the first run cannot be started.
-  private func runOnce(with members: [MemberReport], isFirst: Bool) async throws -> String? {
-    let input = try ReportCoding.encode(["members": members]) + Data("\n".utf8)
+  private func runOnce(with list: WatchInput, isFirst: Bool) async throws -> String? {
+    let input = try ReportCoding.encode(list) + Data("\n".utf8)
     do {
       let status = try await PipedCommand.run(lastArguments: command.count, input: input)
       return status == 0 ? nil : "exited with status \(status)"
@@ -147,6 +163,13 @@ struct WatchCommand: AsyncParsableCommand {
         "\(command[0]) could not be run: \(error).", status: error.number == ENOENT ? .noSuchCommand : .unusableCommand)
     }
   }
+}
+
+/// What the command reads.
+private struct WatchInput: Encodable {
+  let members: [MemberReport]
+  /// True if the list rests on failures that no other member has confirmed. Otherwise absent.
+  let doubtful: Bool?
 }
 
 /// The parts of a member whose change runs the command.

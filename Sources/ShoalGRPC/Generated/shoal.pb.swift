@@ -291,6 +291,9 @@ nonisolated struct Shoal_V1_ListMembersRequest: Sendable {
   /// Clears the value of `available`. Subsequent reads from it will return its default value.
   mutating func clearAvailable() {self._available = nil}
 
+  /// Whether members count as alive that only this agent takes for silent or dead. For load balancers.
+  var trusted: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -316,6 +319,10 @@ nonisolated struct Shoal_V1_ListMembersResponse: Sendable {
 
   /// Whether too few members are healthy, so that impaired ones count for the filter `available`.
   var panic: Bool = false
+
+  /// Whether this agent takes members for silent or dead, and no other member confirms that. Its own network may be at
+  /// fault.
+  var doubtful: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1758,7 +1765,7 @@ nonisolated extension Shoal_V1_Member: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListMembersRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{1}tags\0\u{1}statuses\0\u{1}available\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{1}tags\0\u{1}statuses\0\u{1}available\0\u{1}trusted\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1771,6 +1778,7 @@ nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftP
       case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.tags) }()
       case 4: try { try decoder.decodeRepeatedEnumField(value: &self.statuses) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._available) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.trusted) }()
       default: break
       }
     }
@@ -1796,6 +1804,9 @@ nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftP
     try { if let v = self._available {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     } }()
+    if self.trusted != false {
+      try visitor.visitSingularBoolField(value: self.trusted, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1805,6 +1816,7 @@ nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftP
     if lhs.tags != rhs.tags {return false}
     if lhs.statuses != rhs.statuses {return false}
     if lhs._available != rhs._available {return false}
+    if lhs.trusted != rhs.trusted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1812,7 +1824,7 @@ nonisolated extension Shoal_V1_ListMembersRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListMembersResponse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}members\0\u{1}agent\0\u{1}coordinator\0\u{3}next_page_token\0\u{1}panic\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}members\0\u{1}agent\0\u{1}coordinator\0\u{3}next_page_token\0\u{1}panic\0\u{1}doubtful\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1825,6 +1837,7 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
       case 3: try { try decoder.decodeSingularStringField(value: &self.coordinator) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.nextPageToken) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.panic) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.doubtful) }()
       default: break
       }
     }
@@ -1846,6 +1859,9 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
     if self.panic != false {
       try visitor.visitSingularBoolField(value: self.panic, fieldNumber: 5)
     }
+    if self.doubtful != false {
+      try visitor.visitSingularBoolField(value: self.doubtful, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1855,6 +1871,7 @@ nonisolated extension Shoal_V1_ListMembersResponse: SwiftProtobuf.Message, Swift
     if lhs.coordinator != rhs.coordinator {return false}
     if lhs.nextPageToken != rhs.nextPageToken {return false}
     if lhs.panic != rhs.panic {return false}
+    if lhs.doubtful != rhs.doubtful {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

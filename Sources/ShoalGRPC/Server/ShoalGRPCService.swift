@@ -25,7 +25,7 @@ struct ShoalGRPCService: Shoal_V1_Shoal.ServiceProtocol {
     let asked = request.message
     let selection = MemberSelection(
       tags: Array(asked.tags), statuses: try asked.statuses.map(MemberStatus.init),
-      isAvailable: asked.hasAvailable ? asked.available : nil)
+      isAvailable: asked.hasAvailable ? asked.available : nil, isTrusted: asked.trusted)
     let report = try MembersReport(
       mesh, selecting: selection, pageSize: size == 0 ? nil : size, after: token.isEmpty ? nil : token)
     return ServerResponse(
@@ -33,6 +33,7 @@ struct ShoalGRPCService: Shoal_V1_Shoal.ServiceProtocol {
         answer.members = report.members.map { Shoal_V1_Member($0.member) }
         answer.nextPageToken = report.nextPageToken ?? ""
         answer.panic = report.panic ?? false
+        answer.doubtful = report.doubtful ?? false
         answer.agent = mesh.id.description
         answer.coordinator = mesh.coordinator?.coordinator.description ?? ""
       })

@@ -44,7 +44,8 @@ extension FieldTests {
         // Without retries, so that each request to a dead server shows.
         let watching = "server { listen 8081; location / { proxy_pass http://web; proxy_next_upstream off; } }"
         try network.startNginx("include \(folder)/web.conf; \(watching) \(picking.joined())", on: "n1", reloads: true)
-        try network.startScript("exec shoal watch --tag role=web --available -- sh update", on: "n1", as: "watch")
+        try network.startScript(
+          "exec shoal watch --tag role=web --available --trusted -- sh update", on: "n1", as: "watch")
         func awaitAnswers(from names: String) async throws {
           for port in [8080, 8081] {
             try await network.until("\(names) answer at \(port)") {

@@ -86,6 +86,8 @@ class Calls(unittest.TestCase):
             return [member.name for member in a.ListMembers(pb.ListMembersRequest(**filters)).members]
 
         self.assertEqual(names(tags={"role": "test"}, statuses=[pb.MEMBER_STATUS_ALIVE], available=True), ["a", "b"])
+        self.assertEqual(names(trusted=True, page_size=5, available=True).count("b"), 1)
+        self.assertFalse(a.ListMembers(pb.ListMembersRequest()).doubtful)
         for filters in {"tags": {"role": "web"}}, {"statuses": [pb.MEMBER_STATUS_DEAD]}, {"available": False}:
             self.assertEqual(names(**filters), [])
             self.assertEqual(names(**filters, page_size=1), [])

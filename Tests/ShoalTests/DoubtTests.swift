@@ -1,0 +1,87 @@
+import Shoal
+import ShoalTesting
+import Synchronization
+import Testing
+
+/// Member lists that rest on verdicts without a witness.
+@Suite(.timeLimit(.minutes(20))) struct DoubtTests {
+  private final class Lists: Sendable {
+    let all = Mutex<[[String]]>([])
+    var latest: [String]? { all.withLock { $0.last } }
+
+    init(of mesh: Mesh, in cluster: TestCluster) {
+      _ = cluster.task {
+        for await members in mesh.trustedAvailableMembers() { self.all.withLock { $0.append(members.map(\.name)) } }
+      }
+    }
+  }
+
+  private static let names = (0..<4).map { "node-\($0)" }
+
+  private func run(_ test: @escaping @Sendable (TestCluster, _ balancer: Mesh, Lists) async throws -> Void) async throws
+  {
+    try await withCluster(4) {
+      $0.settings = .lan
+    } test: { cluster in
+      try await cluster.settle()
+      try await cluster.run(for: .seconds(5))
+      try await test(cluster, cluster[3], Lists(of: cluster[3], in: cluster))
+    }
+  }
+
+  @Test(
+    "behind a firewall, a member says that its list is doubtful, and keeps the trusted one", arguments: [true, false])
+  func firewall(rejects: Bool) async throws {
+    try await run { cluster, balancer, lists in
+      let others = cluster.members(except: balancer.id)
+      if rejects { cluster.reject([balancer], from: others) } else { cluster.partition([balancer], from: others) }
+      for _ in 0..<500 {
+        try await cluster.run(for: .milliseconds(100))
+        try #require(balancer.isViewDoubtful || balancer.members.count(where: \.isAvailable) == 4)
+      }
+      #expect(balancer.members.count == 1 && balancer.trustedMembers.map(\.name) == Self.names)
+      #expect(!others.contains { $0.isViewDoubtful })
+      let finding = try #require(balancer.health.findings.first)
+      #expect(finding.effect.contains("doubtful") && !finding.remedy.contains("evict"))
+      cluster.heal()
+      try await cluster.wait { cluster.isSettled && balancer.members.count == 4 && !balancer.isViewDoubtful }
+      #expect(lists.all.withLock { $0.allSatisfy { $0 == Self.names } })
+    }
+  }
+
+  @Test("a confirmed failure leaves the trusted list", arguments: [true, false])
+  func confirmed(isKilled: Bool) async throws {
+    try await run { cluster, balancer, lists in
+      if isKilled { await cluster.crash(cluster[0]) } else { await cluster.powerOff(cluster[0]) }
+      try await cluster.run(for: .seconds(4))
+      #expect(lists.latest == Array(Self.names[1...]) && !balancer.isViewDoubtful)
+      #expect(balancer.health.findings.contains { $0.remedy.contains("evict") })
+    }
+  }
+
+  @Test("a member that has really died meanwhile leaves the trusted list when another member agrees")
+  func diedMeanwhile() async throws {
+    try await run { cluster, balancer, lists in
+      cluster.reject([balancer], from: cluster.members(except: balancer.id))
+      try await cluster.wait { balancer.members.count == 1 }
+      await cluster.crash(cluster[0])
+      try await cluster.run(for: .seconds(10))
+      #expect(lists.latest == Self.names)
+      cluster.heal()
+      try await cluster.wait { lists.latest == Array(Self.names[1...]) && !balancer.isViewDoubtful }
+      #expect(lists.all.withLock { $0.allSatisfy { $0.count >= 3 } })
+    }
+  }
+
+  @Test("the last member doubts the deaths of the others until they are evicted")
+  func last() async throws {
+    try await run { cluster, balancer, lists in
+      let others = cluster.members(except: balancer.id)
+      for other in others { await cluster.crash(other) }
+      try await cluster.run(for: .seconds(60))
+      #expect(balancer.isViewDoubtful && lists.latest == Self.names)
+      for other in others { try await balancer.evict(other.id) }
+      try await cluster.wait { lists.latest == ["node-3"] && !balancer.isViewDoubtful }
+    }
+  }
+}
