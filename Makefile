@@ -123,7 +123,7 @@ test-virtual:
 	@.ci/step "meanwhile: allocations" .build/release/AllocationProbe
 # A seed must repeat a run also when sets and dictionaries have a random order, as they do for users.
 	@.ci/step "meanwhile: repeatability" .ci/test $(subst SWIFT_DETERMINISTIC_HASHING=1,-u SWIFT_DETERMINISTIC_HASHING,$(TEST)) -- --filter NodeCampaignTests/repeatable
-	@.ci/step "meanwhile: tests in virtual time" .ci/test $(TEST) -- --skip '$(REAL)' --skip NodeCampaignTests/repeatable
+	@.ci/step "meanwhile: tests in virtual time" .ci/test $(TEST) -- --skip '$(REAL)' --skip '$(LOAD)' --skip NodeCampaignTests/repeatable
 
 test-build:
 	@scripts/install

@@ -252,7 +252,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
       ["MeshTestSupport"], configurationFiles),
     tests("ShoalBenchTests", shared, ["ShoalBench", "ShoalSimulator"], arguments),
     tests("FieldProgramTests", ["FieldProgram"], path: "Tests/Support/FieldProgramTests"),
-    // Only the tests of the next two targets wait for real sockets and processes.
+    // The tests of the next two targets wait for real sockets and processes.
     tests(
       "SystemTests", shared,
       ["PlayedFaults", "ShoalActors", "ShoalAdmin", "ShoalBench", "ShoalCRDT", "ShoalOptions", "ShoalRaft"],

@@ -107,6 +107,15 @@ import Testing
     }
   }
 
+  @Test("a member that loses TCP finds that out, and no other member blames itself")
+  func lostTCP() async throws {
+    try await withStores(5) { cluster in
+      cluster.blockTCP(of: cluster[2])
+      try await cluster.run(for: .seconds(30))
+      #expect(cluster.members.filter { $0.myself.impairments.contains(.tcp) }.map(\.id) == [cluster[2].id])
+    }
+  }
+
   @Test("an overloaded member that stalls most of the time does not take that for packet loss")
   func overload() async throws {
     try await withCluster(6) {

@@ -96,7 +96,7 @@ package struct Phase: Codable, Sendable, Equatable {
       case .timer(.seeds): Phase("until the next attempt to join", "membership.joinRetryInterval")
       case .timer(.stream): Phase("a connection times out", "membership.joinTimeout")
       case .timer(.cohort), .timer(.checkRound): Phase("the seed node gathers joiners")
-      case .timer(.redirect), .timer(.redial), .timer(.joiner), .timer(.check):
+      case .timer(.redial), .timer(.joiner), .timer(.check):
         Phase("a step of a join is repeated", loss)
       case .timer(.coordination):
         Phase("the old lease runs out", "coordination.leaseTime")

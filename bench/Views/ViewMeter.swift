@@ -122,7 +122,7 @@ extension SimulatedCluster: ViewedCluster {
       case .cut: .cut(.touching(nodes))
       case .freeze: .freeze(nodes)
       case .pause: .pause(nodes)
-      case .loss: .loss(.from(.everyone), percent: Double(ViewFault.lossPercent))
+      case .loss: .loss(.from(.everyone), percent: ViewFault.lossPercent)
       case .killed: .crash(nodes)
       case .silent: .cutPower(nodes)
       }

@@ -80,10 +80,7 @@ extension Coordination {
     guard var lease = self.lease else { return }
     let sequence = context.drawSequence()
     lease.beginRound(sequence: sequence, now: context.now)
-    lease.nextRound =
-      context.now
-      + (lease.isHeld
-        ? CoordinatorLease.renewal(context.settings.leaseTime) : CoordinatorLease.retry(context.settings.leaseTime))
+    lease.nextRound = context.now + lease.roundInterval(at: context.now)
     self.lease = lease
     let request = lease.request
     for name in lease.seats.names + (lease.before?.names.filter { !lease.seats.contains($0) } ?? []) {

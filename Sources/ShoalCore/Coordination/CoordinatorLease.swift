@@ -83,6 +83,12 @@ struct CoordinatorLease {
 
   func lasts(at now: Instant) -> Bool { isHeld && now < end }
 
+  /// Returns the time until the next round of requests. A lease that would end before its next renewal is asked for as
+  /// often as a new one, since the first datagrams after a long stall are lost.
+  func roundInterval(at now: Instant) -> Nanoseconds {
+    lasts(at: now + Self.renewal(leaseTime)) ? Self.renewal(leaseTime) : Self.retry(leaseTime)
+  }
+
   /// Returns when the next step is due: the next request to the voters, or the end of the lease if that comes first.
   func deadline(after now: Instant) -> Instant { isHeld && end > now ? min(nextRound, end) : nextRound }
 

@@ -180,14 +180,6 @@ extension Engine {
     askNextSeed()
   }
 
-  /// Gives up on a member that does not answer, and tries the next one. A seed had redirected this process to that
-  /// member.
-  mutating func targetSilent(_ id: StreamID) {
-    guard case .dialing(let seed) = context.streams[id] else { return }
-    context.drop(id)
-    seedFailed(seed, failure: .timedOut)
-  }
-
   mutating func askNextSeed() {
     guard !isLeavingEarly else { return leaveIfPostponed() }
     if seeds.askNext(in: &context) { foundCluster() } else { askChosenSeed() }

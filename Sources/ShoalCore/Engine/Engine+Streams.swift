@@ -186,9 +186,6 @@ extension Engine {
       }
       context.drop(id)
       antiEntropy.repairEnded(id, in: &context)
-    case (.redirect, .asking):
-      try seeds.redirected(id, reader: &reader, in: &context)
-      askNextSeed()
     case (.subscribe(let wanted), .accepted(let peer)), (.subscribe(let wanted), .serving(let peer)):
       try subscribed(wanted, on: id, peer: peer, reader: &reader)
     case (.feed, .feeding(let peer)), (.feed, .pulling(let peer)), (.feed, .serving(let peer)):

@@ -179,7 +179,6 @@ package struct Engine: ~Copyable {
       case .comeback: detector.comeBack(endsReign: coordination.role.isSuspended, in: &context)
       case .farewell: repeatFarewellOrStop()
       case .redial: seeds.redial(StreamID(timer.key), in: &context)
-      case .redirect: targetSilent(StreamID(timer.key))
       case .joiner where timer.key == Joiner.giveUpKey: giveUpList()
       case .joiner where timer.key == Joiner.hurryKey:
         if context.isDownloading, !joiner.isWaitingForList { downloadFailed() }
@@ -255,7 +254,7 @@ package struct Engine: ~Copyable {
   /// Timers that wait for answers: when they fire, a request is repeated, given up or started anew. After a stall of
   /// this process they are postponed.
   private static let patientTimers: [TimerKind] = [
-    .probeStep, .pendingPing, .redirect, .redial, .joiner, .check, .stream, .compare,
+    .probeStep, .pendingPing, .redial, .joiner, .check, .stream, .compare,
   ]
 
   /// Removes the earliest timers if they have no purpose any more, such as the timers of answered pings. Otherwise they
@@ -270,7 +269,7 @@ package struct Engine: ~Copyable {
     case .probeStep: !detector.isProbing(sequence: UInt32(truncatingIfNeeded: timer.key))
     case .pendingPing: !context.pings.contains(sequence: UInt32(truncatingIfNeeded: timer.key))
     case .treeForward: dissemination.tree[UInt32(truncatingIfNeeded: timer.key)] == nil
-    case .stream, .redirect, .redial: context.streams[StreamID(timer.key)] == nil
+    case .stream, .redial: context.streams[StreamID(timer.key)] == nil
     case .check: acceptor.candidates[StreamID(timer.key)] == nil
     case .joiner: context.phase != .joining && !context.isDownloading
     case .dialRequest: context.streams[StreamID(timer.key)]?.isReversible != true

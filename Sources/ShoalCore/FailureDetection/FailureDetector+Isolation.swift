@@ -12,7 +12,6 @@ enum Connectivity {
 ///
 /// ```
 /// silence ── 3 periods ─▶ isolated ── `isolationPatience` ─▶ last call: pings all ── a suspicion's timeout ─▶ all dead
-///                                                              ╰─ an answer ─▶ a sweep, with that member as witness
 /// ```
 extension FailureDetector {
   /// Most pings of the last call in one probe period. In a larger cluster, the call lasts until all had one.
@@ -28,10 +27,7 @@ extension FailureDetector {
   /// Records that this member has received something from another one, which ends its isolation.
   mutating func heard(_ sender: NodeID, in context: inout EngineContext) {
     recentContacts.heard(sender, at: context.now)
-    // Two survivors of a large cluster seldom meet by their regular probes.
-    if exchange(&lastCallPings, with: 0) > 0, sweep == nil, context.uses([.adaptiveTimeout, .shortWindow]) {
-      beginSweep(besides: sender, in: nil, isRefusal: false, in: &context)
-    }
+    lastCallPings = 0
     sweep?.survivors.note(sender)
     guard context.isIsolated else { return }
     context.isIsolated = false

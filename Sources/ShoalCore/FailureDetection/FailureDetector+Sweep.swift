@@ -64,24 +64,17 @@ extension FailureDetector {
     guard sweep == nil, isRefusal || probe.purpose == .final && probe.stream.isSilent && context.patience == 0,
       context.uses([.adaptiveTimeout, .shortWindow]), !probe.helpers.isEmpty, 2 * probe.nackCount <= probe.helpers.count
     else { return }
-    beginSweep(besides: probe.target, in: probe.region, isRefusal: isRefusal, in: &context)
-    for helper in probe.helpers.indices where probe.hasNacked(helper) { sweep?.survivors.note(probe.helpers[helper]) }
-  }
-
-  /// Begins to probe all members of a region, and after a refusal those of the other regions too.
-  ///
-  /// - Parameter region: nil for this member's own region.
-  mutating func beginSweep(besides known: NodeID, in region: UInt32?, isRefusal: Bool, in context: inout EngineContext)
-  {
     var (near, far) = ([NodeID](), [NodeID]())
     for index in context.members.living where index != context.members.myIndex {
       let id = context.members.id(index)
-      guard id != known else { continue }
-      if context.farRegion(of: index) == region { near.append(id) } else if isRefusal { far.append(id) }
+      guard id != probe.target else { continue }
+      if context.farRegion(of: index) == probe.region { near.append(id) } else if isRefusal { far.append(id) }
     }
     context.random.shuffle(&near)
     context.random.shuffle(&far)
-    sweep = ProbeSweep(remaining: far + near, isRefusal: isRefusal)
+    let others = far + near
+    sweep = ProbeSweep(remaining: others, isRefusal: isRefusal)
+    for helper in probe.helpers.indices where probe.hasNacked(helper) { sweep?.survivors.note(probe.helpers[helper]) }
     context.timers.set(.sweep, at: context.now)
   }
 

@@ -1,4 +1,4 @@
-/// A member to which a joiner is sent: for the member list, or by releases before 0.5 for admission.
+/// A member to which a joiner is sent for the member list.
 package struct RedirectTarget: Equatable, Sendable, BitwiseCopyable {
   package let id: NodeID
   package let endpoint: Endpoint
@@ -17,7 +17,7 @@ package struct RedirectTarget: Equatable, Sendable, BitwiseCopyable {
 }
 
 extension ByteReader {
-  /// Most members that are read from a redirect or an admission. Further ones are ignored.
+  /// Most members that are read from an admission. Further ones are ignored.
   private static var targetLimit: Int { 3 }
 
   /// Returns the members that the remaining fields name, except the process `me`.
@@ -30,7 +30,7 @@ extension ByteReader {
     return targets
   }
 
-  /// Reads the next member from the fields of a redirect or an admission, skipping all others; nil at the end.
+  /// Reads the next member from the fields of an admission, skipping all others; nil at the end.
   @_lifetime(self: copy self)
   package mutating func nextTarget() throws(WireError) -> RedirectTarget? {
     while !isAtEnd {

@@ -11,7 +11,7 @@ extension SeedSearch {
     if context.phase == .joining { context.counters.joinAttempts += 1 }
     for address in sample(of: addresses, in: &context) { look(for: address, in: &context) }
     for endpoint in formerPeers where context.phase == .joining && isFormerPeer(endpoint) {
-      dial(DialledSeed(address: endpoint.description, endpoint: endpoint), expected: .unknown, in: &context)
+      dial(DialledSeed(address: endpoint.description, endpoint: endpoint), in: &context)
     }
     return endRound(in: &context)
   }
@@ -96,7 +96,7 @@ extension SeedSearch {
       queue.postponeBatch(to: next)
     } else {
       for seed in queue.nextBatch(thenAt: next, random: &context.random) {
-        dial(seed, expected: .unknown, in: &context)
+        dial(seed, in: &context)
       }
     }
     if let due = queue.due { context.timers.set(.seeds, at: due) }
@@ -133,20 +133,20 @@ extension SeedSearch {
     guard finds(endpoint) else { return }
     guard context.phase != .admitted else { return watch.look(for: endpoint, in: &context) }
     let (seed, wasEmpty) = (DialledSeed(address: seed(), endpoint: endpoint), queue.isEmpty)
-    if !queue.postpones(seed, now: context.now) { dial(seed, expected: .unknown, in: &context) }
+    if !queue.postpones(seed, now: context.now) { dial(seed, in: &context) }
     if wasEmpty, let due = queue.due { context.timers.set(.seeds, at: due) }
   }
 
   @discardableResult
   private func dial(
-    _ seed: DialledSeed, expected: NodeID, earlierDials: Int = 0, in context: inout EngineContext
+    _ seed: DialledSeed, earlierDials: Int = 0, in context: inout EngineContext
   ) -> StreamID {
     let id = context.streams.drawID()
     let seed = DialledSeed(address: seed.address, endpoint: seed.endpoint, earlierDials: earlierDials)
     context.streams[id] = .dialing(seed: seed)
     context.timers.set(.stream, key: id.raw, at: context.now + patience(context.settings.joinTimeout))
-    context.outbox.streamActions.append(.dial(id, seed.endpoint, expected: expected))
-    if expected == .unknown, seed.earlierDials + 1 < Self.dialLimit {
+    context.outbox.streamActions.append(.dial(id, seed.endpoint, expected: .unknown))
+    if seed.earlierDials + 1 < Self.dialLimit {
       let wait = patience(Self.redialWait) * UInt64(1 + seed.earlierDials)
       context.timers.set(.redial, key: id.raw, at: context.deadline(after: wait))
     }
@@ -161,7 +161,7 @@ extension SeedSearch {
         if case .dialing(let other) = $0.role { other.isConnected } else { false }
       })
     else { return }
-    dial(seed, expected: .unknown, earlierDials: seed.earlierDials + 1, in: &context)
+    dial(seed, earlierDials: seed.earlierDials + 1, in: &context)
   }
 
   /// Notes that a seed's kernel has accepted a connection.
@@ -272,7 +272,7 @@ extension SeedSearch {
   /// Dials an address again that has led to this process, or takes it for this process's own after enough attempts.
   private mutating func dialAgain(_ seed: DialledSeed, isSlow: Bool = false, in context: inout EngineContext) {
     if context.phase == .joining, balancers.wantsAnotherAttempt(at: seed.endpoint, isSlow: isSlow) {
-      dial(seed, expected: .unknown, in: &context)
+      dial(seed, in: &context)
     } else {
       findsItself(at: seed.endpoint)
     }
@@ -304,7 +304,7 @@ extension SeedSearch {
       guard balancers.wantsAnotherAttempt(at: seed.endpoint, isSlow: false) else {
         return asksUs(seed.endpoint, defers: true)
       }
-      dial(seed, expected: .unknown, in: &context)
+      dial(seed, in: &context)
       return
     }
     balancers.restart(at: seed.endpoint)
@@ -317,12 +317,11 @@ extension SeedSearch {
     guard refusal == .unreachable, context.followsSeenAddress else { return }
     // The seed may have seen the address of a proxy.
     usesGuessedAddress = !usesGuessedAddress && endpoint != context.members.me.endpoint
-    if usesGuessedAddress { dial(seed, expected: .unknown, in: &context) }
+    if usesGuessedAddress { dial(seed, in: &context) }
   }
 
-  /// Chooses the next seed to ask for admission: a member that a redirect named, or a seed that is connected already.
+  /// Chooses the next seed to ask for admission among those that are connected already.
   mutating func askNext(in context: inout EngineContext) -> Bool {
-    if dialNextTarget(in: &context) { return false }
     if !context.streams.isAskingSeed, context.phase == .joining {
       for entry in context.streams.entries {
         if case .standby(let seed, let peer) = entry.role {
@@ -332,27 +331,5 @@ extension SeedSearch {
       }
     }
     return endRound(in: &context)
-  }
-
-  // MARK: Following redirects, which members of releases before 0.5 send
-
-  /// Follows a seed's redirect: the members that it names are tried in turn. After too many redirects, a new round
-  /// begins.
-  mutating func redirected(_ id: StreamID, reader: inout ByteReader, in context: inout EngineContext)
-    throws(WireError)
-  {
-    let targets = try reader.targets(besides: context.members.me)
-    if case .asking(let seed, _) = context.streams[id] { balancers.restart(at: seed.endpoint) }
-    context.drop(id)
-    redirected(to: targets)
-  }
-
-  /// Connects to the next member that a redirect named; false when there is none.
-  private mutating func dialNextTarget(in context: inout EngineContext) -> Bool {
-    guard context.phase == .joining, let target = nextTarget() else { return false }
-    let seed = DialledSeed(address: target.endpoint.description, endpoint: target.endpoint)
-    let id = dial(seed, expected: target.id, in: &context)
-    context.timers.set(.redirect, key: id.raw, at: context.deadline(after: patience(context.settings.probeTimeout)))
-    return true
   }
 }

@@ -43,10 +43,6 @@ struct SeedSearch {
   /// Whether a seed that leaves the founding of the cluster to this process has asked it for admission.
   private var wasAsked = false
 
-  /// Members named by a redirect that have not been asked yet.
-  private var targets: [RedirectTarget] = []
-  /// The number of redirects to other members that were followed in this round of the search.
-  private var redirects = 0
   /// When the next round of the search begins; nil while a round is under way.
   private(set) var nextRound: Instant?
 
@@ -61,9 +57,6 @@ struct SeedSearch {
   /// How long rounds of the search stay frequent while seeds' names do not resolve. Name servers usually remember for
   /// half a minute that a name does not exist.
   private static let namePatience = Nanoseconds.seconds(60)
-  /// Limit for the number of redirects that are followed in one round of the search. After that, the newcomer waits for
-  /// the next round.
-  static let redirectLimit = 16
   /// How long a joiner waits for a connection before it dials once more. The kernel would wait for a second.
   static let redialWait = Nanoseconds.milliseconds(200)
   /// Most dials of one address that are under way at once.
@@ -110,8 +103,6 @@ struct SeedSearch {
     seedStates.removeAll()
     wasAsked = false
     hasMet = false
-    targets.removeAll()
-    redirects = 0
   }
 
   /// Whether a round of the search for a cluster is under way.
@@ -265,14 +256,6 @@ struct SeedSearch {
     isSearching(endpoint, defers: defers)
     if defers { wasAsked = true }
   }
-
-  /// Stores the members that a redirect names. After too many redirects they are ignored, and the round ends.
-  mutating func redirected(to newTargets: [RedirectTarget]) {
-    redirects += 1
-    targets = redirects <= Self.redirectLimit ? newTargets : []
-  }
-
-  mutating func nextTarget() -> RedirectTarget? { targets.isEmpty ? nil : targets.removeFirst() }
 
   /// How long to wait for a seed's answer. It doubles after each round with a timeout, up to four times the usual. The
   /// silent seed may only have been too busy, and each new attempt adds to its work.

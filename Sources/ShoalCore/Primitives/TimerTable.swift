@@ -123,7 +123,6 @@ package enum TimerKind: UInt8, BitwiseCopyable, Sendable {
   case reap
   case comeback
   case farewell
-  case redirect
   /// Dial a seed a second time, because the first attempt may be lost.
   case redial
   /// Ping the member that checks this joiner again, or turn to another source of the member list.

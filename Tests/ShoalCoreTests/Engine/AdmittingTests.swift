@@ -37,6 +37,17 @@ import Testing
     return admissions
   }
 
+  @Test("a joiner that does not answer at its address is refused")
+  func unreachable() {
+    var node = LoneNode(name: "me", seed: 1)
+    let joiner = Self.record(1)
+    node.deliver(
+      WireSamples.bytes(of: .hello(.current), carrying: [.alive(joiner)]), on: node.openStream(from: joiner.id))
+    node.advance(by: .seconds(4))
+    let isKnown = node.engine.knows(joiner.id)
+    #expect(!isKnown && node.frames.contains { $0.first == FrameType.refused.rawValue })
+  }
+
   @Test("all joiners but the first download the list from their fellows, and follow the feed")
   func current() throws {
     var node = LoneNode(name: "me", seed: 1)

@@ -127,7 +127,7 @@ struct EngineTests {
     #expect((ack?.bytes.count ?? 0) > DatagramHeader.byteCount)
   }
 
-  @Test("a node that finds itself dead comes back at once, but one that was cut off alone first proves its links")
+  @Test("a node that finds itself dead comes back at once, also if it was cut off alone")
   func returnsFromTheDead() {
     func raise(afterSilence span: Nanoseconds) -> UInt64 {
       var node = LoneNode(name: "me", seed: 1)
@@ -140,7 +140,7 @@ struct EngineTests {
       return after.incarnation - me.incarnation
     }
     #expect(raise(afterSilence: 0) == 1)
-    #expect(raise(afterSilence: .seconds(10)) == 0)
+    #expect(raise(afterSilence: .seconds(10)) == 1)
   }
 
   @Test("however many are suspected at once, the last probes before their verdicts are limited")

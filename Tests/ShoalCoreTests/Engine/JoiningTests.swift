@@ -24,6 +24,22 @@ struct JoiningTests {
     #expect(waits == [5, 10, 20, 20, 20])
   }
 
+  @Test("of a long list of seeds, sixteen are dialled at once, and the others later")
+  func batches() {
+    let seeds = (0..<100).map { SeedAddress.endpoint(Endpoint(v4: 0x0A00_0100 + $0, port: 1)) }
+    var node = LoneNode(name: "me", seed: 1, seeds: seeds)
+    #expect(node.dialled.count == 16)
+    node.advance(by: .seconds(2))
+    #expect(node.dialled.count == 100)
+  }
+
+  @Test("a process whose seed is silent also dials its former peers")
+  func formerPeers() {
+    var node = LoneNode(name: "me", seed: 1, seeds: [Self.seed], formerPeers: [Endpoint(v4: 0x0A00_0003, port: 1)])
+    node.advance(by: .milliseconds(1))
+    #expect(node.dialled.count == 2)
+  }
+
   @Test(
     "a member looks for lost seeds again within the longest wait, whatever its probe period, but not before its dials have ended",
     arguments: [(1, 30_000), (60, 30_000), (60, 60), (1, 10)])

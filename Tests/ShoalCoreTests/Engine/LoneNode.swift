@@ -20,7 +20,7 @@ struct LoneNode: ~Copyable {
   init(
     name: String, seed: UInt64, endpoint: Endpoint = Endpoint(v4: 0x0A00_0001, port: 1),
     followsSeenAddress: Bool = false,
-    configuration: CoreConfiguration = .lan, seeds: [SeedAddress] = [],
+    configuration: CoreConfiguration = .lan, seeds: [SeedAddress] = [], formerPeers: [Endpoint] = [],
     memory: DurableVoteState? = nil,
     now: Now = Now(monotonic: Instant(nanoseconds: 1), wallMilliseconds: 1_000)
   ) {
@@ -29,7 +29,7 @@ struct LoneNode: ~Copyable {
       id: NodeID(high: seed << 8 | 1, low: seed), name: name, endpoint: endpoint,
       followsSeenAddress: followsSeenAddress, salt: seed)
     engine = Engine(identity: identity, configuration: configuration, randomSeed: seed, memory: memory, now: now)
-    engine.perform(.join(seeds: seeds), now: now, into: &outbox)
+    engine.perform(.join(seeds: seeds, formerPeers: formerPeers), now: now, into: &outbox)
     take()
   }
 

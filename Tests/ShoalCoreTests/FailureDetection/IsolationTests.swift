@@ -69,7 +69,7 @@ import Testing
     for other in others { node.meet(other) }
     node.advance(by: .seconds(40))
     let alone = node.engine.explanation(others[2].id)
-    #expect(alone?.member.status == .dead && alone?.evidence?.paths == .alone)
+    #expect(alone?.member.status == .dead && alone?.evidence?.paths.contains(.alone) == true)
     node.clear()
     node.receive(.gossip, carrying: [.alive(others[2])], from: others[0].id)
     let asked = node.transmits.filter { $0.bytes.first == DatagramType.ping.rawValue }.map(\.receiver)

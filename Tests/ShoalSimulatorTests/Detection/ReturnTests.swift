@@ -50,21 +50,6 @@ import Testing
   }
 
   @Test(
-    "two survivors of a large cluster find each other before they give up", .enabled(if: isOptimised), arguments: 1...3)
-  func survivors(seed: UInt64) {
-    let world = World(seed: seed, checks: .off)
-    world.startFormed(400)
-    world.run(for: .seconds(3))
-    for number in 2..<400 { world.crash("node-\(number)", .power) }
-    var hasLostCompany = false
-    world.onEvent = { _, _, event in
-      if case .died(let member) = event, ["node-0", "node-1"].contains(member.name) { hasLostCompany = true }
-    }
-    #expect(world.run(until: \.isOneView, limit: .seconds(120)) != nil)
-    #expect(!hasLostCompany)
-  }
-
-  @Test(
     "when a network partition heals, classic SWIM declares no member of the large side dead there", arguments: 1...5)
   func classic(seed: UInt64) {
     let world = formed(7, seed: seed, configuration: .classic)

@@ -18,7 +18,7 @@ import Testing
 
   @Test(
     "joiners that leave soon after their seed node has restarted in a mass join are not declared dead",
-    arguments: [5_500_427, 5_500_493, 5_500_496, 5_500_512, 5_500_560, 5_500_586, 5_500_696] as [UInt64])
+    arguments: [972, 5_500_427, 5_500_493, 5_500_496, 5_500_512, 5_500_560, 5_500_586, 5_500_696] as [UInt64])
   func leaveAfterRestart(seed: UInt64) {
     var conditions = NetworkConditions.lossy(percent: 5)
     conditions.latency = .milliseconds(5)
