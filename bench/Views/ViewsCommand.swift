@@ -116,13 +116,16 @@ struct ViewsCommand: ParsableCommand {
       ("missing", \.missing), ("stale", \.stale), ("impaired", \.impaired),
     ]
     let head = ["Shoal", rival].flatMap { system in columns.map { "\(system): \($0.0)" } }
-    let rows = ViewFault.all.enumerated().map { row, fault in
-      [fault.title]
-        + [pairs.map(\.own), pairs.map(\.rival)].flatMap { runs in
-          columns.map { _, time in
-            String(format: "%.2f", Figures(of: runs.map { $0[row][keyPath: time] }, unit: "s").p50 ?? 0)
-          }
+    var rows: [[String]] = []
+    for (row, fault) in ViewFault.all.enumerated() {
+      var cells = [fault.title]
+      for runs in [pairs.map(\.own), pairs.map(\.rival)] {
+        for (_, time) in columns {
+          let median = Figures(of: runs.map { $0[row][keyPath: time] }, unit: "s").p50
+          cells.append(String(format: "%.2f", median ?? 0))
         }
+      }
+      rows.append(cells)
     }
     return ChartTextFormatter.markdown([["seconds of wrong views"] + head] + rows)
   }

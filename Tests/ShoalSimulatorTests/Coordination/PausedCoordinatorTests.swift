@@ -55,7 +55,7 @@ import Testing
   }
 
   @Test(
-    "a pause within the lease, or without a quorum, changes no term", arguments: [([0, 1, 2], 1_400), (nil, 8_000)])
+    "a pause within the lease, or without a quorum, changes no term", arguments: [([0, 1, 2], 1_500), (nil, 8_000)])
   func tolerated(voters: [Int]?, milliseconds: Int) throws {
     let world = try formed(4, voters: voters, seed: 1)
     let term = world.coordinator(at: "node-3")
