@@ -85,7 +85,7 @@ import Testing
       cluster.pause(paused)
       let start = cluster.clock.now
       #expect(try await account.confirmed() == 0)
-      #expect(cluster.clock.now - start > .seconds(10))
+      #expect((Duration.seconds(2)...(.seconds(9))).contains(cluster.clock.now - start))
     }
   }
 

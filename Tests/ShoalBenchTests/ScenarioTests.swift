@@ -169,15 +169,22 @@ import Testing
     #expect(figures(.removed).mean == 1 && figures(.wronglyRemoved).max == 0 && figures(.viewChanges).max == 1)
   }
 
-  @Test("a member that hears nothing every other twenty seconds is removed once, and suspicions change no view")
+  @Test("a member that hears nothing every other twenty seconds returns only once, and suspicions change no view")
   func flapping() throws {
     let figures = try self.figures("rapid --nodes 100 --case flap --duration 100")
-    #expect(figures(.removed).mean == 1 && figures(.wronglyRemoved).max == 0 && figures(.viewChanges).max == 1)
+    #expect(figures(.removed).mean == 1 && figures(.wronglyRemoved).max == 0 && figures(.viewChanges).max == 3)
+  }
+
+  @Test("a paused coordinator of a large cluster is replaced within 4 s with a quorum, and after its death without")
+  func pausedCoordinator() throws {
+    let times = try ["--quorum 5", ""].map { try figures("coordinator --paused --nodes 70 --runs 1 \($0)") }
+      .map { try #require($0(.timeToOneCoordinator).max) }
+    #expect(times[0] < 4 && times[1] > 10)
   }
 
   @Test("members whose input and output are blocked for long make up deaths, and no healthy member believes them")
   func madeUp() throws {
-    let figures = try self.figures("anomaly --nodes 20 --runs 1 --blocked 2 --duration 35 --interval 0")
+    let figures = try self.figures("anomaly --nodes 20 --runs 1 --blocked 2 --duration 45 --interval 0")
     #expect(try #require(figures(.falseDeathsPerNodeHour).mean) > 0)
     #expect(figures(.falseDeathsAtHealthyPerNodeHour).mean == 0)
   }

@@ -73,6 +73,27 @@ import Testing
     }
   }
 
+  @Test("with regions, the trusted list keeps them behind a firewall, and drops one that is lost", arguments: 1...6)
+  func regions(seed: UInt64) async throws {
+    try await TestCluster.run(members: 6, seed: seed) { configuration in
+      (configuration.placement, configuration.stateFile) = (nil, nil)
+      configuration.tags["region"] = configuration.name < "node-3" ? "east" : "west"
+    } test: { cluster in
+      try await cluster.run(for: .seconds(5) + .milliseconds(seed * 300))
+      let (balancer, lists) = (cluster[5], Lists(of: cluster[5], in: cluster))
+      cluster.partition([balancer], from: cluster.members(except: balancer.id))
+      try await cluster.run(for: .seconds(8))
+      #expect(lists.all.withLock { $0.allSatisfy { $0.count == 6 } })
+      cluster.heal()
+      try await cluster.run(for: .seconds(10))
+      lists.all.withLock { $0 = [] }
+      for member in cluster.members(in: "east") { await cluster.powerOff(member) }
+      try await cluster.run(for: .seconds(20))
+      let counts = lists.all.withLock { $0.map(\.count) }
+      #expect(counts.last == 3 && counts == counts.sorted(by: >))
+    }
+  }
+
   @Test("the last member doubts the deaths of the others until they are evicted")
   func last() async throws {
     try await run { cluster, balancer, lists in

@@ -54,7 +54,7 @@ struct HealthTests {
       $0.dead = ["db-2"]
     }
     #expect(health.level == .failing && health.findings.count == 1)
-    #expect(health.summary.hasPrefix("Other members declared db-1 dead after it lost its network."))
+    #expect(health.summary.hasPrefix("Other members declared db-1 dead after it lost its network several times."))
   }
 
   @Test("a full store, a full disk, a lost zone and lost keys each have their cause and a next step, the worst first")

@@ -161,7 +161,7 @@ import Testing
       cluster.pause(coordinator)
       let start = cluster.clock.now
       #expect(try await limiter.allows())
-      #expect(cluster.clock.now - start > .seconds(10))
+      #expect((Duration.seconds(2)...(.seconds(9))).contains(cluster.clock.now - start))
     }
   }
 

@@ -23,7 +23,8 @@ final class SimulatedCluster: Cluster {
   /// The names that pictures show in place of `node-0` and so on.
   var aliases: [String: String] = [:]
 
-  /// Largest cluster that forms by real joins. Members of larger ones know each other from the start.
+  /// Largest cluster that forms by real joins. Members of larger ones know each other from the start, unless
+  /// there is a quorum, which members learn by their joins.
   private static let joiningNodes = 64
   static let limit = Duration.seconds(600)
 
@@ -86,7 +87,7 @@ final class SimulatedCluster: Cluster {
   /// - Parameter span: the time over which the members start. With enough time, their seniority follows their numbers.
   func form(over span: Duration) throws {
     let period = plan.configuration.detection.probeInterval
-    if plan.nodes > Self.joiningNodes {
+    if plan.nodes > Self.joiningNodes, plan.configuration.coordination.quorum == .none {
       world.startFormed(plan.nodes)
       // Each member first measures the round trip to each other region, one in a period.
       world.run(for: period * (2 + (plan.conditions.topology?.regions.count ?? 1)))

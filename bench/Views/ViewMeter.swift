@@ -20,8 +20,8 @@ struct ViewMeter {
   private static let step = Duration.milliseconds(20)
   /// A row ends when all views have been right for this long.
   private static let calm = Duration.seconds(6)
-  /// Longest wait for right views after a fault. The time beyond it is not counted.
-  private static let limit = Duration.seconds(90)
+  /// Longest wait for right views after a fault. The run then fails, since its later rows would be wrong too.
+  private static let limit = Duration.seconds(600)
 
   private let cluster: any ViewedCluster
   private var running: [String] = []
@@ -52,7 +52,10 @@ struct ViewMeter {
     }
     let ended = cluster.elapsed
     var rightSince = ended
-    while cluster.elapsed < min(rightSince + Self.calm, ended + Self.limit) {
+    while cluster.elapsed < rightSince + Self.calm {
+      guard cluster.elapsed < ended + Self.limit else {
+        throw StepFailure("Ten minutes after the fault '\(fault.title)', views were still wrong.")
+      }
       if try sample(victim, isDown: false, after: Self.step) { rightSince = cluster.elapsed }
     }
     return times

@@ -33,6 +33,9 @@ struct ViewsCommand: ParsableCommand {
   @Option(help: "simulated, or loopback for real members.")
   var transport = TransportName.simulated
 
+  @Option(help: "Switch this feature of Shoal off. May be repeated.")
+  var without: [FeatureName] = []
+
   @Option(help: "With --transport loopback: the path of the program for memberlist.")
   var program = ".build/rivals/memberlist"
 
@@ -74,6 +77,7 @@ struct ViewsCommand: ParsableCommand {
     file.say(text)
     let command =
       "views --nodes \(nodes) --seed \(seed) --runs \(runCount)\(isSimulated ? "" : " --transport loopback")"
+      + without.map { " --without \($0.name)" }.joined()
     try file.finish(
       Report(command, transport: transport, nodes: nodes, seed: seed, runs: runCount, samples: samples, markdown: text))
   }
@@ -90,9 +94,13 @@ struct ViewsCommand: ParsableCommand {
       }
       other.withLock { $0 = result }
     }
-    let real = isSimulated ? nil : try RealCluster(ClusterPlan(nodes: nodes), seed: seed)
+    var plan = ClusterPlan(nodes: nodes)
+    for (name, feature) in Features.named where without.contains(where: { $0.name == name }) {
+      plan.configuration.features.remove(feature)
+    }
+    let real = isSimulated ? nil : try RealCluster(plan, seed: seed)
     defer { real?.end() }
-    let own = Result { try Self.measure(real ?? SimulatedCluster(ClusterPlan(nodes: nodes), seed: seed)) }
+    let own = Result { try Self.measure(real ?? SimulatedCluster(plan, seed: seed)) }
     group.wait()
     return (try own.get(), try other.withLock { $0 }.get())
   }

@@ -57,6 +57,8 @@ final class EventPublisher: Sendable {
   /// When this process began to look for its cluster, in milliseconds since 1970.
   let startedAt: UInt64
   let memberLists = MemberLists()
+  let doubt = ViewCache<Bool>()
+  let trustedMembers = ViewCache<[Member]>()
   let pools: CandidatePools
   let load = CPUUsageMeter()
   let results = ComponentResults()

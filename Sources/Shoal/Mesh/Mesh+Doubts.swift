@@ -1,12 +1,13 @@
 public import ShoalCore
+import Synchronization
 
 extension Mesh {
   /// Whether this member takes others for silent or dead, and no other member has confirmed that. Its own network or
   /// firewall may then be at fault, and those members may be working.
   ///
   /// The doubt ends when the members answer again, leave or are evicted, or when another member agrees. In a cluster of
-  /// two, there is none to agree.
-  public var isViewDoubtful: Bool { driver.read { !$0.doubted.isEmpty } }
+  /// two, there is none to agree. A dead member is forgotten after `tombstoneLifetime`, and the doubt with it.
+  public var isViewDoubtful: Bool { driver.isViewDoubtful }
 
   /// The living members by confirmed verdicts alone, sorted by name. A member that only this one takes for silent or dead
   /// is listed as alive and responsive. So a member that is cut off keeps the list that it had before.
@@ -24,8 +25,25 @@ extension Mesh {
   }
 }
 
+/// A value that is derived from a member's view and its doubts, kept until one of them changes.
+final class ViewCache<Value: Sendable>: Sendable {
+  private let kept = Mutex<(revision: UInt64, value: Value)?>(nil)
+
+  fileprivate func value(at driver: EngineDriver, make: () -> Value) -> Value {
+    let revision = driver.read { $0.membersRevision + $0.suspectsRevision + $0.doubtsRevision }
+    if let kept = kept.withLock({ $0 }), kept.revision == revision { return kept.value }
+    let value = make()
+    kept.withLock { $0 = (revision, value) }
+    return value
+  }
+}
+
 extension EngineDriver {
-  fileprivate var trustedMembers: [Member] {
+  fileprivate var isViewDoubtful: Bool { publisher.doubt.value(at: self) { read { !$0.doubted.isEmpty } } }
+
+  fileprivate var trustedMembers: [Member] { publisher.trustedMembers.value(at: self, make: makeTrustedMembers) }
+
+  private func makeTrustedMembers() -> [Member] {
     let (doubted, silent, known) = read { engine in
       let doubted = Set(engine.doubted)
       let dead = doubted.compactMap { engine.member($0) }.filter { !$0.status.isLiving }

@@ -14,7 +14,7 @@ enum MetricHelpTexts {
     "suspicions_cleared": "Suspicions dropped before being gossiped, because the suspect answered.",
     "refutations_sent": "Times this member refuted a suspicion about itself.",
     "deaths_declared": "Members that this member declared dead itself.",
-    "verdicts_postponed": "Times this member delayed declaring a peer dead, having just declared several others dead.",
+    "verdicts_postponed": "Deprecated, and always 0: deaths have no rate limit.",
     "stalls_noticed": "Pauses of this process that the failure detector noticed and allowed for.",
     "stalls": "Process stalls longer than 50 ms.",
     "region_cuts": "Times another region became unreachable from this member.",

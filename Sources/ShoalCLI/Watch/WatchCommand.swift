@@ -30,6 +30,8 @@ struct WatchCommand: AsyncParsableCommand {
 
   /// How long changes are collected before a run.
   private static let burst = Duration.milliseconds(200)
+  /// Pause between two looks at a doubtful list.
+  private static let doubtPause = Duration.milliseconds(500)
   /// Pause between two attempts to reach the agent.
   private static let reconnectPause = Duration.milliseconds(500)
   /// An agent sends its status every second. After this time without any, the watch connects anew.
@@ -63,7 +65,7 @@ struct WatchCommand: AsyncParsableCommand {
   ///
   /// - Throws: before the first answer, an error that waiting cannot fix, such as a wrong token.
   private func follow(_ changed: AsyncStream<Void>.Continuation) async throws {
-    var (hasAnswered, isLost, isDoubtful) = (false, false, false)
+    var (hasAnswered, isLost) = (false, false)
     while true {
       do {
         // Reads the token again for each connection, because an agent that restarts has another token.
@@ -74,8 +76,6 @@ struct WatchCommand: AsyncParsableCommand {
           if exchange(&isLost, with: false) { StandardError.say("Connected to the agent at \(client.address).") }
           hasAnswered = true
           if event.member != nil || event.members != nil { changed.yield() }
-          // No event tells that a verdict is confirmed.
-          if event.kind == "status", exchange(&isDoubtful, with: event.doubtful == true) { changed.yield() }
         }
       } catch {
         try Task.checkCancellation()
@@ -92,6 +92,7 @@ struct WatchCommand: AsyncParsableCommand {
     var last: (members: [WatchedMember], retryAt: ContinuousClock.Instant?)?
     // Whether the last run was told of doubts, and whether the log was.
     var doubt = (isMarked: false, isLogged: false)
+    var recheck: Task<Void, any Error>?
     var (retryPause, lastObstacle): (Duration, String?) = (.seconds(1), nil)
     for await _ in changes {
       try await Task.sleep(for: Self.burst)
@@ -108,6 +109,15 @@ struct WatchCommand: AsyncParsableCommand {
       }
       lastObstacle = nil
       let (members, isDoubtful) = (filter.select(from: report).members, report.doubtful == true)
+      // No event tells that a verdict is confirmed.
+      recheck?.cancel()
+      recheck =
+        !isDoubtful
+        ? nil
+        : Task {
+          try await Task.sleep(for: Self.doubtPause)
+          again.yield()
+        }
       if filter.trusted, exchange(&doubt.isLogged, with: isDoubtful) != isDoubtful {
         StandardError.say(
           isDoubtful

@@ -17,7 +17,7 @@ extension Coordination {
   /// lease is lost, or an operator asks for a new epoch.
   func wantsToClaim(in context: borrowing EngineContext) -> Bool {
     guard context.settings.election == nil, mayCoordinate(in: context), !context.isDownloading,
-      named?.id == context.members.me.id, !hasRival(in: context)
+      named?.id == context.members.me.id, rival(in: context) == nil
     else { return false }
     guard let reign = context.members.me.reign, role.isCoordinator else { return true }
     // This member's record still says that it coordinates, but it holds no lease any more, as after a failed election.

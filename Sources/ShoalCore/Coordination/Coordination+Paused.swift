@@ -17,19 +17,21 @@ extension Coordination {
     let count = passedOver.count
     passedOver.removeAll { !isPaused($0) }
     if passedOver.count != count { operators.version += 1 }
-    guard context.settings.election == nil, let named, !passedOver.contains(named.id),
-      !isBound(to: named.id, at: context.now), isPaused(named.id)
-    else { return }
-    passedOver.append(named.id)
+    guard let index = awaitedMember(in: context) else { return }
+    let id = context.members.id(index)
+    guard !passedOver.contains(id), isPaused(id) else { return }
+    passedOver.append(id)
     operators.version += 1
   }
 
-  /// The member that should coordinate, unless that is this one or has this one's vote.
-  func candidateWithoutGrant(in context: borrowing EngineContext) -> SlotIndex? {
-    guard context.hasQuorum, context.phase == .admitted, knowsTerms, let named, named.id != context.members.me.id,
-      !isBound(to: named.id, at: context.now)
+  /// The other member for which the election waits, unless it has this member's vote. That is the one that should
+  /// coordinate. If this member should, it is the one that has yet to stand down.
+  func awaitedMember(in context: borrowing EngineContext) -> SlotIndex? {
+    guard context.hasQuorum, context.phase == .admitted, context.settings.election == nil, knowsTerms, let named,
+      let index = named.id == context.members.me.id ? rival(in: context) : named.index,
+      !isBound(to: context.members.id(index), at: context.now)
     else { return nil }
-    return named.index
+    return index
   }
 
   /// Whether this member's grant has run out since the last call. Until then, sets the timer for that moment.
@@ -40,9 +42,9 @@ extension Coordination {
     return !isGrantWatched
   }
 
-  /// Whether another member claims to coordinate, and is not passed over.
-  func hasRival(in context: borrowing EngineContext) -> Bool {
-    context.members.table.coordination.claimants.contains {
+  /// Another member that claims to coordinate, and is not passed over.
+  func rival(in context: borrowing EngineContext) -> SlotIndex? {
+    context.members.table.coordination.claimants.first {
       $0 != context.members.myIndex && !passedOver.contains(context.members.id($0))
     }
   }

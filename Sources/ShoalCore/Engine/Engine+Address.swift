@@ -22,7 +22,7 @@ extension Engine {
   /// TCP, or if it is a loopback address and other members have other ones.
   mutating func watchAddress() {
     guard context.followsSeenAddress else { return }
-    let isInDoubt = detector.connectivity(in: context) != .connected || !context.tunnels.isEmpty
+    let isInDoubt = detector.isQuiet(in: context) || !context.tunnels.isEmpty
     guard isInDoubt || context.members.me.endpoint.isLoopback, let peer = context.members.randomLiving(&context.random),
       let endpoint = context.members.endpoint(peer),
       isInDoubt || !endpoint.isLoopback

@@ -53,22 +53,24 @@ extension Engine {
     try takeCoordination(header, &reader, from: origin, via: helper)
   }
 
-  /// Probes the member that should coordinate, if it does not have this member's vote. It may be paused.
+  /// Probes the member for which the election waits. It may be paused.
   mutating func probeCandidate() {
-    if let index = coordination.candidateWithoutGrant(in: context) { detector.probeNow(index, in: &context) }
+    if let index = coordination.awaitedMember(in: context) { detector.probeNow(index, in: &context) }
   }
 
   /// Takes paused members out of the election, and tells the next candidate.
   mutating func passOverPaused() {
     let before = coordination.named
-    coordination.passOver(in: context, isPaused: detector.findsPaused)
+    coordination.passOver(in: context, isPaused: { detector.findsPaused($0) })
     coordination.settle(in: &context)
     if coordination.named != before, coordination.passesOverAny { callCandidate() }
   }
 
   /// Makes sure that the member that should coordinate runs, and knows that it is expected to.
   private mutating func callCandidate() {
-    guard coordination.candidateWithoutGrant(in: context) != nil, coordination.hasVote(in: context) else { return }
+    guard coordination.awaitedMember(in: context) != nil,
+      coordination.named?.id == context.members.me.id || coordination.hasVote(in: context)
+    else { return }
     probeCandidate()
     if coordination.passesOverAny { coordination.tellNamed(in: &context) }
   }

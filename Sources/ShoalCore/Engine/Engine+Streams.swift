@@ -49,7 +49,8 @@ extension Engine {
         antiEntropy.repairEnded(id, in: &context)
         return
       }
-      antiEntropy.beginRepair(id, peer: peer, isWithSeed: expected == .unknown, in: &context)
+      // The source of a waiting joiner may have joined another cluster meanwhile, as a seed node may.
+      antiEntropy.beginRepair(id, peer: peer, isWithSeed: expected == .unknown || joiner.isWaitingForList, in: &context)
     case .probing: detector.probeStreamOpened(id, in: &context)
     case .dialingMetadata(let owner, let source):
       metadata.requestMetadata(of: owner, from: source, on: id, in: &context)

@@ -22,7 +22,9 @@ package enum PiggybackedUpdateScanner {
   package static func forEachClaim(inFrame bytes: RawSpan, _ body: (MembershipUpdate.Claim, MemberStatus) -> Void) {
     var reader = ByteReader(bytes)
     do throws(WireError) {
-      _ = try FrameHeader(from: &reader)
+      if case .datagram = try FrameHeader(from: &reader) {
+        return forEachClaim(inDatagram: bytes.extracting((bytes.byteCount - reader.remaining)...), body)
+      }
       while let (claim, status) = try reader.nextClaim() { body(claim, status) }
     } catch {}
   }

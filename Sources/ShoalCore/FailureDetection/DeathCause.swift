@@ -4,7 +4,7 @@
 /// |---|---|---|---|
 /// | `silent` | that of the suspicion | yes | are told |
 /// | `unwitnessed` | that of the probes, and `.alone` | yes | do not believe it |
-/// | `regionLost` | `.regionLost` | yes | are not told, and decide for themselves |
+/// | `regionLost` | that of the cut, and `.regionLost` | yes | are not told, and decide for themselves |
 /// | `addressTaken` | `.refused`, as for a process that has exited | no | are told |
 /// | `foreign` | `.direct` | no | are told |
 /// | `leftBehind` | `.alone` | no | do not believe it |
@@ -38,15 +38,19 @@ enum DeathCause {
 
 extension FailureDetector {
   /// Declares a living member dead. All deaths that begin at this member pass here.
-  mutating func declareDead(_ index: SlotIndex, because cause: DeathCause, in context: inout EngineContext) {
+  ///
+  /// - Parameter known: the evidence, if it is not that of a suspicion.
+  mutating func declareDead(
+    _ index: SlotIndex, because cause: DeathCause, evidence known: Evidence? = nil, in context: inout EngineContext
+  ) {
     let (subject, row) = (context.members.id(index), cause.row)
     let suspicion = suspicions[subject].flatMap { cause == .silent || cause == .unwitnessed ? $0 : nil }
-    var evidence = suspicion?.evidence ?? Evidence(accuser: context.members.me.id, paths: [])
+    var evidence = known ?? suspicion?.evidence ?? Evidence(accuser: context.members.me.id, paths: [])
     evidence.paths.formUnion(row.paths)
     if row.isVerdict {
       context.counters.deathsDeclared += 1
       if !evidence.isWitnessed { doubts.noteUnwitnessedDeath(at: context.now) }
-      if evidence.isWitnessed, !context.isProvingLinks { damping.foundCompany() }
+      if cause == .silent, evidence.isWitnessed, !context.isProvingLinks { damping.foundCompany() }
     }
     endProbes(of: subject, in: &context)
     suspicions[subject] = nil
@@ -58,5 +62,5 @@ extension FailureDetector {
 
 extension Evidence {
   /// Whether a member other than the accuser got no answer either.
-  var isWitnessed: Bool { !witnessList.isEmpty && !paths.contains(.alone) }
+  var isWitnessed: Bool { !witnessList.isEmpty }
 }

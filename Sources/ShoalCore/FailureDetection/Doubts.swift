@@ -17,12 +17,12 @@ struct Doubts {
 }
 
 extension FailureDetector {
-  /// Returns the members that are silent or dead by this member's word alone. O(1) while there are none.
+  /// Returns the members that are silent or dead by this member's word alone. O(members) after a death without a witness,
+  /// until another member has the same list.
   func doubted(in context: borrowing EngineContext) -> [NodeID] {
     guard context.uses(.nackWitnesses) else { return [] }
     var doubted = suspicions.subjects.filter { suspicions[$0]?.evidence.isWitnessed == false }
-    // The only member of a region has no neighbour that could confirm a cut.
-    for cut in unreachableRegions.entries where !cut.isBypassed && (context.homeCount == 1 || context.isIsolated) {
+    for cut in unreachableRegions.entries where !cut.isBypassed && !cut.isWitnessed {
       context.members.locations.forEachMember(ofRegion: cut.region) { doubted.append(context.members.id($0)) }
     }
     guard let since = doubts.since else { return doubted }

@@ -2,7 +2,7 @@
 enum Connectivity {
   case connected
   /// No member was heard for one and a half probe periods. This member accuses no other in public, and blames no region.
-  case doubtful
+  case quiet
   /// No member was heard for three probe periods. This member reports that, and neither votes nor coordinates.
   case isolated
 }
@@ -20,8 +20,11 @@ extension FailureDetector {
   /// Always `.connected` without the feature `.isolation`.
   func connectivity(in context: borrowing EngineContext) -> Connectivity {
     guard !context.isIsolated else { return .isolated }
-    let isSilent = recentContacts.silence(at: context.now) > context.settings.probeInterval / 2 * 3
-    return isSilent && context.uses(.isolation) ? .doubtful : .connected
+    return isQuiet(in: context) && context.uses(.isolation) ? .quiet : .connected
+  }
+
+  func isQuiet(in context: borrowing EngineContext) -> Bool {
+    recentContacts.silence(at: context.now) > context.settings.probeInterval / 2 * 3
   }
 
   /// Records that this member has received something from another one, which ends its isolation.

@@ -98,6 +98,9 @@ extension FailureDetector {
     if cut.isBypassed || probe.bypass != nil { cut.since = max(cut.since, probe.startedAt) }
     cut.isBypassed = probe.bypass != nil
     cut.helper = probe.bypass ?? cut.helper
+    cut.evidence = cut.evidence ?? Evidence(accuser: context.members.me.id, paths: [])
+    cut.evidence?.add(nacksOf: probe)
+    if known?.isWitnessed == false, cut.isWitnessed { doubts.noteFirstWitness() }
     let isChanged = known?.isBypassed != cut.isBypassed
     // If this member hears no other one, its own connection is at fault, and not the region.
     let isHearing = context.members.livingCount < 3 || connectivity(in: context) == .connected
@@ -158,7 +161,7 @@ extension FailureDetector {
       unreachableRegions[report.region]
       ?? UnreachableRegions.Cut(region: report.region, since: since, isBypassed: false)
     cut.since = max(cut.since, since)
-    cut.isBypassed = isBypassed
+    (cut.isBypassed, cut.isReported) = (isBypassed, true)
     if cut.isConfirmed { context.outbox.warnings.append(.regionUnreachable(summary(of: cut, in: context))) }
     unreachableRegions[report.region] = cut
     begin(cut: report.region, in: &context)
@@ -203,7 +206,7 @@ extension FailureDetector {
     unreachableRegions[cut.region] = nil
     var lost: [SlotIndex] = []
     context.members.locations.forEachMember(ofRegion: cut.region) { lost.append($0) }
-    for index in lost { declareDead(index, because: .regionLost, in: &context) }
+    for index in lost { declareDead(index, because: .regionLost, evidence: cut.evidence, in: &context) }
   }
 
   func summary(of cut: UnreachableRegions.Cut, in context: borrowing EngineContext) -> UnreachableRegion {

@@ -9,7 +9,7 @@ package struct FlapDamping: BitwiseCopyable {
   /// Each time that a member has heard others for this long without a gap, one of its returns is forgotten.
   package static let decayTime = Nanoseconds.seconds(60)
   /// Most returns that are remembered. Further ones do not lengthen the wait.
-  private static let returnLimit = 5
+  private static let returnLimit = 9
 
   /// How many times this member has returned lately after a failure of its link.
   package private(set) var returns = 0

@@ -8,10 +8,16 @@ struct UnreachableRegions {
     var isBypassed: Bool
     /// Whether a probe by this member has failed. Before that, the cut is only the report of a neighbour.
     var isConfirmed = false
+    /// The helpers that got no answer from the region either; nil before a probe by this member has failed.
+    var evidence: Evidence?
+    /// Whether a neighbour has reported the cut.
+    var isReported = false
     /// The member of a third region through which the region answered last.
     var helper: NodeID?
     /// When the region is probed next. Earlier timers do nothing.
     var nextProbe = Instant.zero
+
+    var isWitnessed: Bool { isReported || evidence?.isWitnessed == true }
   }
 
   private(set) var entries: [Cut] = []

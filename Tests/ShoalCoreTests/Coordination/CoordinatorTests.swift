@@ -204,14 +204,18 @@ import Testing
       node.advance(by: .seconds(1))
       node.meet(Self.alice())
       node.meet(Self.carol())
-      node.advance(by: span)
-      let me = node.engine.myself
-      let accusation = MembershipUpdate.dead(
-        MembershipUpdate.Claim(id: me.id, incarnation: me.incarnation),
-        Evidence(accuser: WireSamples.alice, paths: .direct))
-      node.receive(.ping, carrying: [accusation], from: WireSamples.alice)
-      let after = node.engine.myself
-      return (node.isCoordinator, after.incarnation - me.incarnation)
+      var raised: UInt64 = 0
+      // Only a second failure is damped.
+      for _ in 0..<2 {
+        node.advance(by: span)
+        let me = node.engine.myself
+        let accusation = MembershipUpdate.dead(
+          MembershipUpdate.Claim(id: me.id, incarnation: me.incarnation),
+          Evidence(accuser: WireSamples.alice, paths: .direct))
+        node.receive(.ping, carrying: [accusation], from: WireSamples.alice)
+        raised = node.engine.myself.incarnation - me.incarnation
+      }
+      return (node.isCoordinator, raised)
     }
     let (goesOn, proves) = (reigns(afterSilence: 0), reigns(afterSilence: .seconds(10)))
     #expect(goesOn == (true, 1))

@@ -40,6 +40,6 @@ struct VerdictTests {
       return damping.proof(base: base) / .seconds(1)
     }
     #expect([1, 1, 1, 1, 1, 1, 1].map(proofAfterFailure) == [0, 25, 50, 100, 200, 300, 300])
-    #expect([60, 120, 240].map(proofAfterFailure) == [200, 100, 0])
+    #expect([180, 120, 120, 120, 120].map(proofAfterFailure) == [200, 100, 50, 25, 0])
   }
 }

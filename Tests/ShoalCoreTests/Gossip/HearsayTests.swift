@@ -69,12 +69,12 @@ struct HearsayTests {
     #expect(carol?.incarnation == 2)
   }
 
-  @Test("without verification the death is believed at once")
-  func believed() {
+  @Test("without verification the member is suspected, as in memberlist")
+  func suspected() {
     var configuration = CoreConfiguration.lan
     configuration.features.remove(.hearsayVerification)
     let node = Self.told(configuration)
     let status = node.engine.member(Self.carol.id)?.status
-    #expect(status == .dead)
+    #expect(status == .suspect)
   }
 }

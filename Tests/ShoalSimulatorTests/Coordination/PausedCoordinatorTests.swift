@@ -54,6 +54,17 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
+  @Test("a member that resumes does not wait for a successor that is paused in turn", arguments: 1...3)
+  func inTurn(seed: UInt64) throws {
+    let world = try formed(5, voters: [0, 1, 2, 3, 4], seed: seed)
+    world.pause("node-0")
+    world.run(for: .seconds(4))
+    world.pause("node-1")
+    world.resume("node-0")
+    #expect(world.run(until: { follow("node-0", besides: ["node-1"], in: $0) }, limit: .seconds(4)) != nil)
+    #expect(world.verify().isEmpty, "\(world.violations)")
+  }
+
   @Test(
     "a pause within the lease, or without a quorum, changes no term", arguments: [([0, 1, 2], 1_500), (nil, 8_000)])
   func tolerated(voters: [Int]?, milliseconds: Int) throws {

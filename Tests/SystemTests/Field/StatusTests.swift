@@ -35,6 +35,12 @@ extension FieldTests {
         try await awaitStatus(of: "n1", says: "1 of 3 voters is down: n3", in: network)
         try await awaitStatus(of: "n1", says: "n3 died", in: network)
         try network.on("n3", "ip link set eth0 up")
+        for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
+        // Only a member that is cut off again soon must wait.
+        try network.on("n3", "ip link set eth0 down")
+        try await awaitStatus(of: "n3", says: "n3 is isolated", in: network)
+        try await awaitStatus(of: "n1", says: "n3 died", in: network)
+        try network.on("n3", "ip link set eth0 up")
         try await awaitStatus(of: "n3", says: "Other members declared n3 dead", in: network)
         for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
       }

@@ -13,7 +13,7 @@ import (
 const (
 	viewStep        = 20 * time.Millisecond
 	viewCalm        = 6 * time.Second
-	viewLimit       = 90 * time.Second
+	viewLimit       = 10 * time.Minute
 	viewLossPercent = 20
 )
 
@@ -73,7 +73,10 @@ func measureViews(o options) error {
 			return err
 		}
 		ended := time.Now()
-		for rightSince := ended; time.Since(rightSince) < viewCalm && time.Since(ended) < viewLimit; {
+		for rightSince := ended; time.Since(rightSince) < viewCalm; {
+			if time.Since(ended) > viewLimit {
+				return fmt.Errorf("%v after the fault in row %d, views were still wrong", viewLimit, row+1)
+			}
 			if m.sample(false, viewStep) {
 				rightSince = time.Now()
 			}
