@@ -124,7 +124,7 @@ package struct ClusterHealthInputs: Sendable {
       findings.append(
         Finding(
           level: .failing, cause: "\(name) is isolated: it cannot reach any other member.",
-          effect: "Its member list may be stale.",
+          effect: "Its member list is doubtful, and may be stale.",
           remedy: "Check its network. If that works, all other members are down: start them."
             + (quorum == nil ? "" : " \(Self.recoveryHint)")))
     }

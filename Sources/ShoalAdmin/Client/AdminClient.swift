@@ -51,7 +51,13 @@ package struct AdminClient: Sendable {
     var page: MembersReport
     do { page = try await ask("GET", path, for: MembersReport.self) } catch {
       // Agents before 0.4 refuse the parameter.
-      guard error.code == .refused, !error.mayPass, !trusted else { throw error }
+      guard error.code == .refused, !error.mayPass else { throw error }
+      guard !trusted else {
+        throw AdminError(
+          .refused,
+          "The agent at \(address) runs a release before 0.6, and has no trusted list. Upgrade it, or leave out --trusted."
+        )
+      }
       return try await ask("GET", "/v1/members", for: MembersReport.self)
     }
     var all = page

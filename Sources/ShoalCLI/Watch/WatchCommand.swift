@@ -15,7 +15,7 @@ struct WatchCommand: AsyncParsableCommand {
       the watch reconnects by itself. SIGINT or SIGTERM ends the watch and a running command.
 
       If no other member confirms a failure, the agent's own network may be at fault. The input then has "doubtful": true. \
-      With --trusted, such failures do not change the list.
+      With --trusted, such failures do not change the list, and the input has no such mark.
 
         shoal watch --tag role=web --available --trusted -- /usr/local/bin/update-upstreams
         shoal watch -- jq -c '[.members[].name]'

@@ -167,6 +167,7 @@ extension FieldTests {
           }
         }
         try await awaitPicks("n1 n2 n3")
+        #expect(try network.shoal("n1", "members", "--trusted").text.contains("has no trusted list"))
         try network.on("n2", "touch \(network.folder)/n2.fails")
         try await awaitPicks("n1 n3")
         #expect(try network.shoal("n2", "drain", "n1", "--reason", "x").text.contains("runs a release before 0.6"))
