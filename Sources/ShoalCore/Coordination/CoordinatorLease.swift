@@ -83,10 +83,11 @@ struct CoordinatorLease {
 
   func lasts(at now: Instant) -> Bool { isHeld && now < end }
 
-  /// Returns the time until the next round of requests. A lease that would end before its next renewal is asked for as
-  /// often as a new one, since the first datagrams after a long stall are lost.
+  /// Returns the time from the round of requests that has just begun to the next one. The first round after a stall is
+  /// repeated soon, since its datagrams have a new salt, and voters ignore them.
   func roundInterval(at now: Instant) -> Nanoseconds {
-    lasts(at: now + Self.renewal(leaseTime)) ? Self.renewal(leaseTime) : Self.retry(leaseTime)
+    let hasStalled = rounds.dropLast().last.map { now.since($0.sentAt) > 2 * Self.renewal(leaseTime) } ?? false
+    return isHeld && !hasStalled ? Self.renewal(leaseTime) : Self.retry(leaseTime)
   }
 
   /// Returns when the next step is due: the next request to the voters, or the end of the lease if that comes first.

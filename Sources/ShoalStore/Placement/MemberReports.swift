@@ -18,6 +18,8 @@ struct MemberReports {
   private var latest: [NodeID: Duration] = [:]
   /// Holders of partitions that have never reported to this coordinator, and since when it has waited for each.
   private var unheard: [NodeID: Duration] = [:]
+  /// Whether the holders of partitions are known. Before that, the first member to report looks like the only one.
+  private var knowsHolders = false
   private var lookedAt: Duration?
   private(set) var silent: Set<NodeID> = []
 
@@ -34,6 +36,7 @@ struct MemberReports {
 
   /// Begins to wait for the reports of holders of partitions.
   mutating func expect(from holders: Set<NodeID>, at now: Duration) {
+    knowsHolders = true
     for member in holders where latest[member] == nil { unheard[member] = unheard[member] ?? now }
   }
 
@@ -50,7 +53,7 @@ struct MemberReports {
     guard !late.isEmpty else { return }
     let witnesses = latest.keys.filter { !isOverdue($0, at: now + Self.lead) }.sorted()
     // Without a third member, nothing can tell which of the two is at fault.
-    let isProven = context.proveNetwork(with: witnesses) || latest.count + unheard.count == 1
+    let isProven = context.proveNetwork(with: witnesses) || knowsHolders && latest.count + unheard.count == 1
     for member in late where isOverdue(member, at: now) && (isProven || members[member]?.reportsOwnFault == true) {
       silent.insert(member)
     }

@@ -65,6 +65,17 @@ import Testing
     #expect(world.verify().isEmpty, "\(world.violations)")
   }
 
+  @Test("a coordinator that gets no answers asks its voters five times in a lease, and no more often")
+  func unanswered() throws {
+    let world = try formed(3, voters: [0, 1, 2], seed: 1)
+    let coordinator = try #require(world.node(named: "node-0"))
+    let before = coordinator.engine.counters.leaseRequestsSent
+    world.begin(.starve(.named(["node-0"])))
+    _ = world.run(until: { $0.coordinators.isEmpty }, limit: .seconds(2))
+    let sent = coordinator.engine.counters.leaseRequestsSent - before
+    #expect(sent <= 2 * 5)
+  }
+
   @Test(
     "a pause within the lease, or without a quorum, changes no term", arguments: [([0, 1, 2], 1_500), (nil, 8_000)])
   func tolerated(voters: [Int]?, milliseconds: Int) throws {

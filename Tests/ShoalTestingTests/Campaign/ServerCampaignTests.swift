@@ -35,6 +35,11 @@ import Testing
     }
   }
 
+  @Test(
+    "a new coordinator that loses packets does not take the first member to report for the only one",
+    .enabled(if: isOptimised))
+  func found() async { await guarantees(seed: 90_496) }
+
   private static let quiet: @Sendable (inout MeshConfiguration) -> Void = {
     ($0.placement, $0.stateFile, $0.coordination.isEligible) = (nil, nil, false)
   }
