@@ -1,5 +1,4 @@
 public import ShoalCore
-import Synchronization
 
 extension Mesh {
   /// Whether this member takes others for silent or dead, and no other member has confirmed that. Its own network or
@@ -22,19 +21,6 @@ extension Mesh {
   /// The price: when all other members really stop at once, they stay in the list.
   public func trustedAvailableMembers(tagged tags: [String: String] = [:]) -> AvailableMembers {
     AvailableMembers(publisher: driver.publisher, tags: tags, followsDoubts: true) { [driver] in driver.trustedMembers }
-  }
-}
-
-/// A value that is derived from a member's view and its doubts, kept until one of them changes.
-final class ViewCache<Value: Sendable>: Sendable {
-  private let kept = Mutex<(revision: UInt64, value: Value)?>(nil)
-
-  fileprivate func value(at driver: EngineDriver, make: () -> Value) -> Value {
-    let revision = driver.read { $0.membersRevision + $0.suspectsRevision + $0.doubtsRevision }
-    if let kept = kept.withLock({ $0 }), kept.revision == revision { return kept.value }
-    let value = make()
-    kept.withLock { $0 = (revision, value) }
-    return value
   }
 }
 
