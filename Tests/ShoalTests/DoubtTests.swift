@@ -73,7 +73,7 @@ import Testing
     }
   }
 
-  @Test("with regions, the trusted list keeps them behind a firewall, and drops one that is lost", arguments: 1...6)
+  @Test("with regions, the trusted list keeps them behind a firewall, and drops a lost region", arguments: 1...6)
   func regions(seed: UInt64) async throws {
     try await TestCluster.run(members: 6, seed: seed) { configuration in
       (configuration.placement, configuration.stateFile) = (nil, nil)

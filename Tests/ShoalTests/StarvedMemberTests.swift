@@ -27,7 +27,7 @@ import Testing
     #expect(await waits { members.allSatisfy { $0.members.count == 8 && $0.coordinator != nil } })
     let term = members[0].coordinator
     for _ in 0..<6 {
-      // Longer than the three probe periods of silence that make a member isolated.
+      // The sleep is the fault: it blocks the members' thread for more than the three periods that make a member isolated.
       try await loop.submit { Thread.sleep(forTimeInterval: 0.8) }.get()
       let before = counters().map(\.datagramsReceived)
       #expect(await waits { zip(counters(), before).allSatisfy { $0.datagramsReceived > $1 } })

@@ -24,8 +24,8 @@ extension Coordination {
     operators.version += 1
   }
 
-  /// The other member for which the election waits, unless it has this member's vote. That is the one that should
-  /// coordinate. If this member should, it is the one that has yet to stand down.
+  /// The member for which the election waits: the named candidate, or the previous coordinator if this member is named.
+  /// Nil while that member has this member's vote.
   func awaitedMember(in context: borrowing EngineContext) -> SlotIndex? {
     guard context.hasQuorum, context.phase == .admitted, context.settings.election == nil, knowsTerms, let named,
       let index = named.id == context.members.me.id ? rival(in: context) : named.index,

@@ -9,7 +9,7 @@
 /// | `foreign` | `.direct` | no | are told |
 /// | `leftBehind` | `.alone` | no | do not believe it |
 ///
-/// Each verdict follows a failed probe. No cause proves that the process has stopped: a firewall can imitate them all.
+/// No cause proves that the process has stopped: a firewall can imitate them all.
 enum DeathCause {
   /// The member has stayed silent to the end of its suspicion, or has refused connections while a witness got no answer.
   case silent
