@@ -21,6 +21,8 @@ struct MessagingSettings {
 
   /// How long a member that is leaving may still answer requests: longer than a process takes to stop.
   static let farewellTime = Nanoseconds.seconds(3)
+  /// A connection on which the peer was heard within this time has worked after a cut, and is kept.
+  static let freshTime = Nanoseconds.seconds(1)
   /// How long a client waits for the answers of a member that its list no longer has.
   static let unlistedTime = Nanoseconds.milliseconds(500)
   /// How many received bytes are acknowledged without delay: `promptBytes`, or 1/`promptFraction` of the memory that a

@@ -11,9 +11,22 @@ extension Messenger {
     case .died(let member), .left(let member): peerGone(member.id, now: now, into: &outbox)
     case .reaped(let member): peerForgotten(member.id, now: now, into: &outbox)
     case .stopped: sendLastAcknowledgements(into: &outbox)
-    case .updated, .metadataChanged, .suspected, .admitted, .joinFailed, .isolated, .isolationEnded,
-      .coordinatorChanged:
-      break
+    case .isolationEnded: dropSilentConnections(now: now, into: &outbox)
+    case .updated, .metadataChanged, .suspected, .admitted, .joinFailed, .isolated, .coordinatorChanged: break
+    }
+  }
+
+  /// Closes the connections to members that have been silent, because this member was cut off.
+  ///
+  /// A peer may have ended its session meanwhile. A message on the old connection would end as `unknown`. A new
+  /// connection reveals the end before a message is written, and continues any other session.
+  mutating func dropSilentConnections(now: Instant, into outbox: inout Outbox) {
+    for slot in sessions.indices {
+      guard let session = sessions[slot], !session.isWithClient, !session.isGone, let connection = session.connection,
+        now.since(connection.lastHeard) >= MessagingSettings.freshTime
+      else { continue }
+      disconnect(slot, fault: nil, into: &outbox)
+      mark(slot)
     }
   }
 }

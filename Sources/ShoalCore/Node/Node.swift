@@ -156,6 +156,9 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Passes events between the parts of the node until none is left, and writes waiting messages.
   package mutating func settle(now: Now, into outbox: inout Outbox) {
+    if outbox.warnings.contains(.returnedFromDeath) {
+      messenger.dropSilentConnections(now: now.monotonic, into: &outbox)
+    }
     while outbox.hasOutput || hasWork {
       followEngine(now: now, into: &outbox)
       followMessages(now: now, into: &outbox)
