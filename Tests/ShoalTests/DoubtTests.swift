@@ -49,6 +49,20 @@ import Testing
     }
   }
 
+  @Test("health reports the doubt also if only workers seem dead")
+  func workers() async throws {
+    try await withCluster(4) {
+      $0.settings = .lan
+      $0.coordination.quorum = .voters(["node-0"])
+      if $0.name != "node-0" { $0.coordination.role = .worker }
+    } test: { cluster in
+      try await cluster.run(for: .seconds(5))
+      cluster.reject([cluster[0]], from: cluster.members(except: cluster[0].id))
+      try await cluster.run(for: .seconds(50))
+      #expect(cluster[0].members.count == 1 && cluster[0].health.findings.contains { $0.effect.contains("doubtful") })
+    }
+  }
+
   @Test("a confirmed failure leaves the trusted list", arguments: [true, false])
   func confirmed(isKilled: Bool) async throws {
     try await run { cluster, balancer, lists in

@@ -73,14 +73,16 @@ extension Mesh {
     let (own, former) = (driver.read { $0.clusterUID }, driver.publisher.read { $0.formerClusters })
     dead.removeAll { $0.record.cluster != own && $0.record.cluster.map(former.contains) == true }
     let mismatches = driver.publisher.read { $0.mismatches }
-    func isDisposable(_ member: Member) -> Bool { member.quorumRole == .worker && mismatches[member.id] == nil }
+    let doubted = Set(driver.read { $0.doubted })
+    func isDisposable(_ member: Member) -> Bool {
+      member.quorumRole == .worker && mismatches[member.id] == nil && !doubted.contains(member.id)
+    }
     facts.deadWorkers = Set(dead.filter(isDisposable).map(\.name)).count
     dead.removeAll(where: isDisposable)
     facts.regions.lost = lostRegions
     let lostNames = Set(facts.regions.lost.map(\.theirs))
     if !lostNames.isEmpty { dead.removeAll { lostNames.contains($0.region) } }
     facts.dead = Set(dead.map(\.name)).sorted()
-    let doubted = Set(driver.read { $0.doubted })
     facts.links.isDeathDoubted = dead.contains { doubted.contains($0.id) }
     facts.links.isSilenceDoubted = unexplained.contains { doubted.contains($0.id) }
     facts.massFailure.forgotten = driver.read { $0.forgottenDeadCount }

@@ -28,7 +28,9 @@ extension FailureDetector {
     let isConnected = connectivity(in: context) == .connected
     if probe.nackCount == 0 { suspicion.inconclusiveTries += 1 }
     if !isConnected { suspicion.inconclusiveTries = 0 }
+    let wasWitnessed = suspicion.evidence.isWitnessed
     if context.uses(.nackWitnesses) { suspicion.evidence.add(nacksOf: probe) }
+    if wasWitnessed != suspicion.evidence.isWitnessed { doubts.noteFirstWitness() }
     suspicion.nextLook = context.now + context.settings.finalProbeInterval
     suspicions[subject] = suspicion
     let findings = DeathConfirmation.Findings(
