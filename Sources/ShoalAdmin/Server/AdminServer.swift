@@ -102,7 +102,7 @@ public final class AdminServer: Service {
   static let headerLimit = 16_384
   /// How long `shutdown` waits for answers under way before it cuts them off.
   static let shutdownGrace = Duration.seconds(2)
-  /// How long `shutdown` waits for requests that are still on the network, before it closes the port.
+  /// How long `shutdown` waits for connections that are still on the network, before it closes the port.
   static let arrivalTime = Duration.milliseconds(100)
 
   /// The address of the server, with the port that the system chose if 0 was asked for.
@@ -321,17 +321,26 @@ public final class AdminServer: Service {
     dispatcher.present?.telling.cancel()
     dispatcher.close()
     // Waits in a new task: the present one may be cancelled, and a cancelled task cannot wait.
-    await Task { try? await Task.sleep(for: Self.arrivalTime) }.value
+    await Task { await stopServing() }.value
+    removeTokenFile()
+  }
+
+  private func stopServing() async {
+    await Self.waitForClients(Self.arrivalTime)
     Task { [server] in try? await server.shutdownGracefully() }
     await withTaskGroup(of: Void.self) { group in
       group.addTask { [running] in await running.value }
-      group.addTask { try? await Task.sleep(for: Self.shutdownGrace) }
+      group.addTask { await Self.waitForClients(Self.shutdownGrace) }
       await group.next()
       running.cancel()
       group.cancelAll()
     }
     await running.value
-    removeTokenFile()
+  }
+
+  /// Waits in short steps, so that a stall of this machine does not use up the clients' time.
+  private static func waitForClients(_ time: Duration) async {
+    for _ in 0..<20 { try? await Task.sleep(for: time / 20) }
   }
 
   /// Removes the token file, unless another agent has taken the port and written its own.

@@ -30,6 +30,10 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
   private let openRequests = Atomic(0)
   /// Whether the latest request waits for `100 Continue`.
   private let owesContinue = Atomic(false)
+  /// Whether no request has arrived yet.
+  private let isNew = Atomic(true)
+  /// Whether the server stops, and the connection stays open only for its first request.
+  private let owesQuiesce = Atomic(false)
 
   /// Adds a handler to a new connection, behind the HTTP decoder.
   init(of channel: any Channel) throws {
@@ -74,6 +78,12 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
   /// in other ways too, but the server looks only for this header.
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     guard case .head(var head) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
+    isNew.store(false, ordering: .relaxed)
+    defer {
+      if owesQuiesce.exchange(false, ordering: .relaxed) {
+        context.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
+      }
+    }
     openRequests.add(1, ordering: .relaxed)
     owesContinue.store(Self.awaitsContinue(head), ordering: .relaxed)
     sendContinue(in: context)
@@ -113,6 +123,10 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     if event as? ChannelEvent == .inputClosed { close() }
+    // A client that has connected is about to send its request, and could not tell whether that was carried out.
+    if event is ChannelShouldQuiesceEvent, isNew.load(ordering: .relaxed) {
+      return owesQuiesce.store(true, ordering: .relaxed)
+    }
     context.fireUserInboundEventTriggered(event)
   }
 

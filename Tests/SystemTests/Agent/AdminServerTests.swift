@@ -1,4 +1,6 @@
 import Foundation
+import NIOCore
+import NIOPosix
 import Programs
 import Shoal
 import ShoalAdmin
@@ -245,6 +247,31 @@ struct AdminServerTests {
           continue
         }
       }
+    }
+  }
+
+  @Test("a server that stops answers a client that has connected, and is late with its request")
+  func lateRequest() async throws {
+    try await AgentHarness.run { agent in
+      let (address, server) = (agent.server.address, agent.server)
+      let connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        .connect(host: address.host, port: Int(address.port)) { channel in
+          channel.eventLoop.makeCompletedFuture {
+            try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
+          }
+        }
+      let answer = try await connection.executeThenClose { inbound, outbound in
+        // Connections are accepted in order, so the first one is accepted when this call returns.
+        let exchange = AdminHTTPTransport(address: address, timeout: .seconds(60))
+        _ = try await exchange.perform("GET", "/live")
+        async let stopping: Void = server.shutdown()
+        while (try? await exchange.perform("GET", "/live")) != nil {}
+        try await outbound.write(ByteBuffer(string: "GET /live HTTP/1.1\r\nHost: \(address)\r\n\r\n"))
+        let answer = try await inbound.reduce("") { $0 + String(buffer: $1) }
+        await stopping
+        return answer
+      }
+      #expect(answer.hasPrefix("HTTP/1.1 200"))
     }
   }
 
