@@ -53,6 +53,15 @@ extension RaftGroup {
 
   mutating func finish(_ job: StateJob<Machine>, in context: inout ComponentContext) {
     isJobRunning = false
+    guard !job.isShared else {
+      (applied.isCopyable, pendingCheck) = (false, nil)
+      context.warn(
+        "the Raft state has come to hold class instances, so its snapshots block the event loop; "
+          + "set hasValueSemantics to true if they never change")
+      // The snapshot is due again, and is made on the event loop.
+      if case .snapshot = job.kind { applied.growth = Int.max / 2 }
+      return
+    }
     switch (job.kind, job.error) {
     case (.restore, let error?): halt(because: error, in: &context)
     case (.repair, let error?):

@@ -1,6 +1,7 @@
 import Shoal
 import ShoalRaft
 import ShoalTesting
+import Synchronization
 import Testing
 
 /// Two releases of a state machine: the second adds a command, and an optional field inside an array.
@@ -191,6 +192,100 @@ private struct Skewed: RaftStateMachine, Codable {
       #expect(cluster.members.map { Self.metric("divergences_total", at: $0) } == (0..<4).map { $0 == member ? 1 : 0 })
       try await cluster.restart(member, configure: Self.running(Skewed()))
       #expect(try await cluster[member].raft(Skewed.self).read(\.total) == 2)
+    }
+  }
+
+  /// A machine whose JSON has its keys and values in one array.
+  private struct Assignments: RaftStateMachine, Codable {
+    enum CodingKeys: CodingKey { case workers }
+
+    static let name = "assignments"
+    var shift = 0
+    var workers: [[Int]: Int] = [:]
+
+    mutating func apply(_ count: Int) -> Int {
+      for job in 0..<count { workers[[job]] = (job + shift) % count }
+      return count
+    }
+
+    mutating func restore(_ snapshot: [UInt8]) throws {
+      workers = try JSONMessageSerializer().decode(Self.self, from: snapshot).workers
+    }
+  }
+
+  @Test("replicas notice that a dictionary's keys have swapped their values", arguments: [0, 1])
+  func swappedValues(shift: Int) async throws {
+    let configure: @Sendable (inout MeshConfiguration) -> Void = {
+      Self.running(Assignments(shift: $0.name == "node-1" ? shift : 0))(&$0)
+    }
+    try await TestCluster.run(members: 3, configure: configure) { cluster in
+      try await cluster[0].raft(Assignments.self).propose(30)
+      try await cluster.run(for: .seconds(40))
+      #expect(cluster.members.map { Self.metric("divergences_total", at: $0) } == [0, Double(shift), 0])
+      #expect(try await cluster[1].raft(Assignments.self).read { $0.workers[[7]] } == 7)
+    }
+  }
+
+  /// `Assignments` without a checksum of its pairs, as in Shoal 0.5.
+  private struct OlderAssignments: RaftStateMachine {
+    static let name = "assignments"
+    var inner = Assignments()
+
+    mutating func apply(_ count: Int) -> Int { inner.apply(count) }
+    func snapshot() throws -> [UInt8] { try inner.snapshot() }
+    mutating func restore(_ snapshot: [UInt8]) throws { try inner.restore(snapshot) }
+  }
+
+  @Test("a replica that does not compare pairs raises no alarm, and does not decide between others", arguments: [0, 1])
+  func olderReplica(shift: Int) async throws {
+    let configure: @Sendable (inout MeshConfiguration) -> Void = {
+      guard $0.name != "node-1" else { return Self.running(OlderAssignments())(&$0) }
+      Self.running(Assignments(shift: $0.name == "node-0" ? shift : 0))(&$0)
+    }
+    try await TestCluster.run(members: 3, configure: configure) { cluster in
+      try await cluster[0].raft(Assignments.self).perform(.transferLeadership(to: "node-0"))
+      try await cluster[0].raft(Assignments.self).propose(30)
+      try await cluster.run(for: .seconds(40))
+      #expect(cluster.members.map { Self.metric("divergences_total", at: $0) } == [0, 0, 0])
+      #expect(cluster[2].health.summary.contains("no state has a majority") == (shift == 1))
+    }
+  }
+
+  /// A machine that is a plain value until its first command.
+  private struct Tallies: RaftStateMachine, Codable {
+    final class Tally: Codable, Sendable {
+      let count = Mutex(0)
+
+      init() {}
+      init(from decoder: any Decoder) throws { try count.withLock { $0 = try Int(from: decoder) } }
+      func encode(to encoder: any Encoder) throws { try count.withLock { $0 }.encode(to: encoder) }
+    }
+
+    static let name = "tallies"
+    var tallies: [Tally?] = Array(repeating: nil, count: 8)
+
+    mutating func apply(_ amount: Int) -> Int {
+      let tally = tallies[7] ?? Tally()
+      tallies[7] = tally
+      return tally.count.withLock { count in
+        count += amount
+        return count
+      }
+    }
+  }
+
+  @Test("a machine that comes to hold class instances gets snapshots without later commands")
+  func laterClasses() async throws {
+    let configure: @Sendable (inout MeshConfiguration) -> Void = {
+      Self.running(Tallies(), snapshotThreshold: 1_024)(&$0)
+    }
+    try await TestCluster.run(members: 3, configure: configure) { cluster in
+      let group = cluster[0].raft(Tallies.self)
+      let callers = (0..<20).map { _ in cluster.task { for _ in 0..<25 { try await group.propose(1) } } }
+      for caller in callers { try await caller.value }
+      #expect(try await !group.read { $0.hasValueSemantics })
+      for member in 0..<3 { try await cluster.restart(member) }
+      for mesh in cluster.members { #expect(try await mesh.raft(Tallies.self).propose(0) == 500) }
     }
   }
 

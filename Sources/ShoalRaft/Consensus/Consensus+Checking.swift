@@ -7,11 +7,26 @@ struct Checksum: Hashable, Sendable {
   /// The checksums without and with the fields that only another release knows. One match is enough, since replicas
   /// pass on such fields from different snapshots.
   let known, whole: Int
+  /// The checksum of `DictionaryPairs` for the known fields; nil without those dictionaries, and from Shoal 0.5.
+  var pairs: Int?
 
   func agrees(with other: Checksum) -> Bool { isComparable(to: other) && !contradicts(other) }
 
   func contradicts(_ other: Checksum) -> Bool {
-    isComparable(to: other) && ![known, whole].contains { $0 == other.known || $0 == other.whole }
+    guard isComparable(to: other) else { return false }
+    return hasOtherPairs(than: other) || ![known, whole].contains { $0 == other.known || $0 == other.whole }
+  }
+
+  func hasOtherPairs(than other: Checksum) -> Bool {
+    isComparable(to: other) && known == other.known && pairs != nil && other.pairs != nil && pairs != other.pairs
+  }
+
+  /// Returns the checksum that more than half of the voters have; nil if there is none.
+  static func majority(of sums: [Checksum], voters: Int) -> Checksum? {
+    // A checksum without pairs agrees with any pairs, so it must not decide between them.
+    let needsPairs = sums.contains { sums.contains(where: $0.hasOtherPairs) }
+    let sums = sums.filter { $0.pairs != nil || !needsPairs }
+    return sums.first { sum in sums.count(where: sum.agrees) > voters / 2 }
   }
 
   private func isComparable(to other: Checksum) -> Bool { (index, version) == (other.index, other.version) }
@@ -38,6 +53,7 @@ extension ReplicaStatus {
       try fields.flag()
       ? Checksum(index: fields.number(), version: fields.number(), known: fields.number(), whole: fields.number()) : nil
     (repairIndex, isDisputed, lagging) = try (fields.number(), fields.flag(), fields.list { try $0.text() })
+    if checksum != nil, fields.readableBytes > 0, try fields.flag() { checksum?.pairs = try fields.number() }
   }
 
   func write(to fields: inout ByteBuffer) {
@@ -45,6 +61,7 @@ extension ReplicaStatus {
     if let checksum { fields.put(checksum.index, checksum.version, checksum.known, checksum.whole) }
     fields.put(repairIndex, isDisputed ? 1 : 0)
     fields.put(lagging) { $0.put($1) }
+    if let pairs = checksum?.pairs { fields.put(1, pairs) }
   }
 }
 
@@ -109,7 +126,7 @@ extension Consensus {
     checks.group.lagging = list.names.filter { name in !ready.contains { $0.name == name } }
 
     let sums = list.voters.compactMap { $0 == me ? checks.own : leading.progress(of: $0)?.status.checksum }
-    if let agreed = sums.first(where: { sum in sums.count(where: sum.agrees) > list.voters.count / 2 }) {
+    if let agreed = Checksum.majority(of: sums, voters: list.voters.count) {
       (checks.group.checksum, checks.group.isDisputed) = (agreed, false)
     } else if sums.contains(where: { sums.contains(where: $0.contradicts) }) {
       checks.group.isDisputed = true

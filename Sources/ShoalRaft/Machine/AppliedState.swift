@@ -23,8 +23,8 @@ struct AppliedState<Machine: RaftStateMachine>: Sendable {
   /// The highest `machineVersion` that has written this state. A program with a higher one drops unknown fields.
   private var writerVersion = Machine.machineVersion
   private var sessions = Sessions<Machine.Output>()
-  /// The initial machine's `hasValueSemantics`.
-  let isCopyable: Bool
+  /// Whether the machine's `hasValueSemantics` has been true whenever it was read.
+  var isCopyable: Bool
   private let configuration: RaftConfiguration
 
   init(_ machine: Machine, _ configuration: RaftConfiguration) {
@@ -90,7 +90,16 @@ struct AppliedState<Machine: RaftStateMachine>: Sendable {
     }
     guard let first = sum(known) else { return nil }
     return Checksum(
-      index: index, version: Machine.machineVersion, known: first, whole: whole == known ? first : sum(whole) ?? first)
+      index: index, version: Machine.machineVersion, known: first, whole: whole == known ? first : sum(whole) ?? first,
+      pairs: try? pairs(checksum: Machine.checksum(ofSnapshot: known)))
+  }
+
+  /// Returns the checksum of `DictionaryPairs`, unless the machine's own snapshot or checksum may leave a part out.
+  private func pairs(checksum: @autoclosure () -> UInt64?) throws -> Int? {
+    guard let machine = machine as? any Encodable, let pairs = try DictionaryPairs.checksum(of: machine),
+      try UnknownFields.checksum(ofJSON: JSONMessageSerializer().encode(machine)) == checksum()
+    else { return nil }
+    return Int(pairs % UInt64(ByteBuffer.numberLimit))
   }
 
   private mutating func addingUnknown(to known: [UInt8]) throws -> [UInt8] {

@@ -32,13 +32,14 @@ public protocol RaftStateMachine: Sendable {
   static func machineVersion(for command: Command) -> Int
 
   /// Whether a copy of the machine shares no mutable state with the original. Then snapshots are made from a copy, off
-  /// the event loop. Read once, from the initial state. Default: true for a `Codable` value in which reflection
-  /// finds no class instance.
+  /// the event loop. Read from the initial state, and from each copy until it is false once. Default: true for a
+  /// `Codable` value in which reflection finds no class instance.
   var hasValueSemantics: Bool { get }
 
   /// Returns a checksum of a snapshot that is equal for equal states; nil if replicas are not to be compared.
   ///
-  /// Default: for JSON, a checksum that ignores the order of fields and of elements; otherwise nil.
+  /// Default: for JSON, a checksum that ignores the order of fields and of elements; otherwise nil. With the default,
+  /// replicas of a `Codable` machine also compare which key of a dictionary has which value.
   static func checksum(ofSnapshot snapshot: [UInt8]) -> UInt64?
 }
 
@@ -49,10 +50,9 @@ extension RaftStateMachine {
 
   public var hasValueSemantics: Bool {
     func isPlain(_ value: Any) -> Bool {
-      let mirror = Mirror(reflecting: value)
-      // The first elements of a collection stand for all.
-      let limit = [.collection, .set, .dictionary].contains(mirror.displayStyle) ? 4 : Int.max
-      return !(type(of: value) is AnyClass) && mirror.children.prefix(limit).allSatisfy { isPlain($0.value) }
+      let type = type(of: value)
+      return isScalar(type)
+        || !(type is AnyClass) && Mirror(reflecting: value).children.allSatisfy { isPlain($0.value) }
     }
     return self is any Codable && isPlain(self)
   }

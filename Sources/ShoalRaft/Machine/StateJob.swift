@@ -13,10 +13,17 @@ struct StateJob<Machine: RaftStateMachine>: Sendable {
   private(set) var state: AppliedState<Machine>
   private(set) var checksum: Checksum?
   private(set) var error: (any Error)?
+  /// Whether the copy shares class instances with the machine, which has gone on changing them. Nothing was done then.
+  private(set) var isShared = false
 
   init(_ kind: Kind, on state: AppliedState<Machine>) { (self.kind, self.state) = (kind, state) }
 
   mutating func run() {
+    switch kind {
+    case .snapshot, .checksum: isShared = state.isCopyable && !state.machine.hasValueSemantics
+    case .restore, .repair: break
+    }
+    guard !isShared else { return }
     do {
       switch kind {
       case .snapshot(var snapshot):
