@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -72,6 +73,8 @@ int shoal_spawn(char *const arguments[], char *const variables[], int group, int
   close(ends[1]);
   fcntl(ends[0], F_SETFD, FD_CLOEXEC);
   const char *path = getenv("PATH");
+  // On Linux each thread has its own nice value, and Dispatch changes those of its threads. This is the main thread's.
+  int niceness = getpriority(PRIO_PROCESS, (id_t)getpid());
   // The caller's signal handlers must not run in the new process.
   sigset_t all, former;
   sigfillset(&all);
@@ -80,6 +83,7 @@ int shoal_spawn(char *const arguments[], char *const variables[], int group, int
   if (process == 0) {
     bool is_ready = setpgid(0, group) == 0;
     if (report >= 0) report_own_id(report);
+    setpriority(PRIO_PROCESS, 0, niceness);
     if (input >= 0) is_ready = is_ready && redirect(input, STDIN_FILENO);
     if (is_silent && is_ready) {
       int null = open("/dev/null", O_WRONLY | O_CLOEXEC);

@@ -3,7 +3,8 @@
 
 #include <stdbool.h>
 
-/// Starts a program, as `posix_spawnp` does. It has no signal blocked, and SIGPIPE is not ignored.
+/// Starts a program, as `posix_spawnp` does. It has no signal blocked, SIGPIPE is not ignored, and its nice value is
+/// that of the caller's main thread.
 ///
 /// Unlike `posix_spawnp`, this lets the new process report its ID before the program runs. The report therefore
 /// arrives even if the caller is killed during the call. No other thread may start a process meanwhile.

@@ -3,8 +3,8 @@ import Foundation
 import ShoalOptions
 import Synchronization
 
-/// A command that runs in the place of this program: with its streams, environment and terminal, and with the signals
-/// that this program gets.
+/// The command of `shoal lock`, `once` or `watch`. Unless it gets an input of its own, it runs in the place of this
+/// program: with its streams and terminal, and with the signals that this program gets.
 ///
 /// The command leads a process group, so that signals also reach the programs that it has started. A signal to end also
 /// reaches the other groups in its `ProcessTree`, and the command then counts as running until all are empty. After a
@@ -25,12 +25,12 @@ final class RunningChildProcess: Sendable {
 
     /// Whether the command got SIGKILL. Groups that appear later get it too.
     var isKilled = false
-    let tree = ProcessTree()
+    var tree = ProcessTree()
 
     /// Finds the further groups that the command's programs have made, and tells the watcher of them.
-    func otherGroups() -> [pid_t] {
+    mutating func otherGroups() -> [pid_t] {
       guard let group else { return [] }
-      let others = tree.groups.filter { $0 != group && $0 != killer?.processID }.sorted()
+      let others = tree.groups().filter { $0 != group && $0 != killer?.processID }.sorted()
       killer?.watch([group] + others)
       return others
     }
@@ -39,7 +39,8 @@ final class RunningChildProcess: Sendable {
   /// Signals that tell a command to end.
   private static let interruptions = [SIGHUP, SIGINT, SIGQUIT, SIGTERM]
 
-  private let jobControl = TerminalJobControl()
+  private let isInPlace: Bool
+  private let jobControl: TerminalJobControl?
   private let mayRun: @Sendable () -> Bool
   private let state = Mutex(State())
 
@@ -48,10 +49,15 @@ final class RunningChildProcess: Sendable {
   /// - Parameters:
   ///   - command: the last arguments of this program.
   ///   - variable: one more variable of the command's environment, as in `NAME=VALUE`.
+  ///   - input: the command's standard input; nil for that of this program.
   ///   - mayRun: is asked before a stopped command is continued. If it returns false, the command is killed instead.
   /// - Throws: `CommandFailure` with the status that a shell has for a command that is missing or cannot be run.
-  init(_ command: [String], variable: String, mayRun: @escaping @Sendable () -> Bool) throws(CommandFailure) {
+  init(
+    _ command: [String], variable: String? = nil, input: Int32? = nil, mayRun: @escaping @Sendable () -> Bool = { true }
+  ) throws(CommandFailure) {
     self.mayRun = mayRun
+    isInPlace = input == nil
+    jobControl = isInPlace ? TerminalJobControl() : nil
     // While SIGCHLD is ignored, as this program's parent may have set it, the system does not keep the exit status.
     signal(SIGCHLD, SIG_DFL)
     Self.adoptOrphans()
@@ -59,9 +65,10 @@ final class RunningChildProcess: Sendable {
       // Signals that come meanwhile wait for the state's lock, and so reach the command.
       try state.withLock { state throws(ProcessSpawner.Failure) in
         // A signal that was ignored from the beginning, as by `nohup`, is ignored by the command as well.
-        let caught = Self.interruptions + [SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU]
+        let caught = isInPlace ? Self.interruptions + [SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU] : []
         CaughtSignals.handle(caught.filter { !CaughtSignals.isIgnored($0) }) { self.received($0) }
-        let (group, killer) = try ProcessGroupWatchdog.startCommand(ofLast: command.count, variable: variable)
+        let (group, killer) = try ProcessGroupWatchdog.startCommand(
+          ofLast: command.count, variable: variable, input: input)
         if let jobControl, jobControl.isForCommand { jobControl.give(to: group) }
         (state.group, state.killer) = (group, killer)
         state.listener = jobControl == nil ? nil : .listening(in: group)
@@ -164,7 +171,7 @@ final class RunningChildProcess: Sendable {
       }
     }
     let ending = ending(status: status ?? 0, heard: heard ?? listener?.dismiss(), group: group)
-    if ending.interruption != nil { waitUntilEmpty(group) }
+    if (isInPlace ? ending.interruption : interruption) != nil { waitUntilEmpty(group) }
     state.withLock { state in
       state.group = nil
       state.killer?.dismiss()
@@ -205,7 +212,8 @@ final class RunningChildProcess: Sendable {
       if rounds == 100 {
         state.withLock { $0.hasLeftovers = true }
         jobControl?.take(from: group)
-        StandardError.hint("The lock is kept until process group \(left) has ended; Ctrl-C kills it.")
+        let waiting = isInPlace ? "The lock is kept" : "Waiting"
+        StandardError.hint("\(waiting) until process group \(left) has ended; Ctrl-C kills it.")
       }
       usleep(20_000)
     }

@@ -165,12 +165,11 @@ struct WatchCommand: AsyncParsableCommand {
   private func runOnce(with list: WatchInput, isFirst: Bool) async throws -> String? {
     let input = try ReportCoding.encode(list) + Data("\n".utf8)
     do {
-      let status = try await PipedCommand.run(lastArguments: command.count, input: input)
+      let status = try await PipedCommand.run(command, input: input)
       return status == 0 ? nil : "exited with status \(status)"
     } catch {
-      guard isFirst else { return "could not be run: \(error)" }
-      throw CommandFailure(
-        "\(command[0]) could not be run: \(error).", status: error.number == ENOENT ? .noSuchCommand : .unusableCommand)
+      guard isFirst else { return String("\(error)".trimmingPrefix("\(command[0]) ").dropLast()) }
+      throw error
     }
   }
 }

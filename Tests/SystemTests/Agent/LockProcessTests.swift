@@ -1,6 +1,7 @@
 #if os(Linux)
 import Foundation
 import Programs
+import Shoal
 import ShoalAdmin
 import TestSupport
 import Testing
@@ -21,6 +22,67 @@ import Testing
       }
       #expect(output.status == 143 && output.text.isEmpty)
       #expect(try await machine.shoal("lock deploy --wait 0", "true").status == 0)
+    }
+  }
+
+  /// A stand-in for `su -c`, which needs no root: it runs its arguments in a new session, and waits for them.
+  private static let su = #"printf '#!/bin/sh\nsetsid "$@" & wait\n' > $0/su; chmod +x $0/su; $0/su"#
+
+  @Test(
+    "a signal ends the programs under su and timeout", arguments: ["lock deploy", "watch"],
+    [(su, SIGTERM), (su, SIGKILL), ("timeout 200", SIGTERM)])
+  func wrapped(command: String, way: (wrapper: String, signal: Int32)) async throws {
+    try await LockMachine.run { machine in
+      let peer = try await AgentHarness.mesh(named: "peer", seeds: [machine.agent.mesh.endpoint])
+      let script = "\(way.wrapper) sh -c 'echo $$ > $0/child; \(LockMachine.waiting(for: "nothing"))' $0; echo never"
+      let program = try StartedProgram(
+        machine.command(command, script), environment: machine.environment, output: .null, errors: .null)
+      try await machine.waits(for: "child")
+      program.send(way.signal)
+      await program.end()
+      let child = try #require(machine.lines("child").first)
+      #expect(try await machine.agent.waits { [nil, "Z"].contains(processState(child)) })
+      await peer.shutdown()
+    }
+  }
+
+  @Test("a program that detaches by setsid is neither signalled nor awaited")
+  func detached() async throws {
+    try await LockMachine.run { machine in
+      let daemon = "echo 1 > $0/ready; \(LockMachine.waiting(for: "go")); echo 1 > $0/alive"
+      let script = "setsid sh -c '\(daemon)' $0 >/dev/null 2>&1 & wait"
+      _ = try await machine.shoal("lock deploy", script) { program, _ in
+        try await machine.waits(for: "ready")
+        program.send(SIGTERM)
+      }
+      try machine.create("go")
+      try await machine.waits(for: "alive")
+    }
+  }
+
+  @Test("a command keeps the nice value", arguments: ["lock deploy", "once backup --every 1000d"])
+  func niceValue(command: String) async throws {
+    try await LockMachine.run { machine in
+      let output = try await FinishedProgram.run(
+        ["/usr/bin/nice", "-n", "40"] + machine.command(command, "nice"), environment: machine.environment)
+      #expect(output.text.split(separator: "\n") == ["19"])
+    }
+  }
+
+  @Test("a watch collects a program that its command has left behind")
+  func zombie() async throws {
+    try await LockMachine.run { machine in
+      let peer = try await AgentHarness.mesh(named: "peer", seeds: [machine.agent.mesh.endpoint])
+      let script =
+        "[ -e $0/child ] || { (\(LockMachine.waiting(for: "go"))) & echo $! > $0/child; echo $$ > $0/parent; }"
+      _ = try await machine.shoal("watch", script) { watch, _ in
+        try await machine.waits(for: "parent")
+        #expect(try await machine.agent.waits { processState(machine.lines("parent")[0]) == nil })
+        try machine.create("go")
+        #expect(try await machine.agent.waits { processState(machine.lines("child")[0]) == nil })
+        watch.send(SIGTERM)
+      }
+      await peer.shutdown()
     }
   }
 
