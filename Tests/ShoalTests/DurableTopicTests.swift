@@ -341,6 +341,39 @@ import Testing
     }
   }
 
+  @Test("a handler that hangs shows in health, and loses its batch after renewalLimit", arguments: [false, true])
+  func hung(hasLimit: Bool) async throws {
+    try await withTopic { cluster, topic in
+      try await topic.publish([1])
+      let worker = cluster.task(on: 1) { mesh in
+        var consumer = DurableTopic("log", on: mesh, of: [UInt8].self).consumer("a")
+        (consumer.lease, consumer.renewalLimit) = (.seconds(3), hasLimit ? .seconds(20) : nil)
+        try await consumer.run { _ in try await mesh.clock.sleep(for: .seconds(500)) }
+      }
+      try await cluster.run(for: .seconds(15))
+      #expect(try await topic.consumer("a").fetch() == nil && cluster[1].health.level == .well)
+      try await cluster.run(for: .seconds(20))
+      #expect(offsets(try await topic.consumer("a").fetch()) == (hasLimit ? [1] : nil))
+      #expect(cluster[1].health.findings.contains { $0.cause.contains("log has had its batch for over ten leases") })
+      worker.cancel()
+      try await cluster.wait(within: .seconds(120)) { cluster[1].health.level == .well }
+    }
+  }
+
+  @Test("long publications wait for their turn, also beyond the timeout of stores")
+  func queue() async throws {
+    try await withTopic { cluster, topic in
+      for mesh in cluster.members { cluster.delayLinks(of: mesh, by: .milliseconds(100)) }
+      let begun = cluster.elapsed
+      let publications = (0..<40).map { _ in
+        cluster.task { try await topic.publish([UInt8](repeating: 1, count: 140_000)) }
+      }
+      var offsets: Set<UInt64> = []
+      for publication in publications { offsets.insert(try await publication.value) }
+      #expect(offsets == Set(1...40) && cluster.elapsed - begun > .seconds(20))
+    }
+  }
+
   @Test("health and metrics report missed publications, and a lease that a broken link has ended")
   func reports() async throws {
     try await withTopic { cluster, topic in
@@ -350,7 +383,7 @@ import Testing
       try await topic.setRetention(TopicRetention(count: 2))
       _ = try await topic.consumer("a").fetch()
       for _ in 0..<5 { try await topic.publish([1]) }
-      cluster.task(on: 1) { mesh in
+      let worker = cluster.task(on: 1) { mesh in
         var consumer = DurableTopic("log", on: mesh, of: [UInt8].self).consumer("a")
         consumer.lease = .seconds(3)
         try await consumer.run { _ in try await mesh.clock.sleep(for: .seconds(500)) }
@@ -364,6 +397,7 @@ import Testing
       cluster.heal()
       try await cluster.wait(within: .seconds(120)) { metric("lost_leases", at: 1) == 1 }
       #expect(cluster[1].health.findings.contains { $0.cause.contains("log has lost the lease") })
+      worker.cancel()
       try await cluster.wait(within: .seconds(120)) { cluster[1].health.level == .well }
     }
   }

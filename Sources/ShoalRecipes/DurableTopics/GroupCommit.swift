@@ -18,12 +18,20 @@ struct GroupCommit: Sendable {
 
   private struct Publication {
     let payload: Data
-    let deadline: MeshClock.Instant
+    /// Moves on with each round that the stores have answered, so a publication waits for its turn.
+    var deadline: MeshClock.Instant
+    let interest: Interest
     let caller: CheckedContinuation<Result<UInt64, StoreError>, Never>
+  }
+
+  private final class Interest: Sendable {
+    let isCancelled = Atomic(false)
   }
 
   /// Size of a group in bytes, beyond which publications wait for the next one. The groups of four members fit a tail.
   private static let sizeLimit = DurableTopics.payloadLimit / 4
+  /// Successive rounds in which other members may fill the tail first. After them, waiting publications time out.
+  private static let lostRoundLimit = 100
   /// A queue exists while its task runs.
   private static let queues = Mutex<[Queue: [Publication]]>([:])
 
@@ -34,17 +42,23 @@ struct GroupCommit: Sendable {
 
   /// Appends a record, and returns its offset.
   func append(_ payload: Data, until deadline: MeshClock.Instant) async throws(StoreError) -> UInt64 {
-    try await withCheckedContinuation { (caller: CheckedContinuation<Result<UInt64, StoreError>, Never>) in
-      let isFirst = Self.queues.withLock { queues in
-        defer { queues[queue, default: []].append(Publication(payload: payload, deadline: deadline, caller: caller)) }
-        return queues[queue] == nil
+    let interest = Interest()
+    return try await withTaskCancellationHandler {
+      await withCheckedContinuation { (caller: CheckedContinuation<Result<UInt64, StoreError>, Never>) in
+        let publication = Publication(payload: payload, deadline: deadline, interest: interest, caller: caller)
+        let isFirst = Self.queues.withLock { queues in
+          defer { queues[queue, default: []].append(publication) }
+          return queues[queue] == nil
+        }
+        if isFirst { _ = log.clock.runtime.detachedTask { await run() } }
       }
-      if isFirst { _ = log.clock.runtime.detachedTask { await run() } }
+    } onCancel: {
+      interest.isCancelled.store(true, ordering: .relaxed)
     }.get()
   }
 
   private func run() async {
-    var (waiting, writer) = ([Publication](), TailWriter(log: log))
+    var (waiting, writer, lostRounds) = ([Publication](), TailWriter(log: log), 0)
     while takeQueued(into: &waiting, orEnd: !writer.isUnfinished) {
       var count = waiting.count
       do throws(StoreError) {
@@ -56,6 +70,12 @@ struct GroupCommit: Sendable {
         let offsets = try await writer.append(group)
         for (publication, offset) in zip(waiting, offsets) { publication.caller.resume(returning: .success(offset)) }
         count = offsets.count
+        let deadline = log.clock.now + log.heads.bytes.timeout
+        lostRounds = offsets.isEmpty ? lostRounds + 1 : 0
+        for place in waiting.indices
+        where lostRounds < Self.lostRoundLimit && !waiting[place].interest.isCancelled.load(ordering: .relaxed) {
+          waiting[place].deadline = deadline
+        }
       } catch { for publication in waiting.prefix(count) { publication.caller.resume(returning: .failure(error)) } }
       waiting.removeFirst(count)
       failOverdue(&waiting)
@@ -85,7 +105,7 @@ struct GroupCommit: Sendable {
   private func failOverdue(_ waiting: inout [Publication]) {
     let now = log.clock.now
     for publication in waiting where publication.deadline <= now {
-      let message = "other publishers keep the topic \(log.name) busy, and nothing was published; try again"
+      let message = "the topic \(log.name) has not taken the publication in time, and nothing was published; try again"
       publication.caller.resume(returning: .failure(StoreError(.noOwner, message)))
     }
     waiting.removeAll { $0.deadline <= now }

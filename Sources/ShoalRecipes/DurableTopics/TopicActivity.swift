@@ -30,6 +30,8 @@ final class TopicActivity: MeshPlugin {
     var outage: (time: MeshClock.Instant, topic: String)?
     /// The number of batches that handlers have now.
     var batches = 0
+    /// The topic of each handler that has had its batch for many leases.
+    var stuck: [String] = []
     var isLeaving = false
   }
 
@@ -55,6 +57,14 @@ final class TopicActivity: MeshPlugin {
   /// Notes that a publication has become a dead letter, and that no batch was handled since the previous one.
   func noteOutage(in topic: String) { state.withLock { $0.outage = (clock.now, topic) } }
 
+  /// Reports a handler in health from the end of `patience` until the current task is cancelled.
+  func watchHandler(in topic: String, patience: Duration) async {
+    guard (try? await clock.sleep(for: patience)) != nil else { return }
+    state.withLock { $0.stuck.append(topic) }
+    while (try? await clock.sleep(for: .seconds(86_400))) != nil {}
+    state.withLock { state in _ = state.stuck.firstIndex(of: topic).map { state.stuck.remove(at: $0) } }
+  }
+
   var healthFindings: [ClusterHealth.Finding] {
     let recent = state.withLock(\.latest).filter { clock.now - $1.time < .seconds(60) }.mapValues(\.topic)
     // With the default backoff, further dead letters follow within two minutes.
@@ -65,6 +75,12 @@ final class TopicActivity: MeshPlugin {
           level: .degraded, cause: "Several publications of the durable topic \($0) have failed in a row.",
           effect: "They were moved to the dead-letter topic, and may be good.",
           remedy: "Check what the workers depend on, such as a database. Then publish the dead letters again.")
+      },
+      state.withLock(\.stuck.first).map {
+        .init(
+          level: .degraded, cause: "A worker of the durable topic \($0) has had its batch for over ten leases.",
+          effect: "If it hangs, later publications may wait for ever.",
+          remedy: "Set the consumer's renewalLimit. If the work is just long, raise its lease.")
       },
       recent[.missed].map {
         .init(

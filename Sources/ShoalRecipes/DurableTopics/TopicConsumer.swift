@@ -34,6 +34,9 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   public var maxInFlight: Int = 1
   /// Whether `run` renews the lease while its handler runs. Default true.
   public var renewsLease: Bool = true
+  /// How long `run` renews the lease of one batch. A handler that takes longer loses its batch to another worker when
+  /// the last lease ends. Default nil: no limit.
+  public var renewalLimit: Duration?
   /// The durable topic to which a publication moves after `maxAttempts`. Default nil: a batch returns for ever.
   ///
   /// With it, the publications of a failed batch return one by one, so that only those move that fail by themselves.
@@ -71,6 +74,7 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
       do {
         try await withThrowingTaskGroup(of: Void.self) { group in
           if renewsLease { group.addTask { await keepLease(of: batch) } }
+          if let activity { group.addTask { await activity.watchHandler(in: log.name, patience: lease * 10) } }
           defer { group.cancelAll() }
           try await handler(batch)
         }
@@ -84,13 +88,17 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   }
 
   private func keepLease(of batch: TopicBatch<Value>) async {
+    let begun = log.clock.now
     while (try? await log.clock.sleep(for: lease / 3)) != nil {
-      guard (try? await persistently({ try await renew(batch.token) })) != true else { continue }
+      let isDue = renewalLimit.map { log.clock.now - begun <= $0 } ?? true
+      if isDue, (try? await persistently({ try await renew(batch.token) })) == true { continue }
       guard !Task.isCancelled else { return }
       log.activity?.note(.lostLease, in: log.name)
       return log.segments.logger.warning(
         "the lease of a batch could not be renewed, so another worker may handle it too",
-        metadata: ["topic": "\(log.name)", "consumer": "\(name)"])
+        metadata: [
+          "topic": "\(log.name)", "consumer": "\(name)", "reason": isDue ? "the batch is lost" : "renewalLimit",
+        ])
     }
   }
 
