@@ -153,6 +153,18 @@ import Testing
     }
   }
 
+  @Test("a restore after a loss of all entries ends healthy")
+  func endsHealthy() async throws {
+    try await backUp()
+    try await withStores(2, copies: 1) { [path] cluster in
+      try await cluster.restart(1)
+      try await cluster.wait { cluster.isSettled && cluster[0].health.summary.contains("restarted") }
+      #expect(try await cluster[0].restore(from: path) == Self.keys.count)
+      try await cluster.wait { cluster.members.allSatisfy { !$0.health.summary.contains("restarted") } }
+      #expect(try await cluster[1].backup(to: path).entries == Self.keys.count)
+    }
+  }
+
   @Test("an interrupted restore is completed at another member; until then, the cluster cannot be backed up")
   func resumed() async throws {
     try await backUp()

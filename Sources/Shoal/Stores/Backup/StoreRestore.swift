@@ -36,12 +36,14 @@ package struct StoreRestore: Sendable {
     }
   }
 
-  /// Notes which backup is restored.
+  /// Notes which backup is restored. Its first attempt acknowledges the losses so far, since the backup replaces all entries.
   func claim(for id: UInt64) async throws(BackupError) {
     do { try await notes.set(Self.noteKey, Array("\(id)".utf8), if: .isAbsent) } catch {
       guard error.code == .conditionFailed else { throw failure(error) }
-      try await requireNote(of: id)
+      return try await requireNote(of: id)
     }
+    // If this fails, health goes on reporting them, with the remedy.
+    if !stores.placements.map.unacknowledgedLosses.isEmpty { try? await Placement(source: stores).acknowledgeLosses() }
   }
 
   /// Makes all partitions assign versions above `floor` from now on.
