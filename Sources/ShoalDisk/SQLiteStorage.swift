@@ -6,11 +6,12 @@ import Synchronization
 /// Keeps the entries of stores in a SQLite file.
 ///
 /// ```swift
-/// configuration.stateFile = "/var/lib/service/state"
-/// configuration.entryStorage = SQLiteStorage(path: "/var/lib/service/entries")      // on all members
+/// configuration.dataDirectory = "/var/lib/service"
+/// configuration.entryStorage = SQLiteStorage(dataDirectory: "/var/lib/service")      // on all members
 /// ```
 public final class SQLiteStorage: EntryStorage {
-  /// The path of the database file. The file beside it, whose name ends with -wal, belongs to the database.
+  /// The path of the database file. While the member runs, and after a crash, the file beside it whose name ends with
+  /// -wal belongs to the database.
   public let path: String
   private let database = Mutex<SQLiteConnection?>(nil)
 
@@ -24,6 +25,11 @@ public final class SQLiteStorage: EntryStorage {
   /// Makes a storage for a file. The file is opened when the member starts, or created with access for this user only.
   /// Its folder must exist.
   public init(path: String) { self.path = path }
+
+  /// Makes a storage for the file `entries` in a member's `MeshConfiguration.dataDirectory`.
+  public convenience init(dataDirectory: String) {
+    self.init(path: dataDirectory.isEmpty ? "" : dataDirectory + "/entries")
+  }
 
   public func load() throws -> [[UInt8]: [UInt8]] {
     var records: [[UInt8]: [UInt8]] = [:]
@@ -143,6 +149,11 @@ public final class SQLiteStorage: EntryStorage {
     // Returns the pages of the former table to the file system. If this fails, later writes reuse them.
     try database.run("VACUUM")
   }
+}
+
+extension SQLiteStorage: ClosableEntryStorage {
+  /// Closes the database, which moves the write-ahead log into the file.
+  package func close() { database.withLock { $0 = nil } }
 }
 
 /// Why entries could not be read from a file, or written to it.

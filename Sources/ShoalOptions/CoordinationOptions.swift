@@ -37,15 +37,24 @@ package struct CoordinationOptions: ParsableArguments {
   package var voterTimeout: Double?
 
   @Option(
+    help: ArgumentHelp(
+      "Folder for all files of this agent; created if missing. Stands for --state FOLDER/state, and with --store-limit for --store-file FOLDER/entries.",
+      valueName: "folder"))
+  package var dataDir: String?
+
+  @Option(
     name: .customLong("state"),
     help: ArgumentHelp(
       "File that keeps leader election state across restarts; created if missing. Each agent needs its own.",
       valueName: "path"))
-  package var stateFile: String?
+  var namedStateFile: String?
+
+  package var stateFile: String? { namedStateFile ?? dataDir.map { $0 + "/state" } }
 
   package init() {}
 
   package func validate() throws {
+    if dataDir?.isEmpty == true { throw ValidationError("--data-dir is empty; name a folder.") }
     if !voters.isEmpty, expectedSize != nil {
       throw ValidationError(
         "--voter and --expected-size are mutually exclusive; name the voters, or let the first members vote.")
@@ -74,6 +83,7 @@ package struct CoordinationOptions: ParsableArguments {
   }
 
   func apply(to configuration: inout MeshConfiguration) {
+    configuration.dataDirectory = dataDir
     configuration.stateFile = stateFile
     configuration.coordination.policy = policy.policy
     if let lease { configuration.coordination.leaseTime = .seconds(lease) }

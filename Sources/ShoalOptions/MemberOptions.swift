@@ -125,10 +125,15 @@ package struct MemberOptions: ParsableArguments {
   package var storeLimit: Double?
 
   @Option(
+    name: .customLong("store-file"),
     help: ArgumentHelp(
       "With --store-limit and --state: file that keeps store entries through a cluster-wide power loss. Set it on all agents or none. Default: memory only.",
       valueName: "path"))
-  package var storeFile: String?
+  var namedStoreFile: String?
+
+  package var storeFile: String? {
+    namedStoreFile ?? (storeLimit == nil ? nil : coordination.dataDir.map { $0 + "/entries" })
+  }
 
   @Option(
     help: ArgumentHelp(

@@ -63,6 +63,11 @@ public struct MeshConfiguration: Sendable {
   /// Only this member may use it. It is created when it does not exist, but its folder must exist. Default nil: nothing
   /// is kept.
   public var stateFile: String?
+  /// A folder for all files of this member, which the start creates. Setting it sets `stateFile` to `FOLDER/state`.
+  /// For entries of stores, add `SQLiteStorage(dataDirectory:)`. Default nil.
+  public var dataDirectory: String? {
+    didSet { stateFile = dataDirectory.map { $0.isEmpty ? "" : $0 + "/state" } ?? stateFile }
+  }
   /// Checks whether the service that embeds this member is healthy. Default nil: the service counts as healthy.
   public var healthCheck: HealthCheck?
   /// The share of healthy members below which `pick` and `availableMembers` use impaired members too, 0 to 1. It counts

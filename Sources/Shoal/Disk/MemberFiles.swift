@@ -6,6 +6,8 @@ import ShoalCore
 protocol ComponentRecordStorage: Sendable {
   /// The name of the component.
   var component: String { get }
+  /// Completes the files after the last write; nil if they need nothing.
+  var close: (@Sendable () -> Void)? { get }
 
   /// Checks the component's state, as it was read from a file, and gives the component its records.
   func load(into component: inout any Component, after state: [UInt8]?, from path: String) throws(MeshError)
@@ -102,13 +104,18 @@ final class MemberFiles: @unchecked Sendable {
 
   /// Stops writing. The futures complete when the writes in progress have ended.
   func stop() -> [EventLoopFuture<Void>] {
-    [memory.stop(), drain?.stop()].compactMap(\.self) + writers.valuesInOrder.map { $0.stop() }
+    // The files of a crash need to be completed even if this process has written nothing.
+    if let records, records.close != nil, writers[records.component] == nil {
+      writers[records.component] = makeWriter(records.component)
+    }
+    return [memory.stop(), drain?.stop()].compactMap(\.self) + writers.valuesInOrder.map { $0.stop() }
   }
 
   private func makeWriter(_ name: String) -> StateWriter<ComponentStateChange> {
     let path = Self.path(of: name, beside: stateFile)
     return StateWriter(
-      owner: owner, consequence: "the component \(name) is suspended until its log can be written"
+      owner: owner, consequence: "the component \(name) is suspended until its log can be written",
+      close: records?.component == name ? records?.close : nil
     ) { [records, log = logs[name], disk = owner.reporter.runtime.disk] change in
       if let state = change.state { try disk.replace(path, with: state) }
       if !change.records.isEmpty { try records?.write(change.records) }

@@ -9,12 +9,14 @@ import ShoalCore
 final class StateWriter<Content: Sendable>: @unchecked Sendable {
   private unowned let owner: any StateWriterDelegate
   private let eventLoop: any EventLoop
+  private let logger: Logger
   /// A text for the log: what the member cannot do while the disk fails.
   private let consequence: String
   private let save: @Sendable (Content) throws -> Void
   private let combine: (_ earlier: Content, _ later: Content) -> Content
   private let written: (UInt64) -> Void
   private let release: @Sendable () -> Void
+  private let close: (@Sendable () -> Void)?
   private var waiting: (version: UInt64, content: Content)?
   /// The start of the current write; nil when there is none.
   private var writingSince: NIODeadline?
@@ -31,12 +33,14 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
 
   /// - Parameters:
   ///   - consequence: what the member does not do while the disk fails, for its log.
+  ///   - close: completes the file after the last write. Runs off the event loop.
   ///   - save: writes a state, and returns when it is safe from a crash. Runs off the event loop.
   ///   - combine: merges an unwritten state with a later one; by default the later one replaces it.
   ///   - written: called with each version that has been written.
   ///   - release: releases the file for other processes.
   init(
-    owner: any StateWriterDelegate, consequence: String, save: @escaping @Sendable (Content) throws -> Void,
+    owner: any StateWriterDelegate, consequence: String, close: (@Sendable () -> Void)? = nil,
+    save: @escaping @Sendable (Content) throws -> Void,
     combine: @escaping (_ earlier: Content, _ later: Content) -> Content = { $1 }, written: @escaping (UInt64) -> Void,
     release: @escaping @Sendable () -> Void = {}
   ) {
@@ -46,7 +50,8 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
     self.combine = combine
     self.written = written
     self.release = release
-    eventLoop = owner.reporter.eventLoop
+    self.close = close
+    (eventLoop, logger) = (owner.reporter.eventLoop, owner.reporter.logger)
     released = eventLoop.makePromise()
     thread = owner.reporter.runtime.disk.makeThread()
   }
@@ -57,14 +62,14 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
   }
 
   /// Stops after the current write, and then releases the file. The future does not wait longer than 2 s for a disk
-  /// that hangs.
+  /// that hangs, and 10 s for `close`.
   func stop() -> EventLoopFuture<Void> {
     if !isStopped {
       isStopped = true
       if writingSince == nil {
         end()
       } else {
-        eventLoop.assumeIsolated().scheduleTask(in: Self.patience) { [released] in released.succeed() }
+        eventLoop.assumeIsolated().scheduleTask(in: Self.patience) { [self] in if writingSince != nil { giveUp() } }
       }
     }
     return released.futureResult
@@ -72,7 +77,18 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
 
   private func end() {
     release()
-    thread.stop { [released] in released.succeed() }
+    guard let close else { return thread.stop { [released] in released.succeed() } }
+    let limit = eventLoop.scheduleTask(in: Self.patience * 5) { [self] in giveUp() }
+    thread.run(on: eventLoop) { close() }.whenComplete { [thread, released] _ in
+      limit.cancel()
+      thread.stop { released.succeed() }
+    }
+  }
+
+  /// Ends the wait for a disk that hangs.
+  private func giveUp() {
+    if close != nil { logger.warning("the disk has not completed the store file; keep its -wal file beside it") }
+    released.succeed()
   }
 
   private func writeNext() {

@@ -20,6 +20,13 @@ package protocol StateFileSystem: Sendable {
   func lock(_ path: String) throws(DiskFailure) -> (@Sendable () -> Void)?
   /// Returns a thread for writes, which may wait for the disk.
   func makeThread() -> any DiskThread
+  /// Creates a folder and its parents, unless they exist. Only this user can open a new folder.
+  func makeFolder(_ path: String) throws(DiskFailure)
+}
+
+extension StateFileSystem {
+  /// A disk in memory has no folders.
+  package func makeFolder(_ path: String) throws(DiskFailure) {}
 }
 
 /// Runs writes to a disk off the event loop, one at a time.

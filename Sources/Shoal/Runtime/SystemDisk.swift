@@ -17,6 +17,15 @@ package struct SystemDisk: StateFileSystem {
     return names.map { folder + $0 }.filter { $0.hasPrefix(prefix) }
   }
 
+  package func makeFolder(_ path: String) throws(DiskFailure) {
+    for end in path.indices.dropFirst().filter({ path[$0] == "/" }) + [path.endIndex] {
+      let folder = String(path[..<end])
+      guard !FileManager.default.fileExists(atPath: folder) else { continue }
+      guard unsafe mkdir(folder, 0o700) == 0 || errno == EEXIST else { throw DiskFailure("cannot be created") }
+      try FileWriter.forceFolder(of: folder)
+    }
+  }
+
   package func lock(_ path: String) throws(DiskFailure) -> (@Sendable () -> Void)? {
     let descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw DiskFailure("cannot be locked, since \(path) cannot be opened") }

@@ -40,3 +40,9 @@ extension EntryStorage {
     try write(records.map { StoredRecord(key: $0.key, value: $0.value) })
   }
 }
+
+/// A storage with files that are complete only when they are closed.
+package protocol ClosableEntryStorage: EntryStorage {
+  /// Called off the event loop after the member's last write. A later call opens the files again.
+  func close()
+}

@@ -175,8 +175,12 @@ struct AgentCommand: AsyncParsableCommand {
     try AdminServer.check(admin)
     if let grpc { try admin.requireTokens(for: "gRPC", at: try AdminAddress(grpc)) }
     _ = try exporter(logger: logger)
-    if let path = member.coordination.stateFile { try Self.checkPlace(of: path, "state") }
-    if let path = member.storeFile { try Self.checkPlace(of: path, "store-file") }
+    // The start creates the data folder.
+    let missing = member.coordination.dataDir.flatMap { FileManager.default.fileExists(atPath: $0) ? nil : $0 + "/" }
+    for case (let path?, let option) in [(member.coordination.stateFile, "state"), (member.storeFile, "store-file")]
+    where missing.map(path.hasPrefix) != true {
+      try Self.checkPlace(of: path, option)
+    }
   }
 
   /// Checks that a file can be at a path. The file itself is not opened, since a running agent may use it.

@@ -15,7 +15,8 @@ extension AgentOption {
       metadata-file preset found-alone-after policy expected-size lease voter-timeout state copies store-limit \
       store-file lost-partition-wait partitions shared-home tolerated-freeze tolerated-pause cross-region-timeout \
       suspicion admin admin-token-file admin-tls-cert admin-tls-key admin-tls-client-ca grpc otlp log-level log-format \
-      panic-threshold check-http check-tcp check-command check-interval check-timeout check-failures check-successes
+      panic-threshold check-http check-tcp check-command check-interval check-timeout check-failures check-successes \
+      data-dir
       """
     return single.utf8.split(separator: UInt8(ascii: " ")).map { AgentOption(String(Substring($0))) }
       + ["seed", "voter", "store-home", "admin-allow-origin"].map { AgentOption($0, isRepeating: true) }

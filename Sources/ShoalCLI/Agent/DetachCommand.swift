@@ -15,7 +15,7 @@ struct DetachCommand: ParsableCommand {
       configuration file, or its options.
 
         shoal detach /etc/shoal/agent.yaml
-        shoal detach --state /var/lib/shoal/state
+        shoal detach --data-dir /var/lib/shoal
       """)
 
   @Argument(parsing: .captureForPassthrough, help: "A YAML or JSON file, or any options of \"shoal agent\".")
@@ -27,11 +27,12 @@ struct DetachCommand: ParsableCommand {
     let member = try AgentCommand.parse(try AgentSettings(isFile ? ["--config"] + words : words).words).member
     guard let state = member.coordination.stateFile else {
       throw CommandFailure(
-        "Give the agent's configuration file, or its --state. An agent without a state file forgets its cluster when it stops.",
+        "Give the agent's configuration file, or its --data-dir or --state. An agent without a state file forgets its cluster when it stops.",
         status: .wrongUse)
     }
+    let storeFile = member.storeFile ?? member.coordination.dataDir.map { $0 + "/entries" }
     let result: DetachedMemberFiles
-    do { result = try DetachedMemberFiles(stateFile: state, storeFile: member.storeFile, at: Date()) } catch {
+    do { result = try DetachedMemberFiles(stateFile: state, storeFile: storeFile, at: Date()) } catch {
       throw Agent.explained(error)
     }
     try StandardOutput.say(

@@ -25,7 +25,7 @@ enum ForeignSpelling {
     "rpc-addr": "--admin HOST:PORT",
     "client": "--admin HOST:PORT",
     "config-file": "--config PATH",
-    "data-dir": "--state FILE",
+    "data-dir": "--data-dir FOLDER",
     "snapshot": "--state FILE",
     "profile": "--preset lan, wan or local",
     "log-json": "--log-format json",
@@ -39,7 +39,7 @@ enum ForeignSpelling {
     guard command == "agent" else { return nil }
     for word in arguments where word.hasPrefix("-") {
       let option = word.prefix { $0 != "=" }
-      if let ours = agentOptions[String(option.drop { $0 == "-" })] {
+      if let ours = agentOptions[String(option.drop { $0 == "-" })], !ours.hasPrefix("\(option) ") {
         return "There is no option \(option); use \(ours)."
       }
     }

@@ -8,6 +8,10 @@ struct StoreFiles: ComponentRecordStorage {
   let setAside: QuarantinedEntryFiles?
 
   var component: String { PlacementComponent.name }
+  var close: (@Sendable () -> Void)? {
+    guard let storage = storage as? any ClosableEntryStorage else { return nil }
+    return { storage.close() }
+  }
 
   /// - Throws: `MeshError`: `.invalidConfiguration` for data that this release cannot read, `.diskFailed` when the
   ///   storage fails.
