@@ -11,6 +11,9 @@ package enum JobInterval: Codable, Hashable, Sendable {
   /// this counts as the planned run, and is not repeated at its time.
   private static let clockTolerance = Duration.seconds(600)
 
+  /// Converts seconds. Intervals beyond 30,000 years, which a `Duration` may not hold, count as that long.
+  private static func span(_ seconds: Double) -> Duration { .seconds(min(max(seconds, -1e12), 1e12)) }
+
   package init(from decoder: any Decoder) throws {
     let value = try decoder.singleValueContainer()
     if let seconds = try? value.decode(Double.self) {
@@ -34,7 +37,7 @@ package enum JobInterval: Codable, Hashable, Sendable {
   /// The time from now until the first run after `moment`, which counts from 1970 and is now by default.
   func timeLeft(after moment: Duration? = nil, by clock: MeshClock) throws(StoreError) -> Duration {
     switch self {
-    case .seconds(let seconds): return .seconds(seconds)
+    case .seconds(let seconds): return Self.span(seconds)
     case .timetable(let timetable):
       let run = try timetable.firstRun(after: Int((moment ?? clock.timeSince1970).components.seconds))
       return max(.zero, .seconds(run) - clock.timeSince1970)
@@ -63,8 +66,8 @@ package enum JobInterval: Codable, Hashable, Sendable {
     case (_, .timetable): timeLeft <= .seconds(60) ? min(timeLeft, first) : first
     // The new interval counts from the last run. There was none if the job still waits for longer than its former
     // interval.
-    case (.seconds(let span), .seconds(let interval)) where timeLeft <= .seconds(span):
-      max(.zero, timeLeft - .seconds(span) + .seconds(interval))
+    case (.seconds(let before), .seconds(let interval)) where timeLeft <= Self.span(before):
+      max(.zero, timeLeft - Self.span(before) + Self.span(interval))
     case (_, .seconds): min(timeLeft, first)
     }
   }

@@ -40,7 +40,8 @@ import Testing
   private static func sum(_ prices: TopicSubscription<(Price, TopicMessage)>, note: @Sendable () -> Void) async -> Int {
     var sum = 0
     for await (price, message) in prices {
-      #expect(message.missed == 0)
+      // The last price follows a publication that cannot be decoded.
+      #expect(message.missed == (price.cents < 0 ? 1 : 0))
       note()
       guard price.cents >= 0 else { break }
       sum += price.cents

@@ -17,7 +17,7 @@ extension MeshClient {
   ///
   /// - Parameters:
   ///   - timeout: how long the whole call may take. Default 5 s.
-  ///   - options: only `whenFull` and `correlation` have an effect.
+  ///   - options: only `whenFull`, `waitsWithoutLimit` and `correlation` have an effect.
   /// - Returns: which members got the publication. The receipt says nothing of clients.
   /// - Throws: `MessageError`. When the member dies meanwhile, `mayHaveArrived` is true, and publishing again could
   ///   deliver the publication twice. Otherwise nothing was sent.
@@ -35,9 +35,13 @@ extension MeshClient {
     let span = outlet.begin(&draft)
     defer { span?.end() }
     (draft.topic, draft.number) = (nil, nil)
-    do throws(MessageError) { return try await publish(draft, timeout: timeout) } catch {
-      if let span { MessageTracing.fail(span, error) }
-      throw error
+    while true {
+      do throws(MessageError) { return try await publish(draft, timeout: timeout) } catch {
+        let waits = error.code == .outboxFull && options.whenFull == .wait && options.waitsWithoutLimit
+        if waits, (try? await clock.sleep(for: .milliseconds(10))) != nil { continue }
+        if let span { MessageTracing.fail(span, error) }
+        throw waits ? .cancelledBeforeSending : error
+      }
     }
   }
 
@@ -70,10 +74,8 @@ extension MeshClient {
   public func publish<Value: Encodable & Sendable>(
     _ value: Value, to topic: Topic, timeout: Duration = .seconds(5), options: SendOptions = SendOptions()
   ) async throws(MessageError) -> BroadcastReceipt {
-    if let bytes = value as? [UInt8] {
-      return try await publish(bytes, to: topic, timeout: timeout, options: options)
-    }
-    return try await publish(try encode(value), to: topic, timeout: timeout, options: options)
+    let (bytes, options) = try payload(of: value, options: options)
+    return try await publish(bytes, to: topic, timeout: timeout, options: options)
   }
 
   /// Subscribes to a pub/sub topic, and returns its publications as an asynchronous sequence. Topic handlers in
@@ -95,11 +97,11 @@ extension MeshClient {
   /// ```swift
   /// for await (price, message) in client.subscribe(to: Topic("prices"), of: Price.self) { … }
   /// ```
-  /// Publications that cannot be decoded are logged.
+  /// Publications that cannot be decoded are logged, and reported as a gap.
   public func subscribe<Value: Decodable & Sendable>(
     to topic: Topic, of type: Value.Type
   ) -> TopicSubscription<(Value, TopicMessage)> {
-    driver.messages.subscription(to: topic) { [serializer] in (try serializer.decode(type, from: $0.bytes), $0) }
+    driver.messages.subscription(to: topic) { [serializer] in (try serializer.decode(type, fromPayload: $0.bytes), $0) }
   }
 }
 

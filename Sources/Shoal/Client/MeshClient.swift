@@ -152,14 +152,20 @@ public final class MeshClient: MessageSender, ClockedSender {
   }
 
   /// Waits for unfinished messages, tells the connected members that this client leaves, and closes every connection.
-  /// Calling it again does nothing.
+  /// Handlers that still run at the timeout are cancelled. It works in a cancelled task too. Calling it again does nothing.
   ///
   /// - Parameter timeout: how long to wait for messages. Messages without an outcome by then end as `.notDelivered` or
   ///   `.unknown`. Default 2 s.
   public func close(timeout: Duration = .seconds(2)) async {
     driver.subscriber.close()
-    let begun = clock.now
-    await driver.gate.waitUntilEmpty(for: timeout)
-    await driver.close(within: min(timeout - (clock.now - begun), .seconds(60)))
+    driver.messages.receiver.expectStop(gracefullyUntil: clock.runtime.monotonic + Nanoseconds(timeout))
+    let (begun, timeout) = (clock.now, max(timeout, .zero))
+    // The waits run in a task of their own, because a cancelled task cannot wait.
+    await clock.runtime.task { [driver, clock] in
+      await driver.gate.waitUntilEmpty(for: timeout)
+      await driver.close(within: min(timeout - (clock.now - begun), .seconds(60)))
+    }.value
+    await clock.runtime.wait(
+      for: driver.messages.receiver.cancelRemaining(), within: min(timeout - (clock.now - begun), .seconds(2)))
   }
 }

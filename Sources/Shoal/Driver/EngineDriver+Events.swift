@@ -41,8 +41,9 @@ extension EngineDriver {
       state.membersRevision = engine.membersRevision
       for event in events {
         switch event {
-        case .joinFailed(let failure): state.joinFailure = failure.explanation
-        case .admitted: state.joinFailure = nil
+        case .joinFailed(let failure):
+          state.joinFailures = state.joinFailures.filter { $0.seed != failure.seed }.suffix(63) + [failure]
+        case .admitted: state.joinFailures = []
         default: break
         }
       }

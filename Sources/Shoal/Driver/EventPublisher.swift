@@ -8,8 +8,8 @@ final class EventPublisher: Sendable {
     var security = SecurityCounters()
     var transport = TransportCounters()
     var times = ObservedTimes.Totals()
-    /// Why the latest attempt to join failed; nil once this process is a member.
-    var joinFailure: String?
+    /// The latest failure of each seed node, until this process is a member. The newest is last, and 64 are kept.
+    var joinFailures: [JoinFailure] = []
     /// The reasons why state cannot be written to disk, each under a text that says what this member cannot do
     /// meanwhile.
     var stateFailures: [String: String] = [:]

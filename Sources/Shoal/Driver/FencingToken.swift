@@ -26,6 +26,9 @@ final class FencingTokenIssuer: Sendable {
     var epoch: UInt64 = 0
     var counter: UInt64 = 0
     var open = 0
+    /// The running bodies of `whileCoordinating`, each with the stream whose end cancels it.
+    var jobs: [(task: TaskIdentity, end: AsyncStream<Never>.Continuation)] = []
+    var isLeaving = false
   }
 
   private let state = Mutex(State())
@@ -45,4 +48,29 @@ final class FencingTokenIssuer: Sendable {
   var open: Int { state.withLock { $0.open } }
 
   func change(by count: Int) { state.withLock { $0.open += count } }
+
+  // MARK: Jobs of a member that leaves
+
+  /// Whether the member leaves, so that no job may begin.
+  var isLeaving: Bool { state.withLock(\.isLeaving) }
+
+  /// Notes that the current task runs a job. Returns false if the member leaves.
+  func beginJob(endedBy end: AsyncStream<Never>.Continuation) -> Bool {
+    state.withLock { state in
+      if !state.isLeaving { state.jobs.append((.current, end)) }
+      return !state.isLeaving
+    }
+  }
+
+  func endJob() { state.withLock { $0.jobs.removeAll { $0.task == .current } } }
+
+  /// Cancels all jobs except that of one task, and returns whether any of them still runs.
+  func cancelJobs(except task: TaskIdentity) -> Bool {
+    let jobs = state.withLock { state in
+      state.isLeaving = true
+      return state.jobs.filter { $0.task != task }
+    }
+    for job in jobs { job.end.finish() }
+    return !jobs.isEmpty
+  }
 }

@@ -23,8 +23,8 @@ extension Mesh {
   public func broadcast<Value: Encodable & Sendable>(
     _ value: Value, timeout: Duration = .seconds(5), options: SendOptions = SendOptions()
   ) async throws(MessageError) -> BroadcastReceipt {
-    if let bytes = value as? [UInt8] { return try await broadcast(bytes, timeout: timeout, options: options) }
-    return try await broadcast(try encode(value), timeout: timeout, options: options.naming(Value.self))
+    let (bytes, options) = try payload(of: value, options: options)
+    return try await broadcast(bytes, timeout: timeout, options: options)
   }
 
   /// Publishes bytes to a pub/sub topic. Every other living member that subscribes to the topic gets them, in the
@@ -36,7 +36,7 @@ extension Mesh {
   /// gets it as well. Without a coordinator, the call waits for one until the timeout, and then throws
   /// `.noCoordinator`.
   ///
-  /// - Parameter options: only `whenFull` and `correlation` have an effect.
+  /// - Parameter options: only `whenFull`, `waitsWithoutLimit` and `correlation` have an effect.
   /// - Throws: `MessageError`. Nothing was sent then.
   public func publish(
     _ bytes: [UInt8], to topic: Topic, timeout: Duration = .seconds(5), options: SendOptions = SendOptions()
@@ -50,10 +50,8 @@ extension Mesh {
   public func publish<Value: Encodable & Sendable>(
     _ value: Value, to topic: Topic, timeout: Duration = .seconds(5), options: SendOptions = SendOptions()
   ) async throws(MessageError) -> BroadcastReceipt {
-    if let bytes = value as? [UInt8] {
-      return try await publish(bytes, to: topic, timeout: timeout, options: options)
-    }
-    return try await publish(try encode(value), to: topic, timeout: timeout, options: options)
+    let (bytes, options) = try payload(of: value, options: options)
+    return try await publish(bytes, to: topic, timeout: timeout, options: options)
   }
 
   /// Publishes bytes to a topic, or sends them to all members.
@@ -82,17 +80,22 @@ extension Mesh {
   private func publish(
     _ draft: MessageGate.Draft, timeout: Duration, _ options: SendOptions
   ) async throws(MessageError) -> BroadcastReceipt {
-    let deadline = driver.runtime.monotonic + Nanoseconds(timeout)
+    var deadline = driver.runtime.monotonic + Nanoseconds(timeout)
     while true {
       do throws(MessageError) {
         return try await driver.gate.publish(draft, timeout: timeout, until: deadline)
       } catch {
         guard error.code == .outboxFull, options.whenFull == .wait else { throw error }
       }
-      let timeLeft = Duration.nanoseconds(Int64(clamping: deadline.since(driver.runtime.monotonic)))
-      await clock.limit(to: timeLeft) { [driver] in await driver.gate.waitForRoom(draft) }
+      if options.waitsWithoutLimit {
+        await driver.gate.waitForRoom(draft)
+        deadline = driver.runtime.monotonic + Nanoseconds(timeout)
+      } else {
+        let timeLeft = Duration.nanoseconds(Int64(clamping: deadline.since(driver.runtime.monotonic)))
+        await clock.limit(to: timeLeft) { [driver] in await driver.gate.waitForRoom(draft) }
+      }
       if Task.isCancelled { throw .cancelledBeforeSending }
-      guard driver.runtime.monotonic < deadline else { throw .noRoom(within: timeout) }
+      guard options.waitsWithoutLimit || driver.runtime.monotonic < deadline else { throw .noRoom(within: timeout) }
     }
   }
 
@@ -115,10 +118,10 @@ extension Mesh {
   /// ```swift
   /// for await (price, message) in mesh.subscribe(to: Topic("prices"), of: Price.self) { … }
   /// ```
-  /// Publications that cannot be decoded are logged, and counted as `messages_unhandled`.
+  /// Publications that cannot be decoded are logged, counted as `messages_unhandled`, and reported as a gap.
   public func subscribe<Value: Decodable & Sendable>(
     to topic: Topic, of type: Value.Type
   ) -> TopicSubscription<(Value, TopicMessage)> {
-    driver.messages.subscription(to: topic) { [serializer] in (try serializer.decode(type, from: $0.bytes), $0) }
+    driver.messages.subscription(to: topic) { [serializer] in (try serializer.decode(type, fromPayload: $0.bytes), $0) }
   }
 }

@@ -32,7 +32,7 @@ extension Mesh {
   /// A body that ignores its cancellation continues after the term. Get a fresh `fencingToken()` before each action
   /// that must not happen after the term. A body that throws `.notCoordinating`, because it gets no token, runs again
   /// in the next term, or in this one if the lease is renewed after all. An expired lease alone does not end the term,
-  /// so it cancels nothing.
+  /// so it cancels nothing. `leave()` cancels `body` first, and waits for it before the term ends.
   ///
   /// Any other error ends the job on this member, which stays the coordinator. The error is logged, and `health` reports
   /// it until the job is started again from the same line. `whileCoordinating(retryAfter:upTo:_:)` runs a failed job again instead.
@@ -101,7 +101,7 @@ extension Mesh {
     var retry: (epoch: UInt64, delay: Duration)?
     while phase != .stopped {
       try Task.checkCancellation()
-      if let token = try? fencingToken(), token.epoch > done {
+      if !driver.tokens.isLeaving, let token = try? fencingToken(), token.epoch > done {
         let begun = clock.now
         let isDone: Bool
         do { isDone = try await run(body, during: token, as: job) } catch  where !Task.isCancelled {
@@ -145,15 +145,18 @@ extension Mesh {
   private static var recoveryTime: Duration { .seconds(10) }
 
   /// Runs the body of `whileCoordinating`. Returns true when it ended by itself, and false when this member's term
-  /// ended or the body got no token.
+  /// ended, it leaves, or the body got no token.
   private func run(
     _ body: @escaping @Sendable (FencingToken) async throws -> Void, during token: FencingToken,
     as job: EventPublisher.Job
   ) async throws -> Bool {
     driver.tokensChanged(by: 1)
     defer { driver.tokensChanged(by: -1) }
+    let (leave, end) = AsyncStream.makeStream(of: Never.self)
     return try await withThrowingTaskGroup(of: Bool.self) { group in
       group.addTask {
+        guard self.driver.tokens.beginJob(endedBy: end) else { return false }
+        defer { self.driver.tokens.endJob() }
         do { try await body(token) } catch let error as MeshError where error.code == .notCoordinating {
           return false
         } catch {
@@ -169,6 +172,10 @@ extension Mesh {
         await self.waitForEnd(of: token.epoch)
         return false
       }
+      group.addTask {
+        for await _ in leave {}
+        return false
+      }
       let isDone = try await group.next() ?? false
       group.cancelAll()
       // Waits for the cancelled `body` to end. An error that it throws now only says that it was cancelled, so it is
@@ -177,6 +184,19 @@ extension Mesh {
       try Task.checkCancellation()
       if isDone { clearJobFailure(of: job) }
       return isDone
+    }
+  }
+
+  /// Cancels the jobs of this member, which leaves, and waits for them. Its term goes on meanwhile, so that no
+  /// successor's job begins.
+  func endJobs(within limit: Duration, except caller: TaskIdentity) async {
+    let end = clock.now + limit
+    while driver.tokens.cancelJobs(except: caller), phase != .stopped {
+      guard clock.now < end else {
+        return driver.logger.warning(
+          "leaving before the coordinator's job has ended; let the job react to its cancellation, or raise the timeout")
+      }
+      try? await clock.sleep(for: Self.lapseInterval)
     }
   }
 

@@ -7,11 +7,12 @@ extension Mesh {
   /// does. Others see `.left`, never a failure. Does nothing when this member has stopped already.
   ///
   /// ```
-  /// announced ─▶ partitions and vote handed over ─▶ requests refused ─▶ handlers, calls and messages done ─▶ left
-  /// 200 ms       within 9/10 of `timeout`           as .leaving         within `timeout`                     600 ms
+  /// coordinator's jobs ended ─▶ announced ─▶ partitions and vote handed over ─▶ handlers and calls done ─▶ left
+  /// within half of `timeout`    200 ms       within 9/10 of the rest            within `timeout`           600 ms
   /// ```
-  /// With preset `wan`, the first step takes 500 ms and the last 1.5 s. A handler or subscription that calls this is
-  /// not waited for. So a request handler that wants to reply first calls this in a new `Task`.
+  /// With preset `wan`, the announcement takes 500 ms and the last step 1.5 s. Cancelling the calling task changes
+  /// nothing. A job, handler or subscription that calls this is not waited for. So a request handler that wants to
+  /// reply first calls this in a new `Task`.
   ///
   /// A member that answers requests or owns store entries first announces that it is leaving. Its record gets the flag
   /// `leaving`, and `isAvailable` becomes false, so callers choose other members. It refuses later requests without
@@ -26,15 +27,22 @@ extension Mesh {
   /// to topics are refused too.
   ///
   /// - Parameter timeout: how long to wait for the handover, running handlers and actors, and unfinished calls and
-  ///   messages. Default 10 s. The rest is cut off then: request handlers and methods of actors are cancelled, writes
+  ///   messages. Default 10 s. The rest is cut off then: handlers and methods of actors are cancelled, writes
   ///   to stores end as `.unknown`, and messages as `.notDelivered` or `.unknown`.
   public func leave(timeout: Duration = .seconds(10)) async {
     guard phase != .stopped else { return }
-    let end = driver.runtime.monotonic + Nanoseconds(timeout)
+    let (caller, end) = (TaskIdentity.current, driver.runtime.monotonic + Nanoseconds(timeout))
+    driver.messages.receiver.expectStop(gracefullyUntil: end)
+    // The leave runs in a task of its own, because a cancelled task cannot wait.
+    await driver.runtime.task { await self.leave(until: end, for: caller) }.value
+  }
+
+  private func leave(until end: Instant, for caller: TaskIdentity) async {
     func timeLeft() -> Duration {
       let now = driver.runtime.monotonic
       return .nanoseconds(Int64(clamping: end > now ? end.since(now) : 0))
     }
+    await endJobs(within: timeLeft() / 2, except: caller)
     await announcer.stop(within: timeLeft() / 5)
     if phase == .admitted, members.count > 1,
       driver.handlers.answersRequests || driver.read({ $0.hasVote }) || hasVoteToHandOver
@@ -47,10 +55,10 @@ extension Mesh {
     }
     let receiver = driver.messages.receiver
     for layer in layers.all { await layer.leave(.refuseRequests, within: timeLeft()) }
-    await receiver.finish(within: timeLeft())
+    await receiver.finish(within: timeLeft(), for: caller)
     for layer in layers.all { await layer.leave(.finishCalls, within: timeLeft()) }
     // Attached layers, such as actors, have taken calls until now, and the last replies may not be in the outbox yet.
-    if layers.all.count > layers.configured.count { await receiver.finish(within: timeLeft()) }
+    if layers.all.count > layers.configured.count { await receiver.finish(within: timeLeft(), for: caller) }
     for layer in layers.all { await layer.leave(.finishPlugins, within: timeLeft() / 2) }
     for layer in layers.all { await layer.leave(.finishWrites, within: timeLeft()) }
     let hasPublished = driver.gate.closeTopics()
@@ -60,19 +68,33 @@ extension Mesh {
       _ = try? await publish([UInt8](), to: TopicsByPublisher.end, timeout: min(timeLeft(), .seconds(1)))
     }
     let events = publisher.subscribe()
-    driver.eventLoop.execute { [driver] in
-      driver.step { node, now, outbox in node.engine.perform(.leave, now: now, into: &outbox) }
-    }
-    await Self.waitForStop(events)
-    await shutdown()
+    if (try? await perform(.leave)) != nil { await Self.waitForStop(events) }
+    await finishStop { min(max(timeLeft(), Self.stopPatience / 20), Self.stopPatience) }
   }
 
   /// Stops at once, without a graceful leave. To other members it looks like a crash. Calling it again does nothing.
-  public func shutdown() async {
+  ///
+  /// Running handlers and plug-ins are cancelled, and get 2 s to end. No further handler begins, and `handlers` is
+  /// empty afterwards.
+  public func shutdown() async { await stop(awaitingTasksFor: Self.stopPatience) }
+
+  /// Longest wait for the tasks that a stop has cancelled.
+  static let stopPatience = Duration.seconds(2)
+
+  package func stop(awaitingTasksFor limit: Duration) async {
+    driver.messages.receiver.expectStop(gracefullyUntil: nil)
+    await finishStop { limit }
+  }
+
+  /// Closes sockets and files, and waits for the tasks of handlers and plug-ins.
+  ///
+  /// - Parameter patience: returns how long to wait for cancelled tasks.
+  func finishStop(patience: () -> Duration = { stopPatience }) async {
     do { try await driver.eventLoop.flatSubmit { [driver] in driver.close(reason: .shutdown) }.get() } catch {
       driver.abandon()
     }
-    await plugins.cancel(on: driver.runtime)
+    let tasks = await plugins.cancel() + driver.messages.receiver.cancelRemaining()
+    await driver.runtime.wait(for: tasks, within: patience())
   }
 
   /// Waits until this member is out of the mesh, and returns the reason; nil when the waiting task was cancelled first.

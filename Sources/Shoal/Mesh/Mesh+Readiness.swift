@@ -1,4 +1,4 @@
-import ShoalCore
+public import ShoalCore
 
 /// What a member tells load balancers and deploy tools: whether it takes work, and whether a member may be restarted.
 extension Mesh {
@@ -30,8 +30,12 @@ extension Mesh {
   /// Records why the settings that the next start would read are invalid; nil when they are valid again.
   package func noteSettingsFailure(_ failure: String?) { driver.publisher.publish([]) { $0.settingsFailure = failure } }
 
-  /// Why a member should not be restarted now; nil if that is safe. Asks the member whether it would start again.
-  package func restartRisk(of member: Member) async -> String? {
+  /// Returns why a member should not be restarted now, in a sentence; nil if that is safe. `shoal safe NAME` says the
+  /// same.
+  ///
+  /// It covers the quorum, replicas, broken links and this member's plug-ins, and asks the member whether it would
+  /// start again.
+  public func restartRisk(of member: Member) async -> String? {
     if let risk = RestartRisks(in: self).risk(of: member.name) { return risk }
     return member.id == id ? nil : await facts(of: member)?.startFailure.map(RestartRisks.wouldNotStart)
   }

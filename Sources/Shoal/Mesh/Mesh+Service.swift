@@ -26,7 +26,7 @@ extension Mesh: Service {
     } onCancel: {
       driver.runtime.task { await self.leave(timeout: .seconds(1)) }
     }
-    await shutdown()
+    await finishStop()
     switch reason {
     case nil, .shutdown, .left(.left): return
     case .left(let cause): throw MeshError(.stopped, "the node was removed from the cluster: \(cause.name)")

@@ -3,15 +3,17 @@ public import NIOCore
 import NIOPosix
 import ShoalCore
 import ShoalSecurity
+import Synchronization
 
 extension Mesh {
   /// Starts a member: binds its port and looks for a seed node that admits it.
   ///
   /// Returns when the process has become a member, or has founded its cluster because it has no seeds but itself. If no
   /// seed answers in the first round, it returns as well, and keeps searching for as long as it runs. Call
-  /// `waitUntilAdmitted()` to wait for admission.
+  /// `waitUntilAdmitted()` to wait for admission, or use `start(_:joiningWithin:on:)`.
   ///
-  /// If the task is cancelled, the member leaves the cluster, which may have admitted it already, and the call throws.
+  /// If the task is cancelled, the member leaves the cluster, which may have admitted it already, and the call throws
+  /// `.stopped`.
   ///
   /// - Parameter configuration: how the member joins the mesh and behaves in it.
   /// - Parameter eventLoop: the event loop to run on; by default one of the process-wide loops.
@@ -23,11 +25,53 @@ extension Mesh {
     try await start(configuration, on: eventLoop, observer: nil)
   }
 
+  /// Starts a member, and returns only when it has joined or founded its cluster.
+  ///
+  /// - Parameters:
+  ///   - configuration: how the member joins the mesh and behaves in it.
+  ///   - timeout: how long to keep trying seed nodes that do not answer.
+  ///   - eventLoop: the event loop to run on; by default one of the process-wide loops.
+  /// - Throws: `MeshError` as `start(_:on:)` does, and with code `.unreachable` after the timeout. It throws at once if
+  ///   all seed nodes refuse its first attempt for one reason, such as `.wrongKey` or `.wrongCluster`. All resources are released then.
+  public static func start(
+    _ configuration: MeshConfiguration, joiningWithin timeout: Duration, on eventLoop: (any EventLoop)? = nil
+  ) async throws(MeshError) -> Mesh {
+    let outcome = Mutex<(result: Result<Mesh, MeshError>, reason: String?)>((.failure(.cancelledStart), nil))
+    let (clock, begun) = (configuration.runtime.clock, configuration.runtime.clock.now)
+    await clock.limit(to: min(timeout, .seconds(1 << 33))) {
+      var started: Mesh?
+      do throws(MeshError) {
+        let mesh = try await start(configuration, on: eventLoop)
+        started = mesh
+        if let refusal = MeshError(mesh.publisher.read { $0.joinFailures }) { throw refusal }
+        try await mesh.waitUntilAdmitted()
+        outcome.withLock { $0.result = .success(mesh) }
+      } catch {
+        var failure = Task.isCancelled ? .cancelledStart : error
+        if case .refused(let refusal)? = started?.publisher.read({ $0.stopReason }) {
+          failure = MeshError(refusal, name: configuration.name)
+        }
+        outcome.withLock { [failure, started] in $0 = (.failure(failure), started?.joinFailure) }
+        await started?.leave(timeout: .seconds(1))
+      }
+    }
+    let (result, reason) = outcome.withLock { $0 }
+    if case .failure(let error) = result, error.code == .cancelled, !Task.isCancelled, clock.now - begun >= timeout {
+      throw MeshError(
+        .unreachable, "\(configuration.name) has not joined within \(timeout): \(reason ?? "no seed node has answered")"
+      )
+    }
+    return try result.get()
+  }
+
   /// Starts a member, with an observer that is called on the event loop.
   package static func start(
     _ configuration: MeshConfiguration, on eventLoop: (any EventLoop)?, observer: (any DriverObserver)?
   ) async throws(MeshError) -> Mesh {
     try configuration.validate()
+    if let folder = configuration.dataDirectory {
+      do { try configuration.runtime.disk.makeFolder(folder) } catch { throw MeshError(error, of: folder) }
+    }
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
     let reporter = Reporter(
       configuration.logger, metadata: ["self": "\(configuration.name)"], runtime: configuration.runtime, on: loop)
@@ -137,10 +181,19 @@ extension Mesh {
       driver.abandon()
       throw MeshError(.stopped, "the node failed during startup: \(error)")
     }
+    if Task.isCancelled {
+      await leave(timeout: .seconds(1))
+      await shutdown()
+      throw MeshError(.stopped, "the node was stopped during startup, because its task was cancelled")
+    }
     guard case .stopped(let reason) = result else { return }
     await shutdown()
     if reason == .refused(.invalidRecord), let joinFailure { throw MeshError(.refused, joinFailure) }
     if case .refused(let refusal) = reason { throw MeshError(refusal, name: driver.identity.name) }
     throw MeshError(.stopped, "the node was stopped during startup: \(reason)")
   }
+}
+
+extension MeshError {
+  fileprivate static let cancelledStart = MeshError(.cancelled, "the task was cancelled before the member had started")
 }

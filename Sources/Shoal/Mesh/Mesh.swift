@@ -74,7 +74,7 @@ public final class Mesh: MessageSender {
   }
   /// Why the latest attempt to join failed, in a sentence; nil once this process is a member, and before the first
   /// failure.
-  public var joinFailure: String? { publisher.read { $0.joinFailure } }
+  public var joinFailure: String? { publisher.read { $0.joinFailures.last }?.explanation }
   /// Why this member's state cannot be written to disk; nil while it can. Meanwhile this member does not vote,
   /// coordinate, or agree on the placement of keys.
   public var stateFailure: String? { publisher.read { $0.stateFailures.values.min() } }

@@ -68,7 +68,7 @@ public struct PluginContext: Sendable {
 
   /// Returns the member's plug-in with this name. The first call creates it with `make`, and starts it.
   ///
-  /// - Parameter make: must not ask for another plug-in.
+  /// - Parameter make: may start other plug-ins, such as a CRDT, but not this one.
   public func plugin(orStart make: () -> any MeshPlugin) -> any MeshPlugin {
     mesh.plugins.plugin(named: name, of: mesh, orStart: make)
   }

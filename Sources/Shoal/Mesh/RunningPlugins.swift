@@ -1,3 +1,4 @@
+import Foundation
 import NIOCore
 import ShoalCore
 import Synchronization
@@ -6,15 +7,15 @@ import Synchronization
 final class RunningPlugins: FeatureLayer {
   private let clock: MeshClock
   private let running = Mutex<[String: (plugin: any MeshPlugin, task: Task<Void, Never>)]>([:])
-  /// A copy of `running` for readers. The event loop is one, and must not wait while a new plug-in reads its file.
-  private let started = Mutex<[String: any MeshPlugin]>([:])
+  /// Held while a plug-in is made, which may read its file or start another plug-in. Readers do not wait for that.
+  private let making = NSRecursiveLock()
   /// The thread, and the number of writes that use it. It ends with the last write.
   private let disk = Mutex<(thread: (any DiskThread)?, writes: Int)>((nil, 0))
 
   init(clock: MeshClock) { self.clock = clock }
 
   private var all: [(name: String, plugin: any MeshPlugin)] {
-    started.withLock { $0.map { ($0.key, $0.value) } }.sorted { $0.0 < $1.0 }
+    running.withLock { $0.map { ($0.key, $0.value.plugin) } }.sorted { $0.0 < $1.0 }
   }
 
   func report(to health: inout ClusterHealthInputs) { health.layers.findings += all.flatMap(\.plugin.healthFindings) }
@@ -33,24 +34,23 @@ final class RunningPlugins: FeatureLayer {
   }
 
   func plugin(named name: String, of mesh: Mesh, orStart make: () -> any MeshPlugin) -> any MeshPlugin {
+    if let known = running.withLock({ $0[name] }) { return known.plugin }
+    making.lock()
+    defer { making.unlock() }
+    if let known = running.withLock({ $0[name] }) { return known.plugin }
+    let plugin = make()
     running.withLock { running in
-      if let known = running[name] { return known.plugin }
-      let plugin = make()
       let task = mesh.driver.runtime.detachedTask {
         await withDiscardingTaskGroup { group in
           group.addTask { await plugin.run() }
           _ = await mesh.waitUntilStopped()
           group.cancelAll()
         }
-        self.running.withLock { running in
-          running[name] = nil
-          self.started.withLock { $0[name] = nil }
-        }
+        _ = self.running.withLock { $0.removeValue(forKey: name) }
       }
       running[name] = (plugin, task)
-      started.withLock { $0[name] = plugin }
-      return plugin
     }
+    return plugin
   }
 
   func onDiskThread(of mesh: Mesh, _ write: @escaping @Sendable () throws -> Void) async throws {
@@ -77,7 +77,8 @@ final class RunningPlugins: FeatureLayer {
     guard [.finishPlugins, .finishWrites].contains(phase), case let plugins = all.map(\.plugin), !plugins.isEmpty else {
       return
     }
-    await clock.limit(to: phase == .finishPlugins ? limit : limit / 2) {
+    // A plug-in that ignores its cancellation is left behind.
+    _ = try? await clock.runtime.attempt(within: phase == .finishPlugins ? limit : limit / 2) {
       await withDiscardingTaskGroup { group in
         for plugin in plugins {
           group.addTask {
@@ -88,11 +89,10 @@ final class RunningPlugins: FeatureLayer {
     }
   }
 
-  /// Cancels the plug-ins of a member that has stopped, and waits up to 2 s for their end.
-  func cancel(on runtime: any NodeRuntime) async {
+  /// Cancels the plug-ins of a member that has stopped, and returns their tasks.
+  func cancel() -> [Task<Void, Never>] {
     let tasks = running.withLock { $0.valuesInOrder.map(\.task) }
-    guard !tasks.isEmpty else { return }
     for task in tasks { task.cancel() }
-    try? await runtime.attempt(within: .seconds(2)) { for task in tasks { await task.value } }
+    return tasks
   }
 }

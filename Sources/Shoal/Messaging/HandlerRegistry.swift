@@ -18,7 +18,6 @@ final class HandlerRegistry: Sendable {
     /// Loops over publications, each under a number of its own.
     var loops: [Topic: [UInt64: Loop]] = [:]
     var nextLoop: UInt64 = 0
-    var isStopped = false
 
     var subscriptions: Set<Topic> { handlers.subscriptions.union(observers.subscriptions).union(loops.keys) }
 
@@ -53,6 +52,7 @@ final class HandlerRegistry: Sendable {
   let clientTopics = ClientSubscriptionServer()
   /// Rises with each change of the handlers, so that `LatestHandler` notices it.
   private let version = Atomic<UInt64>(1)
+  private let stopped = Atomic(false)
 
   /// The handler that was looked up last. Successive messages mostly have the same name, and need only one look-up.
   struct LatestHandler {
@@ -68,6 +68,8 @@ final class HandlerRegistry: Sendable {
     self.topicLimit = topicLimit
   }
 
+  /// Whether the member or client has stopped, so that no handler may begin.
+  var isStopped: Bool { stopped.load(ordering: .acquiring) }
   var current: MessageHandlers { state.withLock(\.handlers) }
   var observers: MessageHandlers { state.withLock(\.observers) }
   var subscriptions: Set<Topic> { state.withLock { $0.subscriptions } }
@@ -81,6 +83,7 @@ final class HandlerRegistry: Sendable {
   func merge(_ handlers: MessageHandlers, isObserving: Bool = false) throws(MeshError) {
     try handlers.validate()
     try state.withLock { state throws(MeshError) in
+      guard !isStopped else { return }
       let changed = isObserving ? \State.observers : \State.handlers
       let before = state[keyPath: changed].subscriptions
       var merged = state
@@ -133,11 +136,11 @@ final class HandlerRegistry: Sendable {
     await handler?(position)
   }
   func gap(in subscription: Topic) async {
-    let handler = state.withLock { state in
+    let handlers = state.withLock { state in
       state.handlers.topicHandler(subscription) != nil || state.loops[subscription] != nil
-        ? state.handlers.gapHandler : nil
+        ? state.handlers.gapHandlers(of: subscription) : []
     }
-    if !subscription.isInternal { await handler?(subscription) }
+    for handler in handlers where !subscription.isInternal && !isStopped { await handler(subscription) }
   }
   /// Handles the end of a session, for the application and for the topics of clients.
   var sessionHandler: MessageHandlers.SessionHandler? {
@@ -170,7 +173,7 @@ final class HandlerRegistry: Sendable {
   func add(_ loop: Loop, to topic: Topic) throws(MeshError) -> UInt64? {
     if let conflict = topic.orderConflict { throw MeshError(.invalidConfiguration, conflict) }
     return try state.withLock { state throws(MeshError) -> UInt64? in
-      guard !state.isStopped else { return nil }
+      guard !isStopped else { return nil }
       try checkLimit(of: state.subscriptions.union([topic]))
       state.nextLoop += 1
       state.loops[topic, default: [:]][state.nextLoop] = loop
@@ -193,13 +196,14 @@ final class HandlerRegistry: Sendable {
     for loop in state.withLock({ $0.loops.values.flatMap(\.values) }) where loop.reader() == task { loop.finish() }
   }
 
-  /// Ends all loops over publications, because this member or client has stopped.
+  /// Ends all loops over publications, because this member or client has stopped. Releases the handlers, which may
+  /// refer to it.
   func stop() {
-    let loops = state.withLock { state in
-      state.isStopped = true
-      return state.loops.values.flatMap { $0 }.sorted { $0.key < $1.key }.map(\.value)
+    stopped.store(true, ordering: .releasing)
+    let former = state.withLock { state in
+      exchange(&state, with: State(handlers: MessageHandlers(serializer: state.handlers.serializer)))
     }
-    for loop in loops { loop.finish() }
+    for (_, loop) in former.loops.values.flatMap({ $0 }).sorted(by: { $0.key < $1.key }) { loop.finish() }
   }
 
   private func checkLimit(of topics: Set<Topic>) throws(MeshError) {

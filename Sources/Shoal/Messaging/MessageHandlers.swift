@@ -60,6 +60,7 @@ public struct MessageHandlers: Sendable {
   private var sessionEnds: Entry<SessionHandler>?
   private var orderBreaks: Entry<OrderHandler>?
   private var gaps: Entry<GapHandler>?
+  private var topicGaps: [Topic: Entry<GapHandler>] = [:]
   /// The types from which names of messages were derived, by name. They reveal two types with the same name.
   private var types: [String: ObjectIdentifier] = [:]
   /// Mistakes in the registered handlers, one sentence each. `validate()` throws the first.
@@ -132,13 +133,13 @@ public struct MessageHandlers: Sendable {
   }
 
   /// Subscribes to a topic whose publications are values of one type. Publications that cannot be decoded are logged,
-  /// and counted as `messages_unhandled`.
+  /// counted as `messages_unhandled`, and reported as a gap.
   public mutating func onTopic<Value: Decodable & Sendable>(
     _ topic: Topic, of type: Value.Type, _ handler: @escaping @Sendable (Value, TopicMessage) async -> Void
   ) {
     let serializer = serializer
     subscribe(to: topic) { message in
-      await handler(try Self.decode(type, from: message.bytes, by: serializer), message)
+      await handler(try serializer.decode(type, fromPayload: message.bytes), message)
     }
   }
 
@@ -157,6 +158,12 @@ public struct MessageHandlers: Sendable {
   ///   fetched again.
   public mutating func onGap(_ handler: @escaping @Sendable (Topic) async -> Void) { gaps = Entry(handler) }
 
+  /// Handles the gaps of one subscription, beside the handler of `onGap(_:)`. So each part of a service can guard its
+  /// own topic. `removeTopic` removes this handler too.
+  public mutating func onGap(in topic: Topic, _ handler: @escaping @Sendable () async -> Void) {
+    topicGaps[topic] = Entry { _ in await handler() }
+  }
+
   /// Handles a gap in the total order: this member lost its position, because it was away for too long or on another
   /// side of a network partition. The handler runs in sequence with the handlers of topics of order `.total`: after the
   /// last publication before the gap, and before the first one after it.
@@ -168,7 +175,7 @@ public struct MessageHandlers: Sendable {
   }
 
   /// Ends this member's subscription to a topic.
-  public mutating func removeTopic(_ topic: Topic) { topics[topic] = Entry(nil) }
+  public mutating func removeTopic(_ topic: Topic) { (topics[topic], topicGaps[topic]) = (Entry(nil), nil) }
 
   // MARK: Handlers of messages that are values of a type
 
@@ -182,7 +189,12 @@ public struct MessageHandlers: Sendable {
   ) {
     let serializer = serializer
     sends[resolve(name, of: type)] = Entry(
-      SendHandler { message in await handler(try Self.decode(type, from: message.bytes, by: serializer), message) })
+      SendHandler { message in
+        // Only plain bytes come without the name of their type.
+        let plain = name == nil && message.name.isEmpty && Self.plainNames.contains(MessageTypeName.of(type))
+        await handler(
+          try (plain ? message.bytes as? Value : nil) ?? serializer.decode(type, fromPayload: message.bytes), message)
+      })
   }
 
   /// Answers requests of one type with values of another. An error that the handler throws reaches the sender as
@@ -263,7 +275,12 @@ public struct MessageHandlers: Sendable {
 
   // MARK: Looking up handlers in a running member
 
-  func sendHandler(_ name: String) -> SendHandler? { Self.find(name, in: sends) }
+  /// The names of the types whose values are sent as plain bytes, without a name.
+  private static let plainNames = [MessageTypeName.of([UInt8].self), MessageTypeName.of([UInt8]?.self)]
+
+  func sendHandler(_ name: String) -> SendHandler? {
+    Self.find(name, in: sends) ?? (name.isEmpty ? Self.plainNames.lazy.compactMap { sends[$0]?.handler }.first : nil)
+  }
   func requestHandler(_ name: String) -> RequestHandler? { Self.find(name, in: requests) }
 
   /// Finds a handler, also by the full name of a type. Members of Shoal 0.1 send that name, with the module. A handler
@@ -277,7 +294,7 @@ public struct MessageHandlers: Sendable {
   func topicHandler(_ topic: Topic) -> TopicHandler? { topics[topic]?.handler }
   func updateHandler(_ name: String) -> UpdateHandler? { updates[name]?.handler }
   var orderHandler: OrderHandler? { orderBreaks?.handler }
-  var gapHandler: GapHandler? { gaps?.handler }
+  func gapHandlers(of topic: Topic) -> [GapHandler] { [gaps, topicGaps[topic]].compactMap { $0?.handler } }
   var sessionHandler: SessionHandler? { sessionEnds?.handler }
   var answersRequests: Bool { requests.values.contains { $0.handler != nil } }
   var subscriptions: Set<Topic> { Set(topics.filter { $0.value.handler != nil }.keys) }
@@ -292,6 +309,8 @@ public struct MessageHandlers: Sendable {
       topics[topic] = nil
       topics[topic] = entry
     }
+    topicGaps.merge(other.topicGaps) { Self.later($0, $1) ?? $1 }
+    topicGaps = topicGaps.filter { topic, gap in topics[topic].map { $0.handler != nil || $0.turn < gap.turn } ?? true }
     // A removed topic must be remembered for longer than older copies of these handlers exist, or merging a copy would
     // bring the topic back.
     let latest = Self.latestTurn.load(ordering: .relaxed)

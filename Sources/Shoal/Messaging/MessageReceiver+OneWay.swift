@@ -9,7 +9,7 @@ extension MessageReceiver {
   ) async {
     let (batch, name, isBatch) = (item.message, item.message.name, item.message.isBatch)
     var bytes = isBatch ? [] : batch.payload
-    for place in 0..<batch.count {
+    for place in 0..<batch.count where !handlers.isStopped {
       let (number, correlation) = isBatch ? batch.read(place, into: &bytes) : (batch.number, batch.correlation)
       let message = ReceivedMessage(
         bytes, id: MessageID(sender: item.origin.peer, number: number), name: name, correlation: correlation,

@@ -13,8 +13,8 @@ extension MessageReceiver {
   ///
   /// - Parameter handled: what to report as handled with the reply.
   func respond(to item: Item, reporting handled: MessageGate.Handled) async {
-    // The caller stopped waiting before this task began.
-    guard !Task.isCancelled else { return gate.report(handled) }
+    // The caller stopped waiting, or this member stopped, before this task began.
+    guard !Task.isCancelled, !handlers.isStopped else { return gate.report(handled) }
     let message = ReceivedMessage(item.message, from: item.origin.peer, at: node)
     guard let handler = handlers.requestHandler(message.name) else {
       // Plug-ins find each other by asking.

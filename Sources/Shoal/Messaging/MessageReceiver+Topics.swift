@@ -12,7 +12,8 @@ extension MessageReceiver {
     for work in works {
       if case .gap(let gap) = work {
         let affected = gaps.add(gap, among: handlers.subscriptions)
-        if handlers.current.gapHandler != nil { prepared += affected.map { .gap(TopicGap(topic: $0)) } }
+        let current = handlers.current
+        prepared += affected.filter { !current.gapHandlers(of: $0).isEmpty }.map { .gap(TopicGap(topic: $0)) }
       } else if case .published(var published) = work {
         published.missed = isEcho(published.publication) ? 0 : gaps.take(for: published.publication.topic)
         publications.append(published)
@@ -30,7 +31,7 @@ extension MessageReceiver {
 
   /// Handles the publications in the buffer of a flow, until it is empty.
   func emptyBuffer(of flow: Flow, at node: (any MessageHandlerNode)?) async {
-    while var (published, dropped) = buffers.next(in: flow) {
+    while !handlers.isStopped, var (published, dropped) = buffers.next(in: flow) {
       if dropped > 0 {
         let topic = published.publication.topic
         for subscription in handlers.subscriptions.filter({ $0.matches(topic) }).sorted(by: { $0.name < $1.name }) {
@@ -53,6 +54,7 @@ extension MessageReceiver {
     let isEcho = isEcho(publication)
     let message = ReceivedMessage(publication, isEcho: isEcho, at: node)
     let handler: @Sendable () async throws -> Void
+    var missed = published.missed
     if publication.topic != .everybody {
       // The subscription may have ended since the publication came.
       guard let handle = handlers.topicHandler(publication.topic, onlyObservers: isEcho) else {
@@ -62,7 +64,8 @@ extension MessageReceiver {
         }
         return
       }
-      handler = { try await handle(TopicMessage(publication, missed: published.missed, isEcho: isEcho, at: node)) }
+      if !isEcho { missed = missed.addingSaturated(unread.take(for: publication.topic)) }
+      handler = { [missed] in try await handle(TopicMessage(publication, missed: missed, isEcho: isEcho, at: node)) }
     } else {
       let found = isEcho ? handlers.observers.sendHandler(publication.name) : handlers.sendHandler(publication.name)
       guard let handle = found?.handle else {
@@ -76,10 +79,18 @@ extension MessageReceiver {
       }
     } catch {
       noteUnhandled(message, "could not decode the publication as the handler's type", "\(error)")
-      // The subscriber has not seen the gap before this publication, so a later publication reports it.
-      if published.missed > 0 {
-        gaps.add(TopicGap(topic: publication.topic, count: published.missed), among: handlers.subscriptions)
-      }
+      if publication.topic != .everybody { await reportUnread(publication, after: missed) }
     }
+  }
+
+  /// Reports a publication that a subscriber could not decode as a gap, with the gap that came before it.
+  private func reportUnread(_ publication: Publication, after missed: UInt64) async {
+    if let position = publication.position {
+      // Observers take plain bytes, and have missed nothing.
+      await handlers.current.orderHandler?(TopicPosition(epoch: position.epoch, number: max(1, position.number) - 1))
+      return
+    }
+    let gap = TopicGap(topic: publication.topic, count: missed.addingSaturated(1))
+    for subscription in unread.add(gap, among: handlers.subscriptions) { await handlers.gap(in: subscription) }
   }
 }

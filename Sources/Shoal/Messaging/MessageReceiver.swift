@@ -112,6 +112,14 @@ final class MessageReceiver: Sendable {
     /// For each flow, the task that handles it, and when that task took its current batch of messages.
     var batches: [Flow: (task: TaskIdentity, since: Instant)] = [:]
     var requests: [Asked: Answering] = [:]
+    /// The task of each queue, which the stop cancels.
+    var tasks: [Flow: Task<Void, Never>] = [:]
+    /// The tasks that were running at the stop.
+    var remaining: [Task<Void, Never>] = []
+    /// Until when handlers of one-way messages and publications may run on after a graceful stop.
+    var graceEnd: Instant?
+    /// The tasks that have asked for the stop. They go on after it.
+    var stoppers: Set<TaskIdentity> = []
     /// Bytes of the requests that are answered outside of their senders' flow-control windows.
     var runningCost = 0
     /// The member that handlers can send from; nil for a client, and after the stop.
@@ -156,6 +164,8 @@ final class MessageReceiver: Sendable {
   private let state = Mutex(State())
   let nodeID: NodeID
   let gaps = TopicGaps()
+  /// Publications that could not be decoded. Publications that wait in a queue report these gaps too.
+  let unread = TopicGaps()
   let buffers = SlowSubscriberBuffers()
   let handlers: HandlerRegistry
   let gate: MessageGate
@@ -230,7 +240,7 @@ final class MessageReceiver: Sendable {
     for item in refused {
       gate.runtime.task { await self.reply(to: item, .failure, RequestFailure(.leaving, "").bytes) }
     }
-    for flow in idle { gate.runtime.task { await self.empty(flow) } }
+    for flow in idle { state.withLock { $0.tasks[flow] = gate.runtime.task { await self.empty(flow) } } }
   }
 
   private func isRefusedWhileLeaving(_ work: Work) -> Bool {
@@ -288,10 +298,9 @@ final class MessageReceiver: Sendable {
   }
 
   /// Refuses new requests, and waits until the handlers have finished all earlier work, for at most `limit`. It does not
-  /// wait for a handler or subscription that runs in the current task.
-  func finish(within limit: Duration) async {
+  /// wait for a handler or subscription that runs in `task`.
+  func finish(within limit: Duration, for task: TaskIdentity) async {
     handlers.clientTopics.close()
-    let task = TaskIdentity.current
     handlers.finishLoops(of: task)
     let isInRequest = state.withLock { state in
       state.isLeaving = true
@@ -340,22 +349,41 @@ final class MessageReceiver: Sendable {
     task?.cancel()
   }
 
-  /// Cancels all request handlers and drops waiting work, because this member has stopped.
-  func stop() {
-    let (requests, waiters) = state.withLock { state in
-      defer {
-        state.queues = [:]
-        state.requests = [:]
-        state.unfinished = [:]
-        state.waiters = [:]
-        state.node = nil
-      }
-      return (state.requests.valuesInOrder, state.waiters.valuesInOrder)
+  /// Notes that the current task, which may be a handler, asks for the stop. It is neither cancelled nor awaited.
+  ///
+  /// - Parameter end: until when running handlers of one-way messages and publications may go on; nil for no time.
+  func expectStop(gracefullyUntil end: Instant?) {
+    state.withLock { state in
+      if !handlers.isStopped { state.stoppers.insert(.current) }
+      state.graceEnd = end
     }
-    for case .running(let task) in requests { task.cancel() }
+  }
+
+  /// Cancels the handlers and drops waiting work, because this member has stopped.
+  func stop() {
+    handlers.stop()
+    let (tasks, waiters) = state.withLock { state in
+      func others(_ tasks: [Task<Void, Never>]) -> [Task<Void, Never>] {
+        tasks.filter { !state.stoppers.contains(TaskIdentity($0)) }
+      }
+      let flows = others(state.tasks.sorted { "\($0.key)" < "\($1.key)" }.map(\.value))
+      let requests = others(
+        state.requests.valuesInOrder.compactMap { if case .running(let task) = $0 { task } else { nil } })
+      state.remaining += flows + requests
+      (state.queues, state.tasks, state.requests, state.unfinished, state.node) = ([:], [:], [:], [:], nil)
+      return (requests + (state.graceEnd == nil ? flows : []), exchange(&state.waiters, with: [:]).valuesInOrder)
+    }
+    for task in tasks { task.cancel() }
     for waiter in waiters { waiter.resume() }
     buffers.removeAll()
-    handlers.stop()
+  }
+
+  /// After the stop, lets running handlers use the rest of a graceful stop's time. Then cancels and returns them.
+  func cancelRemaining() async -> [Task<Void, Never>] {
+    let (tasks, end) = state.withLock { ($0.remaining.filter { TaskIdentity($0) != .current }, $0.graceEnd) }
+    await gate.runtime.wait(for: tasks, within: .nanoseconds(end?.since(gate.runtime.monotonic) ?? 0))
+    for task in tasks { task.cancel() }
+    return tasks
   }
 
   // MARK: Handling queued messages, and answering requests
@@ -367,7 +395,7 @@ final class MessageReceiver: Sendable {
       let (node, isTraced) = (node, tracing.isActive)
       var handled = MessageGate.Handled()
       var bytes = 0
-      for work in works {
+      for work in works where !handlers.isStopped {
         if bytes >= Self.reportBytes {
           gate.report(handled)
           handled = MessageGate.Handled()
@@ -401,6 +429,7 @@ final class MessageReceiver: Sendable {
       let works = state.queues[flow] ?? []
       state.queues[flow] = works.isEmpty ? nil : []
       state.batches[flow] = works.isEmpty ? nil : (task, gate.runtime.monotonic)
+      if works.isEmpty { state.tasks[flow] = nil }
       if let looks = state.unfinished[flow] { state.unfinished[flow] = works.isEmpty || looks == 0 ? nil : looks - 1 }
       return (works.isEmpty ? nil : works, state.takeWaiters())
     }

@@ -68,8 +68,8 @@ extension MessageSender {
   public func send<Value: Encodable & Sendable>(
     _ value: Value, to receiver: NodeID, options: SendOptions = SendOptions()
   ) async throws(MessageError) {
-    if let bytes = value as? [UInt8] { return try await send(bytes, to: receiver, options: options) }
-    try await send(try encode(value), to: receiver, options: options.naming(Value.self))
+    let (bytes, options) = try payload(of: value, options: options)
+    try await send(bytes, to: receiver, options: options)
   }
 
   // MARK: Requests and their replies

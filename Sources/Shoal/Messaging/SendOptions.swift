@@ -22,6 +22,9 @@ public struct SendOptions: Sendable, Hashable {
   public var completion = Completion.accepted
   /// What happens when the outbox is full. Default `wait`; requests and `sendOneWay` always fail.
   public var whenFull = WhenFull.wait
+  /// Lets a publication or broadcast wait for room as long as `send` does: until the task is cancelled. Its timeout
+  /// then begins when there is room. Default false: the timeout covers that wait too.
+  public var waitsWithoutLimit: Bool = false
   /// Sends the message in a separate flow, so that a large message does not delay others. Order is not kept between the
   /// two flows. Default false.
   public var isBulk = false

@@ -77,6 +77,12 @@ extension NodeRuntime {
     throw CancellationError()
   }
 
+  /// Waits until tasks have ended, for at most `limit`. It waits also in a cancelled task.
+  func wait(for tasks: [Task<Void, Never>], within limit: Duration) async {
+    guard !tasks.isEmpty, limit > .zero else { return }
+    await task { _ = try? await self.attempt(within: limit) { for task in tasks { await task.value } } }.value
+  }
+
   /// Starts a task without the task-local values of its creator, as `Task.detached` does.
   @discardableResult
   package func detachedTask(_ body: @escaping @Sendable @concurrent () async -> Void) -> Task<Void, Never> {

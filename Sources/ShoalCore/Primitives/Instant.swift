@@ -43,11 +43,7 @@ extension Nanoseconds {
 
   /// Converts a duration. Negative ones become zero, and those over 584 years become the largest span.
   package init(_ duration: Duration) {
-    let (seconds, attoseconds) = duration.components
-    guard seconds >= 0, attoseconds >= 0 else {
-      self = 0
-      return
-    }
+    let (seconds, attoseconds) = Swift.min(Swift.max(duration, .zero), .seconds(Int64.max)).components
     let (whole, overflow) = UInt64(seconds).multipliedReportingOverflow(by: 1_000_000_000)
     self = overflow ? .max : whole.addingReportingOverflow(UInt64(attoseconds / 1_000_000_000)).partialValue
   }

@@ -287,7 +287,7 @@ extension TestCluster {
 
   /// Closes the port of a process that has ended.
   private func end(_ machine: TestMachine) async {
-    await (try? machine.start?.value)?.shutdown()
+    await (try? machine.start?.value)?.stop(awaitingTasksFor: .milliseconds(1))
     await machine.client?.close(timeout: .zero)
   }
 
