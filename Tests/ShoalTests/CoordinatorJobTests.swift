@@ -66,6 +66,44 @@ import Testing
     }
   }
 
+  private enum Handover: CaseIterable { case abdication, drain, failedCheck }
+
+  @Test(
+    "a coordinator that steps down waits up to 5 s for its cancelled job", .serialized,
+    arguments: Handover.allCases, [(2, true), (2, false), (60, true)])
+  private func handover(_ handover: Handover, job: (commitSeconds: Int, hasQuorum: Bool)) async throws {
+    let isSick = Atomic(false)
+    try await TestCluster.run(members: 3) { configuration in
+      if job.hasQuorum { configuration.coordination.quorum = .expectedSize(3) }
+      guard configuration.name == "node-0" else { return }
+      configuration.healthCheck = HealthCheck { if isSick.load(ordering: .relaxed) { throw DatabaseDown() } }
+    } test: { cluster in
+      let notes = Mutex<[String]>([])
+      for member in cluster.members {
+        cluster.task {
+          await member.whileCoordinating(retryAfter: .seconds(1)) { _ in
+            notes.withLock { $0.append("\(member.myself.name) begins") }
+            try? await cluster.clock.sleep(for: .seconds(1_000))
+            _ = await cluster.task { try await cluster.clock.sleep(for: .seconds(job.commitSeconds)) }.result
+            notes.withLock { $0.append("\(member.myself.name) ends") }
+          }
+        }
+      }
+      try await cluster.run(for: .seconds(1))
+      switch handover {
+      case .abdication: try await cluster[0].abdicate()
+      case .drain: try await cluster[0].drain(timeout: .seconds(3))
+      case .failedCheck: isSick.store(true, ordering: .relaxed)
+      }
+      try await cluster.wait { !cluster[0].isCoordinator }
+      #expect(throws: MeshError.self) { try cluster[0].fencingToken() }
+      try await cluster.wait(within: .seconds(6)) { notes.withLock { $0.contains("node-1 begins") } }
+      let isPrompt = job.commitSeconds < 5
+      #expect(notes.withLock { $0 } == ["node-0 begins"] + (isPrompt ? ["node-0 ends"] : []) + ["node-1 begins"])
+      #expect(cluster.logCount(with: "stepping down before the coordinator's job") == (isPrompt ? 0 : 1))
+    }
+  }
+
   private struct OutsideLock: Election {
     static let name = "outside-lock"
     var granted: Mandate?

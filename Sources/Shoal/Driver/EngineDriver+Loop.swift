@@ -76,7 +76,10 @@ extension EngineDriver: NodeLoopDelegate {
 
   func admit(_ commands: [MessageCommand]) -> [MessageCommand] { commands }
 
-  func didStep() { if engine.phase == .stopped { _ = close(reason: .shutdown) } }
+  func didStep() {
+    if engine.isEndingTerm { tokens.cancelJobs() }
+    if engine.phase == .stopped { _ = close(reason: .shutdown) }
+  }
 
   // MARK: Connections
 

@@ -49,7 +49,7 @@ final class FencingTokenIssuer: Sendable {
 
   func change(by count: Int) { state.withLock { $0.open += count } }
 
-  // MARK: Jobs of a member that leaves
+  // MARK: Jobs
 
   /// Whether the member leaves, so that no job may begin.
   var isLeaving: Bool { state.withLock(\.isLeaving) }
@@ -64,12 +64,13 @@ final class FencingTokenIssuer: Sendable {
 
   func endJob() { state.withLock { $0.jobs.removeAll { $0.task == .current } } }
 
+  /// Lets no further job begin.
+  func beginLeave() { state.withLock { $0.isLeaving = true } }
+
   /// Cancels all jobs except that of one task, and returns whether any of them still runs.
-  func cancelJobs(except task: TaskIdentity) -> Bool {
-    let jobs = state.withLock { state in
-      state.isLeaving = true
-      return state.jobs.filter { $0.task != task }
-    }
+  @discardableResult
+  func cancelJobs(except task: TaskIdentity? = nil) -> Bool {
+    let jobs = state.withLock { $0.jobs.filter { $0.task != task } }
     for job in jobs { job.end.finish() }
     return !jobs.isEmpty
   }

@@ -17,7 +17,9 @@ extension Mesh {
   /// The state of this member in leader election, such as standing by or coordinating.
   public var coordinationState: CoordinationState {
     let now = driver.runtime.monotonic
-    return hasStopped ? .inactive : driver.read { $0.coordinationState(at: now) }
+    return hasStopped
+      ? .inactive
+      : driver.read { $0.isEndingTerm && $0.isCoordinator(at: now) ? .following : $0.coordinationState(at: now) }
   }
 
   /// The lease that the voters of the quorum grant this member, while it coordinates or tries to. Nil otherwise, and
@@ -33,7 +35,7 @@ extension Mesh {
 
   private var coordinates: Bool {
     let now = driver.runtime.monotonic
-    return driver.read { $0.isCoordinator(at: now) }
+    return driver.read { $0.isCoordinator(at: now) && !$0.isEndingTerm }
   }
 
   /// The latest coordinator terms (reigns) that this member has followed, oldest first; at most 64.

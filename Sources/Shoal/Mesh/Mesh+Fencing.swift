@@ -13,7 +13,7 @@ extension Mesh {
   /// - Throws: `MeshError` with code `.notCoordinating` when this member does not coordinate, or no longer does.
   public func fencingToken() throws(MeshError) -> FencingToken {
     let now = driver.runtime.monotonic
-    guard phase != .stopped, let epoch = driver.read({ $0.ownEpoch(at: now) }) else {
+    guard phase != .stopped, let epoch = driver.read({ $0.isEndingTerm ? nil : $0.ownEpoch(at: now) }) else {
       throw MeshError(
         .notCoordinating,
         "\(driver.identity.name) is not the coordinator (state: \(coordinationState.rawValue)), so it cannot issue fencing tokens"
@@ -32,7 +32,8 @@ extension Mesh {
   /// A body that ignores its cancellation continues after the term. Get a fresh `fencingToken()` before each action
   /// that must not happen after the term. A body that throws `.notCoordinating`, because it gets no token, runs again
   /// in the next term, or in this one if the lease is renewed after all. An expired lease alone does not end the term,
-  /// so it cancels nothing. `leave()` cancels `body` first, and waits for it before the term ends.
+  /// so it cancels nothing. A member that leaves or steps down cancels `body` first, and waits for it before the term ends:
+  /// for half of the timeout of `leave`, and otherwise for 5 s.
   ///
   /// Any other error ends the job on this member, which stays the coordinator. The error is logged, and `health` reports
   /// it until the job is started again from the same line. `whileCoordinating(retryAfter:upTo:_:)` runs a failed job again instead.
@@ -191,6 +192,7 @@ extension Mesh {
   /// successor's job begins.
   func endJobs(within limit: Duration, except caller: TaskIdentity) async {
     let end = clock.now + limit
+    driver.tokens.beginLeave()
     while driver.tokens.cancelJobs(except: caller), phase != .stopped {
       guard clock.now < end else {
         return driver.logger.warning(

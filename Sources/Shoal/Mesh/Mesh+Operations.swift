@@ -15,7 +15,8 @@ extension Mesh {
   /// Makes this member step down (abdicate) as coordinator. Another member takes over, and this one does not coordinate
   /// again until the next term is over.
   ///
-  /// Returns at once; the next term begins a moment later, with the reason `abdicated`.
+  /// Returns at once; the next term begins a moment later, with the reason `abdicated`. Jobs of `whileCoordinating` are
+  /// cancelled, and get up to 5 s to end before that.
   ///
   /// - Throws: `MeshError` with code `.operationRefused` when this member does not coordinate, or no other member in
   ///   its view may; `.stopped` when it has stopped.

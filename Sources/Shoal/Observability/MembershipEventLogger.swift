@@ -124,6 +124,8 @@ final class MembershipEventLogger {
     case .steppedAside:
       reporter.complain(
         "giving up leadership, because this node cannot reach most voters; check its network")
+    case .jobsAbandoned:
+      reporter.complain("stepping down before the coordinator's job has ended; let the job react to its cancellation")
     case .losesPackets:
       reporter.complain("heavy packet loss; callers avoid this member until it ends; check its network")
     case .packetLossEnded: logger.notice("packet loss has ended")

@@ -10,7 +10,7 @@ struct DrainCommand: AsyncParsableCommand {
     abstract: "Prepare a member for maintenance by moving its work to other members.",
     discussion: """
       The member steps down as coordinator (leader), hands over its partitions and its vote, and gets no new work. A \
-      coordinator's term lasts until its last fencing token is returned or the timeout expires. The command waits \
+      coordinator's term lasts until its jobs have ended; at the timeout they are cancelled. The command waits \
       until the drain is complete. It exits with status 1 if no member can take the partitions, or if nothing has \
       moved for a minute. Without a name, it drains the agent that it connects to. Needs that agent's token.
 
@@ -27,7 +27,7 @@ struct DrainCommand: AsyncParsableCommand {
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp(
-      "How long fencing tokens in use may delay the step-down: 0 to 3600; default: 30.", valueName: "seconds"),
+      "How long the coordinator's jobs may run on: 0 to 3600; default: 30.", valueName: "seconds"),
     transform: UnitParser.seconds)
   var timeout = DrainReport.standardTimeout / .seconds(1)
 

@@ -44,7 +44,7 @@ extension Coordination {
       if context.phase == .leaving { releaseLease(in: &context) }
       return
     }
-    let isNamed = named?.id == context.members.me.id || keepsTermWhileDrained(in: context)
+    let isNamed = named?.id == context.members.me.id || keepsTermForJobs(in: context)
     if role.isCoordinator, !mayCoordinate(in: context) || !isNamed { context.counters.reignsEnded += 1 }
     guard mayCoordinate(in: context) else {
       releaseLease(in: &context)
@@ -82,6 +82,7 @@ extension Coordination {
     noticeOldEpoch(in: &context)
     if let due = terms.advanceHandover(to: context.now) { armCoordination(at: due, in: &context) }
     operationsDue(in: &context)
+    awaitJobs(in: &context)
   }
 
   mutating func armCoordination(at due: Instant, in context: inout EngineContext) {

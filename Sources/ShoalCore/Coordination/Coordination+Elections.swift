@@ -51,7 +51,7 @@ extension Coordination {
     guard named?.id == context.members.me.id else {
       // The coordination policy chooses another member. If this member still coordinates only because its fencing
       // tokens are in use, it stops now.
-      operators.drainDue = nil
+      if context.members.me.reign != nil { jobs = .abandoned }
       operators.version += 1
       return
     }

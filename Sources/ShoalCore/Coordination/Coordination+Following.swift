@@ -59,6 +59,7 @@ extension Coordination {
       deriveCoordinator(in: &context)
       followTerm(in: &context)
     }
+    if context.members.me.reign == nil { jobs = .running }
     watchOldEpoch(in: &context)
     let refusedEpochs = context.members.takeRefusedEpochs()
     if refusedEpochs > 0 {
@@ -83,6 +84,7 @@ extension Coordination {
       nameCoordinator(in: &context)
     }
     attempt.noteCandidates(in: context)
+    followJobs(isChosen: named?.id == context.members.me.id, in: &context)
     standDownIfDue(in: &context)
     pursueClaim(in: &context)
     changeVotersIfNeeded(in: &context)
@@ -93,7 +95,7 @@ extension Coordination {
       version: context.members.table.coordination.version, phase: context.phase, isIsolated: context.isIsolated,
       isProvingLinks: context.isProvingLinks,
       isPullingTable: context.isDownloading, isHandoverOver: terms.isHandoverOver,
-      keepsTermWhileDrained: keepsTermWhileDrained(in: context), operations: operators.version,
+      keepsTermForJobs: keepsTermForJobs(in: context), operations: operators.version,
       voterChanges: vote.seats?.change, isOutnumbered: context.cluster.isOutnumbered)
   }
 

@@ -13,7 +13,7 @@ extension Coordination {
   func candidacy(in context: borrowing EngineContext) -> Candidacy {
     Candidacy(
       isWilling: context.phase == .admitted
-        && (CoordinatorCandidate.isEligible(context.members.me) || keepsTermWhileDrained(in: context)),
+        && (CoordinatorCandidate.isEligible(context.members.me) || keepsTermForJobs(in: context)),
       lowestEpoch: isForced ? context.members.highestEpoch &+ 1 : lowestEpoch(in: context))
   }
 
@@ -42,6 +42,7 @@ extension Coordination {
 
   /// Makes this member's record agree with its mandate, and names the claimant with the highest epoch.
   mutating func followMandate(in context: inout EngineContext) {
+    followJobs(isChosen: CoordinatorCandidate.isEligible(context.members.me), in: &context)
     if context.phase == .admitted { publishMandate(in: &context) }
     context.members.forgetCandidates()
     let members = context.members.table.coordination.claimants.map {

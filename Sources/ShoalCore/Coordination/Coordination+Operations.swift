@@ -1,7 +1,7 @@
 /// The requests of operators to a member: to drain it, to make it abdicate, to elect a coordinator, to evict a member.
 ///
 /// ```
-/// drain    ─▶ flag in its record ─▶ coordinates? until tokens are returned, or time is over ─▶ stands down
+/// drain    ─▶ flag in its record ─▶ coordinates? until its jobs have ended ─▶ stands down
 /// abdicate ─▶ flag in its record, stands down ─▶ another member coordinates ─▶ it stops ─▶ flag taken back
 /// elect    ─▶ sent to the named member ─▶ confirmed like any claim ─▶ a higher epoch
 /// evict    ─▶ left, everywhere ─▶ the evicted member is told, and stops
@@ -12,24 +12,17 @@ extension Coordination {
   /// Returns for how much longer this draining member may stay coordinator; nil when it is not draining, or no longer
   /// coordinates.
   func drainTimeLeft(at now: Instant, in context: borrowing EngineContext) -> Nanoseconds? {
-    keepsTermWhileDrained(in: context) ? operators.drainDue.map { $0.since(now) } : nil
+    guard keepsTermForJobs(in: context), context.members.me.flags.contains(.draining) else { return nil }
+    return (jobsDue ?? operators.drainDue).map { $0.since(now) }
   }
 
   /// Lets this member, which an operator drains, stay coordinator for a while if fencing tokens are in use. With nil,
   /// ends that time.
   mutating func keepTerm(for timeout: Nanoseconds?, in context: inout EngineContext) {
     operators.drainDue = timeout.map { context.now + $0 }
+    if timeout == 0 { jobs = .abandoned }
     operators.version += 1
     if let due = operators.drainDue { armCoordination(at: due, in: &context) }
-  }
-
-  /// Whether this draining member stays coordinator for now, because fencing tokens that it has issued are still in use
-  /// and no other member claims to coordinate.
-  func keepsTermWhileDrained(in context: borrowing EngineContext) -> Bool {
-    // This is called for each packet, so the rarest condition comes first.
-    openTokens > 0 && operators.drainDue != nil && context.members.me.reign != nil
-      && context.members.me.flags.contains(.draining)
-      && !context.members.table.coordination.claimants.contains { $0 != context.members.myIndex }
   }
 
   // MARK: Abdication of a coordinator
@@ -49,7 +42,6 @@ extension Coordination {
   /// Lets the next member coordinate, until that one stops.
   mutating func stepAside(in context: inout EngineContext) {
     operators.abdicatedAfter = terms.highestEpoch
-    // After an abdication, this member stops coordinating even if fencing tokens that it has issued are still in use.
     operators.drainDue = nil
     // The coordination policy never chooses a member with the flag `abdicated`, so this member stops coordinating.
     change(flags: context.members.me.flags.union(.abdicated), in: &context)

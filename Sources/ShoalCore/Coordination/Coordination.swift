@@ -31,6 +31,7 @@ struct Coordination {
 
   /// The number of fencing tokens that this member has issued as coordinator and not got back.
   private(set) var openTokens = 0
+  var jobs = JobState.running
   var operators = PendingOperatorRequests()
   var routes = ElectionMessageRoutes()
   var elected = Elected()
@@ -73,7 +74,7 @@ struct Coordination {
     var isProvingLinks = false
     var isPullingTable = false
     var isHandoverOver = false
-    var keepsTermWhileDrained = false
+    var keepsTermForJobs = false
     var operations: UInt64 = 0
     var voterChanges: UInt32?
     var isOutnumbered = false

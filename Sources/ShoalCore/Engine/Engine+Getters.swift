@@ -314,6 +314,9 @@ extension Engine {
   /// The number of fencing tokens that this member has issued as coordinator and not got back.
   package var openTokens: Int { coordination.openTokens }
 
+  /// Whether this member still coordinates only to let its jobs end, which must be cancelled.
+  package var isEndingTerm: Bool { coordination.jobsDue != nil }
+
   /// Whether a member has a vote that another member takes over when the first one drains or leaves.
   package func hasVoteToHandOver(_ name: String) -> Bool {
     coordination.hasVoteToHandOver(StableHash.hash(of: name), in: context)

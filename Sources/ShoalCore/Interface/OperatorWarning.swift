@@ -31,6 +31,8 @@ package enum OperatorWarning: Sendable, Equatable {
   case noCoordinator
   /// This node lets another member coordinate, since it reaches most voters only through helpers.
   case steppedAside
+  /// This node steps down as coordinator, although its cancelled jobs still run.
+  case jobsAbandoned
   /// This node is impaired, since most of its packets get lost.
   case losesPackets
   /// This node is no longer impaired by lost packets.

@@ -141,15 +141,19 @@ import Testing
     #expect(end == .drained)
   }
 
-  @Test("open tokens keep a reign no longer than the timeout", arguments: [0, 30] as [UInt64])
+  @Test(
+    "after the timeout of a drain, jobs are cancelled and keep the term for 5 s; without a timeout, not at all",
+    arguments: [0, 30] as [UInt64])
   func tokensKept(seconds: UInt64) {
     var node = Self.coordinator()
     node.setOpenTokens(1)
     node.perform(.drain(timeout: .seconds(seconds)))
     if seconds > 0 {
       node.advance(by: .seconds(seconds) - 1)
-      let before = node.isCoordinator
-      #expect(before)
+      let isEarly = node.engine.isEndingTerm
+      node.advance(by: .seconds(5))
+      let (before, isEnding) = (node.isCoordinator, node.engine.isEndingTerm)
+      #expect(before && isEnding && !isEarly)
     }
     node.advance(by: 1)
     let after = node.isCoordinator
