@@ -257,14 +257,16 @@ public final class Mesh: MessageSender {
   }
 
   /// Returns the values of one type that a component passes to `context.emit` from now on, in order. The stream ends
-  /// when this member stops.
+  /// when this member stops, or when the reader's service shuts down gracefully.
   ///
   /// - Parameter bufferingPolicy: what a slow reader gets. By default the newest 65,536 values; older ones are dropped.
   public func results<Kind: Component, Value: Sendable>(
     of component: Kind.Type, as type: Value.Type,
     bufferingPolicy: AsyncStream<Value>.Continuation.BufferingPolicy = .bufferingNewest(65_536)
   ) -> AsyncStream<Value> {
-    AsyncStream(bufferingPolicy: bufferingPolicy) { publisher.results.add($0, for: Kind.name) }
+    let (values, source) = AsyncStream.makeStream(of: Value.self, bufferingPolicy: bufferingPolicy)
+    publisher.results.add(source, for: Kind.name)
+    return values.endingAtGracefulShutdown(by: source)
   }
 
   // MARK: Metadata of members

@@ -34,4 +34,18 @@ extension AsyncStream where Element: Sendable {
       }
     }
   }
+
+  /// This stream, ended through its source at a graceful shutdown. That needs no child task for each element.
+  func endingAtGracefulShutdown(by source: Continuation) -> AsyncStream<Element> {
+    AsyncStream {
+      await withGracefulShutdownHandler {
+        var elements = self.makeAsyncIterator()
+        return await elements.next()
+      } onGracefulShutdown: {
+        source.finish()
+      }
+    } onCancel: {
+      source.finish()
+    }
+  }
 }

@@ -47,6 +47,7 @@ public struct Replicated<Value: CRDT>: Sendable {
   public func update(_ body: (inout Value) -> Void) -> Result<Void, ReplicationError> { replicator.update(body) }
 
   /// Waits until this member has fetched the value from another member, or has found that no living member has it.
+  /// A graceful shutdown of the caller's service ends the wait, with the code `.cancelled`.
   public func load() async throws(ReplicationError) { try await replicator.load() }
 
   /// Waits until the current value is on this member's disk. Without this call, a change is saved within about a second.

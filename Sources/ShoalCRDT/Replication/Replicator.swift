@@ -1,4 +1,5 @@
 import Logging
+import ServiceLifecycle
 import Shoal
 import Synchronization
 
@@ -111,7 +112,13 @@ final class Replicator<Value: CRDT>: MeshPlugin {
   }
 
   func load() async throws(ReplicationError) {
-    for await _ in replica.observe().signals { if let outcome = replica.loading { return try outcome.get() } }
+    let (signals, source) = replica.observe()
+    await withGracefulShutdownHandler {
+      for await _ in signals where replica.loading != nil { return }
+    } onGracefulShutdown: {
+      source.finish()
+    }
+    if let outcome = replica.loading { return try outcome.get() }
     throw replica.refusal ?? ReplicationError(.cancelled, "the task that waited for \(settings.name) was cancelled")
   }
 

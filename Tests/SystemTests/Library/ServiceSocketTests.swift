@@ -1,6 +1,7 @@
 import Logging
 import ServiceLifecycle
 import Shoal
+import ShoalCRDT
 import ShoalTesting
 import Synchronization
 import Testing
@@ -71,6 +72,39 @@ import Testing
     await group.triggerGracefulShutdown()
     try await running.value
     #expect(nodes[0].phase == .stopped)
+  }
+
+  private struct Idle: Component {
+    static let name = "idle"
+
+    func follow(_ event: MeshEvent, in context: inout ComponentContext) {}
+    func receive(_ message: [UInt8], from sender: NodeID, in context: inout ComponentContext) {}
+  }
+
+  private struct Waiter: Service {
+    let wait: @Sendable () async -> Void
+
+    func run() async { await wait() }
+  }
+
+  @Test("a wait for a component's results, or for a CRDT before the join, ends when its group shuts down")
+  func waiters() async throws {
+    // The system never assigns this port.
+    let mesh = try await Mesh.start(
+      MeshHarness.configuration("a", key: try MeshHarness.key(), seeds: [try #require(Endpoint("127.0.0.1:1"))]))
+    let (isStarted, started) = AsyncStream.makeStream(of: Void.self)
+    let reader = Waiter { for await _ in mesh.results(of: Idle.self, as: Int.self) {} }
+    let loader = Waiter {
+      let error = await #expect(throws: ReplicationError.self) {
+        try await mesh.replicated("set", of: ORSet<Int>.self).load()
+      }
+      #expect(error?.code == .cancelled)
+    }
+    let group = ServiceGroup(services: [mesh, reader, loader, Beacon(started: started)], logger: Self.silent)
+    let running = Task { try await group.run() }
+    for await _ in isStarted { break }
+    await group.triggerGracefulShutdown()
+    try await running.value
   }
 
   @Test("a service that is cancelled says goodbye all the same")
