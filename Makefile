@@ -55,7 +55,7 @@ ONLY ?=
 
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-agent agent standalone install shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade behaviour
-.PHONY: allocations embedding sim campaign scenarios baseline planted-bugs bench bench-full goals ablation rivals format lint
+.PHONY: allocations embedding sim campaign scenarios ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
 help: ## List the targets.
@@ -181,6 +181,9 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
+ageing: test-build ## Check that members stop growing amid ever new names, over two days of virtual time. Takes half an hour.
+	SHOAL_AGEING_HOURS=26 .ci/test $(TEST) -- --filter AgeingTests
+
 planted-bugs: ## Check that the tests find each bug of Tests/Support/PlantedBugs; ONLY=NAME selects some. Takes half an hour.
 	@scripts/install
 	@.ci/planted-bugs '$(ONLY)'
@@ -243,10 +246,11 @@ check-demo-build:
 	@cp -Rp $(SOURCES) scripts Makefile .build/demo
 	@.ci/step "meanwhile: build the demo" scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
 
-nightly: ## Run what is too slow for `check`: campaigns with new random seeds, planted bugs, goals, embedding, packages, behaviour.
+nightly: ## Run what is too slow for `check`: campaigns with new random seeds, ageing, planted bugs, goals, embedding, packages, behaviour.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
 		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
 		.ci/step "make campaign, with the steps since the build" $(MAKE) campaign FIRST=$(FIRST); \
+		.ci/step "ageing" $(MAKE) ageing; \
 		.ci/step "planted bugs" $(MAKE) planted-bugs; \
 		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \
 		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test; \

@@ -222,6 +222,7 @@ package.targets += [
   library("ReplicaModeling", ["ShoalCore", "ShoalStore"], in: "Tests/Support"),
   program(
     "AllocationProbe", ["AllocationCounter", "EngineWorkload", "ShoalCore"], path: "Tests/Support/AllocationProbe"),
+  .systemLibrary(name: "CHeap", path: "Tests/Support/CHeap"),
   tests("ShoalCoreTests", ["ShoalCore"]),
   tests("ShoalStoreTests", ["ReplicaModeling", "ShoalStore", "ShoalCore", "ShoalSimulator"]),
   tests("ShoalSecurityTests", ["ShoalSecurity", "ShoalCore", "CSodium"], resources: [.copy("Vectors")]),
@@ -233,7 +234,7 @@ package.targets += [
     ["MeshTestSupport"], nio, products("NIOEmbedded", of: "swift-nio"), logging, lifecycle, testTracing),
   tests(
     "ShoalTestingTests",
-    ["ShoalTesting", "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCore", "ShoalRaft", "ShoalRecipes"],
+    ["CHeap", "ShoalTesting", "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCore", "ShoalRaft", "ShoalRecipes"],
     logging, nioCore),
   tests(
     "ShoalActorsTests", ["MeshTestSupport", "ShoalActors", "Shoal", "ShoalTesting"], nio, logging, testTracing,

@@ -67,6 +67,22 @@ import CShoalSQLite
     }
   }
 
+  /// The number of pages that were written to the log since `resetWrittenPages`.
+  var writtenPages: Int { countWrittenPages(reset: false) }
+
+  func resetWrittenPages() { _ = countWrittenPages(reset: true) }
+
+  func keepLogAtClose() {
+    var isKept: Int32 = 1
+    unsafe sqlite3_file_control(database, "main", SQLITE_FCNTL_PERSIST_WAL, &isKept)
+  }
+
+  private func countWrittenPages(reset: Bool) -> Int {
+    var (count, highest): (Int32, Int32) = (0, 0)
+    unsafe sqlite3_db_status(database, SQLITE_DBSTATUS_CACHE_WRITE, &count, &highest, reset ? 1 : 0)
+    return Int(count)
+  }
+
   private func compiled(_ sql: String) throws(Failure) -> OpaquePointer {
     if let known = unsafe statements[sql] { return unsafe known }
     var made: OpaquePointer?

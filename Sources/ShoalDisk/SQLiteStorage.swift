@@ -13,7 +13,12 @@ public final class SQLiteStorage: EntryStorage {
   /// The path of the database file. While the member runs, and after a crash, the file beside it whose name ends with
   /// -wal belongs to the database.
   public let path: String
-  private let database = Mutex<SQLiteConnection?>(nil)
+  private let file = Mutex<OpenFile?>(nil)
+
+  private struct OpenFile {
+    let database: SQLiteConnection
+    var log: SQLiteLogGuard
+  }
 
   /// The format that this version writes. Files of a later format are refused.
   private static let format = 1
@@ -31,6 +36,8 @@ public final class SQLiteStorage: EntryStorage {
     self.init(path: dataDirectory.isEmpty ? "" : dataDirectory + "/entries")
   }
 
+  deinit { close() }
+
   public func load() throws -> [[UInt8]: [UInt8]] {
     var records: [[UInt8]: [UInt8]] = [:]
     try forEachRecord { records[$0] = $1 }
@@ -38,12 +45,13 @@ public final class SQLiteStorage: EntryStorage {
   }
 
   public func forEachRecord(_ body: (_ key: [UInt8], _ value: [UInt8]) -> Void) throws {
-    try use { try $0.run("SELECT key, value FROM record") { body($0[0], $0[1]) } }
+    try use { try $0.database.run("SELECT key, value FROM record") { body($0[0], $0[1]) } }
   }
 
   public func write(_ records: [StoredRecord]) throws {
-    try use { database in
-      try database.transaction { () throws(SQLiteConnection.Failure) in
+    try use { file in
+      let database = file.database
+      try file.log.transaction { () throws(SQLiteConnection.Failure) in
         for record in records {
           if let value = record.value {
             try database.run(Self.upsert, record.key, value)
@@ -59,10 +67,11 @@ public final class SQLiteStorage: EntryStorage {
     try write(records.map { StoredRecord(key: $0.key, value: $0.value) })
   }
 
-  private func use(_ body: (SQLiteConnection) throws -> Void) throws {
-    try database.withLock { database in
-      if database == nil { database = try open() }
-      do { try database.map(body) } catch let error as SQLiteConnection.Failure {
+  private func use(_ body: (inout OpenFile) throws -> Void) throws {
+    try file.withLock { file in
+      var opened = try file ?? open()
+      defer { file = opened }
+      do { try body(&opened) } catch let error as SQLiteConnection.Failure {
         throw SQLiteStorageError(path: path, reason: Self.reason(for: error))
       }
     }
@@ -79,7 +88,7 @@ public final class SQLiteStorage: EntryStorage {
     }
   }
 
-  private func open() throws(SQLiteStorageError) -> SQLiteConnection {
+  private func open() throws(SQLiteStorageError) -> OpenFile {
     guard !path.isEmpty else { throw SQLiteStorageError(path: path, reason: "a path is missing") }
     let path = FilePath.target(of: path)
     func failure(_ reason: String) -> SQLiteStorageError { SQLiteStorageError(path: path, reason: reason) }
@@ -93,14 +102,17 @@ public final class SQLiteStorage: EntryStorage {
     }
     let database: SQLiteConnection
     let format: Int?
+    let log: SQLiteLogGuard
+    let logSize = try? FileManager.default.attributesOfItem(atPath: path + "-wal")[.size] as? UInt64
     do {
       database = try SQLiteConnection(path: path)
       format = try Self.prepare(database)
+      log = try SQLiteLogGuard(database, hasFoundLog: logSize ?? 0 > 0)
     } catch { throw failure(Self.reason(for: error)) }
     guard format == Self.format else { throw failure("a later version of Shoal has written it") }
     // Both layouts work, so a file that cannot be converted now is used as it is.
     try? Self.convert(database, at: path)
-    return database
+    return OpenFile(database: database, log: log)
   }
 
   /// Locks the file, and makes the table in a new one. Returns the file's format.
@@ -152,8 +164,10 @@ public final class SQLiteStorage: EntryStorage {
 }
 
 extension SQLiteStorage: ClosableEntryStorage {
+  package var isIncomplete: Bool { file.withLock { $0?.log.isLogLost ?? false } }
+
   /// Closes the database, which moves the write-ahead log into the file.
-  package func close() { database.withLock { $0 = nil } }
+  package func close() { file.withLock { $0.take()?.log.prepareToClose() } }
 }
 
 /// Why entries could not be read from a file, or written to it.

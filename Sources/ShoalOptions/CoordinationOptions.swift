@@ -37,10 +37,14 @@ package struct CoordinationOptions: ParsableArguments {
   package var voterTimeout: Double?
 
   @Option(
+    name: .customLong("data-dir"),
     help: ArgumentHelp(
       "Folder for all files of this agent; created if missing. Stands for --state FOLDER/state, and with --store-limit for --store-file FOLDER/entries.",
       valueName: "folder"))
-  package var dataDir: String?
+  var namedDataDir: String?
+
+  /// The data folder, without a slash at its end.
+  package var dataDir: String? { namedDataDir.map { $0.count > 1 && $0.hasSuffix("/") ? String($0.dropLast()) : $0 } }
 
   @Option(
     name: .customLong("state"),

@@ -254,22 +254,23 @@ struct DurabilityTests {
     #expect(cluster.map().partitions.allSatisfy { $0.holders.count == 1 } && cluster.map().unacknowledgedLosses != [])
   }
 
-  @Test("a member that starts after a restored backup has taken over sets even its last write aside")
-  func lateAfterRestore() {
+  @Test(
+    "a member that starts after a restored backup has taken over sets even its last write aside", arguments: [3_000, 0])
+  func lateAfterRestore(millisecondsToCrash: Int) {
     var cluster = DurableCluster(2, quorum: .voters(["node-0"])) { $0.copies = 2 }
     cluster.write()
     cluster.world.run(for: .seconds(3))
     let backup = cluster.world.entriesOnDisk(of: "node-0")
     let keys = Array(cluster.keys(at: ["node-0", "node-1"]).prefix(1))
     cluster.write(keys)
-    cluster.world.run(for: .seconds(3))
+    cluster.world.run(for: .milliseconds(millisecondsToCrash))
     for name in ["node-0", "node-1"] { cluster.world.crash(name) }
     cluster.world.putBack(backup, of: "node-0")
     cluster.world.join("node-0", through: ["node-0"])
     cluster.world.run(for: .seconds(20))
     cluster.world.restart("node-1")
     cluster.world.run(for: .seconds(20))
-    #expect(cluster.setAside(at: ["node-1"]) == Set(keys))
+    #expect(cluster.setAside(at: ["node-1"], asDoubtful: millisecondsToCrash == 0) == Set(keys))
   }
 
   @Test("two of three members leave at once without waiting, also after writes for a majority")

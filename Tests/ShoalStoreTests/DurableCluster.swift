@@ -91,8 +91,9 @@ struct DurableCluster {
   }
 
   /// The keys of the entries that members have set aside.
-  func setAside(at names: [String]) -> Set<String> {
+  func setAside(at names: [String], asDoubtful: Bool = false) -> Set<String> {
     let records = names.flatMap { world.entriesOnDisk(of: $0) ?? [:] }
-    return Set(records.compactMap { QuarantinedEntry(recordKey: $0.key, value: $0.value)?.key.text })
+    let entries = records.compactMap { QuarantinedEntry(recordKey: $0.key, value: $0.value) }
+    return Set(entries.filter { $0.isDoubtful == asDoubtful }.map(\.key.text))
   }
 }

@@ -154,6 +154,43 @@ import Testing
     }
   }
 
+  @Test("one wrong clock drops no publication, and ends no lease", arguments: ["node-0", "node-2", "client"], [1, -1])
+  func wrongClock(machine: String, sign: Int) async throws {
+    try await withTopic { cluster, topic in
+      let client = try await cluster.connectClient()
+      let other = DurableTopic("log", on: cluster[1], of: [UInt8].self)
+      let wrong =
+        machine == "client"
+        ? DurableTopic("log", on: client, of: [UInt8].self)
+        : DurableTopic("log", on: cluster[machine], of: [UInt8].self)
+      try await wrong.setRetention(TopicRetention(age: .seconds(600)))
+      for _ in 0..<20 { try await other.publish(payload) }
+      #expect(try await other.consumer("mail").fetch() != nil)
+      cluster.setClock(of: machine, offset: .seconds(sign * 3_600))
+      try await wrong.publish(payload)
+      #expect(try await wrong.consumer("mail").fetch() == nil)
+      for reader in [wrong, other] { #expect(try await reader.read().map(\.offset) == Array(1...21)) }
+      #expect(cluster.logCount(with: "\(machine): warning", "clock differs") == 1)
+      try await cluster.run(for: .seconds(601))
+      #expect(try await wrong.read().isEmpty)
+    }
+  }
+
+  @Test("of two members, one with a wrong clock drops no publication of the other", arguments: [1, -1])
+  func twoClocks(sign: Int) async throws {
+    try await TestCluster.run(members: 2) { cluster in
+      let topics = cluster.members.map { DurableTopic("log", on: $0, of: Int.self) }
+      try await topics[0].setRetention(TopicRetention(age: .seconds(600)))
+      cluster.setClock(of: 1, offset: .seconds(sign * 3_600))
+      try await topics[0].publish(7)
+      for _ in 0..<2 {
+        for topic in topics { #expect(try await topic.read().count == 1) }
+        cluster.setClock(of: 1, offset: .zero)
+        try await cluster.run(for: .seconds(100))
+      }
+    }
+  }
+
   @Test("a head and a cursor of format 1 are read")
   func format() async throws {
     try await withTopic { cluster, topic in

@@ -11,6 +11,7 @@ extension ClientDriver: StoreAccessProvider {
   /// How many partitions a client lists at once. Each of them costs the member that is asked a page of entries in
   /// memory.
   var listLimit: Int { 16 }
+  var otherMembers: [Member] { members }
 
   func call(
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration

@@ -17,6 +17,7 @@ final class ClientDriver: @unchecked Sendable {
   let partitionMapAge: PartitionMapCacheAge
   let directOwners = ReachableKeyOwners()
   let unreadableEntries = UnreadableEntries()
+  let clusterClock: ClusterClock
   let publisher: EventPublisher
 
   private var listDiffer = MemberListDiffer()
@@ -47,6 +48,7 @@ final class ClientDriver: @unchecked Sendable {
         tracing: MessageTracing(tracer: configuration.tracer), keys: keys, reporter: reporter),
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery(), reporter: reporter))
     self.configuration = configuration
+    clusterClock = ClusterClock(reporter: reporter, gate: loop.messages.gate)
     publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds, panicThreshold: configuration.panicThreshold)
     failedCalls = RecentlyFailedPeers(runtime)
     subscriber = ClientTopicSubscriber(clock: runtime.clock)

@@ -17,11 +17,15 @@ package struct DetachedMemberFiles {
     // A deleted state file may have left other files behind.
     let hasLeftovers = !FileManager.default.fileExists(atPath: path) && !Self.files(beside: path).isEmpty
     guard let bytes = (try? disk.read(path, limit: StoredCoordination.byteLimit)) ?? (hasLeftovers ? [] : nil) else {
+      let isDetached = !FileManager.default.fileExists(atPath: path) && Self.time(of: path) != nil
       throw MeshError(
-        .invalidConfiguration, "there is no state file \(path) that this user can read; give the agent's --state")
+        .invalidConfiguration,
+        isDetached
+          ? "the agent of \(path) is detached already; correct its seeds, and start it"
+          : "there is no state file \(path) that this user can read; give the agent's --data-dir or --state")
     }
     cluster = (try? JSONDecoder().decode(StoredCoordination.self, from: Data(bytes)))?.clusterUID
-    let unlock = try StateFile.lock(path, on: disk)
+    let unlock = try StateFile.lock(path, on: disk, remedy: "stop that agent first")
     defer { unlock() }
     let suffix = "\(Self.mark)\(Int(time.timeIntervalSince1970))"
     if let store, let file = FileHandle(forUpdatingAtPath: store) {
@@ -42,7 +46,7 @@ package struct DetachedMemberFiles {
   private static func files(beside path: String) -> [String] {
     let disk = SystemDisk()
     let endings = [
-      ".shoal.", ".set-aside-", "+log.", "+plugin.", "+keys", StateFile.copyMark, StateFile.uidEnding,
+      ".shoal.", ".set-aside-", ".rollback.", "+log.", "+plugin.", "+keys", StateFile.copyMark, StateFile.uidEnding,
       DrainNote.fileEnding,
     ]
     let logged = disk.files(beginningWith: path + "+log.").map { path + $0.dropFirst(path.count + "+log".count) }

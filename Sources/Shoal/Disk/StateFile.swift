@@ -35,7 +35,7 @@ package final class StateFile: Sendable {
     // Symbolic links are resolved only here, so that the files of components are created beside the real state file.
     let path = disk.target(of: path)
     (self.path, self.cluster, self.name, self.disk) = (path, cluster, name, disk)
-    let unlock = try Self.lock(path, on: disk)
+    let unlock = try Self.lock(path, on: disk, remedy: "give each node a file of its own")
     self.unlock = Mutex(unlock)
     do throws(MeshError) {
       var memory = DurableVoteState()
@@ -109,12 +109,15 @@ package final class StateFile: Sendable {
         + "to start anew, or remove \(path)\(copyMark) if the original is gone for good")
   }
 
-  static func lock(_ path: String, on disk: any StateFileSystem) throws(MeshError) -> @Sendable () -> Void {
+  /// - Parameter remedy: what to do if another process has the lock.
+  static func lock(_ path: String, on disk: any StateFileSystem, remedy: String) throws(MeshError)
+    -> @Sendable () -> Void
+  {
     let unlock: (@Sendable () -> Void)?
     do { unlock = try disk.lock(path + ".lock") } catch { throw failure(path, error) }
     guard let unlock else {
       throw MeshError(
-        .invalidConfiguration, "the state file \(path) is in use by another process; give each node a file of its own",
+        .invalidConfiguration, "the state file \(path) is in use by another process; \(remedy)",
         mayPass: true)
     }
     return unlock

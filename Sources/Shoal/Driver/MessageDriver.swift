@@ -274,6 +274,8 @@ final class MessageDriver: @unchecked Sendable {
   ) {
     switch message.kind {
     case .request where message.name == Message.pingName: answer(message, with: [], to: origin.peer)
+    case .request where message.name == Message.clockName:
+      answer(message, with: Array("\(reporter.runtime.now.wallMilliseconds)".utf8), to: origin.peer)
     case .request where message.name == Message.membersName: answerMembers(message, to: origin.peer)
     case .request where Self.memberRequests.contains(message.name) && member?.knows(origin.peer) == false:
       // A client may not change keys, ban, evict or drain.

@@ -98,6 +98,12 @@ final class HandlerRegistry: Sendable {
     }
   }
 
+  /// Removes the handlers of one-way messages that `merge` has added, unless later ones have replaced them.
+  func removeMessageHandlers(of added: MessageHandlers) {
+    state.withLock { $0.handlers.removeMessageHandlers(of: added) }
+    version.add(1, ordering: .releasing)
+  }
+
   func sendHandler(_ name: String) -> MessageHandlers.SendHandler? {
     let (observer, handler) = state.withLock { ($0.observers.sendHandler(name), $0.handlers.sendHandler(name)) }
     guard let observer else { return handler }

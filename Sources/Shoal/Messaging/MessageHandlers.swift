@@ -323,6 +323,10 @@ public struct MessageHandlers: Sendable {
     types.merge(other.types) { $1 }
   }
 
+  mutating func removeMessageHandlers(of other: MessageHandlers) {
+    for (name, entry) in other.sends where sends[name]?.turn == entry.turn { sends[name] = nil }
+  }
+
   static func decode<Value: Decodable>(
     _ type: Value.Type, from bytes: [UInt8], by serializer: any MessageSerializer
   ) throws(NotDecodable) -> Value {

@@ -80,7 +80,9 @@ extension Store {
     }
     let work = DueWork()
     let (due, source) = AsyncStream.makeStream(of: StoredDueEntry.self, bufferingPolicy: .bufferingNewest(1_024))
-    takeOffers(at: stores.member, into: source)
+    let offers = handlersOfOffers(into: source)
+    stores.member.messages.add(offers)
+    defer { stores.member.handlers.removeMessageHandlers(of: offers) }
     let woken = stores.placements.wokenEntries(of: bytes.name)
     async let _: Void = pass(woken, to: source)
     await withTaskGroup(of: Void.self) { group in
@@ -230,8 +232,8 @@ extension Store {
     }
   }
 
-  /// Takes over due entries that other members cannot decode, if this member can.
-  private func takeOffers(at member: EngineDriver, into source: AsyncStream<StoredDueEntry>.Continuation) {
+  /// Returns the handler that takes over due entries that other members cannot decode, if this member can.
+  private func handlersOfOffers(into source: AsyncStream<StoredDueEntry>.Continuation) -> MessageHandlers {
     var handlers = MessageHandlers(serializer: serializer)
     handlers.onMessage(DueOffer.self, named: offerName) { offer, _ in
       guard let entry = try? await bytes.get(offer.key), entry.version == offer.version, entry.wakesOwner,
@@ -239,7 +241,7 @@ extension Store {
       else { return }
       source.yield(StoredDueEntry(key: offer.key, value: entry.value, version: entry.version))
     }
-    member.messages.add(handlers)
+    return handlers
   }
 }
 

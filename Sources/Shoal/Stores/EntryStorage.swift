@@ -43,6 +43,10 @@ extension EntryStorage {
 
 /// A storage with files that are complete only when they are closed.
 package protocol ClosableEntryStorage: EntryStorage {
+  /// Whether the records that were read may lack acknowledged writes, because a file is missing. The next write ends
+  /// that.
+  var isIncomplete: Bool { get }
+
   /// Called off the event loop after the member's last write. A later call opens the files again.
   func close()
 }

@@ -10,6 +10,9 @@ protocol StoreAccessProvider: AnyObject, Sendable {
   var placements: PlacementView { get }
   /// The entries that were logged as unreadable.
   var unreadableEntries: UnreadableEntries { get }
+  var clusterClock: ClusterClock { get }
+  /// The living members, without this process.
+  var otherMembers: [Member] { get }
   /// How many partitions are listed at once.
   var listLimit: Int { get }
 

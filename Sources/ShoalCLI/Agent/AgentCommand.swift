@@ -175,6 +175,7 @@ struct AgentCommand: AsyncParsableCommand {
     try AdminServer.check(admin)
     if let grpc { try admin.requireTokens(for: "gRPC", at: try AdminAddress(grpc)) }
     _ = try exporter(logger: logger)
+    try member.coordination.dataDir.map(Self.checkDataFolder)
     // The start creates the data folder.
     let missing = member.coordination.dataDir.flatMap { FileManager.default.fileExists(atPath: $0) ? nil : $0 + "/" }
     for case (let path?, let option) in [(member.coordination.stateFile, "state"), (member.storeFile, "store-file")]
@@ -183,11 +184,23 @@ struct AgentCommand: AsyncParsableCommand {
     }
   }
 
+  /// Checks that a path is a folder, or that one can be created there.
+  private static func checkDataFolder(_ path: String) throws {
+    var url = URL(fileURLWithPath: path).standardized
+    for _ in url.pathComponents where !FileManager.default.fileExists(atPath: url.path) {
+      url.deleteLastPathComponent()
+    }
+    guard isFolder(url) else {
+      throw ValidationError("--data-dir is \(path), but \(url.path) is a file; name a folder.")
+    }
+  }
+
+  private static func isFolder(_ url: URL) -> Bool {
+    (try? url.resolvingSymlinksInPath().resourceValues(forKeys: [.isDirectoryKey]))?.isDirectory ?? false
+  }
+
   /// Checks that a file can be at a path. The file itself is not opened, since a running agent may use it.
   private static func checkPlace(of path: String, _ option: String) throws {
-    func isFolder(_ url: URL) -> Bool {
-      (try? url.resolvingSymlinksInPath().resourceValues(forKeys: [.isDirectoryKey]))?.isDirectory ?? false
-    }
     let url = URL(fileURLWithPath: FilePath.target(of: path))
     guard !isFolder(url) else { throw ValidationError("--\(option) is the folder \(path); name a file in it.") }
     let folder = url.deletingLastPathComponent()

@@ -20,6 +20,8 @@ package final class Message: Sendable {
   /// The name of requests that a node answers by itself, with an empty reply, so that the sender measures the round
   /// trip.
   package static let pingName = "shoal/ping"
+  /// The name of requests for a member's wall clock. The reply holds the milliseconds since 1970, as decimal digits.
+  package static let clockName = "shoal/clock"
   /// The name of requests for a member's list of members: a `MemberListPageRequest`, answered with a `MemberListPage`.
   package static let membersName = "shoal/members"
   /// The name of requests that distribute the cluster's keys. The reply holds the keys that the receiver has kept.

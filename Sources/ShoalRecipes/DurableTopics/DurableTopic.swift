@@ -141,7 +141,7 @@ public enum DurableTopics {
 public struct DurablePublication<Value: Codable & Sendable>: Sendable {
   /// The publication's number in its topic, from 1. A repeated delivery has the same offset.
   public let offset: UInt64
-  /// When it was published, by the publisher's clock.
+  /// When it was published, by the publisher's clock, or by the other members' clocks if that one was off by over 2 s.
   public let timeSince1970: Duration
   /// The encoded value.
   public let bytes: [UInt8]

@@ -28,7 +28,10 @@ struct DurableTopicLog: Sendable {
   let node: any AnyObject & MessageSender
   let clock: MeshClock
 
-  var now: UInt64 { clock.timeSince1970.milliseconds }
+  /// Milliseconds since 1970, as of the last comparison of clocks.
+  var now: UInt64 { segments.clusterTime.now.milliseconds }
+  /// The time by which the retention judges ages. If the clocks leave a doubt, it is earlier than `now`.
+  private var passed: UInt64 { segments.clusterTime.passed.milliseconds }
   var activity: TopicActivity? { .of(node) }
 
   static func check(_ name: String, of what: String) throws(StoreError) {
@@ -43,8 +46,9 @@ struct DurableTopicLog: Sendable {
   func head(trims: Bool = true) async throws(StoreError) -> (head: LogHead, version: UInt64?) {
     try Self.check(name, of: "durable topic")
     guard let entry = try await heads.get(name) else { return (LogHead(), nil) }
+    await segments.compareClocks()
     // A later call repeats a trim that has failed.
-    if trims, entry.value.needsTrim(at: now) { try? await trim(entry.value) }
+    if trims, entry.value.needsTrim(at: passed) { try? await trim(entry.value) }
     return (entry.value, entry.version)
   }
 
@@ -53,6 +57,7 @@ struct DurableTopicLog: Sendable {
   /// Appends a record, and returns its offset.
   func append(_ payload: [UInt8]) async throws(StoreError) -> UInt64 {
     heads.bytes.warnWithoutQuorum(of: .topics)
+    await segments.compareClocks()
     let (payload, end, group) = (Data(payload), clock.now + heads.bytes.timeout, GroupCommit(log: self))
     // A short publication usually finds room in the tail, and then needs only one write.
     if payload.count < LogHead.segmentSize, !group.isRunning {
@@ -84,7 +89,7 @@ struct DurableTopicLog: Sendable {
     // Its age proves nothing, because publishers' clocks differ.
     var step: UInt64 = head.isFarOverRetention ? 32 : 1
     while end == nil, first < last {
-      let (start, probe, time) = (first, min(first + step, last) - 1, now)
+      let (start, probe, time) = (first, min(first + step, last) - 1, passed)
       let records = try await records(of: probe, in: head)
       if probe == first {
         end = records.last { head.retains($0.mark, at: time) }?.mark
@@ -97,7 +102,7 @@ struct DurableTopicLog: Sendable {
       first = probe + 1
     }
     _ = try await heads.update(
-      name, LogHead.Change(step: .trim(first: first, end: end), generation: head.generation, time: now))
+      name, LogHead.Change(step: .trim(first: first, end: end), generation: head.generation, time: passed))
     // In a short topic, a slow publisher may have written a segment again while the head still had it.
     if head.segments.count <= Self.trimLimit { try await remove(head.segments.lowerBound..<first, of: head) }
   }
@@ -126,7 +131,7 @@ struct DurableTopicLog: Sendable {
   func read(
     _ range: Range<UInt64>, limit: Int, in head: LogHead, hint: UInt64 = 0
   ) async throws(StoreError) -> (records: [DurableTopicRecord], hint: UInt64) {
-    let time = now
+    let time = passed
     func isWanted(_ record: DurableTopicRecord) -> Bool {
       record.mark.offset >= range.lowerBound && head.retains(record.mark, at: time)
     }

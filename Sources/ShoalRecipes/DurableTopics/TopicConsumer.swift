@@ -278,6 +278,7 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
         "\(token.debugDescription) is not a token of the consumer \(try key); give the token that came with the batch")
     }
     while let stored = try await topic.cursors.get(key), stored.value.generation == numbers[0] {
+      await log.segments.compareClocks()
       var cursor = stored.value
       change(&cursor, .init(offsets: numbers[1]..<numbers[2], until: numbers[3]))
       guard cursor != stored.value, try await !replace(stored, by: cursor) else { return true }

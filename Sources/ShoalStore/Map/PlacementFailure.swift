@@ -6,6 +6,12 @@ package enum PlacementFailure: Sendable, Hashable {
   case failed(PartitionMoveID)
   /// Entries that this member had kept on disk are damaged.
   case damagedRecords
+  /// This member's store file has lost its latest writes.
+  case incompleteDisk
+  /// This member has a partition map on disk, but its store file is new.
+  case emptyDisk
+  /// This member has dropped entries from its disk that were probably never acknowledged.
+  case rolledBack
   /// A member has neither copied a partition in time nor reported progress.
   case silent(PartitionMoveID)
   /// This member's disk has older entries than another member's disk. This member takes over the later ones.

@@ -63,6 +63,8 @@ struct CallResults {
     replyBytes -= results.removeValue(forKey: caller)?.reduce(0) { $0 + ($1.reply?.count ?? 0) } ?? 0
   }
 
+  var callers: some Sequence<NodeID> { results.keys }
+
   /// All recorded results of calls, in an order that is the same in each run.
   var all: [DeduplicatedCallResult] {
     results.sorted { $0.key < $1.key }.flatMap(\.value)

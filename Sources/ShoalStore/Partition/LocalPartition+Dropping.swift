@@ -48,8 +48,10 @@ extension LocalPartition {
     setAside(after: history.lastKnownVersion(sharedWith: replica.lineage), in: &context)
   }
 
-  /// Sets aside the entries after the last version that the owner shares with this replica, unless it is certain that
-  /// none of them was acknowledged. That is so after an ordinary failover, which undoes writes that were under way.
+  /// Sets aside the entries after the last version that the owner shares with this replica.
+  ///
+  /// An ordinary failover undoes writes that were under way. A disk learns late which writes were acknowledged, so its
+  /// last ones look the same after another member's disk was restored. They are kept as doubtful.
   private mutating func setAside(after common: UInt64, in context: inout StoreContext) {
     guard context.hasQuorum, common < replica.last, replica.lineage != Lineage() else { return }
     // Entries beyond the reach of a copy with gaps have come from a later owner.
@@ -58,11 +60,9 @@ extension LocalPartition {
       entry.version > common && entry.version <= end && entry.lives(at: now) && !entry.traits.contains(.isEvictable)
     }
     // A replica that shares no owner with this history may be of another cluster.
-    guard
-      common == 0 || predatesLoss(in: context)
-        || missing.values.contains(where: { $0.version <= replica.settled })
-    else { return }
-    context.setAside(missing.sorted { $0.key < $1.key }, of: number)
+    let isLost = common == 0 || predatesLoss(in: context) || missing.values.contains { $0.version <= replica.settled }
+    guard isLost || records.isUnconfirmed else { return }
+    context.setAside(missing.sorted { $0.key < $1.key }, of: number, areDoubtful: !isLost)
   }
 
   /// Whether the partition has restarted without some of its entries since this replica last had an owner.

@@ -13,6 +13,8 @@ package struct QuarantinedEntry: Sendable, Hashable {
   package let end: Duration?
   /// Whether the entry is due at its end, and does not expire.
   package let isDue: Bool
+  /// Whether the entry may be a write that was still under way when this member stopped.
+  package let isDoubtful: Bool
 
   private static let prefix: [UInt8] = {
     var bytes: [UInt8] = []
@@ -20,8 +22,8 @@ package struct QuarantinedEntry: Sendable, Hashable {
     return bytes
   }()
 
-  init(key: EntryKey, _ entry: StoredEntry, in context: borrowing ComponentContext) {
-    (self.key, version, value) = (key, entry.version, entry.value ?? [])
+  init(key: EntryKey, _ entry: StoredEntry, isDoubtful: Bool, in context: borrowing ComponentContext) {
+    (self.key, version, value, self.isDoubtful) = (key, entry.version, entry.value ?? [], isDoubtful)
     let offset = Duration.milliseconds(Int64(clamping: context.wallMilliseconds)) - context.now
     (end, isDue) = (entry.end.map { max(.zero, $0 + offset) }, entry.traits.contains(.wakesOwner))
   }
@@ -34,6 +36,7 @@ package struct QuarantinedEntry: Sendable, Hashable {
     (self.key, self.version, self.value) = (key, version, value)
     end = try? readRest(&reader)
     isDue = (try? reader.readUInt8()) == 1
+    isDoubtful = reader.remaining > 0
   }
 
   var recordKey: [UInt8] {
@@ -42,6 +45,7 @@ package struct QuarantinedEntry: Sendable, Hashable {
     bytes.writeString(key.text)
     bytes.writeRest(end)
     bytes.write(isDue ? 1 : 0 as UInt8)
+    if isDoubtful { bytes.write(1 as UInt8) }
     return bytes
   }
 }

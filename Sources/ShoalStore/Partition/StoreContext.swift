@@ -120,13 +120,14 @@ struct StoreContext {
   }
 
   /// Keeps entries for an operator that are about to be deleted, although no other member may have them.
-  mutating func setAside(_ entries: [(key: EntryKey, value: StoredEntry)], of partition: Int) {
+  mutating func setAside(_ entries: [(key: EntryKey, value: StoredEntry)], of partition: Int, areDoubtful: Bool = false)
+  {
     guard !entries.isEmpty else { return }
     for (key, entry) in entries {
-      let kept = QuarantinedEntry(key: key, entry, in: node)
+      let kept = QuarantinedEntry(key: key, entry, isDoubtful: areDoubtful, in: node)
       node.keep(kept.value, under: kept.recordKey)
     }
-    observer?.fail(.setAside(partition: partition, entries: entries.count))
+    observer?.fail(areDoubtful ? .rolledBack : .setAside(partition: partition, entries: entries.count))
   }
 
   /// Schedules the next time at which the stores go on with work that waits.

@@ -69,9 +69,7 @@ package struct PlacementComponent: RecordPersisting {
 
   package mutating func follow(_ event: MeshEvent, in context: inout ComponentContext) {
     if stores == nil, configuration.hasStores {
-      stores = StoreEngine(map: map, configuration, observer: observer, in: context)
-      if stores?.restore(&records, in: &context) == false { observer?.fail(.damagedRecords) }
-      register.claim(stores?.recordedPartitions ?? [], at: context.nodeID)
+      startStores(in: &context)
     }
     switch event {
     case .coordinatorChanged(let reign): follow(reign, in: &context)
@@ -91,6 +89,18 @@ package struct PlacementComponent: RecordPersisting {
       if case .recovered = event { register.missed(member.id) }
     }
     replan(in: &context)
+  }
+
+  private mutating func startStores(in context: inout ComponentContext) {
+    if configuration.isOnDisk, records.isEmpty, !register.latest.disks.isEmpty { observer?.fail(.emptyDisk) }
+    stores = StoreEngine(map: map, configuration, observer: observer, in: context)
+    if stores?.restore(&records, in: &context) == false { observer?.fail(.damagedRecords) }
+    if stores?.isDiskIncomplete == true {
+      observer?.fail(.incompleteDisk)
+      register.noteMissedMap()
+    } else {
+      register.claim(stores?.recordedPartitions ?? [], at: context.nodeID)
+    }
   }
 
   /// Follows a member that runs without placement. It may report that the cluster had stores before.
@@ -154,6 +164,7 @@ package struct PlacementComponent: RecordPersisting {
     react(to: register.written(in: &context), in: &context)
     let permitsItself = context.isCoordinating && register.isLatest(map.version)
     stores?.advance(permitsItself: permitsItself, in: &context)
+    stores?.sweepCallers(at: context.now) { [members] in members[$0] != nil }
     followStores(in: &context)
     endRebalancing(in: &context)
     if coordinator != nil { coordinate(in: &context) } else { missMap(in: &context) }

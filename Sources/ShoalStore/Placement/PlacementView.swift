@@ -263,7 +263,8 @@ package final class PlacementView: PlacementObserver {
 
   package func wake(for key: EntryKey, _ entry: StoredEntry, at member: NodeID) {
     let woken = DueScheduledEntry(key: key.name, entry: entry)
-    _ = state.withLock { $0.woken[EntryKey(key.store)]?.yield(woken) }
+    // The end of the stream takes the lock while its reader is being cancelled, so this must not yield under it.
+    state.withLock { $0.woken[EntryKey(key.store)] }?.yield(woken)
   }
 
   /// Due entries of a store that this member owns. Supports one reader. Entries that the reader misses come again.
@@ -272,6 +273,9 @@ package final class PlacementView: PlacementObserver {
       of: DueScheduledEntry.self, bufferingPolicy: .bufferingNewest(1_024))
     let (former, isFinished) = state.withLock { state in
       (state.woken.updateValue(continuation, forKey: EntryKey(store)), state.isFinished)
+    }
+    continuation.onTermination = { [weak self] _ in
+      self?.state.withLock { if $0.woken[EntryKey(store)] == continuation { $0.woken[EntryKey(store)] = nil } }
     }
     former?.finish()
     if isFinished { continuation.finish() }

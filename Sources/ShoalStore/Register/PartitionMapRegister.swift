@@ -144,6 +144,10 @@ struct PartitionMapRegister {
     for number in partitions { latest.claim(number, at: id) }
   }
 
+  /// Notes that the cluster has had a partition map. If no member has it any more, the partitions that no member claims
+  /// count as lost.
+  mutating func noteMissedMap() { if !knowsOfMap { latest = latest.with(version: Self.missedVersion) } }
+
   /// Adds the partitions that another member has on its disk, so that a coordinator can rebuild the partition map after
   /// all members were stopped.
   private mutating func gather(_ claims: PlacementMap) {
@@ -238,7 +242,7 @@ struct PartitionMapRegister {
       guard epoch >= self.epoch, context.accepts(epoch: epoch) else { return nil }
       if epoch > self.epoch || hasMap == true && !knowsOfMap {
         self.epoch = epoch
-        if hasMap == true, !knowsOfMap { latest = latest.with(version: Self.missedVersion) }
+        if hasMap == true { noteMissedMap() }
         keep(in: &context)
       }
       // Shoal 0.3 would prefer a map of `missedVersion` to the claims that it has gathered.

@@ -12,6 +12,8 @@ package struct PackedRecords: Sendable {
   private var chunks: [[UInt8]] = []
   /// Whether a record is of a kind that only a later release knows.
   package private(set) var hasUnknownKind = false
+  /// Whether the file has lost its latest writes.
+  package var isIncomplete = false
 
   package init() {}
 

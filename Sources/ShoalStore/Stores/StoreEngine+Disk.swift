@@ -30,7 +30,8 @@ extension StoreEngine {
     for number in partitions.indices { partitions[number].keepEnds(in: &context) }
   }
 
-  /// Restores the records of earlier processes of this member. A disk without an identity gets one.
+  /// Restores the records of earlier processes of this member. A disk without an identity gets one. So does an incomplete
+  /// disk, so that the coordinator does not take it for the replica that it was.
   ///
   /// - Parameter records: empty afterwards.
   /// - Returns: false when a record is damaged.
@@ -48,11 +49,9 @@ extension StoreEngine {
         at(number) { $0.restore(entry, for: key, in: &$1) }
       } catch { isSound = false }
     }
-    if disk == 0 {
-      disk = context.node.next() | 1
-      if context.isOnDisk {
-        context.node.keep(DiskIdentity.record(of: disk, in: context.node), under: DiskIdentity.recordKey)
-      }
+    if disk == 0 || records.isIncomplete {
+      (disk, isDiskIncomplete) = (context.node.next() | 1, records.isIncomplete)
+      keepIdentity()
     }
     if isRestored {
       for number in partitions.indices {
@@ -64,6 +63,12 @@ extension StoreEngine {
     return isSound
   }
 
+  mutating func keepIdentity() {
+    guard context.isOnDisk else { return }
+    let record = DiskIdentity.record(of: disk, isIncomplete: isDiskIncomplete, in: context.node)
+    context.node.keep(record, under: DiskIdentity.recordKey)
+  }
+
   /// Restores a record, unless it is an entry. An entry is returned with the number of its partition.
   private mutating func read(
     _ record: [UInt8], under key: [UInt8]
@@ -71,7 +76,7 @@ extension StoreEngine {
     var (name, value) = (ByteReader(key.rawSpan), ByteReader(record.rawSpan))
     guard QuarantinedEntry(recordKey: key, value: record) == nil else { return nil }
     guard key != DiskIdentity.recordKey else {
-      disk = try DiskIdentity.read(&value, in: context.node)
+      (disk, isDiskIncomplete) = try DiskIdentity.read(&value, in: context.node)
       return nil
     }
     let number = try readPartition(&name)

@@ -6,6 +6,8 @@ package import ShoalCore
 /// and does what concerns several of them.
 package struct StoreEngine {
   private static let mergeTimeout = Duration.seconds(30)
+  /// Interval of `sweepCallers`. A member that has joined is known everywhere long before it is over.
+  private static let sweepInterval = Duration.seconds(600)
 
   var context: StoreContext
   var partitions: [LocalPartition]
@@ -17,12 +19,16 @@ package struct StoreEngine {
   private var reportedAt = Duration.zero - OwnerLease.span
   /// When this member last looked for replicas to drop, and for copies that do not know of acknowledged changes.
   private var tidiedAt = Duration.zero
+  /// When `sweepCallers` last ran, and the unknown callers that it found.
+  private var sweep = (time: Duration.zero, strangers: Set<NodeID>())
   /// The latest report on this member's replicas.
   private var replicaReport: ReplicaReport?
   /// A report on this member's replicas that `takeOwnReport` has not taken yet, while this member coordinates.
   private var ownReport: ReplicaReport?
   /// Identity of this member's disk, or of this process if it keeps entries in memory only.
   var disk: UInt64 = 0
+  /// Whether the disk has lost its latest writes, and no partition map has come since.
+  var isDiskIncomplete = false
   /// Whether this member is the coordinator and has the latest partition map, so that it may act as an owner without
   /// asking.
   private var permitsItself = false
@@ -168,6 +174,10 @@ package struct StoreEngine {
     // have merged.
     let isOfThisCluster = next.dividesKeys(as: context.map)
     if !isOfThisCluster { divide(as: next) }
+    if isDiskIncomplete, next.version.epoch > 0 {
+      isDiskIncomplete = false
+      keepIdentity()
+    }
     let formerMap = context.map
     context.use(next)
     for (number, place) in next.partitions.enumerated() {
@@ -255,6 +265,15 @@ package struct StoreEngine {
     for number in partitions.indices { partitions[number].forget(caller) }
     context.barriers.forget(caller)
     context.parts.forget(caller)
+  }
+
+  /// Drops the results of calls from members that were unknown both now and at the previous sweep. A copy of a partition
+  /// brings results of members that this one has never met, or has forgotten.
+  mutating func sweepCallers(at now: Duration, isKnown: (NodeID) -> Bool) {
+    guard now >= sweep.time + Self.sweepInterval else { return }
+    let strangers = Set(partitions.flatMap(\.replica.results.callers)).filter { !isKnown($0) }
+    for caller in strangers.intersection(sweep.strangers) { forget(caller) }
+    sweep = (now, strangers)
   }
 
   // MARK: Permission to act as an owner

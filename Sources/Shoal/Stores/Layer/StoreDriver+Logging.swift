@@ -55,6 +55,15 @@ extension StoreDriver {
     case .damagedRecords:
       reporter.complain(
         "some store entries on disk are corrupt; fetching them from other replicas")
+    case .incompleteDisk:
+      reporter.complain(
+        "the store file lacks its -wal file, and so its latest writes; fetching them from other replicas")
+    case .emptyDisk:
+      reporter.complain("the store file is new, but the state file is not; fetching all entries from other replicas")
+    case .rolledBack:
+      reporter.complain(
+        "rolled back writes that no other replica has; they were never acknowledged, unless a store file was restored",
+        ["file": "\(setAsideFiles?.rollbackPath ?? "none")"])
     case .olderDisk(let member):
       reporter.complain(
         "store entries on this node's disk are stale; fetching newer ones from another replica",

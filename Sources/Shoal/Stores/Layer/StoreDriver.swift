@@ -11,6 +11,7 @@ final class StoreDriver: StoreAccessProvider {
   /// The files with entries that stores have set aside; nil without a state file or without stores.
   let setAsideFiles: QuarantinedEntryFiles?
   let unreadableEntries = UnreadableEntries()
+  let clusterClock: ClusterClock
   let clientWatches = ClientWatches()
   let quorumWarnings = QuorumWarnings()
   /// The homes of stores in this member's own settings.
@@ -22,10 +23,12 @@ final class StoreDriver: StoreAccessProvider {
   ) {
     (self.configuration, self.placements, self.setAsideFiles) = (configuration, placements, setAsideFiles)
     (self.member, homes) = (member, StoreHomeRegions(configuration))
+    clusterClock = ClusterClock(reporter: member.reporter, gate: member.gate)
   }
 
   /// Whether this member has stores; see `PlacementConfiguration.storeMemoryLimit`.
   var hasStores: Bool { configuration.hasStores }
+  var otherMembers: [Member] { member.members(living: true).filter { $0.id != member.identity.id } }
   var listLimit: Int { .max }
   var messageLimit: Int { member.configuration.messaging.messageLimit }
   var reporter: Reporter { member.reporter }

@@ -27,6 +27,7 @@ struct StoreFiles: ComponentRecordStorage {
       )
     }
     if let state { try Self.check(state, in: path) }
+    records.isIncomplete = (storage as? any ClosableEntryStorage)?.isIncomplete ?? false
     guard var placement = component as? PlacementComponent else { return }
     placement.restore(packed: records)
     component = placement
@@ -42,7 +43,9 @@ struct StoreFiles: ComponentRecordStorage {
       }
     }
     // Entries are set aside before the records that delete them are written.
-    if !entries.isEmpty { try setAside?.write(entries) }
+    let (doubtful, lost) = (entries.filter(\.isDoubtful), entries.filter { !$0.isDoubtful })
+    if !lost.isEmpty { try setAside?.write(lost) }
+    if !doubtful.isEmpty { try setAside?.addToRollbackFile(doubtful) }
     if !records.isEmpty { try storage?.write(records) }
   }
 
