@@ -177,24 +177,21 @@ package final class NodeSocketSet: TransportPort, @unchecked Sendable {
   }
 
   private func openServer(at endpoint: Endpoint) -> EventLoopFuture<any Channel> {
-    var bootstrap = ServerBootstrap(group: eventLoop)
+    ServerBootstrap(group: eventLoop)
       .serverChannelOption(.backlog, value: Self.backlog)
       .serverChannelOption(.maxMessagesPerRead, value: Self.acceptsPerTurn)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelOption(.autoRead, value: false)
-    if let option = SegmentSize.option(for: endpoint) {
-      bootstrap = bootstrap.serverChannelOption(option, value: SegmentSize.bytes)
-    }
-    return
-      bootstrap
       .serverChannelInitializer { [self] channel in
         channel.eventLoop.makeCompletedFuture {
+          channel.limitSegments(at: endpoint)
           try channel.pipeline.syncOperations.addHandlers([AcceptErrorHandler(self), AcceptBackoffHandler()])
         }
       }
-      .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
       .childChannelInitializer { [self] channel in
         channel.eventLoop.makeCompletedFuture {
+          // Darwin refuses options on a connection that its peer has already reset.
+          channel.tune(.tcpOption(.tcp_nodelay), to: 1)
           try channel.pipeline.syncOperations.addHandler(SocketStream(at: self, receiver: nil))
         }
       }

@@ -28,16 +28,14 @@ package final class SocketStream: TransportStream, ChannelInboundHandler, @unche
   }
 
   func dial(_ endpoint: Endpoint, timeout: TimeAmount, on eventLoop: any EventLoop) {
-    var bootstrap = ClientBootstrap(group: eventLoop).connectTimeout(timeout)
-      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-    if let option = SegmentSize.option(for: endpoint) {
-      bootstrap = bootstrap.channelOption(option, value: SegmentSize.bytes)
-    }
+    // SwiftNIO sets TCP_NODELAY by itself.
+    let bootstrap = ClientBootstrap(group: eventLoop).connectTimeout(timeout)
     // SwiftNIO may report the outcome within `connect`, but the receiver must get it later.
     eventLoop.assumeIsolated().execute { [self, bootstrap] in
       guard !isClosed else { return end(.closed) }
       bootstrap.channelInitializer { [self] channel in
-        channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(self) }
+        channel.limitSegments(at: endpoint)
+        return channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(self) }
       }
       .connect(to: endpoint.socketAddress).whenFailure { [self] in end(isClosed ? .closed : Self.reason(for: $0)) }
     }

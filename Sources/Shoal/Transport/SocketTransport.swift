@@ -67,17 +67,6 @@ public struct SocketTransport: Transport {
   }
 }
 
-/// The largest TCP segment for connections beyond this machine. Its packets fit into 1,280 bytes, which every IPv6 path
-/// carries. Longer packets may be lost silently in a tunnel.
-enum SegmentSize {
-  static let bytes: SocketOptionValue = 1_220
-
-  /// Returns the socket option that limits TCP segments; nil for loopback addresses, which need none.
-  static func option(for endpoint: Endpoint) -> ChannelOptions.Types.SocketOption? {
-    endpoint.isLoopback ? nil : .tcpOption(NIOBSDSocket.Option(rawValue: TCP_MAXSEG))
-  }
-}
-
 extension Transport where Self == SocketTransport {
   /// UDP for datagrams and TCP for streams. The default.
   public static var sockets: SocketTransport { SocketTransport() }
