@@ -262,6 +262,7 @@ nightly: ## Run what is too slow for `check`: campaigns with new random seeds, a
 package: agent ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them.
 	.ci/package .build/release
 	.ci/try-packages
+	.ci/try-kubernetes
 
 docs: build ## Build the documentation site, with all pages and symbols, in .build/docs.
 	.ci/docs

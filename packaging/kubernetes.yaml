@@ -43,12 +43,14 @@ spec:
       terminationGracePeriodSeconds: 60
       # Otherwise Kubernetes injects SHOAL_* service variables, which look like agent settings.
       enableServiceLinks: false
-      securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532}
+      securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
       # A node with two of the three voters would take the quorum with it.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          # Otherwise a control-plane node counts as an empty one, and no other node gets a second pod.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: {app: shoal}
       containers:
@@ -118,7 +120,7 @@ spec:
       labels: {app: shoal-worker}
     spec:
       enableServiceLinks: false
-      securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532}
+      securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: agent
           image: shoal:latest

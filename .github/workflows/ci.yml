@@ -23,7 +23,7 @@ jobs:
         include:
           # Formatters and warnings differ between releases of Swift, so only the newest one runs `make check`.
           - { swift: oldest, image: "swift:6.2.0-bookworm", command: make demo embedding test SHOAL_NO_SKIPS=1 }
-          - { swift: newest, image: "swift:bookworm", command: .ci/run }
+          - { swift: newest, image: "swift:6.3.1-bookworm", command: .ci/run }
     container:
       image: ${{ matrix.image }}
       # The field tests make network namespaces.

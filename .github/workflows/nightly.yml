@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 330
     container:
-      image: swift:bookworm
+      image: swift:6.3.1-bookworm
       # The packages are tried in namespaces of their own.
       options: --privileged
     steps:

@@ -12,7 +12,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: swift:bookworm
+      image: swift:6.3.1-bookworm
       # The packages are tried in namespaces of their own.
       options: --privileged
     steps:
@@ -44,7 +44,7 @@ jobs:
       - name: Push the image
         run: |
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          skopeo copy "oci-archive:shoal-$GITHUB_REF_NAME-image-amd64.tar" "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$GITHUB_REF_NAME"
+          skopeo copy "oci-archive:shoal-$GITHUB_REF_NAME-image-amd64.tar:$GITHUB_REF_NAME" "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$GITHUB_REF_NAME"
       - name: Publish the release
         run: |
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "Shoal $GITHUB_REF_NAME" \
