@@ -54,6 +54,11 @@ import CShoalSQLite
     }
   }
 
+  /// Runs a statement whose text is no constant, and so is not cached.
+  func runOnce(_ sql: String) throws(Failure) {
+    unsafe try expect(SQLITE_OK, sqlite3_exec(database, sql, nil, nil, nil))
+  }
+
   /// Commits all that `body` writes, or nothing of it.
   func transaction(_ body: () throws(Failure) -> Void) throws(Failure) {
     try run("BEGIN IMMEDIATE")

@@ -1,55 +1,85 @@
-/// Tells when a database has lost its write-ahead log, and so its latest writes. SQLite itself does not notice that.
+import Foundation
+
+/// Keeps the `SQLiteStamp` of a database, which shows a missing write-ahead log, and a log from another time.
 ///
 /// ```
-/// set the mark ─▶ move the log into the file ─▶ next write, which clears the mark ─▶ further writes ─▶ set the mark …
+/// stamp "needs its log" ─▶ move the log into the file ─▶ next write, stamped "whole" ─▶ further writes ─▶ …
 /// ```
-/// So the file has a mark in its header, and only the log clears it. An earlier release, or another program, that
-/// applies the log thus removes the mark too, unless the process was killed just before that write. A file that has the mark and no log was copied without it.
+/// So the file says that it needs its log, and only the log says otherwise. An earlier release, or another program, that
+/// applies the log thus leaves a whole file, unless the process was killed just before that next write.
 struct SQLiteLogGuard {
-  /// The value of `application_id` in a file that needs its log: "Shwl" in ASCII.
-  private static let mark = 0x5368_776C
+  /// The files of a database before it is opened.
+  struct Found {
+    var stamp = SQLiteStamp()
+    var hasLog = false
+
+    /// Renames a log from another time to `…-wal.stale`, because SQLite would undo later writes with it.
+    init(at path: String) throws {
+      guard let file = FileHandle(forUpdatingAtPath: path) else { return }
+      stamp = SQLiteStamp(ofDatabase: file)
+      guard let log = FileHandle(forReadingAtPath: path + "-wal"), try log.seekToEnd() > 0 else { return }
+      // The files of a process that still runs must stay. Opening the database then fails.
+      hasLog = lockf(file.fileDescriptor, F_TEST, 0) != 0 || stamp.isContinued(by: SQLiteStamp.all(inLog: log))
+      guard !hasLog else { return }
+      try? FileManager.default.removeItem(atPath: path + "-wal.stale")
+      try FileManager.default.moveItem(atPath: path + "-wal", toPath: path + "-wal.stale")
+    }
+  }
+
   /// Pages after which the log is moved into the file, as by SQLite's default.
   private static let pageLimit = 1_000
 
   private let database: SQLiteConnection
-  /// Whether the database has the mark, with the log applied.
-  private var isMarked = false
-  /// Whether this connection has put the mark into the file itself.
-  private var isFileMarked = false
-  /// Whether the file lacks its log. The first write ends that.
-  private(set) var isLogLost = false
+  /// The stamp in the file itself.
+  private var fileStamp: SQLiteStamp
+  /// The stamp with the log applied.
+  private var stamp: SQLiteStamp
+  /// Whether the log is moved into the file before the next write, however short it is.
+  private var isCheckpointDue: Bool
+  /// Whether there is a log, which closing moves into the file.
+  private var hasLog: Bool
 
-  /// - Parameter hasFoundLog: whether the log existed before the database was opened.
-  init(_ database: SQLiteConnection, hasFoundLog: Bool) throws(SQLiteConnection.Failure) {
-    self.database = database
-    // An automatic checkpoint would clear the mark in the file.
+  init(_ database: SQLiteConnection, found: Found) throws(SQLiteConnection.Failure) {
+    // An automatic checkpoint would stamp the file as whole.
     try database.run("PRAGMA wal_autocheckpoint = 0")
-    var found: Int?
-    try database.run("PRAGMA application_id") { found = Int(String(decoding: $0[0], as: UTF8.self)) }
-    (isMarked, isLogLost) = (found == Self.mark, found == Self.mark && !hasFoundLog)
+    var number: UInt32?
+    try database.run("PRAGMA application_id") { number = UInt32(String(decoding: $0[0], as: UTF8.self)) }
+    (self.database, fileStamp, hasLog) = (database, found.stamp, found.hasLog)
+    stamp = number.flatMap(SQLiteStamp.init(number:)) ?? SQLiteStamp()
+    isCheckpointDue = found.hasLog || !found.stamp.needsLog
   }
+
+  /// Whether the file lacks its log. The first write ends that.
+  var isLogLost: Bool { stamp.needsLog && !hasLog }
 
   /// Commits all that `body` writes, or nothing of it.
   mutating func transaction(_ body: () throws(SQLiteConnection.Failure) -> Void) throws(SQLiteConnection.Failure) {
-    if !isFileMarked || database.writtenPages >= Self.pageLimit { try markFile() }
-    try database.transaction { [database, isMarked] () throws(SQLiteConnection.Failure) in
-      if isMarked { try database.run("PRAGMA application_id = 0") }
+    if isCheckpointDue || database.writtenPages >= Self.pageLimit { try checkpoint() }
+    var whole = stamp
+    whole.needsLog = false
+    try database.transaction { [self] () throws(SQLiteConnection.Failure) in
+      if stamp.needsLog { try write(whole) }
       try body()
     }
-    (isMarked, isLogLost) = (false, false)
+    (stamp, hasLog) = (whole, true)
   }
 
-  /// Clears a mark that a failed write has left, since closing deletes the log. If that fails too, the log stays.
+  /// Stamps the file as whole, and as later than any copy of its log. If that fails, the log stays.
   func prepareToClose() {
-    if isMarked, !isLogLost, (try? database.run("PRAGMA application_id = 0")) == nil { database.keepLogAtClose() }
+    if hasLog, (try? write(fileStamp.next(needsLog: false))) == nil { database.keepLogAtClose() }
   }
 
-  private mutating func markFile() throws(SQLiteConnection.Failure) {
-    if !isMarked { try database.run("PRAGMA application_id = \(Self.mark)") }
-    isMarked = true
+  private mutating func checkpoint() throws(SQLiteConnection.Failure) {
+    let next = fileStamp.next(needsLog: true)
+    try write(next)
+    (stamp, hasLog) = (next, true)
     // On a full disk the log may still have room, and the next write tries again.
     guard (try? database.run("PRAGMA wal_checkpoint")) != nil else { return }
-    isFileMarked = true
+    (fileStamp, isCheckpointDue) = (next, false)
     database.resetWrittenPages()
+  }
+
+  private func write(_ stamp: SQLiteStamp) throws(SQLiteConnection.Failure) {
+    try database.runOnce("PRAGMA application_id = \(stamp.number)")
   }
 }

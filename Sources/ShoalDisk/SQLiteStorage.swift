@@ -103,11 +103,14 @@ public final class SQLiteStorage: EntryStorage {
     let database: SQLiteConnection
     let format: Int?
     let log: SQLiteLogGuard
-    let logSize = try? FileManager.default.attributesOfItem(atPath: path + "-wal")[.size] as? UInt64
+    let found: SQLiteLogGuard.Found
+    do { found = try SQLiteLogGuard.Found(at: path) } catch {
+      throw failure("its -wal file cannot be read or renamed: \(FileFailure.reason(for: error))")
+    }
     do {
       database = try SQLiteConnection(path: path)
       format = try Self.prepare(database)
-      log = try SQLiteLogGuard(database, hasFoundLog: logSize ?? 0 > 0)
+      log = try SQLiteLogGuard(database, found: found)
     } catch { throw failure(Self.reason(for: error)) }
     guard format == Self.format else { throw failure("a later version of Shoal has written it") }
     // Both layouts work, so a file that cannot be converted now is used as it is.

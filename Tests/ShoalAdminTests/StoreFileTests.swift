@@ -1,5 +1,7 @@
 import Foundation
+import Programs
 import Shoal
+import ShoalAdmin
 import ShoalDisk
 import ShoalTesting
 import Testing
@@ -34,6 +36,35 @@ import Testing
     for _ in 0..<2 { #expect(try ["entries", "whole", "part"].map(isIncomplete) == [false, false, true]) }
     try SQLiteStorage(path: folder + "/part").write([([1], [2])])
     #expect(try !isIncomplete("part"))
+  }
+
+  @Test("a log from an earlier copy does not undo later writes", arguments: [true, false])
+  func staleLog(isClosed: Bool) throws {
+    let (storage, value) = (SQLiteStorage(path: folder + "/entries"), [UInt8](repeating: 0, count: 500_000))
+    try storage.write([([0], [1])])
+    try copy("entries", to: "moved", endings: ["-wal"])
+    for key in 0..<(isClosed ? 2 : 12) as Range<UInt8> { try storage.write([([key], value)]) }
+    if isClosed { storage.close() }
+    try copy("entries", to: "moved", endings: [""])
+    #expect(
+      try isIncomplete("moved") == !isClosed && FileManager.default.fileExists(atPath: folder + "/moved-wal.stale"))
+    #expect(try SQLiteStorage(path: folder + "/moved").load()[[0]] == value)
+  }
+
+  @Test("a log that another program has continued is applied")
+  func foreignLog() async throws {
+    try SQLiteStorage(path: folder + "/entries").write([([1], [2])])
+    let script = """
+      import os, sqlite3, sys
+      file = sqlite3.connect(sys.argv[1])
+      file.executescript("PRAGMA locking_mode = EXCLUSIVE; INSERT INTO record VALUES (x'03', zeroblob(100000))")
+      os._exit(0)
+      """
+    let result = try await FinishedProgram.run(
+      ["/usr/bin/env", "python3", "-c", script, folder + "/entries"], environment: ProcessInfo.processInfo.environment)
+    try #require(
+      result.isSuccess && FileManager.default.fileExists(atPath: folder + "/entries-wal"), "\(result.errors)")
+    #expect(try SQLiteStorage(path: folder + "/entries").load().count == 2 && !isIncomplete("entries"))
   }
 
   private func withStores(copies: Int, _ test: @escaping @Sendable (TestCluster) async throws -> Void) async throws {
@@ -95,6 +126,7 @@ import Testing
       try await cluster.run(for: .seconds(1))
       let file = try member.configuration.runtime.disk.read("shoal.state.rollback.jsonl", limit: .max)
       #expect(String(decoding: file ?? [], as: UTF8.self).hasPrefix(#"{"key":"7","store":"orders","value":"apple","#))
+      #expect(await RecoveryReport(member).text.contains("shoal.state.rollback.jsonl"))
     }
   }
 }

@@ -70,7 +70,8 @@ extension Mesh {
   ) async throws(MeshError) -> Mesh {
     try configuration.validate()
     if let folder = configuration.dataDirectory {
-      do { try configuration.runtime.disk.makeFolder(folder) } catch { throw MeshError(error, of: folder) }
+      let disk = configuration.runtime.disk
+      do { try disk.makeFolder(disk.target(of: folder)) } catch { throw MeshError(error, of: folder) }
     }
     let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
     let reporter = Reporter(

@@ -20,6 +20,8 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package var setAside: [String]
   /// Names of the other members that have set entries aside.
   package var setAsideElsewhere: [String]
+  /// The path of this agent's file of rolled-back writes, if it has one.
+  package var rollbackFile: String?
   /// The voters that are absent, if they leave no majority.
   package var lostVoters: [String]?
   /// True when the agent has restarted, remembers a quorum, and finds no other member.
@@ -30,7 +32,7 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package init(_ mesh: Mesh) async {
     setAsideElsewhere = await mesh.membersWithSetAsideEntries().map(\.name)
     (lostVoters, alone) = (mesh.lostVoters?.map(\.description), mesh.mayFoundAgain ? true : nil)
-    placedAt = mesh.otherMemberWithPlacement
+    (placedAt, rollbackFile) = (mesh.otherMemberWithPlacement, mesh.placement.rollbackFile)
     let facts = mesh.placement.keyFacts
     (name, waiting, awaited) = (mesh.myself.name, facts?.lost ?? 0, facts?.formerHolders ?? [])
     replaced = facts?.replacedHolders ?? []
@@ -68,8 +70,8 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
     if waiting > 0 {
       let names = awaited + replaced.map { "the former store file of \($0)" }
       lines += [
-        "\(waiting) partitions wait for \(names.isEmpty ? "a member to start them" : names.joined(separator: ", ")).",
-        "  Bring them back. If they are gone for good, \"shoal recover --accept-data-loss\" restarts the partitions",
+        "\(waiting) partitions wait for \(names.isEmpty ? "their absent replicas" : names.joined(separator: ", ")).",
+        "  Start those members. If they are gone for good, \"shoal recover --accept-data-loss\" restarts the partitions",
         "  with the data of live members. Writes that only the absent members have are then lost.",
       ]
     }
@@ -95,9 +97,14 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
       ]
     }
     if let placedAt { lines.append("\(name) knows no partitions; run \"shoal recover\" at \(placedAt), too.") }
-    return lines.isEmpty
-      ? "No partition is unavailable or has lost entries, and there are no recovery files."
-      : lines.joined(separator: "\n")
+    if lines.isEmpty { lines = ["No partition is unavailable or has lost entries, and there are no recovery files."] }
+    if let rollbackFile {
+      lines += [
+        "\(name) has rolled back the writes in \(rollbackFile). They were never acknowledged,",
+        "  unless store files were restored. To restore them too, move their lines to a recovery file.",
+      ]
+    }
+    return lines.joined(separator: "\n")
   }
 
   /// What accepting the loss does, as sentences for the time afterwards.
@@ -111,7 +118,9 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
     let writers = (setAside.isEmpty ? [] : [name]) + setAsideElsewhere
     if !writers.isEmpty {
       steps.append("Restored the entries in the recovery files of \(writers.joined(separator: ", ")).")
-      steps.append("Keys that had been deleted meanwhile are back; the logs of these agents name the written keys.")
+      steps.append(
+        "Keys that had been deleted meanwhile may be back; the logs of these agents name the written and the skipped keys."
+      )
     }
     return steps.isEmpty ? ["There was nothing to recover."] : steps
   }

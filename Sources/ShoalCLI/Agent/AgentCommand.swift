@@ -177,7 +177,9 @@ struct AgentCommand: AsyncParsableCommand {
     _ = try exporter(logger: logger)
     try member.coordination.dataDir.map(Self.checkDataFolder)
     // The start creates the data folder.
-    let missing = member.coordination.dataDir.flatMap { FileManager.default.fileExists(atPath: $0) ? nil : $0 + "/" }
+    let missing = member.coordination.dataDir.flatMap {
+      FileManager.default.fileExists(atPath: FilePath.target(of: $0)) ? nil : $0 + "/"
+    }
     for case (let path?, let option) in [(member.coordination.stateFile, "state"), (member.storeFile, "store-file")]
     where missing.map(path.hasPrefix) != true {
       try Self.checkPlace(of: path, option)
@@ -186,7 +188,7 @@ struct AgentCommand: AsyncParsableCommand {
 
   /// Checks that a path is a folder, or that one can be created there.
   private static func checkDataFolder(_ path: String) throws {
-    var url = URL(fileURLWithPath: path).standardized
+    var url = URL(fileURLWithPath: FilePath.target(of: path)).standardized
     for _ in url.pathComponents where !FileManager.default.fileExists(atPath: url.path) {
       url.deleteLastPathComponent()
     }

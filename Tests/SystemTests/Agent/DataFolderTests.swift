@@ -23,13 +23,13 @@ import Testing
       """
     return try await FinishedProgram.run(
       ["/bin/sh", "-c", "cd $XDG_STATE_HOME\n" + lines, BuiltPrograms.shoal],
-      environment: ["XDG_STATE_HOME": folder, "PATH": "/usr/bin:/bin"])
+      environment: ["XDG_STATE_HOME": folder, "HOME": folder, "PATH": "/usr/bin:/bin"])
   }
 
   @Test("--data-dir creates its folder, and after a graceful stop the state and store files have all entries")
   func moved() async throws {
     try await withFolder { folder in
-      let first = try await run("$0 set orders 7 apple", files: "--data-dir var/old", in: folder)
+      let first = try await run("$0 set orders 7 apple", files: "--data-dir '~/var/old'", in: folder)
       try #require(first.isSuccess, "\(first)")
       #expect(!FileManager.default.fileExists(atPath: folder + "/var/old/entries-wal"))
       for name in ["state", "entries"] {

@@ -108,7 +108,7 @@ extension DataFieldTests {
         let newer = try #require(lost.min())
         #expect(try network.shoal("n1", "set", "s", newer, "newer").isSuccess)
         let recovery = try network.shoal("n1", "recover", "--accept-data-loss")
-        #expect(recovery.isSuccess && recovery.text.contains("Keys that had been deleted meanwhile are back"))
+        #expect(recovery.isSuccess && recovery.text.contains("Keys that had been deleted meanwhile may be back"))
         #expect(try missing(in: network) == [newer] && files() == [])
         try await network.until("n2 is healthy") { try network.shoal("n2", "status").isSuccess }
       }

@@ -44,6 +44,8 @@ final class QuarantinedEntryFiles: Sendable {
     return known.isEmpty ? [] : known.intersection(disk.files(beginningWith: prefix)).sorted()
   }
 
+  var hasRollbackFile: Bool { disk.files(beginningWith: rollbackPath).contains(rollbackPath) }
+
   /// Writes entries to a new file. Returns when they are safe from a crash.
   func write(_ entries: [QuarantinedEntry]) throws {
     let bytes = Array(try entries.map(Self.line).joined())
@@ -80,8 +82,13 @@ final class QuarantinedEntryFiles: Sendable {
 
   /// Reads the entries of a file; none if it is gone.
   func lines(of path: String) throws -> [Line] {
-    try (disk.read(path, limit: .max) ?? []).split(separator: UInt8(ascii: "\n")).map {
-      try JSONDecoder().decode(Line.self, from: Data($0))
+    let lines = try (disk.read(path, limit: .max) ?? []).split(
+      separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+    return try zip(1..., lines).filter { !$1.isEmpty }.map { number, bytes in
+      guard let line = try? JSONDecoder().decode(Line.self, from: Data(bytes)) else {
+        throw StoreError(.invalidInput, "it is damaged in line \(number)")
+      }
+      return line
     }
   }
 

@@ -28,6 +28,14 @@ extension StoreDriver {
               "firstKeys": "\(written.prefix(20).map(\.0.entryKey.text))",
             ])
         }
+        if case let kept = zip(lines, outcomes).filter({ $1 != .written && $1 != .expired }), !kept.isEmpty {
+          reporter.logger.warning(
+            "skipped entries of a recovery file, because their keys have values; set any that you need yourself",
+            metadata: [
+              "file": "\(path).done", "count": "\(kept.count)",
+              "firstKeys": "\(kept.prefix(20).map(\.0.entryKey.text))",
+            ])
+        }
         try files.retire(path)
       } catch {
         let reason =

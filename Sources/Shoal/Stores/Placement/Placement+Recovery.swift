@@ -58,4 +58,7 @@ extension Placement {
 
   /// Paths of the files with entries that this member has set aside.
   package var setAsideFiles: [String] { stores?.setAsideFiles?.paths ?? [] }
+
+  /// The path of this member's rollback file; nil if it has none.
+  package var rollbackFile: String? { stores?.setAsideFiles.flatMap { $0.hasRollbackFile ? $0.rollbackPath : nil } }
 }
