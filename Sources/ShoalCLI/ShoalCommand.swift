@@ -3,6 +3,7 @@ import ArgumentParser
 import Foundation
 import Logging
 import ShoalAdmin
+import ShoalOptions
 
 /// The program, with its subcommands and its exit status. Most subcommands have a file of their own.
 @main
@@ -67,8 +68,12 @@ struct ShoalCommand: AsyncParsableCommand {
     ProcessMemory.shareHeap()
     var logFormat = AgentLog.Format.text
     do {
+      // Swift reads the arguments from /proc, and its thread pool crashes without it.
+      guard !CommandLine.arguments.isEmpty else { throw CommandFailure("Swift's runtime needs /proc; mount it.") }
       var words = Array(CommandLine.arguments.dropFirst())
-      if let hint = ForeignSpelling.hint(for: words) { throw CommandFailure(hint, status: .wrongUse) }
+      if let hint = ForeignSpelling.hint(for: words) ?? words.first.flatMap(correction) {
+        throw CommandFailure(hint, status: .wrongUse)
+      }
       if words.first == "agent" {
         SignalWatch.disarmHangUp()
         let settings = try AgentSettings(Array(words.dropFirst()))
@@ -90,6 +95,14 @@ struct ShoalCommand: AsyncParsableCommand {
       StandardError.say(logFormat == .text ? text : logFormat.line(level: .critical, message: text))
       Foundation.exit(code)
     }
+  }
+
+  /// Returns advice for a word that is no command, but close to one.
+  private static func correction(of word: String) -> String? {
+    guard word != "agent", word != "help", !word.hasPrefix("-") else { return nil }
+    let names = configuration.subcommands.flatMap { [$0._commandName] + $0.configuration.aliases }
+    guard !names.contains(word), let name = SpellingSuggestion.nearest(to: word, among: names) else { return nil }
+    return "There is no command \"\(word)\"; did you mean \"shoal \(name)\"?"
   }
 
   /// The exit status for an error that has one of its own.

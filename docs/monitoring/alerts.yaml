@@ -55,7 +55,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The HTTP API certificate of {{ $labels.instance }} expires within 14 days, and is in the last fifth of its validity.
+          summary: The HTTP API certificate of {{ $labels.instance }} expires within 14 days.
           action: Replace the certificate file; the agent reloads it automatically.
       - alert: ShoalIdentityEnds
         expr: >-
@@ -64,7 +64,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The identity of {{ $labels.instance }} expires within 14 days.
+          summary: The identity of {{ $labels.instance }} expires within 14 days, and is in the last fifth of its validity.
           action: Issue a new identity and replace its file; the agent reloads it automatically.
       - alert: ShoalForgedPackets
         expr: rate(shoal_rejected_forged_total[5m]) > 1

@@ -49,7 +49,7 @@ extension EngineDriver {
       }
     }
     for event in events {
-      log.write(event, at: now)
+      log.write(event, of: engine, at: now)
       outcome.observe(event)
       if case .reaped(let member) = event { datagrams.forget(member.id) }
       if case .admitted = event { settlePolicy() }

@@ -23,7 +23,7 @@ final class MembershipEventLogger {
 
   func stop() { spans.stop() }
 
-  func write(_ event: EngineEvent, at now: Instant) {
+  func write(_ event: EngineEvent, of engine: borrowing Engine, at now: Instant) {
     spans.observe(event, at: now)
     switch event {
     case .joined(let member):
@@ -33,7 +33,7 @@ final class MembershipEventLogger {
     case .metadataChanged(let member): note(.debug, "member's metadata changed", member)
     case .suspected(let member): note(.info, "member is suspected", member)
     case .recovered(let member): note(.info, "member is alive again", member)
-    case .died(let member): note(.warning, "member died", member)
+    case .died(let member): note(.warning, "member died", member, Self.evidence(against: member, in: engine))
     case .left(let member): note(.info, "member left", member)
     case .reaped(let member): note(.debug, "member reaped", member)
     case .admitted(let member, let founded):
@@ -62,7 +62,7 @@ final class MembershipEventLogger {
     case .seedsSilent(let patience):
       guard let patience else {
         reporter.complain(
-          "no seed is reachable; not bootstrapping a new cluster; start a seed, or set membership.foundsAloneAfter (--found-alone-after)"
+          "no seed is reachable; waiting for one; start a seed, or set membership.foundsAloneAfter (--found-alone-after)"
         )
         return
       }
@@ -184,6 +184,15 @@ final class MembershipEventLogger {
     ]
     if let reason = member.leaveReason { metadata["reason"] = "\(reason.name)" }
     logger.log(level: level, message, metadata: metadata.merging(more) { $1 })
+  }
+
+  private static func evidence(against member: Member, in engine: borrowing Engine) -> Logger.Metadata {
+    guard let evidence = engine.explanation(member.id)?.evidence else { return [:] }
+    let accuser = engine.member(evidence.accuser)?.name ?? evidence.accuser.short
+    return [
+      "accuser": "\(accuser)", "witnesses": "\(evidence.witnesses.count)",
+      "probes": "\(evidence.paths.names.joined(separator: ","))",
+    ]
   }
 
   private func sumUpLater() {

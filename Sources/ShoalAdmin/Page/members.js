@@ -140,7 +140,7 @@ function offerGroups() {
 
 // MARK: Drawing one member
 
-const lock = document.querySelector('.lock');
+const caution = document.querySelector('.caution');
 
 function drawMember(entry) {
   const { process, button, lostZone } = entry, { standing } = process;
@@ -155,7 +155,7 @@ function drawMember(entry) {
   const data = [view, sign, entry.label, words, since, after, Boolean(risk)];
   renew(button, data, () => view === 'squares' ? [sign] : [
     make('span', { className: 'sign' }, sign), make('span', { className: 'label' }, entry.label),
-    ...(risk ? [lock.cloneNode(true)] : []),
+    ...(risk ? [caution.cloneNode(true)] : []),
     ...(words ? [make('span', { className: 'note' }, words, ...(since ? [' ', age(since), after] : []))] : []),
   ]);
   if (entry.row) drawRow(entry);

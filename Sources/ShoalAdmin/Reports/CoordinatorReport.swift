@@ -73,7 +73,7 @@ package struct QuorumReport: Codable, Sendable, Hashable {
 
   var sentences: [String] {
     let promises = granted.map { "; \($0) granted this agent the lease" } ?? ""
-    let needs = "Quorum: \(majority) of \(seats) voters\(promises)."
+    let needs = "Quorum: needs \(majority) of \(seats) voters\(promises)."
     guard let missing, !missing.isEmpty else { return [needs] }
     return [needs, "Missing voters: \(missing.joined(separator: ", "))."]
   }

@@ -103,11 +103,7 @@ extension MemberRecordReport.Accusation {
     func node(_ id: NodeID) -> MemberRecordReport.Node { MemberRecordReport.Node(id: id.description, name: names[id]) }
     accuser = node(evidence.accuser)
     witnesses = evidence.witnesses.map(node)
-    let known: [(Evidence.Paths, String)] = [
-      (.direct, "direct"), (.indirect, "indirect"), (.stream, "stream"), (.refused, "refused"),
-      (.stalled, "stalled"), (.alone, "alone"), (.regionLost, "region"),
-    ]
-    paths = known.filter { evidence.paths.contains($0.0) }.map(\.1)
+    paths = evidence.paths.names
   }
 }
 #endif

@@ -130,7 +130,8 @@ package struct ReloadReport: Codable, Sendable, Hashable {
   package var sentence: String {
     let now =
       applied.isEmpty
-      ? "\(name) reloaded its settings; no reloadable setting changed" : "\(name) reloaded its \(list(applied))"
+      ? "\(name) reloaded its settings; no reloadable setting changed"
+      : "\(name) reloaded its settings, and applied the change of \(list(applied))"
     return now + (waiting.isEmpty ? "." : "; a restart is needed for \(list(waiting)).")
   }
 

@@ -1,4 +1,5 @@
 #if Tools
+import Foundation
 import Logging
 import Shoal
 import ShoalAdmin
@@ -36,6 +37,7 @@ struct Agent {
   }
 
   private func runToEnd() async throws {
+    let begun = Date()
     // Whether SIGHUP came while the agent was joining. It then reads its settings again once it has joined.
     let isReloadDue = Mutex(false)
     signals.onHangUp { isReloadDue.withLock { $0 = true } }
@@ -64,7 +66,7 @@ struct Agent {
     server.serve(mesh) { try await reload.perform() }
     signals.onHangUp { await Self.reload(by: reload, logger: self.mesh.logger) }
     if isReloadDue.withLock({ $0 }) { await Self.reload(by: reload, logger: self.mesh.logger) }
-    announce(mesh, server, grpcServer)
+    announce(mesh, server, grpcServer, at: begun)
     let manager = SystemdNotifier()
     manager?.tell("READY=1", "STATUS=Listening on \(mesh.boundEndpoint), control API on \(server.address)")
     signals.onFirst { await mesh.leave() }
@@ -105,8 +107,9 @@ struct Agent {
     return try await starting.value
   }
 
-  /// Writes the first line of the log, by which scripts learn the chosen ports.
-  private func announce(_ mesh: Mesh, _ server: AdminServer, _ grpcServer: MeshGRPCServer?) {
+  /// Writes the first line of the log, by which scripts learn the chosen ports. It has the time of the start, since
+  /// the lines of the join follow it.
+  private func announce(_ mesh: Mesh, _ server: AdminServer, _ grpcServer: MeshGRPCServer?, at time: Date) {
     let myself = mesh.myself
     let grpc = grpcServer.map { "gRPC on \($0.address), " } ?? ""
     log.release(
@@ -115,7 +118,7 @@ struct Agent {
         metadata: [
           "name": "\(myself.name)", "node": "\(myself.id.short)", "status": "\(myself.status)",
           "incarnation": "\(myself.incarnation)", "advertise": "\(mesh.endpoint)", "cluster": "\(mesh.clusterID)",
-        ]))
+        ], at: time))
   }
 
   /// Turns an error of a member into a sentence with an exit status.

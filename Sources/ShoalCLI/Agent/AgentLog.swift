@@ -101,8 +101,8 @@ extension AgentLog.Format {
   private static let leadingKeys = ["name", "node", "status", "incarnation"]
 
   /// Returns the line of an event: time, level, message, and then the metadata, with the most important keys first.
-  func line(level: Logger.Level, message: String, metadata: Logger.Metadata = [:]) -> String {
-    let time = Date().formatted(.iso8601.year().month().day().time(includingFractionalSeconds: true)) + "Z"
+  func line(level: Logger.Level, message: String, metadata: Logger.Metadata = [:], at date: Date = Date()) -> String {
+    let time = date.formatted(.iso8601.year().month().day().time(includingFractionalSeconds: true)) + "Z"
     let leading = Self.leadingKeys.filter { metadata[$0] != nil }
     let rest = metadata.keys.filter { !Self.leadingKeys.contains($0) }.sorted()
     let pairs = (leading + rest).map { key in (key, metadata[key].map { "\($0)" } ?? "") }

@@ -85,7 +85,8 @@ struct DrainCommand: AsyncParsableCommand {
     }
     guard report.handover?.partitions ?? 0 == 0 else {
       throw CommandFailure(
-        "Keep the data of \(report.name), or start or undrain a member that can take its partitions.")
+        "No member can take the partitions of \(report.name), so do not delete its data. Start or undrain another member."
+      )
     }
   }
 }

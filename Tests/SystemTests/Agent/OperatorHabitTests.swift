@@ -20,6 +20,7 @@ import Testing
       ("agent --join 10.0.0.5", "--seed"), ("agent -retry-join=10.0.0.5", "--seed"),
       ("agent --bootstrap-expect 3", "--expected-size"), ("agent -event-handler x.sh", "shoal watch"),
       ("force-leave b", "shoal evict"), ("info", "shoal status"), ("leader", "shoal coordinator"),
+      ("memebrs", "shoal members"),
     ])
   func hints(line: String, advice: String) async throws {
     let output = try await shoal(line)

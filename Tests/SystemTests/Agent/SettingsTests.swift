@@ -196,11 +196,17 @@ import Testing
       let tags = "name: a\ninsecure: true\nbind: 127.0.0.1:0\nadmin: 127.0.0.1:0\ntag: {role: db}\nexpected-size: 3\n"
       try Data(tags.utf8).write(to: file)
       let reload = try await shoal(["reload"])
-      #expect(reload.text == "a reloaded its tag; a restart is needed for expected-size.\n", "\(reload.errors)")
+      #expect(
+        reload.text
+          == "a reloaded its settings, and applied the change of tag; a restart is needed for expected-size.\n",
+        "\(reload.errors)")
       #expect(try await shoal(["members"]).text.contains("role=db"))
       _ = try await shoal(["tags", "role=cache", "zone=eu1"])
       let again = try await shoal(["reload"])
-      #expect(again.text == "a reloaded its tag; a restart is needed for expected-size.\n", "\(again.errors)")
+      #expect(
+        again.text
+          == "a reloaded its settings, and applied the change of tag; a restart is needed for expected-size.\n",
+        "\(again.errors)")
       try Data().write(to: file)
       let emptied = try await shoal(["reload"])
       #expect(emptied.status != 0 && emptied.errors.contains("no settings any more"), "\(emptied.errors)")

@@ -87,6 +87,7 @@ extension FieldTests {
         }
         try network.separate(["n3"])
         try await network.until("n3 is dead") { network.log(of: "n1").contains("member died name=n3") }
+        #expect(network.log(of: "n1").contains(/member died name=n3 .*accuser=n[12] .*probes=[a-z]/))
         let why = try network.shoal("n1", "why", "n3").text
         #expect(why.contains("dead") && !why.contains("paused"), "\(why)")
       }

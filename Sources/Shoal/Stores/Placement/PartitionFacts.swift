@@ -100,7 +100,7 @@ extension ClusterHealthInputs {
         Finding(
           level: .degraded, cause: "\(keys.incomplete) of \(keys.partitions) partitions are under-replicated.",
           effect: hasCoordinator
-            ? "They are being replicated, or wait 30 s for members that are down; do not restart a member now."
+            ? "They are being replicated, or wait 30 s for members that are down; do not stop a running member now."
             : "Replication resumes when there is a coordinator.",
           remedy: "If their number does not fall, run \"shoal placement\"."))
     }
